@@ -38,7 +38,12 @@ def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -
         return _docker(scenario)
     if world is not None:
         return Choice(world, counts, f"World: {world}, as requested.")
-    up = [count for count in clusters_up() if count in (counts or scenario.node_counts)]
+    running, needed = clusters_up(), counts or scenario.node_counts
+    up = [count for count in running if count in needed]
+    if running and not up:
+        have, need = ", ".join(map(str, running)), " or ".join(map(str, needed))
+        why = f"World: local processes (a cluster of {have} is up; this run needs {need} nodes)."
+        return Choice("local", counts, why)
     if not up:
         return Choice(
             "local", counts, "World: local processes (no containers are up; `make up` starts them)."

@@ -107,6 +107,8 @@ class RootGroup(click.Group):
         if found is None and not ctx.resilient_parsing:
             from difflib import get_close_matches
 
+            if cmd_name == "help":
+                ctx.fail("No such command 'help'. Use '--help' or 'COMMAND --help'.")
             # click's own suggestions would leave out the step commands.
             for close in get_close_matches(cmd_name, self.list_commands(ctx), 1):
                 ctx.fail(f"No such command {cmd_name!r}. Did you mean {close!r}?")

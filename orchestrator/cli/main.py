@@ -252,6 +252,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
     with Loading():
         from orchestrator.cli.commands._history import check_history_file, history_file
         from orchestrator.console.spinner import waiting
+        from orchestrator.results._latest import newer_unfinished_run
         from orchestrator.results._truncated import as_truncated, is_truncated
         from orchestrator.utils.json_io import indented
         from orchestrator.utils.paths import Places
@@ -261,6 +262,12 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
         from paxos.judging import judge_path
 
     given = path or (Places.from_environment().logs / "latest",)
+    if newer := newer_unfinished_run(given[0]):
+        print(
+            "Warning: this checks an older run. The newest run is still open or was aborted:\n"
+            f"  {Places.shown(newer)}",
+            file=sys.stderr,
+        )
     if given[0].is_symlink() and given[0].is_dir() and not as_json:
         # Print the run's real name, because the `latest` symlink changes with every new run.
         print(f"Run: {given[0].resolve().name}")

@@ -207,8 +207,9 @@ def _is_cross_site(headers: Headers, method: str) -> bool:
 
 
 def sentence(text: str) -> str:
-    """Return the text with exactly one full stop at its end."""
-    return f"{text.rstrip('. ')}."
+    """Return the text with exactly one full stop at its end, unless it is a question."""
+    text = text.rstrip(". ")
+    return text if text.endswith("?") else f"{text}."
 
 
 def said(status: int, *, sentence: str, **more: Any) -> Response:

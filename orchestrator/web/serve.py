@@ -111,7 +111,7 @@ def _listening(port: int, host: str, url_port: int = 0) -> Iterator[tuple[socket
         except (OSError, OverflowError) as error:
             raise PageError(
                 f"cannot listen on {host}:{port} ({error}): choose another port with --port, "
-                f"or --port 0 to let the system choose"
+                "or with `make web PORT=N`; 0 lets the system choose"
             ) from error
         yield listener, f"http://127.0.0.1:{url_port or listener.getsockname()[1]}/"
 

@@ -256,14 +256,25 @@ def step_of(verb: Verb, values: dict[str, Any]) -> dict[str, Any]:
 def _data(shape: Shape, value: Any) -> Any:
     items = list(value) if isinstance(value, tuple) else [value]
     if shape.kind == "groups":
-        return [word.split(",") for word in items]
+        return _groups(items)
     if shape.kind == "lines":
         return _event_patterns(items)
     if not shape.many:
         return value
     if shape.kind in {"node", "choice"}:
-        items = ",".join(items).split(",") if items else []
+        items = [name for group in _groups(items) for name in group] if items else []
     return shapes.ALL if items in ([], [shapes.ALL]) else items
+
+
+def _groups(arguments: Sequence[str]) -> list[list[str]]:
+    """Split arguments into comma-separated lists, ignoring spaces around the commas."""
+    groups: list[str] = []
+    for word in map(str.strip, arguments):
+        if groups and (groups[-1].endswith(",") or word.startswith(",")):
+            groups[-1] += word
+        else:
+            groups.append(word)
+    return [[name.strip() for name in group.strip(",").split(",")] for group in groups]
 
 
 def _event_patterns(arguments: Sequence[str]) -> Any:

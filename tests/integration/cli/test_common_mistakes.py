@@ -1,0 +1,38 @@
+"""Replies to common mistakes on the command line."""
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.cli.commands.steps import command_of, step_of
+from orchestrator.cli.main import app
+from orchestrator.results._latest import newer_unfinished_run
+from orchestrator.web.security import sentence
+from paxos.scenario.verbs import VERBS
+
+
+@pytest.mark.parametrize("words", ["n1,n2 n3", "n1, n2 n3", "n1 , n2 n3", "n1 ,n2 n3"])
+def test_partition_ignores_spaces_around_commas(words):
+    verb = VERBS["partition"]
+    values = command_of(verb).make_context("partition", words.split()).params
+    assert step_of(verb, values) == {"partition": [["n1", "n2"], ["n3"]]}
+
+
+def test_question_gets_no_full_stop():
+    assert sentence("did you mean n3?") == "did you mean n3?"
+
+
+def test_help_is_not_taken_for_heal():
+    output = CliRunner().invoke(app, ["help"]).output
+    assert "COMMAND --help" in output
+    assert "heal" not in output
+
+
+def test_newer_run_is_reported_until_it_has_a_verdict(tmp_path):
+    runs = [tmp_path / f"20260101-00000{second}-live" for second in range(3)]
+    for run in runs:
+        run.mkdir()
+    (tmp_path / "latest").symlink_to(runs[1].name)
+    assert newer_unfinished_run(tmp_path / "latest") == runs[2]
+    assert newer_unfinished_run(runs[1]) is None
+    (runs[2] / "verdict.json").write_text("{}")
+    assert newer_unfinished_run(tmp_path / "latest") is None
