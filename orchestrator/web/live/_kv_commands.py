@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from orchestrator.backends._multi.client import replica_state
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
+from orchestrator.web.live._not_sent import was_not_sent
 from orchestrator.web.security import sentence
 from paxos.events._multi.slots import slot_name
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
@@ -69,6 +70,9 @@ def _describe(request: KvRequest, reply: KvReply, node: str) -> str:
     if reply.outcome == "ok":
         return f"{_effect(request, reply)} (revision {reply.revision}, answered by {node})."
     reason = sentence(_NO_REPLY if reply.error_code == "DEADLINE_EXCEEDED" else reply.reason)
+    if was_not_sent(reply.reason):
+        # A write's outcome stays unknown, because an earlier attempt may have reached a node.
+        reason = f"cannot connect to {node}; start it, or use another node."
     if request.op == "watch":
         has_timed_out = reply.error_code == "DEADLINE_EXCEEDED"
         return (

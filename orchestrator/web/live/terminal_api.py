@@ -17,6 +17,7 @@ from orchestrator.utils._renamed import old_attribute
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.web.live._kv_commands import CLIENT_VERBS
+from orchestrator.web.live._not_sent import was_not_sent
 from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import AtWork, LiveController, Offer
 from orchestrator.web.live.feed import Bells
@@ -264,6 +265,11 @@ def _describe(answer: Answer, details: Mapping[str, Any]) -> str:
         chosen = f"{answer['value']!r} is chosen in instance {answer['instance']}"
         other = f", not {wanted}; `--instance new` starts the next instance"
         return f"{chosen}{'' if answer['value'] == answer['wanted'] else other}."
+    if was_not_sent(answer["reason"]):
+        return (
+            "Proposal not sent: cannot connect to the node. Start it, or use another node. "
+            "As for any request without a reply, the recorded outcome is unknown."
+        )
     if found := details.get("too_few_promises"):
         promised = f"{found['promise_count']} of {found['member_count']} promised"
         reason = f"no quorum ({promised} ballot {found['ballot']}; {found['quorum']} are needed)"

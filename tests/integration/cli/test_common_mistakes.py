@@ -3,9 +3,11 @@
 import pytest
 from click.testing import CliRunner
 
+from orchestrator.backends import selection
 from orchestrator.cli.commands.steps import command_of, step_of
 from orchestrator.cli.main import app
 from orchestrator.results._latest import newer_unfinished_run
+from orchestrator.web.live._not_sent import was_not_sent
 from orchestrator.web.security import sentence
 from paxos.scenario.verbs import VERBS
 
@@ -15,6 +17,19 @@ def test_partition_ignores_spaces_around_commas(words):
     verb = VERBS["partition"]
     values = command_of(verb).make_context("partition", words.split()).params
     assert step_of(verb, values) == {"partition": [["n1", "n2"], ["n3"]]}
+
+
+def test_only_a_call_without_a_connection_counts_as_not_sent():
+    assert was_not_sent("UNAVAILABLE: failed to connect to all addresses; last error: refused")
+    assert not was_not_sent("UNAVAILABLE: Socket closed")
+
+
+def test_cluster_of_another_size_is_named(monkeypatch):
+    monkeypatch.setattr(selection, "clusters_up", lambda: [3])
+    monkeypatch.setattr(selection.Unsafe, "of", lambda _: selection.Unsafe())
+    choice = selection.choose_world(None, None, [5])
+    assert choice.world == "local"
+    assert "a cluster of 3 is up; this run needs 5 nodes" in choice.why
 
 
 def test_question_gets_no_full_stop():
