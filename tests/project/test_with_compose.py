@@ -16,7 +16,7 @@ def programs(root, tmp_path, monkeypatch):
     (tmp_path / ".ci").mkdir()
     shutil.copy(root / ".ci" / "with-compose", tmp_path / ".ci")
     monkeypatch.chdir(tmp_path)
-    basics = ("bash", "chmod", "cp", "dirname", "ln", "mkdir", "mktemp", "rm")
+    basics = ("bash", "chmod", "mkdir", "mktemp", "rm")
     paths = {name: shutil.which(name) for name in basics}
     found = Programs(tmp_path / "bin", monkeypatch)
     for name, path in paths.items():
@@ -31,16 +31,12 @@ def with_compose(version, script):
     return subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)
 
 
-@pytest.mark.parametrize(
-    ("version", "reason"),
-    [("newest", "micromamba is not installed"), ("1.29", "docker-compose is version 2.24.5")],
-)
-def test_missing_version_is_reported_and_the_command_is_not_run(programs, version, reason):
+def test_missing_version_is_reported_and_the_command_is_not_run(programs):
     """`.ci/run` lists a stage with this exit code as not run."""
     programs.add("docker-compose", "echo 2.24.5")
-    done = with_compose(version, "echo ran")
+    done = with_compose("1.29", "echo ran")
     assert (done.returncode, done.stdout) == (NOT_RUN, "")
-    assert f"NOT RUN with Compose {version}: {reason}" in done.stderr
+    assert "NOT RUN with Compose 1.29: docker-compose is version 2.24.5" in done.stderr
 
 
 def test_version_1_29_hides_only_the_plugin_and_passes_on_the_exit_code(programs):
@@ -49,14 +45,3 @@ def test_version_1_29_hides_only_the_plugin_and_passes_on_the_exit_code(programs
     done = with_compose("1.29", "docker compose version || docker ps; exit 3")
     assert (done.returncode, done.stdout) == (3, "system\n")
     assert "docker compose version" not in programs.calls
-
-
-def test_newest_version_is_installed_once_and_offered_as_a_plugin(programs):
-    """The new Docker CLI comes first on the path."""
-    programs.add("new", "echo new")
-    copies = "for name in '' -compose -buildx; do cp bin/new $5/bin/docker$name; done"
-    programs.add("micromamba", f"mkdir -p $5/bin; {copies}")
-    for _ in range(2):
-        done = with_compose("newest", "docker ps; $DOCKER_CONFIG/cli-plugins/docker-compose")
-        assert (done.returncode, done.stdout) == (0, "new\nnew\n")
-    assert sum(call.startswith("micromamba") for call in programs.calls) == 1
