@@ -158,7 +158,7 @@ class RangeRequest(_message.Message):
     """
     limit: _builtins.int
     revision: _builtins.int
-    """Only the current revision can be read."""
+    """If positive, the revision to read. It must be in the node's history."""
     sort_order: Global___RangeRequest.SortOrder.ValueType
     sort_target: Global___RangeRequest.SortTarget.ValueType
     serializable: _builtins.bool
@@ -241,9 +241,8 @@ class PutRequest(_message.Message):
     lease: _builtins.int
     prev_kv: _builtins.bool
     ignore_value: _builtins.bool
-    """Refused."""
+    """These two keep the value or the lease of the key, which must exist."""
     ignore_lease: _builtins.bool
-    """Refused."""
     def __init__(
         self,
         *,
@@ -612,7 +611,7 @@ class AlarmRequest(_message.Message):
     MEMBER_ID_FIELD_NUMBER: _builtins.int
     ALARM_FIELD_NUMBER: _builtins.int
     action: _builtins.int
-    """0 lists the alarms. Any other action is refused."""
+    """0 lists the alarms, and 2 clears one. Any other action is refused."""
     member_id: _builtins.int
     """These two select among the alarms, of which there are none."""
     alarm: _builtins.int

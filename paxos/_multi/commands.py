@@ -154,6 +154,11 @@ class Status(StrEnum):
 
     For a transaction, a comparison failed, and so its second branch ran.
     """
+    NO_KEY = "no_key"
+    """A put was to keep the value or the lease of a key that does not exist."""
+    FUTURE_REVISION = "future_revision"
+    COMPACTED = "compacted"
+    """A read needs a revision that is older than the answering node's history."""
     NO_LEASE = "no_lease"
     LEASE_EXISTS = "lease_exists"
     TOO_MANY_LEASES = "too_many_leases"

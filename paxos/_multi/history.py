@@ -1,4 +1,4 @@
-"""One node's list of the store's recent changes, from which it serves watches.
+"""One node's list of the store's recent changes, for watches and for reads at old revisions.
 
 The list is neither on disk nor in a snapshot, so it is empty after a restart or a snapshot.
 """

@@ -96,8 +96,15 @@ class Keys:
         """Run a transaction. It is refused before its first write or not at all."""
         holds = all(map(self._holds, txn.comparisons))
         operations = txn.then if holds else txn.otherwise
-        if any(one.lease and one.lease not in self.leases for one in operations):
-            return Result(Status.NO_LEASE, self.revision)
+        status = Status.OK if holds else Status.MISMATCH
+        if any(one.revision for one in operations):
+            return self._read_history(operations, status)
+        for one in operations:
+            if (one.ignore_value or one.ignore_lease) and one.key not in self.entries:
+                return Result(Status.NO_KEY, self.revision)
+            if one.lease and one.lease not in self.leases:
+                return Result(Status.NO_LEASE, self.revision)
+        operations = tuple(map(self._with_kept_fields, operations))
         if not self.has_room(operations):
             return Result(Status.STORE_FULL, self.revision)
         changes, parts = [], []
@@ -108,9 +115,37 @@ class Keys:
             elif one.op == "delete":
                 changes += [self.change(key, None) for key, _ in parts[-1]]
         self.commit(changes)
-        status = Status.OK if holds else Status.MISMATCH
         deleted_count = sum(change.new is None for change in changes)
         return Result(status, self.revision, parts=tuple(parts), deleted_count=deleted_count)
+
+    def _with_kept_fields(self, put: Operation) -> Operation:
+        """Fill in what a put keeps. No other operation of its branch may change the same key."""
+        if put.ignore_value:
+            put = put._replace(value=self.entries[put.key].value)
+        if put.ignore_lease:
+            put = put._replace(lease=self.entries[put.key].lease)
+        return put
+
+    def _read_history(self, gets: Sequence[Operation], status: Status) -> Result:
+        """Run each ``get`` at its revision, in one pass backwards through the history."""
+        wanted = [one.revision or self.revision for one in gets]
+        if max(wanted) > self.revision:
+            return Result(Status.FUTURE_REVISION, self.revision)
+        if min(wanted) < self.history.first - 1:
+            return Result(Status.COMPACTED, self.revision)
+        parts: list[Found] = [()] * len(gets)
+        past = Keys(self.limits, self.revision)
+        past.entries = self.entries.copy()
+        for index in sorted(range(len(gets)), key=wanted.__getitem__, reverse=True):
+            while past.revision > wanted[index]:
+                for change in self.history.changes[past.revision]:
+                    if change.old:
+                        past.entries[change.key] = change.old
+                    else:
+                        del past.entries[change.key]
+                past.revision -= 1
+            parts[index] = past.find(gets[index].key, gets[index].end)
+        return Result(status, self.revision, parts=tuple(parts))
 
     def _holds(self, comparison: Comparison) -> bool:
         key, field, relation, expected = comparison

@@ -1,7 +1,8 @@
 """The state machine: a key-value store that every node builds from the same commands.
 
 It is deterministic, so nodes that have applied the same slots have the same store. Refusals
-are deterministic too: if a write does not fit in the store, every node refuses it.
+are deterministic too: if a write does not fit in the store, every node refuses it. Only a
+read at an old revision depends on the node, because it needs that node's ``history``.
 """
 
 import json

@@ -19,6 +19,7 @@ from paxos._multi.data import (
     unpacked,
     validate_data,
     validate_lease_id,
+    validate_number,
 )
 
 MAX_TXN_BYTES: Final = 72 * 1024
@@ -59,6 +60,9 @@ class Operation(NamedTuple):
     Attributes:
         end: the key before which the range stops, or ``NO_END``.
         lease: the lease with which the key of a ``put`` will be deleted.
+        revision: the revision at which a ``get`` reads, if not the current one.
+        ignore_value, ignore_lease: true for a ``put`` that keeps the value or the lease of its key,
+            which must exist.
     """
 
     op: str
@@ -66,6 +70,9 @@ class Operation(NamedTuple):
     value: Data | None = None
     end: Data | None = None
     lease: str | None = None
+    revision: int | None = None
+    ignore_value: bool | None = None
+    ignore_lease: bool | None = None
 
 
 class Txn(NamedTuple):
@@ -79,6 +86,11 @@ class Txn(NamedTuple):
     def may_write(self) -> bool:
         """Whether either branch has a ``put`` or a ``delete``."""
         return any(one.op != "get" for one in (*self.then, *self.otherwise))
+
+    @property
+    def names_revision(self) -> bool:
+        """Whether either branch reads at a given revision."""
+        return any(one.revision for one in (*self.then, *self.otherwise))
 
     def fields(self) -> dict[str, list[dict[str, Any]]]:
         """Return the transaction as it appears in JSON."""
@@ -120,6 +132,9 @@ def validate_txn(txn: Txn) -> None:
         is_deleted = (covers(one.key, one.end, key) for one in deletes for key in keys)
         if len(set(keys)) < len(keys) or any(is_deleted):
             raise InvalidCommand("etcdserver: duplicate key given in txn request")
+    if txn.names_revision and txn.may_write:
+        # The nodes' histories differ, so one node could refuse a write that another one runs.
+        raise InvalidCommand("a transaction that writes cannot read at a given revision")
     if size > MAX_TXN_BYTES:
         raise TooLarge(f"the transaction has {size:,} bytes; the limit is {MAX_TXN_BYTES:,}")
 
@@ -141,12 +156,19 @@ def _validate_comparison(comparison: Comparison) -> int:
 
 def _validate_operation(operation: Operation) -> int:
     """Return the size of a valid operation's keys and value."""
-    op, key, value, end, lease = operation
-    if op == "put" and end is None:
+    op, key, value, end, lease, revision, ignore_value, ignore_lease = operation
+    if op == "put" and end is None and revision is None:
+        for name, flag, given in ("value", ignore_value, value), ("lease", ignore_lease, lease):
+            if flag is not None and (flag is not True or given is not None):
+                raise InvalidCommand(f"a put cannot both keep and set the {name}")
         if lease is not None:
             validate_lease_id(lease)
-        return _validate_key(key) + validate_data("value", value, MAX_VALUE_BYTES)
-    if op not in ("get", "delete") or value is not None or lease is not None:
+        size = _validate_key(key)
+        return size if ignore_value else size + validate_data("value", value, MAX_VALUE_BYTES)
+    if revision is not None:
+        validate_number("the revision", revision)
+    allowed = ("get", "delete") if revision is None else ("get",)
+    if op not in allowed or (value, lease, ignore_value, ignore_lease) != (None,) * 4:
         raise InvalidCommand(f"a transaction has no operation {op!r:.40} with these arguments")
     # The range that starts just after the longest key, or that holds only it, needs one more byte.
     bounds = [key] if end is None else [key, end]

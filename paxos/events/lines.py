@@ -365,6 +365,9 @@ _is_operation: Final = _object(
     value=lambda one: _is_value(one) or _is_binary(one),
     end=_is_key,
     lease=_is_text,
+    revision=_is_int,
+    ignore_value=_is_bool,
+    ignore_lease=_is_bool,
 )
 _is_txn: Final = _object(
     {

@@ -16,7 +16,7 @@ from paxos.storage._checkpoints import (
     read_checkpoint,
 )
 from paxos.storage._fields import BadRecord, UnknownRecord, unsupported_at
-from paxos.storage._version4 import needs_version_4, versioned
+from paxos.storage._version_tags import version_tag, versioned
 from paxos.storage.records import Entry, FormatRecord, IncarnationRecord, decode_line, encode_line
 from paxos.storage.recovery import Replay
 
@@ -30,7 +30,7 @@ def encode_record(
     """Encode a record. Only a checkpoint includes the owner and its count of starts."""
     if isinstance(record, Checkpoint):
         return encode_checkpoint(
-            CheckpointRecord(number, _SEGMENT, owner, incarnation, record, needs_version_4(record))
+            CheckpointRecord(number, _SEGMENT, owner, incarnation, record, version_tag(record))
         )
     entry = record if isinstance(record, IncarnationRecord) else versioned(record)
     return encode_line(number, entry)

@@ -23,7 +23,7 @@ from paxos.storage._fields import (
     read_text,
     unsupported_at,
 )
-from paxos.storage._format import NEWEST_VERSION, decode_format, format_fields
+from paxos.storage._format import decode_format, format_fields
 from paxos.storage.files import Files
 from paxos.storage.records import BadRecord, FormatRecord, UnknownRecord
 
@@ -51,7 +51,7 @@ class CheckpointRecord:
         segment: the name of the segment that begins with this checkpoint. If segment 3 is copied
             to the name of segment 9, this field still names segment 3, and recovery reports damage.
             Without the field, recovery would take the old checkpoint for the node's latest state.
-        is_version_4: whether release 0.3.0 must refuse this checkpoint.
+        version_tag: the version that the content needs, if it is above that of ``format``.
     """
 
     number: int
@@ -59,7 +59,7 @@ class CheckpointRecord:
     format: FormatRecord
     incarnation: int
     checkpoint: Checkpoint
-    is_version_4: bool = False
+    version_tag: int | None = None
 
 
 def need_removal(files: Files) -> RemovingFiles:
@@ -164,7 +164,7 @@ def _decode(line: bytes) -> CheckpointRecord:
 def _encode_head(record: CheckpointRecord) -> bytes:
     """Encode all fields before the store, without the closing brace."""
     state = record.checkpoint
-    version = {"version": NEWEST_VERSION} if record.is_version_4 else {}
+    version = {"version": record.version_tag} if record.version_tag else {}
     fields = {
         "kind": "checkpoint",
         "slot": state.slot,
@@ -200,8 +200,9 @@ def _decode_head(head: bytes, number: int, store: str) -> CheckpointRecord:
         tuple(_decode_accepted(_object(one, "accepted proposal")) for one in accepted),
     )
     segment, incarnation = read_text(fields, "segment"), read_integer(fields, "incarnation", 0)
-    is_version_4 = fields["format"]["version"] == NEWEST_VERSION
-    return CheckpointRecord(number, segment, first, incarnation, state, is_version_4)
+    version = fields["format"]["version"]
+    tag = version if version > format_fields(first)["version"] else None
+    return CheckpointRecord(number, segment, first, incarnation, state, tag)
 
 
 def _decode_accepted(fields: dict[str, Any]) -> tuple[int, Proposal]:

@@ -21,8 +21,8 @@ VERSION: Final = 2
 """The newest format version of a single-decree disk. This program also reads version 1."""
 _MULTI_VERSION: Final = 3
 """The format version of a Multi-Paxos disk, whose promise holds for all slots."""
-NEWEST_VERSION: Final = 4
-"""The version of a checkpoint with transactions, leases or binary data (see ``_version4``)."""
+NEWEST_VERSION: Final = 5
+"""The highest version that the content of a checkpoint can need (see ``_version_tags``)."""
 
 IDENTITY_DIGIT_COUNT: Final = 16
 """The number of hexadecimal digits in a cluster identity."""

@@ -38,7 +38,7 @@ from paxos.storage._format import VERSION as VERSION  # noqa: PLC0414
 from paxos.storage._format import FormatRecord as FormatRecord  # noqa: PLC0414
 from paxos.storage._format import decode_format, format_fields
 from paxos.storage._format import derived_identity as derived_identity  # noqa: PLC0414
-from paxos.storage._version4 import AcceptorRecordV4
+from paxos.storage._version_tags import TAGGED_KINDS, AcceptorRecordV4, AcceptorRecordV5
 
 _LONG_BYTES: Final = 1024
 
@@ -195,7 +195,7 @@ def _encode(entry: Entry) -> bytes:
             fields = {"kind": "sealed", "next": entry.next}
         case AcceptorRecord():
             fields = {
-                "kind": "acceptor_v4" if isinstance(entry, AcceptorRecordV4) else "acceptor",
+                "kind": TAGGED_KINDS.get(type(entry), "acceptor"),
                 "instance": entry.instance,
                 "promised": str(entry.promised),
                 "accepted": None,
@@ -259,6 +259,7 @@ _DECODERS: Final[dict[str, Callable[[dict[str, Any]], Entry]]] = {
     "incarnation": lambda fields: IncarnationRecord(read_integer(fields, "incarnation", 1)),
     "acceptor": _decode_acceptor,
     "acceptor_v4": lambda fields: _decode_acceptor(fields, AcceptorRecordV4),
+    "acceptor_v5": lambda fields: _decode_acceptor(fields, AcceptorRecordV5),
     "round": lambda fields: RoundRecord(
         read_integer(fields, "instance", 1), read_integer(fields, "round", 0)
     ),

@@ -14,7 +14,7 @@ from paxos.storage._checkpoints import (
     remove_segments,
 )
 from paxos.storage._segment_names import segment_indexes
-from paxos.storage._version4 import needs_version_4, versioned
+from paxos.storage._version_tags import version_tag, versioned
 from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageError, StorageFailed
 from paxos.storage.files import Files
 from paxos.storage.formatting import format_directory as format_directory  # noqa: PLC0414 - programs find it here, too
@@ -116,7 +116,7 @@ class Storage:
             raise ValueError(f"{self._files}: only a Multi-Paxos disk can hold a checkpoint")
         number, name = self._record_count + 1, segment_name(self._index + 1)
         entry = CheckpointRecord(
-            number, name, self._format, self._incarnation, record, needs_version_4(record)
+            number, name, self._format, self._incarnation, record, version_tag(record)
         )
         self._once(self._compact, name, encode_checkpoint(entry))
         return number

@@ -93,7 +93,8 @@ function branchText(operations, data, equals) {
   const one = mainOperation(operations);
   const value = "value" in one ? equals + data(one.value) : "";
   const lease = "lease" in one ? words.withLease(one.lease) : "";
-  return `${one.op} ${rangeText(one, data)}${value}${lease}${more(operations)}`;
+  const revision = "revision" in one ? words.atRevision(one.revision) : "";
+  return `${one.op} ${rangeText(one, data)}${value}${lease}${revision}${more(operations)}`;
 }
 
 /** @param {any} comparison @param {any} ownKey @param {Format} data */

@@ -82,6 +82,8 @@ export const commandWords = {
   listLeases: "list the leases",
   /** @param {string} lease */
   withLease: (lease) => ` with lease ${lease}`,
+  /** @param {number} revision */
+  atRevision: (revision) => ` at revision ${revision}`,
   /** @param {string} action @param {string} condition @param {string | null} otherwise */
   conditional: (action, condition, otherwise) => `${action} if ${condition}${otherwise === null ? "" : `, else ${otherwise}`}`,
   nothing: "do nothing",

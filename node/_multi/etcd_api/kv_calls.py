@@ -43,6 +43,17 @@ _TRY_ANOTHER_NODE: Final = "there is no connection available"
 """The client takes this to mean that its write was not sent, and tries its next endpoint."""
 _REFUSALS: Final = {
     # Each status has a code, a text, and possibly an explanation of etcd's text.
+    Status.NO_KEY: (_Code.INVALID_ARGUMENT, "etcdserver: key not found", ""),
+    Status.FUTURE_REVISION: (
+        _Code.OUT_OF_RANGE,
+        "etcdserver: mvcc: required revision is a future revision",
+        "",
+    ),
+    Status.COMPACTED: (
+        _Code.OUT_OF_RANGE,
+        "etcdserver: mvcc: required revision has been compacted",
+        "a node keeps only recent revisions, and only in memory; read the current one",
+    ),
     Status.NO_LEASE: (_Code.NOT_FOUND, "etcdserver: requested lease not found", ""),
     Status.LEASE_EXISTS: (_Code.FAILED_PRECONDITION, "etcdserver: lease already exists", ""),
     Status.TOO_MANY_LEASES: (

@@ -10,8 +10,6 @@ so it can still open the disks of a cluster that gets only the requests that it 
 from collections.abc import Iterable
 from typing import Final
 
-from google.protobuf.message import Message
-
 from node._multi.etcd_api.kv_calls import Unsupported, check_known_fields
 from node._multi.etcd_api.text_bounds import first_key_from, text_prefix
 from node.wire import _kv_pb2 as wire
@@ -31,11 +29,6 @@ Part = wire.RangeRequest | wire.PutRequest | wire.DeleteRangeRequest
 Request = Part | wire.TxnRequest
 
 
-_REFUSED_FIELDS: Final[dict[type[Message], dict[str, str]]] = {
-    wire.PutRequest: {"ignore_lease": "send the lease", "ignore_value": "send the value"},
-    wire.AlarmRequest: {"action": "the store has no alarms"},
-    wire.Compare: {"range_end": "compare one key"},
-}
 _COMPARED: Final = {
     # Each pair is (the ``Compare`` field with the expected value, the ``Entry`` field to compare).
     wire.Compare.VERSION: ("version", "version"),
@@ -52,18 +45,10 @@ _RELATIONS: Final = {
 }
 
 
-def check_fields(request: Message) -> None:
-    """Raise :class:`Unsupported` if a message sets an unknown or refused field."""
-    check_known_fields(request)
-    for name, hint in _REFUSED_FIELDS.get(type(request), {}).items():
-        if getattr(request, name):
-            raise Unsupported(f"{request.DESCRIPTOR.name}.{name} is not supported; {hint}")
-
-
 def range_command(request: wire.RangeRequest) -> Command:
     """Return the command for a read. A ``range`` may find more keys than were asked for."""
     get = _operation(request)
-    if get.end is None:
+    if get.end is None or get.revision:
         return _simple_command(get) or _txn_command(Txn(then=(get,)))
     # The bounds of a ``range`` are text, so other bounds are rounded outwards.
     first = text_prefix(request.key[:MAX_KEY_BYTES]) or "\0"
@@ -86,19 +71,17 @@ def delete_command(request: wire.DeleteRangeRequest) -> Command:
 def txn_command(request: wire.TxnRequest) -> Command:
     """Return the command for a transaction."""
     for message in (request, *request.compare, *request.success, *request.failure):
-        check_fields(message)
+        check_known_fields(message)
     then, otherwise = branches(request)
     txn = Txn(
         tuple(map(_comparison, request.compare)),
         tuple(map(_operation, then)),
         tuple(map(_operation, otherwise)),
     )
-    # Whether a revision is the current one is known only after the writes.
-    reads = (one for one in then + otherwise if isinstance(one, wire.RangeRequest))
-    if txn.may_write and any(one.revision > 0 for one in reads):
+    if txn.names_revision and txn.may_write:
         raise Unsupported(
             "RangeRequest.revision is not supported in a transaction that writes; "
-            "the store keeps no old revisions"
+            "send that read by itself"
         )
     return _cas_command(txn) or _txn_command(txn)
 
@@ -136,15 +119,26 @@ def _parts(operations: Iterable[wire.RequestOp]) -> list[Part]:
 
 
 def _put(request: wire.PutRequest) -> Operation:
-    check_fields(request)
-    lease = _lease_name(request.lease) or None
-    return Operation("put", _key(request.key), data_of(request.value), None, lease)
+    check_known_fields(request)
+    key = _key(request.key)
+    if request.ignore_value and request.value:
+        raise InvalidCommand("etcdserver: value is provided")
+    if request.ignore_lease and request.lease:
+        raise InvalidCommand("etcdserver: lease is provided")
+    return Operation(
+        "put",
+        key,
+        None if request.ignore_value else data_of(request.value),
+        lease=_lease_name(request.lease) or None,
+        ignore_value=request.ignore_value or None,
+        ignore_lease=request.ignore_lease or None,
+    )
 
 
 def _operation(request: Part) -> Operation:
     if isinstance(request, wire.PutRequest):
         return _put(request)
-    check_fields(request)
+    check_known_fields(request)
     key, end = bounds(request)
     if isinstance(request, wire.DeleteRangeRequest):
         return Operation("delete", key, end=end)
@@ -152,10 +146,13 @@ def _operation(request: Part) -> Operation:
         raise Unsupported(f"sort order {request.sort_order} is not supported")
     if request.sort_target not in wire.RangeRequest.SortTarget.values():
         raise Unsupported(f"sort target {request.sort_target} is not supported")
-    return Operation("get", key, end=end)
+    revision = min(request.revision, MAX_NUMBER) if request.revision > 0 else None
+    return Operation("get", key, end=end, revision=revision)
 
 
 def _comparison(compare: wire.Compare) -> Comparison:
+    if compare.range_end:
+        raise Unsupported("Compare.range_end is not supported; compare one key")
     if compare.result not in _RELATIONS or compare.target not in _COMPARED:
         raise Unsupported(
             f"a comparison with result {compare.result} and target {compare.target} "
@@ -178,8 +175,8 @@ def _comparison(compare: wire.Compare) -> Comparison:
 
 def _simple_command(operation: Operation) -> Command | None:
     """Return the ``get``, ``put`` or ``delete`` for an operation on one key and on text only."""
-    op, key, value, end, lease = operation
-    if isinstance(key, bytes) or isinstance(value, bytes) or end or lease:
+    op, key, value, *options = operation
+    if isinstance(key, bytes) or isinstance(value, bytes) or any(options):
         return None
     return Command("", 0, op, key, value)
 

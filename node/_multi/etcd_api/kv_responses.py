@@ -7,7 +7,7 @@ import grpc
 from google.protobuf.message import Message
 
 from node._multi.etcd_api import kv_names
-from node._multi.etcd_api.kv_calls import CallError, Unsupported
+from node._multi.etcd_api.kv_calls import CallError
 from node._multi.etcd_api.kv_codec import Part, Request, bounds, branches
 from node.wire import _kv_pb2 as wire
 from paxos._multi.commands import WRITES, Command, Entry, Found, Result, Status
@@ -123,24 +123,12 @@ def _part_response(
     if found is None and (isinstance(request, wire.RangeRequest) or request.prev_kv):
         raise reply_lost(result, _REPEATED)
     if isinstance(request, wire.RangeRequest):
-        _check_revision(request.revision, result.revision)
         return _range_response(request, found or (), header)
     previous = [key_value(*pair) for pair in found or ()] if request.prev_kv else []
     if isinstance(request, wire.PutRequest):
         return wire.PutResponse(header=header, prev_kv=previous[0] if previous else None)
     deleted_count = _deleted_count(found, result)
     return wire.DeleteRangeResponse(header=header, deleted=deleted_count, prev_kvs=previous)
-
-
-def _check_revision(wanted: int, current: int) -> None:
-    if wanted > current:
-        text = "etcdserver: mvcc: required revision is a future revision"
-        raise CallError(grpc.StatusCode.OUT_OF_RANGE, text)
-    if 0 < wanted < current:
-        raise Unsupported(
-            f"RangeRequest.revision is not supported below the current revision, {current}; "
-            "the store keeps no old revisions"
-        )
 
 
 def _range_response(

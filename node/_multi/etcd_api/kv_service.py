@@ -7,7 +7,14 @@ import grpc
 from google.protobuf.message import Message
 
 from node._multi.etcd_api import kv_codec, kv_names, kv_responses
-from node._multi.etcd_api.kv_calls import Context, Submitter, Unsupported, abort, unary_handler
+from node._multi.etcd_api.kv_calls import (
+    Context,
+    Submitter,
+    Unsupported,
+    abort,
+    check_known_fields,
+    unary_handler,
+)
 from node._multi.etcd_api.reply_budget import Guard, ReplyBudget
 from node.rpc._etcd_refusal import ETCD_PACKAGES
 from node.wire import _kv_pb2 as wire
@@ -19,6 +26,9 @@ DEFAULT_TIMEOUT_S: Final = 30.0
 """The timeout of calls without a deadline, which would otherwise pile up if there is no quorum."""
 VERSION: Final = "3.4.0-paxos-lab"
 """What ``Status`` reports. Clients parse it as the version of etcd's API."""
+
+_LIST_ALARMS: Final = 0
+_CLEAR_ALARM: Final = 2
 
 _Request = TypeVar("_Request", bound=kv_codec.Request)
 
@@ -78,7 +88,7 @@ class KvService(grpc.GenericRpcHandler):
         return unary_handler(request_class, respond)
 
     async def _status(self, request: wire.StatusRequest, _context: Context) -> Message:
-        kv_codec.check_fields(request)
+        check_known_fields(request)
         replica = self._driver.replica
         store, highest = replica.learner.store, replica.elector.highest
         # etcdctl divides by the size.
@@ -95,11 +105,15 @@ class KvService(grpc.GenericRpcHandler):
         )
 
     async def _alarm(self, request: wire.AlarmRequest, _context: Context) -> Message:
-        kv_codec.check_fields(request)
+        check_known_fields(request)
+        if request.action not in (_LIST_ALARMS, _CLEAR_ALARM):
+            raise Unsupported(
+                f"AlarmRequest.action {request.action} is not supported; the store has no alarms"
+            )
         return wire.AlarmResponse(header=self._header(self._driver.replica.learner.store.revision))
 
     async def _member_list(self, request: wire.MemberListRequest, _context: Context) -> Message:
-        kv_codec.check_fields(request)
+        check_known_fields(request)
         response = wire.MemberListResponse(header=self._header(0))
         for member in self._driver.replica.context.members:
             # A node serves peers and clients on the same port.

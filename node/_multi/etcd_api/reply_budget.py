@@ -93,7 +93,8 @@ class ReplyBudget:
             async with self._guard():
                 await self._admit(reserved_bytes, range_count, running, context)
             result, response = await respond()
-        # The reply is larger than its estimate if the store has grown.
+        # The reply is larger than its estimate if the store has grown, or was larger at the
+        # revision that was read.
         if (extra_bytes := _counted(response.ByteSize()) - reserved_bytes) > 0:
             # Waiting would keep the reply in memory.
             if self._reserved_bytes <= MAX_REPLY_BYTES:

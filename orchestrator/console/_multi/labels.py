@@ -22,6 +22,9 @@ _DISK_CHARS: Final = 4
 _REFUSALS: Final = {
     "store_full": "refused, the store is full",
     "too_many_sessions": "refused, the store has no room for another session",
+    "no_key": "refused, the key does not exist",
+    "future_revision": "refused, the revision does not exist yet",
+    "compacted": "refused, the revision is no longer kept",
     "no_lease": "refused, the lease does not exist",
     "lease_exists": "refused, the lease already exists",
     "too_many_leases": "refused, the store has no room for another lease",

@@ -66,6 +66,11 @@ def content_of(command: Line) -> Content:
     )
 
 
+def operations_run(command: Line, result: Line) -> list[Line]:
+    """Return the branch of a transaction that has run, or nothing for another command."""
+    return list(command.get("txn", {}).get(_BRANCHES.get(result["status"]), ()))
+
+
 def _txn_content(txn: Line) -> Hashable:
     def field(name: str, given: Data | int | None) -> Hashable:
         if not isinstance(given, str | dict):
@@ -136,7 +141,7 @@ class Call:
             return False
         if command["op"] in KEY_WRITES:
             return result["status"] == "ok" and ("value" in command or result["found"])
-        branch = command.get("txn", {}).get(_BRANCHES.get(result["status"]), ())
+        branch = operations_run(command, result)
         return "deleted_count" in result or any(one["op"] == "put" for one in branch)
 
 

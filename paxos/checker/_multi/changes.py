@@ -1,4 +1,4 @@
-"""The model's record of the store's recent changes, with which watch replies are compared."""
+"""The model's record of the store's recent changes, for checking watches and reads of the past."""
 
 from collections import deque
 from collections.abc import Iterator, Sequence
@@ -6,7 +6,8 @@ from itertools import islice
 from typing import Any, Final, NamedTuple, Self
 
 from paxos.checker._multi.data import Data, Key, Range, bytes_of, data_of, key_of
-from paxos.checker._multi.model import BYTES_PER_KEY, Change
+from paxos.checker._multi.model import BYTES_PER_KEY, Change, Replaced
+from paxos.events import Line
 
 MAX_REVISION_COUNT: Final = 10_000
 MAX_BYTES: Final = 16 << 20
@@ -21,11 +22,13 @@ class Row(NamedTuple):
     Attributes:
         fields: the revision, the key and the new entry, as a reply's digest covers them.
         previous: the revision in which the key was last written before, or 0 if it was missing.
+        old: the entry of that revision. A ``start.json`` of release 0.4.0 lacks it.
     """
 
     fields: list[Any]
     previous: int
     size: int
+    old: Line | None = None
 
 
 class SavedChanges(NamedTuple):
@@ -41,9 +44,10 @@ class SavedChanges(NamedTuple):
         """Return the value of this JSON. Raise ``ValueError`` or the like if it is damaged."""
         last, known_after, revisions, older = data
 
-        def row(fields: Any, previous: Any, size: Any) -> Row:
+        def row(fields: Any, previous: Any, size: Any, old: Any = None) -> Row:
             revision, key, *entry = fields
-            return Row([int(revision), data_of(key_of(key)), *entry], int(previous), int(size))
+            fields = [int(revision), data_of(key_of(key)), *entry]
+            return Row(fields, int(previous), int(size), None if old is None else dict(old))
 
         return cls(
             int(last),
@@ -81,8 +85,9 @@ class Changes:
         rows = []
         for key, old, new in changes:
             size = BYTES_PER_KEY + len(key) + (len(key_of(new["value"])) if new else 0)
+            size += len(key_of(old["value"])) if old else 0
             fields = [self.last, data_of(key), *(new.values() if new else ())]
-            rows.append(Row(fields, old["modified"] if old else 0, size))
+            rows.append(Row(fields, old["modified"] if old else 0, size, old))
             self._byte_count += size
         self._revisions.append(rows)
         self._trim(MAX_BYTES)
@@ -100,6 +105,17 @@ class Changes:
         latest = list(islice(reversed(self._revisions), count))
         for rows in reversed(latest[max(0, self.last - through) :]):
             yield from (row for row in rows if key_of(row.fields[1]) in keys)
+
+    def replaced_since(self, keys: Range, revision: int) -> Replaced | None:
+        """Return the entries at a revision of the keys that have changed since, if all are known."""
+        if revision < self.known_after or self.older_change(keys, revision):
+            return None
+        replaced: Replaced = {}
+        for row in self.rows(keys, revision, self.last):
+            if row.previous and row.old is None:
+                return None
+            replaced.setdefault(key_of(row.fields[1]), row.old)
+        return replaced
 
     def older_change(self, keys: Range, since: int) -> tuple[int, Key] | None:
         """Return the revision and key of a change above ``since`` and below :attr:`first`."""

@@ -12,10 +12,14 @@ _FIELDS: Final = (
     *("session", "number", "op", "key", "value", "compare", "expected", "end"),
     *("txn", "lease", "ttl_s"),
 )
+_OF_OPERATION: Final = (
+    *("op", "key", "value", "end", "lease"),
+    *("revision", "ignore_value", "ignore_lease"),
+)
 TXN_FIELDS: Final = {
     "comparisons": ("key", "field", "relation", "expected"),
-    "then": ("op", "key", "value", "end", "lease"),
-    "otherwise": ("op", "key", "value", "end", "lease"),
+    "then": _OF_OPERATION,
+    "otherwise": _OF_OPERATION,
 }
 _REQUIRED: Final = {
     "put": ("value",),
@@ -88,10 +92,14 @@ def _can_run_txn(command: Line) -> bool:
     return all(map(_can_compare, txn["comparisons"])) and all(
         one["op"] in allowed
         and is_in_full(one["key"])
-        and (one["op"] != "put" or ("end" not in one and is_in_full(one.get("value"))))
+        and (one["op"] != "put" or _can_put(one))
         and _is_lease(one.get("lease", ""))
         for one in (*txn["then"], *txn["otherwise"])
     )
+
+
+def _can_put(put: Line) -> bool:
+    return "end" not in put and bool(put.get("ignore_value") or is_in_full(put.get("value")))
 
 
 def _can_compare(comparison: Line) -> bool:

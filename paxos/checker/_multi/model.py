@@ -5,7 +5,7 @@ Commands and results have the form that they have in the event log.
 
 import json
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Final, NamedTuple, Self
 
 from paxos.checker._multi.commands import RELATIONS, WRITES
@@ -37,6 +37,9 @@ _NO_ENTRY: Final[Line] = {"value": None, "created": 0, "modified": 0, "version":
 _SESSION_FIELDS: Final = {"number": int, "status": str, "revision": int, "found": bool}
 _OPTIONAL_SESSION_FIELDS: Final = {"deleted_count": int, "lease": str}
 _ENTRY_NUMBERS: Final = {"created": int, "modified": int, "version": int}
+
+Replaced = dict[Key, Line | None]
+"""Former entries. ``None`` means that the key was missing."""
 
 
 class Change(NamedTuple):
@@ -80,6 +83,8 @@ class Model:
         disks: the admitted disk of each node that has one.
         entries: each key's value, version, revisions of creation and last change, and any lease.
         changes: what the latest revision changed, if this model made it.
+        replaced_since: returns the entry at a revision of each key in a range that has changed
+            since, or ``None`` if that is unknown. The model itself keeps no history.
     """
 
     def __init__(self, limits: Mapping[str, int] | None = None) -> None:
@@ -90,6 +95,7 @@ class Model:
         self.entries: dict[Key, Line] = {}
         self.leases: dict[str, Lease] = {}
         self.changes: list[Change] = []
+        self.replaced_since: Callable[[Range, int], Replaced | None] = lambda _keys, _at: None
         self._stamp = 0
         self._attached: defaultdict[str, set[Key]] = defaultdict(set)
         self._last_writes: dict[str, Line] = {}
@@ -262,14 +268,20 @@ class Model:
     def _transact(self, txn: Line) -> Line:
         holds = all(map(self._holds, txn["comparisons"]))
         operations = txn["then" if holds else "otherwise"]
-        if any(one["lease"] not in self.leases for one in operations if "lease" in one):
-            return self._result("no_lease")
+        if refusal := next(filter(None, map(self._refusal, operations)), None):
+            return self._result(refusal)
         changes, parts = [], []
         for one in operations:
             keys = self._find(Range(one))
-            parts.append(self._rows(keys))
+            rows = self._old_rows(one, keys) if one.get("revision") else self._rows(keys)
+            if rows is None:
+                return self._result("compacted")
+            parts.append(rows)
             if one["op"] == "put":
-                changes.append(self._put(key_of(one["key"]), one["value"], one.get("lease")))
+                old = self.entries.get(key := key_of(one["key"]), _NO_ENTRY)
+                value = (old if one.get("ignore_value") else one)["value"]
+                lease = (old if one.get("ignore_lease") else one).get("lease")
+                changes.append(self._put(key, value, lease))
             elif one["op"] == "delete":
                 changes += [self._replace(key, None) for key in keys]
         if not self._commit(changes):
@@ -280,6 +292,24 @@ class Model:
         if deleted_count := sum(one.new is None for one in changes):
             result["deleted_count"] = deleted_count
         return result
+
+    def _refusal(self, operation: Line) -> str | None:
+        needs_key = operation.get("ignore_value") or operation.get("ignore_lease")
+        if needs_key and key_of(operation["key"]) not in self.entries:
+            return "no_key"
+        if "lease" in operation and operation["lease"] not in self.leases:
+            return "no_lease"
+        return "future_revision" if operation.get("revision", 0) > self.revision else None
+
+    def _old_rows(self, get: Line, current: list[Key]) -> list[list[object]] | None:
+        """Return what a read finds at its revision, or ``None`` if that is unknown."""
+        is_old = get["revision"] < self.revision
+        replaced = self.replaced_since(Range(get), get["revision"]) if is_old else {}
+        if replaced is None:
+            return None
+        entries = {key: self.entries[key] for key in current} | replaced
+        keys = sorted(entries, key=bytes_of)
+        return [[data_of(key), *entry.values()] for key in keys if (entry := entries[key])]
 
     def _holds(self, comparison: Line) -> bool:
         entry = self.entries.get(key_of(comparison["key"]), _NO_ENTRY)

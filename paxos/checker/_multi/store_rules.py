@@ -5,7 +5,15 @@ from collections.abc import Hashable, Iterable
 from functools import cached_property
 from typing import Final
 
-from paxos.checker._multi.calls import Call, CallLog, Content, Name, content_of, name_of
+from paxos.checker._multi.calls import (
+    Call,
+    CallLog,
+    Content,
+    Name,
+    content_of,
+    name_of,
+    operations_run,
+)
 from paxos.checker._multi.changes import Changes, SavedChanges
 from paxos.checker._multi.commands import OF_LEASES, WRITES, can_run
 from paxos.checker._multi.data import Range, sha256, shortened
@@ -69,6 +77,7 @@ class StoreRules:
             self.changes = Changes(
                 saved if saved.last == revision else SavedChanges(revision, revision)
             )
+        self._model.replaced_since = self.changes.replaced_since
         self._first = slot, store, self._model.revision
         self.__dict__.pop("_first_model", None)
         self._reruns = Reruns(slot, store, self._log_facts.limits)
@@ -312,6 +321,16 @@ class StoreRules:
             and (saved := self._model.repeated_result(*name)) is not None
         ):
             allowed.append((self._writes.get(name, (None,))[0], saved))
+        # The nodes' histories differ in length, so each node may refuse to read an old revision.
+        is_too_old = any(result["status"] == "compacted" for _, result in allowed)
+        allowed += [
+            (
+                content_of(one),
+                {"status": "compacted", "revision": result["revision"], "found": False},
+            )
+            for one, result in (results or {}).get(name, ())
+            if answer["status"] == "compacted" and _reads_old_revision(one, result)
+        ]
         matching = [content for content, result in allowed if result == given]
         for call in calls:
             call.fits = call.content in matching or (None in matching and not self._is_new(call))
@@ -327,7 +346,7 @@ class StoreRules:
         listed = next((one for one in commands if name_of(one) == name), None)
         # Even without the model, a first answer must be for a command of the slot.
         may_be_right = opened is None or listed is not None or _is_saved(answer)
-        if not has_model and not matching and may_be_right:
+        if (is_too_old or not has_model) and not matching and may_be_right:
             tally.skipped["L3", ANSWERS] += 1
             for call in wrong:
                 call.fits = None
@@ -387,6 +406,11 @@ class StoreRules:
 def _is_saved(result: Line) -> bool:
     """Return whether a result comes from a session, and not from running the command."""
     return bool(result.get("repeated")) or result["status"] == "superseded"
+
+
+def _reads_old_revision(command: Line, result: Line) -> bool:
+    operations = operations_run(command, result)
+    return any(0 < one.get("revision", 0) < result["revision"] for one in operations)
 
 
 def _ran_again(line: Line, repeat: Repeat) -> str:

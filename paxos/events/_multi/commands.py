@@ -68,6 +68,7 @@ def _branch_text(operations: list[Line], data: Format, equals: str) -> str:
     text = f"{one['op']} {range_text(one, data)}"
     text += f"{equals}{data(one['value'])}" if "value" in one else ""
     text += f" with lease {one['lease']}" if "lease" in one else ""
+    text += f" at revision {one['revision']}" if "revision" in one else ""
     return text if len(operations) == 1 else f"{text} (+{len(operations) - 1})"
 
 

@@ -51,8 +51,10 @@ def _describe_txn(txn: Txn) -> str:
 
 
 def _operation(operation: Operation) -> str:
-    op, key, value, end, lease = operation
+    op, key, value, end, lease, revision, ignore_value, ignore_lease = operation
     text = f"{op} {_range(key, end)}" + ("" if value is None else f" = {_shown(value)}")
+    text += f" at revision {revision}" if revision else ""
+    text += " (same value)" * bool(ignore_value) + " (same lease)" * bool(ignore_lease)
     return f"{text} with lease {lease}" if lease else text
 
 

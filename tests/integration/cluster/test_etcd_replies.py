@@ -32,6 +32,9 @@ LIMIT_S = 300
 def comparable(response):
     """Return a response without what identifies the server or depends on time or on chance."""
     response.header.CopyFrom(wire.ResponseHeader(revision=response.header.revision))
+    if isinstance(response, wire.AlarmResponse):
+        # etcd 3.4 gives no revision here, and a node gives its own, which may be behind.
+        response.ClearField("header")
     if isinstance(response, streams.LeaseLeasesResponse):
         response.leases.sort(key=lambda lease: lease.id)
     if isinstance(response, streams.LeaseTimeToLiveResponse):
@@ -134,6 +137,6 @@ def test_random_requests_get_the_replies_of_etcd(folder):
         for seed in SEEDS:
             with contextlib.ExitStack() as watches:
                 comparison.run(Requests(seed), watches)
-    # Nine methods, both branches of a transaction, five errors, and the events.
-    assert len(comparison.seen) == 16, comparison.seen
+    # Ten methods, both branches of a transaction, nine errors, and the events.
+    assert len(comparison.seen) == 21, comparison.seen
     assert comparison.seen["event"] > 50 * len(SEEDS)

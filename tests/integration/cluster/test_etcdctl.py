@@ -83,6 +83,10 @@ COMMANDS = [
     f"get k {LONGEST_KEY}x --print-value-only",
     f"get {LONGEST_KEY}x --from-key",
     "alarm list",
+    "alarm disarm",
+    "get '' --prefix --rev 5 -w json",
+    "put fruit --ignore-value --prev-kv",
+    "put fruit plum --ignore-lease",
     "put '' value",
     "get ''",
     "del ''",
@@ -132,7 +136,6 @@ def test_output_and_exit_codes_equal_those_of_etcd(folder, endpoints):
 @pytest.mark.parametrize(
     ("command", "words"),
     [
-        ("get fruit --rev 1", "RangeRequest.revision is not supported"),
         ("user list", "Auth/UserList is not supported"),
         ("member remove 1", "Cluster/MemberRemove is not supported"),
         ("compact 2", "KV/Compact is not supported"),

@@ -15,8 +15,14 @@ from orchestrator.backends._multi import kv_client
 from paxos._multi.commands import Command, Status, decode_batch, encode_batch
 from paxos._multi.data import MAX_KEY_BYTES, MAX_NUMBER, MAX_VALUE_BYTES
 from paxos._multi.effects import LinkChanged, Received, Requested
+from paxos._multi.history import History
 from paxos._multi.keys import entry_bytes
-from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_OPEN_CALL_COUNT, MAX_STORE_BYTES
+from paxos._multi.limits import (
+    MAX_CLIENT_SESSION_COUNT,
+    MAX_OPEN_CALL_COUNT,
+    MAX_STORE_BYTES,
+    Limits,
+)
 from paxos._multi.messages import Prepare
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.protocol import Ballot
@@ -299,11 +305,15 @@ class TestTransactions:
         assert error.code() == Code.NOT_FOUND
         assert error.details() == "etcdserver: requested lease not found"
 
-    def test_only_the_current_revision_can_be_read(self, kv):
+    def test_revision_can_be_read_while_the_history_holds_it(self, kv, driver):
+        driver.store.history = History(Limits(history_revision_count=1), 1)
         kv(PUT_K)
-        assert keys(kv(Range(key=b"k", revision=2))) == "k"
-        assert "no old revisions" in kv.error(Range(key=b"k", revision=1)).details()
-        assert kv.error(Range(key=b"k", revision=3)).code() == Code.OUT_OF_RANGE
+        kv(DELETE_ALL)
+        assert [keys(kv(Range(key=b"k", revision=one))) for one in (2, 3)] == ["k", ""]
+        for revision, words in (1, "has been compacted"), (2**63 - 1, "is a future revision"):
+            error = kv.error(Range(key=b"k", revision=revision))
+            assert error.code() == Code.OUT_OF_RANGE
+            assert error.details() == f"etcdserver: mvcc: required revision {words}"
 
     @pytest.mark.parametrize(
         ("build", "limit", "words"),
@@ -344,11 +354,9 @@ class TestRefusals:
         nested = txn(then=[])
         nested.success.add(request_txn=txn())
         cases = [
-            (txn(otherwise=[Range(key=b"k", revision=1)]), "no old revisions"),
+            (txn(otherwise=[Range(key=b"k", revision=1)]), "a transaction that writes"),
             (Range(key=b"k", sort_order=9), "sort order 9"),
             (Range(key=b"k", sort_target=9), "sort target 9"),
-            (Put(key=b"k", ignore_lease=True), "ignore_lease"),
-            (Put(key=b"k", ignore_value=True), "ignore_value"),
             (wire.AlarmRequest(action=1), "no alarms"),
             (nested, "nested transactions"),
             (txn(result=9), "result 9"),

@@ -31,8 +31,11 @@ class Requests:
         grant = streams.LeaseGrantRequest(id=lease, ttl=self._pick([TTL_S, TTL_S, 2**40]))
         ask = streams.LeaseTimeToLiveRequest(id=lease, keys=self._chance(0.7))
         weighted = [
-            (8, kv_names.PUT, self._put(), wire.PutResponse),
+            (8, kv_names.PUT, self._lone_put(), wire.PutResponse),
             (6, kv_names.RANGE, self._range(), wire.RangeResponse),
+            (3, kv_names.RANGE, self._old_range(), wire.RangeResponse),
+            (2, kv_names.TXN, self._old_ranges(), wire.TxnResponse),
+            (1, kv_names.ALARM, wire.AlarmRequest(action=2, alarm=1), wire.AlarmResponse),
             (2, kv_names.DELETE_RANGE, self._delete(), wire.DeleteRangeResponse),
             (10, kv_names.TXN, self._txn(), wire.TxnResponse),
             (2, kv_names.TXN, self._compare_and_swap(), wire.TxnResponse),
@@ -69,7 +72,29 @@ class Requests:
     def _put(self):
         lease = self._pick(LEASES) if self._chance(0.3) else 0
         value = self._pick(VALUES)
-        return wire.PutRequest(key=self._key(), value=value, lease=lease, prev_kv=self._chance(0.5))
+        put = wire.PutRequest(key=self._key(), value=value, lease=lease, prev_kv=self._chance(0.5))
+        if self._chance(0.15):
+            put.ignore_value, put.value = True, b"x" * self._chance(0.1)
+        if self._chance(0.15):
+            put.ignore_lease, put.lease = True, int(self._chance(0.1))
+        return put
+
+    def _lone_put(self):
+        put = self._put()
+        if put.ignore_value:
+            # If the key and the lease are both missing, etcd names the key only in a transaction.
+            put.lease = 0
+        return put
+
+    def _old_range(self):
+        request, anywhere = self._range(), self.random.randint(0, self.revision)
+        request.revision = self._pick([self._recent(), anywhere] * 4 + [self.revision + 1])
+        return request
+
+    def _old_ranges(self):
+        reads = [{"request_range": self._old_range()} for _ in range(5)]
+        compare = [self._comparison(self._key())]
+        return wire.TxnRequest(compare=compare, success=reads[:3], failure=reads[3:])
 
     def _delete(self):
         end = self._pick([*BOUNDS, NO_END]) if self._chance(0.4) else b""

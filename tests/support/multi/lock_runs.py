@@ -50,13 +50,13 @@ class WatchedCluster(Cluster):
             self.flush(lambda packet: packet.to == without)
 
 
-def random_command(rng):
+def random_command(rng, revision):
     """Return a valid command that has no name yet. It may be any but ``admit`` and ``expire``."""
     key, lease = rng.choice(KEYS[:3]), rng.choice(LEASES)
     op, arguments = rng.choice(
         [
             *[("txn", {"txn": _random_txn(rng, ["put", "put", "put", "delete", "get"])})] * 5,
-            ("query", {"txn": _random_txn(rng, ["get"])}),
+            ("query", {"txn": _random_txn(rng, ["get"], revision)}),
             *[("grant", {"lease": rng.choice([None, lease]), "ttl_s": rng.choice([2, 3])})] * 2,
             *[("renew", {"lease": lease})] * 2,
             ("revoke", {"lease": lease}),
@@ -69,7 +69,7 @@ def random_command(rng):
     return Command("", 0, op, **{"key": ""} | arguments)
 
 
-def _random_txn(rng, ops):
+def _random_txn(rng, ops, revision=1):
     def comparison():
         field = rng.choice(FIELDS)
         expected = rng.choice({"value": VALUES, "lease": ["", *LEASES]}.get(field, range(3)))
@@ -78,8 +78,13 @@ def _random_txn(rng, ops):
     def operation():
         op, key = rng.choice(ops), rng.choice(KEYS)
         if op == "put":
-            return Operation(op, key, rng.choice(VALUES), lease=rng.choice([None] * 3 + LEASES))
-        return Operation(op, key, end=rng.choice([None, None, "\0", rng.choice(KEYS)]))
+            put = Operation(op, key, rng.choice(VALUES), lease=rng.choice([None] * 3 + LEASES))
+            if rng.random() < 0.1:
+                put = put._replace(value=None, ignore_value=True)
+            return put._replace(lease=None, ignore_lease=True) if rng.random() < 0.1 else put
+        end = rng.choice([None, None, "\0", rng.choice(KEYS)])
+        at = max(1, revision + 1 - rng.randrange(6)) if ops == ["get"] else None
+        return Operation(op, key, end=end, revision=rng.choice([None, at]))
 
     while True:
         parts = comparison, operation, operation
@@ -99,7 +104,7 @@ def random_lock_run(seed, replica_class=Replica, step_count=900):
     for _ in range(step_count):
         draw, node = rng.random(), rng.choice(cluster.members)
         if draw < 0.07:
-            fields = random_command(rng)._asdict()
+            fields = random_command(rng, cluster[node].learner.store.revision)._asdict()
             cluster.request(node, **fields)
         elif draw < 0.09:
             start = rng.choice([None, rng.randint(1, cluster[node].learner.store.revision + 1)])

@@ -3,7 +3,7 @@
 
 /** @import {Change, Comparison, Write} from "./writes.js" */
 
-import { compareValues } from "./writes.js";
+import { compareValues, withKeptFields } from "./writes.js";
 
 /**
  * @typedef {object} Entry
@@ -98,13 +98,17 @@ export class Model {
     const changes = isOpen ? [...success, ...failure] : results.includes(false) ? failure : success;
     if (results.includes(false) && failure.length === 0) this.failedCount += 1;
     const lacksLease = changes.some(({ lease }) => lease !== "" && !this.leases.has(lease));
-    if (this.isPartial && (isOpen || lacksLease || this.limits.store_bytes < LIMITS.store_bytes))
+    const lacksKey = changes.some(
+      ({ key, keepsValue, keepsLease }) =>
+        (keepsValue || keepsLease) && typeof this.entries.get(key)?.value !== "string",
+    );
+    if (this.isPartial && (isOpen || lacksLease || lacksKey || this.limits.store_bytes < LIMITS.store_bytes))
       this.#forget(changes, slot);
     else if (isOpen) this.lose();
-    else if (!lacksLease)
+    else if (!lacksLease && !lacksKey)
       this.#commit(
         changes.flatMap((change) => this.#keysOf(change)),
-        changes.filter(({ value }) => value !== null),
+        changes.map((one) => withKeptFields(one, this.entries.get(one.key))).filter(({ value }) => value !== null),
         slot,
       );
   }

@@ -7,7 +7,7 @@ import { compactText, hashOf } from "./text.js";
 
 /** @typedef {{key: string, field: string, relation: string, expected: string | number}} Comparison */
 /**
- * @typedef {{key: string, name: string, end: string | null, value: string | null, comparable: string, lease: string, bytes: number}} Change a put, or a delete if `value` is null; see `Entry`
+ * @typedef {{key: string, name: string, end: string | null, value: string | null, comparable: string, lease: string, bytes: number, keepsValue?: boolean, keepsLease?: boolean}} Change a put, or a delete if `value` is null; see `Entry`
  */
 /** @typedef {{comparisons: Comparison[], success: Change[], failure: Change[]}} Txn */
 /**
@@ -21,6 +21,8 @@ const KEPT_BYTES = 80;
 const ASCII = /^\p{ASCII}*$/u;
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
+/** @param {string} lease */
+const leaseBytes = (lease) => (lease ? BYTES_PER_LEASE : 0);
 const encoder = new TextEncoder();
 /** @param {unknown} data */
 const sizeOf = (data) => encoder.encode(JSON.stringify(data)).length;
@@ -70,7 +72,7 @@ function changeOf({ key, value, end, lease = "" }) {
     lease,
     value: isPut ? textOf(value) : null,
     comparable: isPut ? comparableOf(value) : "",
-    bytes: isPut ? sizeOf(key) + sizeOf(value) + BYTES_PER_KEY + (lease ? BYTES_PER_LEASE : 0) : 0,
+    bytes: isPut ? sizeOf(key) + sizeOf(value) + BYTES_PER_KEY + leaseBytes(lease) : 0,
   };
 }
 
@@ -85,7 +87,21 @@ function comparisonOf({ key, field, relation, expected = "" }) {
 }
 
 /** @param {Record<string, any>[]} operations */
-const changesOf = (operations) => operations.filter(({ op }) => op !== "get").map(changeOf);
+const changesOf = (operations) =>
+  operations
+    .filter(({ op }) => op !== "get")
+    .map((one) => ({ ...changeOf(one), keepsValue: one.ignore_value, keepsLease: one.ignore_lease }));
+
+/**
+ * Fill in the value or the lease that a put keeps.
+ * @param {Change} change @param {Omit<Change, "key" | "end"> | undefined} old the key's entry @returns {Change}
+ */
+export function withKeptFields(change, old) {
+  if (old === undefined || !(change.keepsValue || change.keepsLease)) return change;
+  const { value, comparable, bytes, lease: counted } = change.keepsValue ? old : change;
+  const { lease } = change.keepsLease ? old : change;
+  return { ...change, value, comparable, lease, bytes: bytes - leaseBytes(counted) + leaseBytes(lease) };
+}
 
 /**
  * Return the commands of a batch that can change the store.

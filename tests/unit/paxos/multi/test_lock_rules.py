@@ -10,6 +10,7 @@ from paxos._multi import limits, recorder
 from paxos._multi.clients import Clients
 from paxos._multi.commands import Command, Status, encode_batch
 from paxos._multi.effects import Answer, LeaseTimedOut, Timer
+from paxos._multi.history import History
 from paxos._multi.lease_clock import LeaseClock
 from paxos._multi.replica import Replica
 from paxos._multi.store import Store
@@ -73,8 +74,13 @@ def test_the_model_and_the_store_agree_on_random_commands():
     real, own = Store(limits.Limits(**lowered)), model.Model(lowered)
     rng, statuses = random.Random(1), set()
     for step in range(20_000 if THOROUGH else 2000):
+        if step % 100 == 0:
+            real.history = History(real.limits, real.revision)
+            past = changes.Changes(changes.SavedChanges(real.revision, real.revision))
+        own.replaced_since = past.replaced_since
         session = rng.choice(["a", "b", "c", "n1/original/1"])
-        command = random_command(rng)._replace(session=session, number=step // 3 + rng.randrange(3))
+        command = random_command(rng, real.revision)
+        command = command._replace(session=session, number=step // 3 + rng.randrange(3))
         if real.leases and rng.random() < 0.08:
             name, lease = rng.choice(sorted(real.leases.items()))
             command = Command(
@@ -87,6 +93,8 @@ def test_the_model_and_the_store_agree_on_random_commands():
         result = recorder._result(command.name, real.run(command))
         assert own.run(logged) | {"session": command.session, "number": command.number} == result
         assert own.dump() == real.dump()
+        if own.revision > past.last:
+            past.add(own.changes)
         if step % 20 == 0:
             own = model.Model.load(real.dump(), lowered)
         statuses.add(result["status"])

@@ -1,4 +1,4 @@
-"""Format version 4: release 0.3.0 refuses exactly the disks that use what it lacks."""
+"""Format versions 4 and 5: a release refuses exactly the disks that use what it lacks."""
 
 import io
 import shutil
@@ -21,7 +21,6 @@ from paxos.storage.virtual import Killed, VirtualFiles
 from tests.support.core.disks import SECOND, contents
 from tests.support.core.multi_disks import LOW, MEMBERS, accepted, crashes, formatted, start, state
 
-RELEASE = "08768cc9"
 SIGNS = b'"kind":"acceptor_v4"', b'"format":{"version":4,'
 # Users have disks with these bytes. Never change them; add a new version instead.
 GOLDEN = r"""{"number":3,"crc":"021ac013","record":{"kind":"checkpoint","slot":1,"promised":"1.n1","round":1,"format":{"version":4,"cluster":"lab","node":"n1","members":["n1","n2","n3"],"protocol":"multi","disk":"original","epoch":0,"identity":"13305d1dd053fea6","votes":true,"starts":0},"segment":"segment-000002.jsonl","accepted":[],"incarnation":1,"store":{"revision":1,"entries":{},"sessions":{"g":{"number":1,"status":"ok","revision":1,"found":false,"lease":"100000001"}},"epoch":0,"disks":{},"stamp":1,"leases":{"100000001":[5,1]}}},"synced":2}
@@ -48,6 +47,7 @@ OTHERS = [
 ]
 NAMES = ["value", "base64", "binary", "stamp", "status", "deleted_count", "key"]
 LOOKALIKE = ',"key":"","stamp":1,"binary":[,"value":{"base64":,"status":"no_lease"'
+LOOKALIKE += ',"revision":1,"ignore_value":true,"status":"no_key"'
 OLD = [
     *(Command(name, 1, "put", name, "") for name in NAMES),
     Command("s", 1, "put", LOOKALIKE, LOOKALIKE),
@@ -111,6 +111,23 @@ def crashed_disks():
                 break
 
 
+def version_5_disks():
+    """Yield disks, each with whether it holds anything that release 0.4.0 lacks."""
+    keeps_value = txn(Operation("put", "key", ignore_value=True))
+    missing = txn(Operation("put", "missing", "", ignore_lease=True))
+    read = txn(Operation("get", "k", revision=1))._replace(op="query")
+    new = [
+        *map(vote, (keeps_value, missing, read)),
+        checkpoint([missing]),
+        checkpoint(voted=[read]),
+    ]
+    for record in (*new, checkpoint([keeps_value, GRANT]), vote(*OLD, *WRITES.values())):
+        write(files := formatted(), record)
+        found = state(start(files)[1])
+        assert found == record or found.accepted == ((2, record.accepted),)
+        yield files, record in new
+
+
 def test_only_new_content_is_written_in_version_4():
     for files, is_new in disks():
         assert has_sign(files) == is_new
@@ -137,7 +154,7 @@ from node.state.files import RealFiles
 from paxos._multi.store import Store
 from paxos.storage import Unsupported, read_storage
 
-assert not hasattr(Store(), "leases"), "this is not the released code"
+assert Path("paxos/_multi/store.py").samefile(sys.modules[Store.__module__].__file__), "this is not the released code"
 for folder in sys.argv[1:]:
     try:
         found = read_storage(RealFiles(Path(folder)))
@@ -149,9 +166,14 @@ for folder in sys.argv[1:]:
 """
 
 
-def test_released_code_refuses_exactly_the_disks_with_new_content(tmp_path):
-    """That includes every disk that a crash can leave."""
-    words, project = ["git", "archive", RELEASE, "paxos", "node"], Path(__file__).parents[4]
+@pytest.mark.parametrize(
+    ("release", "sources", "least_count"),
+    [("08768cc9", (disks, crashed_disks), 41), ("79faf708", (version_5_disks,), 7)],
+)
+def test_released_code_refuses_exactly_the_disks_with_new_content(
+    tmp_path, release, sources, least_count
+):
+    words, project = ["git", "archive", release, "paxos", "node"], Path(__file__).parents[4]
     archive = shutil.which("git") and subprocess.run(
         words, cwd=project, capture_output=True, check=False
     )
@@ -160,7 +182,7 @@ def test_released_code_refuses_exactly_the_disks_with_new_content(tmp_path):
     with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as released:
         released.extractall(tmp_path)  # noqa: S202 - our own history
     expected = {}
-    for number, (files, is_new) in enumerate((*disks(), *crashed_disks())):
+    for number, (files, is_new) in enumerate(one for source in sources for one in source()):
         (folder := tmp_path / f"disk-{number}").mkdir()
         for name, data in contents(files).items():
             (folder / name).write_bytes(data)
@@ -168,4 +190,4 @@ def test_released_code_refuses_exactly_the_disks_with_new_content(tmp_path):
     argv = [sys.executable, "-c", RELEASED_START, *expected]
     done = subprocess.run(argv, cwd=tmp_path, stdout=subprocess.PIPE, text=True, check=True)
     assert dict(zip(expected, done.stdout.split(), strict=True)) == expected
-    assert len(expected) > 40
+    assert len(expected) >= least_count

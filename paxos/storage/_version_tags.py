@@ -1,9 +1,12 @@
-"""Which records of a Multi-Paxos disk need format version 4.
+"""Which records of a Multi-Paxos disk need format version 4 or 5.
 
 Release 0.3.0 has no transactions, leases or binary data. It would start from a disk that holds them
 and then fail to apply a slot, or silently drop a part of the store. So a vote or a checkpoint with
 such content is written in a form that 0.3.0 refuses. The sign is a part of the record itself, so
 no crash can keep the content and lose the sign.
+
+Version 5 does the same for release 0.4.0, whose transactions cannot read at a revision, or keep a
+key's value or lease.
 
 A store can be megabytes long, so it is searched, not parsed. Keys and values cannot imitate the
 patterns: JSON escapes the quotes in a string, and a key is always followed by ``{"value":``.
@@ -31,11 +34,24 @@ _NEW_FIELDS: Final = tuple(
         ),
     )
 )
+_VERSION_5_ARGUMENT: Final = re.compile(r',"(?:revision|ignore_value|ignore_lease)":')
+_VERSION_5_STATUS: Final = ',"status":"no_key"'
 
 
 @dataclass(frozen=True, slots=True)
 class AcceptorRecordV4(AcceptorRecord):
     """An acceptor record that is written with a kind which 0.3.0 does not know."""
+
+
+@dataclass(frozen=True, slots=True)
+class AcceptorRecordV5(AcceptorRecord):
+    """An acceptor record that is written with a kind which 0.4.0 does not know."""
+
+
+TAGGED_KINDS: Final[dict[type, str]] = {
+    AcceptorRecordV4: "acceptor_v4",
+    AcceptorRecordV5: "acceptor_v5",
+}
 
 
 def versioned(record: Record) -> Record:
@@ -45,12 +61,15 @@ def versioned(record: Record) -> Record:
         and record.accepted is not None
         and _NEW_COMMAND in record.accepted.value
     ):
-        return AcceptorRecordV4(record.instance, record.promised, record.accepted)
+        is_newest = _VERSION_5_ARGUMENT.search(record.accepted.value)
+        kind = AcceptorRecordV5 if is_newest else AcceptorRecordV4
+        return kind(record.instance, record.promised, record.accepted)
     return record
 
 
-def needs_version_4(checkpoint: Checkpoint) -> bool:
-    """Return whether a checkpoint's store or votes hold anything that 0.3.0 lacks."""
-    return any(_NEW_COMMAND in proposal.value for _, proposal in checkpoint.accepted) or any(
-        pattern.search(checkpoint.store) for pattern in _NEW_FIELDS
-    )
+def version_tag(checkpoint: Checkpoint) -> int | None:
+    """Return the version that a checkpoint's store and votes need, if it is above 3."""
+    batches = [one.value for _, one in checkpoint.accepted if _NEW_COMMAND in one.value]
+    if _VERSION_5_STATUS in checkpoint.store or any(map(_VERSION_5_ARGUMENT.search, batches)):
+        return 5
+    return 4 if batches or any(one.search(checkpoint.store) for one in _NEW_FIELDS) else None
