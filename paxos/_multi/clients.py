@@ -9,6 +9,10 @@ If that brings no result, the node takes a *detour*: it sends its commands to al
 relays them, sends back the chosen values, and acts on a timeout as it would for its own clients.
 So the commands reach a working leader, or else a node that can become one.
 
+A new ballot is not progress, because nodes without a majority can start ballots forever. So other
+nodes' ballots postpone a timeout only once, and a candidate that a rival pre-empts sends its
+commands to all peers, as it would after a timeout.
+
 Which client gets which result affects safety. The route of a command affects only progress:
 ``election`` says which node is believed to lead, and whether this node should take over.
 """
@@ -41,17 +45,17 @@ class Clients:
         self.elector = elector
         self.waiting: dict[Name, Command] = {}
         self._must_resubmit = False
-        # The commands that have had no result since the election timer was last started. Their
-        # clients may have given up meanwhile.
+        # The commands that have had no result since the election timer was last started, or since
+        # they were resubmitted. Their clients may have given up meanwhile.
         self._unanswered: set[Name] = set()
         self._detour_count = 0
         # For commands that this node relayed to the leader: the peer that each command came from,
         # and the last slot that each of those peers has applied.
         self._relayed: dict[Name, NodeId] = {}
         self._relayed_applied: dict[NodeId, int] = {}
-        # The peers' commands that are not applied yet. Each is kept for only one timeout.
-        # Only those that came straight from their client's node may be sent again; the others
-        # map to ``None``.
+        # The peers' commands that are not applied yet. Those that came straight from their
+        # client's node may be sent again at one timeout; the others map to ``None``, and are
+        # dropped at their timeout.
         self._held: dict[Name, Command | None] = {}
 
     # --- commands and results ---------------------------------------------------------
@@ -156,9 +160,9 @@ class Clients:
 
     # --- a change of leader -----------------------------------------------------------
 
-    def hear_of(self, ballot: Ballot, source: NodeId) -> None:
-        """If this ballot is the highest so far, send the waiting commands to its owner."""
-        if self.elector.hear_of(ballot, source):
+    def hear_of(self, ballot: Ballot, source: NodeId, *, is_prepare: bool = False) -> None:
+        """If this ballot is the highest so far, follow its owner and resubmit the commands."""
+        if self.elector.hear_of(ballot, source, is_prepare=is_prepare):
             self._detour_count = 0
             self.resign(f"it heard of the higher ballot {ballot}")
 
@@ -184,7 +188,8 @@ class Clients:
     def resubmit(self) -> None:
         """Submit the waiting commands again, if the leader may have dropped them."""
         if self._must_resubmit and self.waiting:
-            self._restart_timer()
+            self._unanswered = {*self.waiting, *self._held}
+            self.elector.postpone_timer()
             self._submit(list(self.waiting.values()), self.context.node_id)
         self._must_resubmit = False
 
@@ -222,6 +227,8 @@ class Clients:
             for peer in () if should_elect else context.peers:
                 context.send(peer, Have(self.learner.applied, lacks=True))
         if should_elect and has_demand:
+            # The peers' commands also justify a second ballot, in case this one is too low.
+            self._held.update({one.name: None for one in held if one is not None})
             self.take_over()
         elif has_demand:
             self._restart_timer()

@@ -31,7 +31,8 @@ class Elector:
         attempt_count: grows with each election that this node starts or hears of, and shrinks with
             each timeout in which all commands were answered. It sets the length of the timeout.
         restart_count: how often this candidate has fallen behind since its last timeout.
-        applied_before: the last applied slot when the election timer was last started.
+        applied_before: the last applied slot when the election timer was last started, or when
+            the commands were last resubmitted.
     """
 
     def __init__(self, context: Context, learner: Learner, leader: Leader, highest: Ballot) -> None:
@@ -45,6 +46,8 @@ class Elector:
         self.applied_before = 0
         self._has_lost_leader = False
         self._has_heard_leader = True
+        self._is_timer_moved = False
+        self._has_hurried = False
 
     @property
     def leading_peer(self) -> NodeId | None:
@@ -57,7 +60,7 @@ class Elector:
 
     @property
     def reaches_leader(self) -> bool:
-        """Whether another node leads, and nothing suggests that the link to it is broken."""
+        """Whether another node leads, and nothing suggests that commands get lost there."""
         peer = self.leading_peer
         return peer is not None and peer not in self.links_down and self._has_heard_leader
 
@@ -94,14 +97,19 @@ class Elector:
         # The leader was only slow, so keep the longest timeout for a while.
         self.attempt_count = _MAX_ATTEMPT_COUNT + _LONG_TIMEOUT_COUNT
 
-    def hear_of(self, ballot: Ballot, source: NodeId) -> bool:
+    def hear_of(self, ballot: Ballot, source: NodeId, *, is_prepare: bool) -> bool:
         """Treat a ballot's owner as the leader if it is the highest so far. Return whether it is."""
         is_higher = ballot > self.highest
+        is_preempted = is_higher and self.leader.election is not None
+        if is_preempted and source != ballot.node_id:
+            self._hurry_timer()
         if is_higher:
             self.highest, self._has_lost_leader, self._has_heard_leader = ballot, False, False
             self.attempt_count += self.attempt_count < _MAX_ATTEMPT_COUNT - 1
-        # A Nack reports another node's ballot, and that node may be out of reach.
-        self._has_heard_leader |= source == self.highest.node_id
+        # A Nack reports another node's ballot, and that node may be out of reach. A rival
+        # candidate is within reach, but may have no majority either.
+        is_rival = is_preempted and is_prepare
+        self._has_heard_leader |= source == self.highest.node_id and not is_rival
         return is_higher
 
     def on_applied(self) -> None:
@@ -122,9 +130,33 @@ class Elector:
             self.links_down.add(peer)
             self._has_lost_leader |= is_leader
 
+    def _hurry_timer(self) -> None:
+        """Cut a long timeout short, after every second ballot that a Nack showed to be too low.
+
+        Candidates that this node cannot hear keep raising its peers' promises. After a long
+        timeout, its next ballot would be too low again.
+        """
+        if self.attempt_count < _MAX_ATTEMPT_COUNT - 1:
+            return
+        self._has_hurried = not self._has_hurried
+        if self._has_hurried:
+            least_ms = self.context.settings.election_timeout_ms
+            self.context.set_timer(Timer.ELECTION, least_ms, 2 * least_ms)
+            self._is_timer_moved = True
+
+    def postpone_timer(self) -> None:
+        """Give a new leader a full timeout, unless the running timeout was already moved.
+
+        Without that limit, candidates that cannot win could keep this node from ever trying.
+        """
+        self.applied_before = self.learner.applied
+        if not self._is_timer_moved or Timer.ELECTION not in self.context.timers:
+            self.restart_timer()
+            self._is_timer_moved = True
+
     def restart_timer(self) -> None:
         """Start the election timeout again."""
-        self.applied_before = self.learner.applied
+        self.applied_before, self._is_timer_moved = self.learner.applied, False
         # The timeout is random and doubles with each election, so that candidates do not keep
         # pre-empting each other, even if their disks are slow.
         doubling_count = min(max(self.attempt_count, 1), _MAX_ATTEMPT_COUNT) - 1

@@ -141,7 +141,7 @@ class Replica:
             self.context.ignore("this node must catch up before it accepts more slots")
         else:
             self.acceptor.on_accept(source, message)
-        self.clients.hear_of(message.ballot, source)
+        self.clients.hear_of(message.ballot, source, is_prepare=isinstance(message, Prepare))
         if isinstance(message, Accept):
             self._learn_up_to(message.chosen, message.ballot)
 

@@ -24,7 +24,15 @@ _ORDERED: Final = frozenset({"waiting", "queue", "open", "_held"})
 """The dictionaries whose order can affect a step."""
 
 TIMING_FIELDS: Final = frozenset(
-    {"attempt_count", "peers_applied", "_resend_below", "_resend_count", "_requests_to_skip"}
+    {
+        "attempt_count",
+        "_is_timer_moved",
+        "_has_hurried",
+        "peers_applied",
+        "_resend_below",
+        "_resend_count",
+        "_requests_to_skip",
+    }
 )
 """The fields that only decide how long a timer runs, or whether a message is sent once more.
 

@@ -2,13 +2,14 @@
 
 Healing everything first would hide many mistakes, because each link that comes up and each node
 that restarts makes the nodes repeat their messages. So some faults first stay for good, as in the
-liveness mode of TigerBeetle's simulator. For the same reason only one client calls at a time: a
-second client's command could rescue the first.
+liveness mode of TigerBeetle's simulator. For the same reason mostly one client calls at a time: a
+second client's command could rescue the first. It could also starve the first, so under some sets
+of faults many nodes have a client at once.
 """
 
 from collections import Counter
 from collections.abc import Callable, Iterable
-from dataclasses import asdict, replace
+from dataclasses import asdict, dataclass, replace
 from itertools import permutations
 from typing import Final
 
@@ -31,6 +32,10 @@ LIVENESS_EVENT_COUNT: Final = 20_000
 
 _LASTING_CALL_COUNT: Final = 2
 _RETRY_MS: Final = 50
+_PAUSE_MS: Final = 2_000
+_RIVAL_DEADLINE_MS: Final = 5_000
+_RIVAL_HEAD_START_S: Final = 5
+"""How long the clients outside the guarantee call first, so that their nodes' ballots are ahead."""
 _SLOW_SYNC_US: Final = 400_000
 """Three of these syncs still fit in four default election timeouts."""
 _FINAL_ROUND_COUNT: Final = 4
@@ -39,6 +44,12 @@ _FINAL_ROUND_COUNT: Final = 4
 
 class NotLive(Exception):
     """The cluster did not do in time what it guarantees. The message says what."""
+
+
+@dataclass(slots=True)
+class _Client:
+    is_answered: bool = False
+    is_stopped: bool = False
 
 
 class LivenessCheck:
@@ -79,7 +90,7 @@ class LivenessCheck:
             self._await_idle()
         for number in self._shuffled(up):
             began_ns = world.now_ns
-            if not self._is_answered(number, LIVENESS_S * 1_000, LIVENESS_S):
+            if self._first_unanswered([number], LIVENESS_S * 1_000, LIVENESS_S) is not None:
                 raise NotLive(f"after all faults were healed, {node_name(number)} did not answer")
             self.settled_s = max(self.settled_s, (world.now_ns - began_ns) / SECOND)
         self._await_idle()
@@ -120,13 +131,22 @@ class LivenessCheck:
         deadline_ms = LASTING_S * 1_000 if faults.has_slow_disks else faults.deadline_ms
         # A call at the hub makes it the leader, after which its neighbours have it easy.
         in_turn = sorted(self._shuffled(served), key=lambda number: number == hub)
-        for number in in_turn[:_LASTING_CALL_COUNT]:
-            if not self._is_answered(number, deadline_ms, LASTING_S):
+        groups = [[number] for number in in_turn[:_LASTING_CALL_COUNT]]
+        rivals = []
+        if percent := faults.client_percent:
+            called = [one.node_id for one in world.running() if self._chance.percent(percent)]
+            groups = [[one for one in in_turn if one in called] or in_turn[:1]]
+            rivals = [self._client(one, _RIVAL_DEADLINE_MS) for one in called if one not in served]
+            run.wait(_RIVAL_HEAD_START_S * SECOND if rivals else 0)
+        for group in groups:
+            if (number := self._first_unanswered(group, deadline_ms, LASTING_S)) is not None:
                 reach = "it" if number == hub else f"its neighbour {node_name(hub)}"
                 raise NotLive(
                     f"{node_name(number)} did not answer, although {reach} reached a majority"
                 )
-            self.lasting_answer_count += 1
+            self.lasting_answer_count += len(group)
+        for client in rivals:
+            client.is_stopped = True
 
     def _revive_quorum(self) -> list[NodeId]:
         """Bring a random quorum of voting nodes into working order, and return it.
@@ -202,13 +222,27 @@ class LivenessCheck:
 
     # --- requirements -----------------------------------------------------------------
 
-    def _is_answered(self, number: NodeId, deadline_ms: int, limit_s: int) -> bool:
-        """Call one node again and again, and return whether it answered within the limit."""
+    def _first_unanswered(
+        self, nodes: list[NodeId], deadline_ms: int, limit_s: int
+    ) -> NodeId | None:
+        """Call these nodes at once until each has answered. Return one that did not in time."""
+        clients = {
+            number: self._client(number, deadline_ms, goes_on=len(nodes) > 1) for number in nodes
+        }
+        self._run_until(lambda: all(one.is_answered for one in clients.values()), limit_s)
+        for client in clients.values():
+            client.is_stopped = True
+        return next((number for number, one in clients.items() if not one.is_answered), None)
+
+    def _client(self, number: NodeId, deadline_ms: int, *, goes_on: bool = True) -> _Client:
+        """Start a client that calls one node until it answers, or with ``goes_on`` until stopped."""
         run, world = self._run, self._world
-        self._call_count += 1
-        is_write, is_answered = self._chance.percent(50), False
+        is_write, client = self._chance.percent(50), _Client()
 
         def call() -> None:
+            if client.is_stopped:
+                return
+            self._call_count += 1
             replica = world.processes[number].replica
             # A node without a vote refuses a write that has no session.
             may_write = is_write and replica is not None and replica.learner.votes
@@ -217,13 +251,12 @@ class LivenessCheck:
             run.clients.send(request, number, on_end)
 
         def on_end(has_result: bool) -> None:
-            nonlocal is_answered
-            is_answered = has_result
-            if not has_result:
-                world.after(_RETRY_MS * MS, call)
+            client.is_answered |= has_result
+            if goes_on or not has_result:
+                world.after((_PAUSE_MS if has_result else _RETRY_MS) * MS, call)
 
         call()
-        return self._run_until(lambda: is_answered, limit_s)
+        return client
 
     def _await_idle(self) -> None:
         # The timeout of each answered call is still scheduled, so wait for longer than that.

@@ -215,6 +215,8 @@ class LastingFaults:
         drops_stalled: lose the stalled messages instead of delivering them.
         quiet_ms: the time before the first call.
         deadline_ms: the time after which the client gives up a call and makes a new one.
+        client_percent: the share of the nodes that have a client at the same time. With 0, only
+            one client calls at a time.
     """
 
     down_percent: int
@@ -223,6 +225,7 @@ class LastingFaults:
     drops_stalled: bool
     quiet_ms: int
     deadline_ms: int
+    client_percent: int = 0
 
 
 @dataclass(frozen=True, slots=True)

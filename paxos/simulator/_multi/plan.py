@@ -89,6 +89,8 @@ def make_plan(
     moves = _Generator(chance, node_count, limits, uses_locks=uses_locks).plan(replaces=replaces)
     lasting = tuple(_lasting_faults(chance) for _ in range(chance.between(0, 3)))
     conditions = draw_conditions(chance)
+    if chance.percent(30):
+        lasting += (_lasting_faults_with_rivals(chance),)
     return MultiPlan(
         seed, node_count, settings, tuple(moves), replaces, limits, conditions, lasting
     )
@@ -102,6 +104,16 @@ def _lasting_faults(chance: Chance) -> LastingFaults:
         drops_stalled=chance.percent(50),
         quiet_ms=chance.among((0, 50, 3_000)),
         deadline_ms=chance.among((300, 2_000, 300_000, 300_000)),
+    )
+
+
+def _lasting_faults_with_rivals(chance: Chance) -> LastingFaults:
+    """Draw faults that leave many nodes running with clients, but without a majority."""
+    return replace(
+        _lasting_faults(chance),
+        down_percent=0,
+        cut_percent=chance.among((70, 85, 100)),
+        client_percent=chance.among((50, 100)),
     )
 
 

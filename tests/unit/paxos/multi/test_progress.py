@@ -2,8 +2,9 @@
 
 import pytest
 
-from paxos._multi.effects import Abandoned, LinkChanged, Received, Timer
-from paxos._multi.messages import Accept, Accepted, Commit, Forward, Have, Snapshot
+from paxos._multi.effects import Abandoned, LinkChanged, Received, SetTimer, Timer
+from paxos._multi.messages import Accept, Accepted, Commit, Forward, Have, Nack, Prepare, Snapshot
+from paxos.protocol import Ballot
 from tests.support.multi.cluster import Cluster
 from tests.support.multi.schedules import among, campaign, elect, events, led_by_n1, read
 
@@ -112,6 +113,46 @@ def test_large_snapshot_is_not_repeated_for_every_request_unless_the_link_was_lo
         cluster.step(1, given)
         counts.append(len(cluster.take(Snapshot)))
     assert counts == [1, 0, 0, 1]
+
+
+def timeouts_ms(cluster, node, source, message):
+    effects = cluster[node].step(Received(source, message))
+    return [
+        one.least_ms for one in effects if type(one) is SetTimer and one.timer is Timer.ELECTION
+    ]
+
+
+def test_new_ballots_postpone_a_timeout_only_once():
+    cluster = led_by_n1()
+    cluster.request(2, "get", "a")
+    prepares = [Prepare(2, Ballot(number, 3)) for number in (5, 6, 7)]
+    assert [len(timeouts_ms(cluster, 2, 3, one)) for one in prepares] == [1, 0, 0]
+
+
+def test_a_preempted_candidate_sends_its_commands_to_all_peers():
+    cluster = Cluster()
+    cluster.request(2, "get", "a")
+    cluster.step(2, Received(3, Prepare(1, Ballot(5, 3))))
+    assert [packet.to for packet in cluster.take(Forward)] == [1, 3]
+
+
+def test_a_candidate_whose_ballots_are_too_low_alternates_short_and_long_timeouts():
+    cluster, waits_ms = Cluster(), []
+    cluster.request(2, "get", "a")
+    for number in range(10, 60, 10):
+        waits_ms += timeouts_ms(cluster, 2, 1, Nack(1, cluster[2].leader.ballot, Ballot(number, 3)))
+        cluster.fire(2, Timer.ELECTION)
+    assert waits_ms == [1000, 500, 4000, 500, 4000]
+
+
+def test_a_node_starts_two_elections_for_the_command_of_a_peer():
+    cluster = led_by_n1()
+    name = cluster.request(2, "get", "a")
+    cluster.step(3, Received(2, Forward(1, (cluster[2].clients.waiting[name],), False)))
+    for _ in range(3):
+        cluster.fire(3, Timer.ELECTION)
+    assert len(events(cluster, "multi_round_persisted", 3)) == 2
+    assert (3, Timer.ELECTION) not in cluster.timers()
 
 
 def test_an_abandoned_command_that_is_applied_causes_no_detour():

@@ -51,6 +51,21 @@ def test_any_links_that_connect_one_node_to_a_majority(seed):
     assert check_lines(served.world.lines, trusted=True).violations == ()
 
 
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("node", [1, 4], ids=["hub", "neighbour"])
+def test_candidates_without_a_majority_starve_no_client(node, seed):
+    """n3 and n5 compete for n3's client, and n4 hears a new ballot every few seconds."""
+    links = [(1, 4), (1, 6), (1, 7), (4, 5), (5, 3)]
+    world, results = serve(seed, 7, links, [], is_reported=True, seconds=0).world, []
+    for called in (3, node):
+        world.call(called, Command("", 0, "put", "k", "v"), results.append, timeout_ms=300_000)
+        run_for(world, 45_000)
+    assert any(
+        one["event"] == "commands_answered" and one["node"] == f"n{node}" and one["slot"] > 1
+        for one in world.lines
+    )
+
+
 def test_clients_with_short_deadlines_replace_a_silent_leader():
     served = serve(1, 3, [(2, 3)], [2], deadline_ms=450)
     assert served.answers[0][0] < 2000
