@@ -129,7 +129,7 @@ def _save(console: Console, places: Places, found: Outcome, parts: Parts) -> dic
     with shrinking(console) as progress:
         shrunk = shrink(found, parts, progress)
     least = shrunk.outcome
-    name = f"fuzz-{parts.name or 'correct'}-seed-{least.plan.seed}"
+    name = f"fuzz-{parts.name or 'default'}-seed-{least.plan.seed}"
     data = as_scenario(least, parts)
     session = Session(places, 0, silent=True, seed=least.plan.seed)
     result = session.play(parse(name, data), "sim", least.plan.node_count)

@@ -116,8 +116,9 @@ def _save(console: Console, places: Places, found: MultiOutcome, parts: Parts) -
         "seed": found.plan.seed,
         "rule": found.rule,
         "rules": _violated_rules(found),
-        "nodes": found.plan.node_count,
-        "settings": dict(found.plan.settings),
+        "nodes": least.plan.node_count,
+        "nodes_before": found.plan.node_count,
+        "settings": dict(least.plan.settings),
         "limits": least.plan.limits.event_fields().get("limits", {}),
         "conditions": asdict(least.plan.conditions),
         "commands_before": len(found.plan.commands),
@@ -126,6 +127,7 @@ def _save(console: Console, places: Places, found: MultiOutcome, parts: Parts) -
         "folder": str(folder),
         "evidence": first.as_text() if first.violations else least.problem,
         "violation": first.breaches_text(),
+        "difference": least.difference,
         "steps": least.steps,
     }
 
@@ -193,6 +195,8 @@ def _print_failure(console: Console, order: FuzzOrder, saved: dict[str, Any]) ->
     console.print(
         saved["violation"] or saved["evidence"], soft_wrap=True, style="red", markup=False
     )
+    if saved["difference"]:
+        console.print(saved["difference"], style="red", markup=False)
     console.print()
     paragraph(console, f"Log: {Places.shown(Path(saved['folder']))}")
     _print_repeat(console, replace(order, first=saved["seed"]), 1)

@@ -49,7 +49,7 @@ class Options:
     @property
     def name(self) -> str:
         """The run's name, without its date."""
-        nodes = f"{self.world}-{self.variant or 'correct'}"
+        nodes = f"{self.world}-{self.variant or 'default'}"
         return f"fuzz{protocol_info(self.protocol).path_suffix}-{nodes}-seed-{self.seed}"
 
     @property

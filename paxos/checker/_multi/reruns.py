@@ -1,19 +1,25 @@
-"""The search for a repeated write that a node ran again, to explain why its store differs.
+"""The search for a write that a node ran again, or data that it lost, to explain a wrong store.
 
 The log shows a node's store only as a digest and through its answers. So the recent slots are run
 again on a copy of the model that lacks the check for repeats. If that copy gives what the node
 showed, the cause is found.
 """
 
-from collections.abc import Callable, Mapping
+import json
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
+from itertools import islice
 from typing import Final
 
+from paxos.checker._multi.data import compact, sha256
+from paxos.checker._multi.labels import lease_text, quoted_key
 from paxos.checker._multi.model import Model
 from paxos.events import Line
 
 _TRIED_COUNT: Final = 4
 """How many of the latest repeats are tried one by one. All are also tried together."""
+_LOSS_SEARCH_BYTES: Final = 16 * 1024 * 1024
+"""The total size of the stores that one search for a loss may try."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -69,3 +75,25 @@ class Reruns:
             if explains(model, results):
                 return repeats[0], model
         return None
+
+
+def find_loss(store: str, digest: str) -> str:
+    """Say which loss of a key, lease or session gives a store this digest. "" if none is found."""
+    tried = islice(_losses(store), _LOSS_SEARCH_BYTES // len(store))
+    return next((loss for loss, text in tried if sha256(text) == digest), "")
+
+
+def _losses(store: str) -> Iterator[tuple[str, str]]:
+    data = json.loads(store)
+    for name in data.get("leases", ()):
+        model = Model.load(store)
+        stamp = model.leases[name].stamp
+        model.run({"op": "expire", "session": "", "number": stamp, "key": "", "lease": name})
+        yield f"{lease_text(name)} has ended", model.dump()
+    if leases := data.get("leases"):
+        rest = {part: one for part, one in data.items() if part != "leases"}
+        yield f"every lease is missing, such as {lease_text(min(leases))}", compact(rest)
+    for part, kind in (("leases", "lease"), ("entries", "key"), ("sessions", "session")):
+        for name in data.get(part, ()):
+            rest = {other: one for other, one in data[part].items() if other != name}
+            yield f"the {kind} {quoted_key(name)} is missing", compact(data | {part: rest})

@@ -22,7 +22,7 @@ from paxos.checker._multi.log_facts import LogFacts, process_of
 from paxos.checker._multi.model import Model
 from paxos.checker._multi.operations import ANYTHING
 from paxos.checker._multi.projection import Placed
-from paxos.checker._multi.reruns import Repeat, Reruns
+from paxos.checker._multi.reruns import Repeat, Reruns, find_loss
 from paxos.checker._multi.stamps import Stamps
 from paxos.checker._multi.start import Start
 from paxos.checker._multi.tally import Tally
@@ -290,6 +290,9 @@ class StoreRules:
         elif digest == sha256(bare := self._model.dump(with_sessions=False)):
             missing = self._model.first_difference(Model.load(bare))
             sentence = f"{subject} that has the right keys but no sessions: {missing} is missing"
+            tally.broken("L2", "digest", placed, sentence)
+        elif loss := find_loss(self._model.dump(), digest):
+            sentence = f"{subject} in which {loss}, although the commands up to that slot keep it"
             tally.broken("L2", "digest", placed, sentence)
         else:
             sentence = (

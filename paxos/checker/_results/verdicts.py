@@ -12,6 +12,7 @@ from paxos.checker._multi.summary import Summary, heading_of
 from paxos.checker._results.coverage import COVERAGE_TEXT
 from paxos.checker.gaps import Doubt
 from paxos.checker.history import Chosen
+from paxos.checker.order import merge
 from paxos.checker.rules import Violation
 from paxos.events import line_id, node_key, show
 from paxos.events._multi.slots import slot_name
@@ -428,7 +429,7 @@ def _violation_text(violation: Violation, width: int, multi: Summary | None = No
         return "\n".join(rows)
     rows += [
         _wrapped(f"  {line_id(line):<10} {violation.tell(line)}", width, " " * 13)
-        for line in violation.lines
+        for line in merge(violation.lines)
     ]
     return "\n".join(rows)
 

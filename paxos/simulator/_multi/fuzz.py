@@ -7,13 +7,12 @@ exception, it must make progress (see ``liveness``), and its log must be checked
 
 import traceback
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import PurePath
-from typing import Any, Final
+from typing import Final
 
-from paxos._multi.limits import LIMITS
 from paxos.checker import VIOLATED, Verdict, check_lines
 from paxos.events import Line
 from paxos.simulator._multi.coverage import COUNTED, count_events
@@ -21,8 +20,9 @@ from paxos.simulator._multi.liveness import LivenessCheck, NotLive
 from paxos.simulator._multi.moves import Move, MultiPlan
 from paxos.simulator._multi.plan import NODE_COUNTS, make_plan
 from paxos.simulator._multi.run import PlanRun
+from paxos.simulator._multi.simplify import simpler_plans, without_features
+from paxos.simulator._multi.store_difference import describe_wrong_store
 from paxos.simulator._multi.world import MultiParts
-from paxos.simulator.conditions import CALM
 from paxos.simulator.fuzz import LIVENESS, Tally, rare_collections
 from paxos.simulator.parts import CORRECT, Parts
 
@@ -47,6 +47,7 @@ class MultiOutcome:
         counts: how often each thing in :data:`COUNTED` happened.
         steps: one sentence for each command that ran, up to the first violation.
         settled_s: the longest time that a node took to answer after all faults were healed.
+        difference: what is wrong in a store, if that is the first violation.
     """
 
     plan: MultiPlan
@@ -57,6 +58,7 @@ class MultiOutcome:
     lines: list[Line]
     steps: list[str]
     settled_s: float
+    difference: str = ""
 
 
 @dataclass(slots=True)
@@ -122,17 +124,22 @@ def run_plan(plan: MultiPlan, parts: Parts = CORRECT) -> MultiOutcome:
     except Exception as error:
         rule, problem = EXCEPTION, _describe_exception(error)
     lines = run.close(problem)
-    verdict, steps = check_lines(lines, trusted=True), run.steps
+    verdict, steps, difference = check_lines(lines, trusted=True), run.steps, ""
     if verdict.violations:
         rule, at_ns = verdict.violations[0].rule, verdict.violations[0].at["at_ns"]
         steps = [step for step in steps if step[0] <= at_ns]
+        if rule == "L2":
+            limits = asdict(plan.limits)
+            difference = describe_wrong_store(verdict.violations[0].at, lines, run.stores, limits)
     elif rule is None and plan.checks_liveness and (verdict.not_checked or not verdict.ok):
         rule, problem = NOT_CHECKED, verdict.as_text()
     counts = count_events(lines) + run.stalls.counts + run.clients.counts + run.watchers.counts
     counts["lasting_answers"] = liveness.lasting_answer_count
     counts["operations"] = verdict.rules["linearizable"].judged
     sentences = [f"{at_ns / 1e6:7.1f} ms  {sentence}" for at_ns, sentence in steps]
-    return MultiOutcome(plan, rule, problem, verdict, +counts, lines, sentences, liveness.settled_s)
+    return MultiOutcome(
+        plan, rule, problem, verdict, +counts, lines, sentences, liveness.settled_s, difference
+    )
 
 
 def _describe_exception(error: Exception) -> str:
@@ -175,19 +182,19 @@ def shrink(
     progress: Callable[[int, int], None] = lambda _runs, _commands: None,
     event_limit: int = SHRINK_EVENT_LIMIT,
 ) -> tuple[MultiOutcome, int]:
-    """Remove commands and features for as long as the same rule is violated first.
+    """Remove commands, nodes and features for as long as the same rule is violated first.
 
     Returns:
         The smallest failing run, and the number of plans that were tried.
     """
     best, run_count, event_count = found, 0, 0
 
-    def still_fails(**changes: Any) -> bool:
+    def still_fails(plan: MultiPlan) -> bool:
         nonlocal best, run_count, event_count
-        if event_count >= event_limit:
+        if event_count >= event_limit or plan == best.plan:
             return False
         run_count += 1
-        outcome = run_plan(replace(best.plan, **changes), parts)
+        outcome = run_plan(plan, parts)
         event_count += len(outcome.lines)
         run_done()
         if outcome.rule == found.rule:
@@ -195,8 +202,11 @@ def shrink(
         progress(run_count, len(best.plan.commands))
         return best is outcome
 
+    def best_plan() -> MultiPlan:
+        return best.plan
+
     def still_fails_with(commands: Sequence[Move]) -> bool:
-        return still_fails(commands=tuple(commands))
+        return still_fails(replace(best.plan, commands=tuple(commands)))
 
     # Ctrl-C ends the shrinking, but the best run so far is still reported.
     with rare_collections() as run_done, suppress(KeyboardInterrupt):
@@ -204,8 +214,8 @@ def shrink(
         before = None
         while best is not before:
             before = best
-            for changes in _simplifications(best.plan):
-                still_fails(**changes)
+            for plan in without_features(best_plan):
+                still_fails(plan)
             # Removing a command changes the timing of all later commands, which may hide the
             # failure. Commands at the end of the plan have no such effect, so remove those first.
             size = len(best.plan.commands) // 2
@@ -221,10 +231,7 @@ def shrink(
                     commands = best.plan.commands
                     still_fails_with(commands[: max(end - size, 0)] + commands[end:])
                 size //= 2
+            # These come last, because a short plan is cheap to run and depends less on timing.
+            for plan in simpler_plans(best_plan):
+                still_fails(plan)
     return best, run_count
-
-
-def _simplifications(plan: MultiPlan) -> Iterator[dict[str, Any]]:
-    """Yield changes that each remove one of a plan's features besides its commands."""
-    usual = {"checks_liveness": False, "lasting": (), "conditions": CALM, "limits": LIMITS}
-    return ({name: one} for name, one in usual.items() if getattr(plan, name) != one)

@@ -139,10 +139,10 @@ class LivenessCheck:
             rivals = [self._client(one, _RIVAL_DEADLINE_MS) for one in called if one not in served]
             run.wait(_RIVAL_HEAD_START_S * SECOND if rivals else 0)
         for group in groups:
-            if (number := self._first_unanswered(group, deadline_ms, LASTING_S)) is not None:
-                reach = "it" if number == hub else f"its neighbour {node_name(hub)}"
+            if (starved := self._first_unanswered(group, deadline_ms, LASTING_S)) is not None:
+                reach = "it" if starved == hub else f"its neighbour {node_name(hub)}"
                 raise NotLive(
-                    f"{node_name(number)} did not answer, although {reach} reached a majority"
+                    f"{node_name(starved)} did not answer, although {reach} reached a majority"
                 )
             self.lasting_answer_count += len(group)
         for client in rivals:

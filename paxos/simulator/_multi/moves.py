@@ -236,6 +236,7 @@ class MultiPlan:
         replaces: whether disks are replaced. Every node must then vote at the end.
         lasting: the sets of faults under which progress is required, one after another.
         checks_liveness: whether the run goes on after the last move. Only shrinking turns it off.
+        timing: added to the simulation's seed. Only shrinking sets it.
     """
 
     seed: int
@@ -247,3 +248,4 @@ class MultiPlan:
     conditions: Conditions = CALM
     lasting: tuple[LastingFaults, ...] = ()
     checks_liveness: bool = True
+    timing: int = 0

@@ -43,6 +43,7 @@ class MultiSurroundings(Surroundings, Protocol):
     replica_class: type[Replica]
     replica_settings: Settings
     limits: Limits
+    on_store: Callable[[str], None]
 
 
 class Packet(Given):
@@ -294,6 +295,7 @@ class MultiNode(Node):
             return
         record = persist.record
         if isinstance(record, Checkpoint):
+            self.world.on_store(record.store)
             # A checkpoint is atomic. Time passes before and after it becomes durable, so that a
             # crash can leave either the old records or a checkpoint that was never logged.
             if not self._fails_at(Failpoint.BEFORE_SYNC, step):

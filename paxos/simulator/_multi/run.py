@@ -34,6 +34,7 @@ class PlanRun:
     """One plan in its own simulation.
 
     Attributes:
+        stores: the stores of all checkpoints, of which the log has only digests.
         steps: the virtual time and a sentence for each command that ran.
         longest_checkpoint_interval: the highest ``checkpoint_slot_count`` so far.
     """
@@ -41,7 +42,7 @@ class PlanRun:
     def __init__(self, plan: MultiPlan, parts: Parts) -> None:
         self.plan = plan
         self.world = world = MultiWorld(
-            plan.seed,
+            plan.seed + plan.timing,
             plan.node_count,
             parts,
             settings=dict(plan.settings),
@@ -50,6 +51,8 @@ class PlanRun:
         )
         self.stalls = Stalls(world)
         world.intercept = self._intercept
+        self.stores: set[str] = set()
+        world.on_store = self.stores.add
         self.clients = Clients(world, self.note)
         self.watchers = Watchers(world, self.note)
         self.steps: list[tuple[int, str]] = []
@@ -60,7 +63,7 @@ class PlanRun:
         self.disks = DiskChanges(self._virtual, self.faults)
         self._last_node: NodeId = 1
         self._starts = dict.fromkeys(self._virtual.members, (1, 1))
-        name = f"fuzz-multi-{parts.name or 'correct'}-seed-{plan.seed}"
+        name = f"fuzz-multi-{parts.name or 'default'}-seed-{plan.seed}"
         heading = name, f"{parts.name or 'Multi-Paxos'} under the fuzzer's seed {plan.seed}", ""
         self._player.begin(name, heading, self._starts, self._virtual.settings, variant=parts.name)
 

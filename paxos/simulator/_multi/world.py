@@ -64,6 +64,7 @@ class MultiWorld(World):
         processes: the same nodes as ``nodes``, with their Multi-Paxos type.
         intercept: an optional hook that is called for each arriving message. If the hook returns
             ``True``, the message is not delivered.
+        on_store: a hook that is called with the store of each checkpoint.
     """
 
     def __init__(
@@ -85,6 +86,7 @@ class MultiWorld(World):
         self.limits = limits
         self.processes: dict[NodeId, MultiNode] = {}
         self.intercept: Intercept | None = None
+        self.on_store: Callable[[str], None] = lambda _store: None
         super().__init__(seed, node_count, conditions=conditions, variant=parts.name, manual=manual)
 
     def _new_network(self) -> Network:

@@ -166,7 +166,10 @@ class TestVariants:
     def test_a_shrunk_plan_is_shorter_and_violates_the_same_rule(self):
         """Shrinking stops at its limit with the best plan so far."""
         parts = parts_of("promise-one-slot", protocol="multi")
-        found = first_outcome("promise-one-slot")
+        # Some seeds fail only in the liveness check, which shrinking must then keep.
+        plans = (replace(make_plan(seed), checks_liveness=False) for seed in SEEDS)
+        plan = next(one for one in plans if run_plan(one, parts).rule)
+        found = run_seed(plan.seed, parts)
         assert shrink(found, parts, event_limit=1)[1] == 1
         least, _ = shrink(found, parts, event_limit=10_000)
         assert len(least.plan.commands) < len(found.plan.commands)
