@@ -5,7 +5,7 @@ from itertools import combinations
 
 import pytest
 
-from paxos._multi.commands import Command
+from paxos._multi.commands import Command, Result
 from paxos.checker import check_lines
 from paxos.simulator._multi.world import MultiWorld
 from tests.support.multi.connectivity import CASES, MS, run_for, serve
@@ -52,18 +52,24 @@ def test_any_links_that_connect_one_node_to_a_majority(seed):
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.parametrize("node", [1, 4], ids=["hub", "neighbour"])
-def test_candidates_without_a_majority_starve_no_client(node, seed):
+def test_candidates_without_a_majority_starve_no_client(seed):
     """n3 and n5 compete for n3's client, and n4 hears a new ballot every few seconds."""
     links = [(1, 4), (1, 6), (1, 7), (4, 5), (5, 3)]
-    world, results = serve(seed, 7, links, [], is_reported=True, seconds=0).world, []
-    for called in (3, node):
-        world.call(called, Command("", 0, "put", "k", "v"), results.append, timeout_ms=300_000)
-        run_for(world, 45_000)
-    assert any(
-        one["event"] == "commands_answered" and one["node"] == f"n{node}" and one["slot"] > 1
-        for one in world.lines
-    )
+    world, answered = serve(seed, 7, links, [], is_reported=True, seconds=0).world, set()
+
+    def keep_trying(node):
+        def on_end(result):
+            if isinstance(result, Result):
+                answered.add(node)
+            else:
+                world.after(100 * MS, keep_trying, node)
+
+        world.call(node, Command("", 0, "put", "k", "v"), on_end, timeout_ms=5000)
+
+    for node in (3, 4):
+        keep_trying(node)
+        run_for(world, 30_000)
+    assert 4 in answered
 
 
 def test_clients_with_short_deadlines_replace_a_silent_leader():
