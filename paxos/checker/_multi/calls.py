@@ -186,6 +186,9 @@ class CallLog:
                     if command["op"] in WRITES:
                         content = content_of(command)
                         self.proposed[content] = (*self.proposed.get(content, ()), line["slot"])
+                        if "/" not in content.session:
+                            # The write may have arrived before this log.
+                            self._note_own_write(content)
             case "slot_applied":
                 self._applied.setdefault(line["slot"], value_key(line["value"]))
             case _:
@@ -223,11 +226,13 @@ class CallLog:
             call, name = Call(command, content_of(command), moment), name_of(command)
             self.calls.append(call)
             self._waiting[process_of(line), name].append(call)
-            if (
-                call.may_be_retry
-                and self._own_writes.setdefault(name, call.content) != call.content
-            ):
-                self.ambiguous.add(name)
+            if call.may_be_retry:
+                self._note_own_write(call.content)
+
+    def _note_own_write(self, content: Content) -> None:
+        name = content.session, content.number
+        if self._own_writes.setdefault(name, content) != content:
+            self.ambiguous.add(name)
 
     def _on_answered(self, moment: Moment, line: Line) -> None:
         for result in line["results"]:

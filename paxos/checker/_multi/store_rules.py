@@ -337,7 +337,10 @@ class StoreRules:
         matching = [content for content, result in allowed if result == given]
         for call in calls:
             call.fits = call.content in matching or (None in matching and not self._is_new(call))
-        wrong = [call for call in calls if not call.fits and name not in self._calls.ambiguous]
+            # In a client's own session, every call with a number gets the result of the one write
+            # that ran with it, whatever the call requests. L4 checks that a client sent that write.
+            call.fits |= call.may_be_retry and any(one and one.op in WRITES for one in matching)
+        wrong = [call for call in calls if not call.fits]
         if matching and not wrong:
             tally.checked["L3"] += 1
             return

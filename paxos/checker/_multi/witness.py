@@ -15,7 +15,7 @@ from functools import cached_property
 from operator import attrgetter
 from typing import Final
 
-from paxos.checker._multi.calls import Call, CallLog, Content, Moment
+from paxos.checker._multi.calls import Call, CallLog, Content, Moment, name_of
 from paxos.checker._multi.commands import KEY_WRITES
 from paxos.checker._multi.labels import command_text, key_text, lease_text
 from paxos.checker._multi.operations import ANYTHING, Conflict, Step, shown
@@ -154,7 +154,7 @@ class Witness:
         """The acknowledged writes that changed each key."""
         found = defaultdict(list)
         for call in self._log.calls:
-            if call.has_changed_store:
+            if call.has_changed_store and name_of(call.command) not in self._log.ambiguous:
                 found[call.command["key"]].append(call)
         return found
 
