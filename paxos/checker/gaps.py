@@ -3,6 +3,7 @@
 A rule may conclude that something did not happen only where no event can be missing.
 """
 
+from bisect import insort
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -162,6 +163,23 @@ class Gaps:
                 self._doubt(ALL_RULES, reason, node)
             if own.open_end and not own.gaps:
                 self._doubt(_OPEN_END_RULES, own.open_end, node)
+        if self._manifest.is_open:
+            self._look_for_late_events()
+
+    def _look_for_late_events(self) -> None:
+        """End every node's log with a gap if an event's cause has not arrived yet.
+
+        The missing cause may itself depend on missing events of any other node. The manifest
+        already makes the verdict unknown, so these gaps need no doubts of their own.
+        """
+        begins = self._manifest.first_lines()
+        for line, (node, key) in self._order.causes:
+            sender = self.nodes.get(node)
+            if sender is not None and key > sender.ends_at and key >= begins.get(node, START):
+                reason = f"{line_id(line)} refers to {line['cause']}, which is not in the log yet"
+                for own in self.nodes.values():
+                    insort(own.gaps, (own.ends_at + 1, reason))
+                return
 
     def _measure(self, node: str, own: NodeLog) -> None:
         """Compare a node's events with those that the manifest requires."""
@@ -225,7 +243,11 @@ class Gaps:
     def _measure_starts(self, node: str, own: NodeLog, found: list[int]) -> None:
         """Check that a node's incarnations are consecutive from the start of its log."""
         expected = self._manifest.first_piece(node).incarnation
-        if not found:
+        run = self._log.run
+        if self._manifest.is_open and run and run.previous_part and found[:1] == [expected + 1]:
+            # The node was down when this part of the run began.
+            expected += 1
+        if not found and self._manifest.pieces.get(node) != ():
             own.gaps.append((START, f"the log of {node} is missing"))
         for incarnation in found:
             if incarnation > expected:

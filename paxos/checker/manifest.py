@@ -10,11 +10,13 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from paxos.checker._open_run import OpenRun
 from paxos.checker.order import Key, key_at
 from paxos.checker.table import TOO_LARGE, Piece, Run
 
 _FIRST_EVER: Final = Piece(1, 1, None)
 _NEVER: Final = key_at(TOO_LARGE, 0)
+_NOT_ENDED: Final = "the run is still going or was aborted, so its last events may be missing"
 _NOT_CLOSED: Final = (
     "the log has no log_closed event, so its end may be missing; the result holds only so far"
 )
@@ -52,6 +54,9 @@ class Manifest:
             return _DEFAULT
         begins = {node: pieces[0] for node, pieces in run.pieces.items() if pieces}
         begun, lines = cls(frozenset(run.instances.values()), begins), run.told
+        if isinstance(run, OpenRun):
+            absent = {node: pieces for node, pieces in run.pieces.items() if not pieces}
+            return replace(begun, pieces=absent, flaws=(_NOT_ENDED,))
         if lines is None:
             return replace(begun, pieces=run.pieces, is_final=True)
         flaws = lines.complaints or (() if lines.closed else (_NOT_CLOSED,))
@@ -63,6 +68,11 @@ class Manifest:
     def is_in_log(self) -> bool:
         """Whether the manifest comes from the log's own events."""
         return self.started is not None
+
+    @property
+    def is_open(self) -> bool:
+        """Whether the run has a beginning but no recorded end, so that any log may end early."""
+        return bool(self.begins) and not self.is_final and self.closed is None
 
     def first_lines(self) -> dict[str, Key]:
         """Return each listed node's first position in the run. Earlier events precede the run."""

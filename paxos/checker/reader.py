@@ -8,6 +8,7 @@ from typing import Final
 from paxos._limits import how_to_raise, scaled
 from paxos.checker._input.loading import BOOKENDS, load_files, run_beside, run_logged_in
 from paxos.checker._multi import kinds as _multi_kinds
+from paxos.checker._open_run import reconciled
 from paxos.checker.collector import Collector
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.log import Span as Span  # noqa: PLC0414 - it was released here
@@ -98,7 +99,10 @@ def collect(
     """
     known = list(lines)
     bookends = [line for line in known if line["event"] in BOOKENDS] if trusted else known
-    collector = Collector(run or run_told(bookends), USED.union(also))
+    # The live checker passes trusted events, with a description that it has derived from them.
+    if run is None or not trusted:
+        run = reconciled(run, lambda: run_told(bookends))
+    collector = Collector(run, USED.union(also))
     collector.take(known if trusted else _checked(known))
     return collector.finish(())
 

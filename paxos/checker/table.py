@@ -1,6 +1,6 @@
 """The run description (the *table*), from ``run.json`` or from the log's own events.
 
-``run.json`` is written when a run ends. A log that is shared on its own has the same
+``run.json`` is completed when a run ends. A log that is shared on its own has the same
 information in two events: ``run_started`` says where the nodes' logs begin, and ``log_closed``
 also says where they end. The two must agree. No other event confirms the ends, so the ends are
 only as trustworthy as whoever supplied the log.

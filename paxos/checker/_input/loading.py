@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from paxos._limits import JSON_BYTES, check_json, how_to_raise, read_bytes, scaled
 from paxos.checker._input.files import check_limits
+from paxos.checker._open_run import reconciled
 from paxos.checker.collector import Collector
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.sources import raw_lines
@@ -22,7 +23,7 @@ BOOKENDS: Final = frozenset({STARTED, CLOSED})
 def load_files(files: Sequence[Path], used: frozenset[str], new: Callable[..., Collector]) -> Log:
     """Read the events of the ``used`` types into a collector that ``new`` creates."""
     line_count = check_limits(files)
-    run = run_beside(files, line_count) or run_logged_in(files)
+    run = reconciled(run_beside(files, line_count), lambda: run_logged_in(files))
     check_instance_count(run, line_count)
     strangers: dict[str, str] = {}
     while True:
