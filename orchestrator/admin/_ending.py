@@ -12,7 +12,7 @@ from orchestrator.utils.errors import LabError
 _POLL_EVERY_S: Final = 1.0
 
 
-def end_with_progress(run_owner: LiveClient) -> dict[str, Any]:
+def end_with_progress(run_owner: LiveClient, *, stop_nodes: bool = False) -> dict[str, Any]:
     """End the run, however long its check takes, and return the reply.
 
     Raises:
@@ -33,7 +33,7 @@ def end_with_progress(run_owner: LiveClient) -> dict[str, Any]:
     with _display(f"Ending the live run on {run_owner.cluster} and checking its log ...") as show:
         threading.Thread(target=follow, args=(show,), name="progress", daemon=True).start()
         try:
-            return run_owner.ask("/live/end")
+            return run_owner.ask("/live/end", {"stop_nodes": stop_nodes})
         finally:
             with printing:
                 ended.set()

@@ -26,15 +26,21 @@ def tell(*sentences: str, aside: bool = False) -> None:
 
 
 @old_keywords(holder="run_owner")
-def end(places: Places, run_owner: LiveClient, *, aside: bool = False) -> int:
+def end(
+    places: Places, run_owner: LiveClient, *, aside: bool = False, stop_nodes: bool = False
+) -> int:
     """End a live run, print its verdict, and return the exit code for ``down``.
 
     The verdict ``unknown`` is not an error here, unless the log could not be written.
 
+    Args:
+        stop_nodes: stop the containers of `make up` before the log is closed. Other nodes always
+            stop with their run.
+
     Raises:
         LabError: the run is still going.
     """
-    ended = end_with_progress(run_owner)
+    ended = end_with_progress(run_owner, stop_nodes=stop_nodes)
     if not ended["ok"] and "run" in ended:
         # A refusal has the key "run" only if the run is still going.
         raise LabError(

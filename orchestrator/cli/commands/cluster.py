@@ -195,7 +195,7 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
 
     places = Places.from_environment()
     found = live_client.run_owners(places, world, _count(nodes))
-    codes = [live_session.end(places, one) for one in found]
+    codes = [live_session.end(places, one, stop_nodes=True) for one in found]
     local = [one for one in found if one.world == "local"]
     for one in local:
         kept = (
@@ -291,7 +291,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
         print("Nothing was removed.")
         return
     for daemon in daemons:
-        live_session.end(places, daemon)
+        live_session.end(places, daemon, stop_nodes=True)
     with _Progress() as progress:
         teardown.remove(places, _counts(nodes), found, progress.say)
     print("Removed. Runs in logs/ are kept.")

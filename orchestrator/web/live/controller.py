@@ -15,7 +15,7 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Any, Final, Protocol
+from typing import Any, Final, Protocol, runtime_checkable
 
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
@@ -97,6 +97,13 @@ class AtWork(Protocol):
             ``run``, ``verdict``, ``sentence``, and ``is_undone``, which is true if no fault
             remains on the containers, networks or disks that are kept after the run.
         """
+
+
+@runtime_checkable
+class _Stoppable(Protocol):
+    """An ``AtWork`` that can stop its nodes before it closes its log."""
+
+    def stop_nodes_at_end(self) -> None: ...
 
 
 class World(Protocol):
@@ -203,7 +210,7 @@ class LiveController:
         do = {
             "begin": lambda: self._begin(read_choice(data)),
             "commands": lambda: self.command(data),
-            "end": self._end,
+            "end": lambda: self._end(stop_nodes=data.get("stop_nodes") is True),
         }
         return self._queue(_Job(do[verb]))
 
@@ -377,8 +384,10 @@ class LiveController:
             raise Refusal(409, "No live run is active: start one first.")
         return self._active
 
-    def _end(self) -> dict[str, Any]:
+    def _end(self, *, stop_nodes: bool = False) -> dict[str, Any]:
         active = self._need_run()
+        if stop_nodes and isinstance(active, _Stoppable):
+            active.stop_nodes_at_end()
         # Defer interrupts: the run would be lost if one came after the run is detached from the
         # controller and before it has ended.
         with undisturbed():

@@ -25,20 +25,18 @@ from orchestrator.harness.world import RealWorld, write_disk_read
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
-from orchestrator.results.writer import collect, new_run_name
+from orchestrator.results.writer import new_run_name
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import refusal
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import undisturbed
+from orchestrator.web.live._ending import Ending
 from orchestrator.web.live._kv_commands import answer_of, answer_of_replacement, await_applied
 from orchestrator.web.live._recording.closer import NO_SPACE
 from orchestrator.web.live._recording.fault_record import KEEPS_DOWN
-from orchestrator.web.live._recording.outcomes import Outcome, outcome_of, summary, unwritten
 from orchestrator.web.live._recording.part import FEED as FEED  # noqa: PLC0414 - it was released here
 from orchestrator.web.live._recording.recorder import Recorder
-from orchestrator.web.live._recording.scenario_file import write_scenario
-from orchestrator.web.live._undo import faults_left, undo_faults
 from orchestrator.web.live.commands import (
     InForce,
     Order,
@@ -102,6 +100,7 @@ class LiveRun(Runner):
         self._known: dict[str, Condition] = {}
         self._part_state: dict[str, Any] = {}
         self._is_cluster_stopped = False
+        self._stops_nodes = not cluster.outlives_run
         self._reconciler: Reconciler | None = None
         with contextlib.ExitStack() as opened:
             opened.callback(cluster.close)
@@ -285,6 +284,10 @@ class LiveRun(Runner):
             self._read_disks([node])
         return exit_ is not None
 
+    def stop_nodes_at_end(self) -> None:
+        """Make :meth:`end` stop the nodes, even containers that would outlive the run."""
+        self._stops_nodes = True
+
     def end(self) -> dict[str, Any]:
         """Undo every fault, and write the run directory."""
         with undisturbed(), self._open:
@@ -298,25 +301,13 @@ class LiveRun(Runner):
                 self._recorder.notes.end(self._seen())
             except Exception:  # A bug in the export must not keep the faults from being undone.
                 traceback.print_exc(file=sys.stderr)
-            down, disks, record = self._faults.down, self._recorder.faults.disk_faults, self._record
-            if not self._is_cluster_stopped:
-                record.failure = undo_faults(self._faults, self._remaining, disks)
-                record.left = faults_left(self._remaining, disks)
-            if self._reconciler is not None:
-                self._reconciler.close_logs()
-            if self._is_cluster_stopped and self._cluster.cables is not None:
-                # Every other fault has ended with the nodes' processes.
-                with contextlib.suppress(LabError):
-                    self._cluster.cables.replug()
-            # A scenario does not restart nodes on a cluster that ends with its run. So the exported
-            # scenario needs a step that starts the nodes that were just restarted.
-            started = [node for node in down if node not in self._faults.down]
-            if started:
-                self._recorder.notes.steps.append({"start": started})
-            self._player.finish(record.failure)
-            if self._recorder.is_short:
-                return self._result([self._collect()])
-            return self._result(self._recorder.end(self._report_progress))
+            parts = self._recorder, self._situation, self._follower, self._reconciler
+            ending = Ending(self._cluster, self._clients, *parts)
+            ending.undo(self._remaining, is_cluster_stopped=self._is_cluster_stopped)
+            self._record.elapsed_s = time.monotonic() - self._began
+            if self._stops_nodes:
+                ending.stop_nodes()
+            return ending.save(self._places, self._report_progress)
 
     # --- called for the CLI ---------------------------------------------------
 
@@ -572,54 +563,6 @@ class LiveRun(Runner):
             if node not in ends:
                 self._follower.drain(node, _DRAIN_LIMIT_S)
         return self._watch.positions() | ends
-
-    def _collect(self) -> Outcome:
-        """Write the directory of a short run, in the same way as a scenario's."""
-        record, part, notes = self._record, self._recorder.part, self._recorder.notes
-        record.command_count = notes.command_count
-        record.scenario = replace(notes.played(self._situation.instances), variant=self._variant)
-        record.elapsed_s = time.monotonic() - self._began
-        self._watch.keep_all(part.events)
-        try:
-            self._end(record, self._follower.drain)
-        except (LabError, NodeSilent) as error:
-            # The log is closed nevertheless, so the run still gets a verdict.
-            record.failure = record.failure or str(error)
-        self._follower.close()
-        # The final check covers the whole run, and should have all the CPU.
-        part.checker.close()
-        result = None
-        try:
-            with part.replaced():
-                result = collect(self._places, self._cluster, record, self._report_progress)
-                if notes.steps:
-                    data = notes.data(record.run, self._situation.instances)
-                    write_scenario(part.folder, data, self._variant, result.verdict)
-        except OSError as error:
-            if error.errno not in NO_SPACE:
-                raise
-            part.fail(error)
-        if result is None:
-            return unwritten(record.run, part.live.feed.failure)
-        outcome = outcome_of(record.run, result.verdict, result.exit_code)
-        if part.live.feed.failure:
-            outcome["note"] = "the disk is full, so its scenario.yaml may be incomplete"
-        return outcome
-
-    def _result(self, outcomes: Sequence[Outcome]) -> dict[str, Any]:
-        result = summary(self._recorder.part.folder, outcomes)
-        failure, stays = self._record.failure, self._record.left
-        for loss in self._reconciler.processes.losses.values() if self._reconciler else ():
-            result["sentence"] += f" {loss}"
-        if failure is not None:
-            result["sentence"] += f" Some faults could not be undone: {failure}."
-        elif stays:
-            result["sentence"] += f" {'; '.join(stays)}."
-        # Temporary disks are removed with their cluster, so their faults do not count.
-        result["is_undone"] = failure is None and not (
-            (stays or self._removed) and self._cluster.outlives_run
-        )
-        return result
 
     def _report_progress(self, sentence: str) -> None:
         self.live.progress = sentence

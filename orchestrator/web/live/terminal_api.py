@@ -117,6 +117,10 @@ class SharedWorld:
         self.live = self._run.live
         return is_changed
 
+    def stop_nodes_at_end(self) -> None:
+        """Make :meth:`end` stop the nodes, even containers that would outlive the run."""
+        self._run.stop_nodes_at_end()
+
     def end(self) -> Answer:
         """Undo every fault, and write the run directory."""
         if self.plan:

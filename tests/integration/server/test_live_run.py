@@ -426,7 +426,7 @@ class TestInternalErrors:
 
     @pytest.mark.parametrize(
         ("broken", "is_collected"),
-        [("results.writer.judge_and_explain", False), ("web.live.run.write_scenario", True)],
+        [("results.writer.judge_and_explain", False), ("web.live._ending.write_scenario", True)],
     )
     def test_run_directory_is_complete_or_has_the_events_so_far(
         self,

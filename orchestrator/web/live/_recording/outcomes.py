@@ -26,6 +26,8 @@ Outcome = dict[str, Any]
 def outcome_of(run: str, verdict: Verdict, exit_code: int) -> Outcome:
     """Return the result of a part that was checked."""
     found: Outcome = {"run": run, "verdict": verdict.verdict, "exit_code": exit_code}
+    if verdict.verdict == UNKNOWN and verdict.unknown:
+        found["reason"] = verdict.unknown[0].reason
     if verdict.protocol != "multi":
         # Without any event of an instance, the checker's only complaint is that there is none.
         has_events = verdict.event_count or verdict.other_line_count
@@ -59,6 +61,8 @@ def summary(last: Path, outcomes: Sequence[Outcome]) -> dict[str, Any]:
     sentences = [f"The run has ended and is saved {where}.", _SAFETY[verdict]]
     if all(one.get("is_empty") for one in outcomes):
         sentences[1] = "No value was proposed, so there was nothing to check."
+    reasons = [one["reason"] for one in outcomes if "reason" in one and not one.get("is_empty")]
+    sentences += [f"Reason: {reason}." for reason in reasons[:1] if verdict == UNKNOWN]
     if lost := [one for one in outcomes if "log_failure" in one]:
         extras["log_failure"] = lost[0]["log_failure"]
         which = lost[0]["run"] + (f" and {len(lost) - 1} later" if lost[1:] else "")

@@ -28,6 +28,7 @@ class LiveWatch(Watch):
         part_count: the number of events in the current part.
         highest_instance: the highest instance that an event has named.
         learned: maps the number of each named instance to the value that each node has learned.
+        shut_down: the last position of each node that stopped after :meth:`end_at_shutdown`.
     """
 
     def __init__(
@@ -41,6 +42,8 @@ class LiveWatch(Watch):
         self._keeps_all = False
         self._old_part: Sink | None = None
         self._late: dict[str, list[Line]] = {}
+        self._stopping: dict[str, int] = {}
+        self.shut_down: dict[str, At] = {}
         self.part_count = 0
         self.highest_instance = 0
         self.learned: dict[int, dict[str, str]] = {}
@@ -69,6 +72,14 @@ class LiveWatch(Watch):
                 loaded.setdefault(line["node"], []).append(line)
             self._by_node |= loaded
             self._keeps_all = True
+
+    def end_at_shutdown(self, node: str, incarnation: int) -> None:
+        """End a node's log just before this incarnation's last event, ``node_stopped``.
+
+        The shutdown that ends a run is not a fault. With that event, the web UI and `whatif` would
+        find every node down at the end of the run.
+        """
+        self._stopping[node] = incarnation
 
     def positions(self) -> dict[str, At]:
         """Return the position of each node's last event that has arrived."""
@@ -159,10 +170,20 @@ class LiveWatch(Watch):
     # --- called with the lock held ------------------------------------------------------
 
     def _take(self, lines: list[Line]) -> None:
-        super()._take(lines)
+        super()._take(self._before_shutdown(lines) if self._stopping else lines)
         if not self._keeps_all:
             for own in self._by_node.values():
                 del own[:-1]
+
+    def _before_shutdown(self, lines: list[Line]) -> list[Line]:
+        kept = []
+        for line in lines:
+            node = line["node"]
+            if line["event"] == "node_stopped" and line["incarnation"] == self._stopping.get(node):
+                self.shut_down[node] = line["incarnation"], line["seq"] - 1
+            if node not in self.shut_down:
+                kept.append(line)
+        return kept
 
     def _pass_on(self, lines: list[Line]) -> None:
         self._part(lines)
