@@ -10,6 +10,7 @@
 ``commands``, ``data``  the forms of its commands, keys and values;
 ``node_rules``, ``store_rules``, ``client_rules``  the rules L1 to L4, which only Multi-Paxos has;
 ``expiry_rule``, ``watch_rule``  L5 and L6, from the model's ``stamps`` and ``changes``;
+``api``           L3 and L6 for the whole requests and replies that the fuzzer's clients log;
 ``reruns``        finds the write that a node ran twice;
 ``calls``         the clients' calls, and their order by the clock; ``causal_order`` without one;
 ``history_rule``  the rule ``linearizable``: the ``witness`` first, then a search where it fails;

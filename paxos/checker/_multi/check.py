@@ -8,6 +8,7 @@ from math import inf
 from typing import IO, Final
 
 from paxos.checker._multi import client_rules, expiry_rule, store_rules, watch_rule
+from paxos.checker._multi.api.rules import CALLS, STREAMS, ApiRules
 from paxos.checker._multi.calls import CallLog
 from paxos.checker._multi.carried import Carried
 from paxos.checker._multi.client_rules import ClientRules
@@ -15,7 +16,7 @@ from paxos.checker._multi.commands import TRANSACTIONS
 from paxos.checker._multi.expiry_rule import ExpiryRule
 from paxos.checker._multi.handover import Handover
 from paxos.checker._multi.history_rule import REAL_TIME, RETRIES, HistoryRule
-from paxos.checker._multi.kinds import PHASE_1, SINGLE_DECREE, USED, WHOLE_DISK
+from paxos.checker._multi.kinds import OF_CLIENTS, PHASE_1, SINGLE_DECREE, USED, WHOLE_DISK
 from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.node_rules import NodeRules
 from paxos.checker._multi.projection import Placed, Slot, project, slots_named
@@ -49,6 +50,7 @@ _LABEL_COUNT: Final = 5
 """How many slots the text of a verdict lists."""
 _EARLIER: Final = "began before this log"
 _NO_MODEL: Final = "this log does not show all commands from slot 1 on"
+_NO_RUN: Final = "this log is not a complete run from empty disks"
 _SLOTS: Final = "slot"
 _BALLOTS: Final = "ballot"
 _OMISSIONS: Final = {
@@ -69,6 +71,8 @@ _OMISSIONS: Final = {
     ),
     client_rules.REPLIES: ("reply", "replies", "{} for which the log has no node's answer"),
     client_rules.COMMANDS: ("command", "", "the origin of {} whose arrival is not in this log"),
+    CALLS: ("call", "", "what the clients received in {}, because " + _NO_RUN),
+    STREAMS: ("watch stream", "", "what the clients received on {}, because " + _NO_RUN),
     expiry_rule.TIMEOUTS: (
         "expiry",
         "expiries",
@@ -179,6 +183,7 @@ class _Check:
         self._nodes = NodeRules(self._tally, self._log_facts, start.carried)
         shared = self._tally, self._nodes, self._store, start.carried
         self._expiries, self._watches = ExpiryRule(*shared), WatchRule(*shared)
+        self._api = ApiRules(self._tally, self._nodes, self._store, self._log_facts)
         # The first slot that an election or a restart in this log may concern.
         self._lowest_shared = inf
         self._labels: dict[int, str] = {}
@@ -195,6 +200,7 @@ class _Check:
         clients = ClientRules(tally, self._log_facts)
         handover = Handover(self._log_facts, self._calls) if hands_over else None
         shards = self._read(file, [clients, *filter(None, [handover])])
+        self._api.link(self._calls.calls)
         first = handover.first_slot(self._gaps.members, start.first_slot) if handover else 0
         stores = None if handover else start
         for numbers, events in shards:
@@ -214,6 +220,9 @@ class _Check:
             lambda: (line for _, line in self._merged() if not _is_misplaced(line)),
             has_past=self._log_facts.has_past or not start.has_all_writes,
         ).check()
+        is_part = hands_over or bool(start.ends)
+        has_all_events = self._log.run is not None and tally.is_whole and not self._gaps.doubts
+        self._api.finish(self._gaps.members, is_complete=has_all_events and not is_part)
         for operation, name in self._calls.unknown.items():
             reason = f"the checker does not know the operation {show('value', operation)} ({name})"
             tally.doubt(
@@ -255,7 +264,8 @@ class _Check:
         return None if not start.has_all_writes or self._store.may_be_old(command) else False
 
     def _rules(self) -> tuple[str, ...]:
-        used = {expiry_rule.RULE: self._expiries.is_used, watch_rule.RULE: self._watches.is_used}
+        has_watches = self._watches.is_used or self._api.has_watches
+        used = {expiry_rule.RULE: self._expiries.is_used, watch_rule.RULE: has_watches}
         return tuple(name for name in RULE_NAMES if used.get(name, True))
 
     def _counts(self) -> dict[str, int]:
@@ -275,7 +285,7 @@ class _Check:
     def _read(self, file: IO[bytes] | None, readers: list[ClientRules | Handover]) -> Shards:
         """Split the merged log into shards, and apply the rules that span slots on the way."""
         shards = Shards(file)
-        own = shards, self._nodes, self._calls, self._expiries, self._watches
+        own = shards, self._nodes, self._calls, self._expiries, self._watches, self._api
         adds = [one.add for one in (*own, *readers)]
         stray: Line | None = None
         for placed in self._merged():
@@ -435,7 +445,7 @@ def _is_misplaced(line: Line) -> bool:
     """Return whether an event is single-decree, or is a node's event from the orchestrator."""
     event = line["event"]
     if line["node"] == ORCHESTRATOR and event in USED:
-        return event not in {"command_invoked", "command_completed"}
+        return event not in OF_CLIENTS
     return event in SINGLE_DECREE
 
 

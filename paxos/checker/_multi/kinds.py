@@ -28,6 +28,11 @@ OF_ONE_SLOT: Final = PHASE_2 | {
     "commands_answered",
 }
 
+OF_CLIENTS: Final = frozenset(
+    {"command_invoked", "command_completed", "api_requested", "api_replied", "api_ended"}
+)
+"""The events that the orchestrator writes for its clients."""
+
 USED: Final = frozenset(
     {
         *PHASE_1,
@@ -36,8 +41,7 @@ USED: Final = frozenset(
         "multi_round_persisted",
         "commands_received",
         "command_abandoned",
-        "command_invoked",
-        "command_completed",
+        *OF_CLIENTS,
         "multi_timer_set",
         "leases_timed_out",
         "watch_replied",

@@ -3,6 +3,7 @@
 Commands and results have the form that they have in the event log.
 """
 
+import copy
 import json
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
@@ -57,7 +58,8 @@ class Lease(NamedTuple):
     stamp: int
 
 
-def _size(key: Key, entry: Line) -> int:
+def entry_size(key: Key, entry: Line) -> int:
+    """Return how much an entry counts towards a limit."""
     overhead = BYTES_PER_LEASED_KEY if "lease" in entry else BYTES_PER_KEY
     return json_size(data_of(key)) + json_size(entry["value"]) + overhead
 
@@ -137,7 +139,7 @@ class Model:
         if command["op"] in WRITES:
             earlier = self.repeated_result(command["session"], command["number"])
             return earlier or self.write(command)
-        return self._run(command)
+        return self.execute(command)
 
     def repeated_result(self, session: str, number: int) -> Line | None:
         """Return the result of a repeated or superseded write, or ``None`` if the write is new."""
@@ -157,7 +159,7 @@ class Model:
             if self._client_count >= self._limit("client_session_count", MAX_CLIENT_SESSION_COUNT):
                 return self._result("too_many_sessions")
             self._client_count += 1
-        result = self._run(command)
+        result = self.execute(command)
         self._last_writes[session] = {"number": command["number"]} | {
             name: result[name]
             for name in (*_SESSION_FIELDS, *_OPTIONAL_SESSION_FIELDS)
@@ -197,7 +199,15 @@ class Model:
                     return f"the {what} {quoted_key(name)}"
         return ""
 
-    def _run(self, command: Line) -> Line:
+    def copy(self) -> Self:
+        """Return a store for :meth:`execute`. It has its own keys and leases, but not sessions."""
+        other = copy.copy(self)
+        other.entries, other.leases = dict(self.entries), dict(self.leases)
+        other._attached = defaultdict(set, {k: set(keys) for k, keys in self._attached.items()})
+        return other
+
+    def execute(self, command: Line) -> Line:
+        """Run a command without regard to its session."""
         match command["op"]:
             case "get":
                 return self._result("ok", self.entries.get(command["key"]))
@@ -336,12 +346,12 @@ class Model:
     def _replace(self, key: Key, new: Line | None) -> Change:
         old = self.entries.pop(key, None)
         if old is not None:
-            self._byte_count -= _size(key, old)
+            self._byte_count -= entry_size(key, old)
             if "lease" in old:
                 self._attached[old["lease"]].remove(key)
         if new is not None:
             self.entries[key] = new
-            self._byte_count += _size(key, new)
+            self._byte_count += entry_size(key, new)
             if "lease" in new:
                 self._attached[new["lease"]].add(key)
         return Change(key, old, new)

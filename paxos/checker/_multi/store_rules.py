@@ -1,7 +1,7 @@
 """L1 to L3 for one slot at a time: the applied values, the stores and the nodes' answers."""
 
 from collections import defaultdict
-from collections.abc import Hashable, Iterable
+from collections.abc import Callable, Hashable, Iterable
 from functools import cached_property
 from typing import Final
 
@@ -56,6 +56,7 @@ class StoreRules:
         has_lost_track: whether a slot was applied that the model could not run.
         changes: the model's recent changes.
         stamps: the model's grants and renewals.
+        run_command: runs a slot's command on the model. Replace it to observe each command.
     """
 
     def __init__(self, tally: Tally, log_facts: LogFacts, calls: CallLog, start: Start) -> None:
@@ -65,6 +66,7 @@ class StoreRules:
         self.has_lost_track = False
         self.changes = Changes(SavedChanges())
         self.stamps = Stamps({one.number: one for one in start.carried.stamps})
+        self.run_command: Callable[[Model, int, Line], Line] = lambda model, _, one: model.run(one)
         self._at = 0
         self._begin_at(0, "")
 
@@ -227,7 +229,7 @@ class StoreRules:
         """Run a command, and record its changes and stamps."""
         model = self._model
         old = model.leases.get(command.get("lease", ""))
-        result = model.run(command)
+        result = self.run_command(model, slot, command)
         if model.revision > self.changes.last:
             self.changes.add(model.changes)
         if command["op"] in OF_LEASES and not _is_saved(result):
