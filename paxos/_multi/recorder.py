@@ -245,11 +245,12 @@ def logged_txn(txn: Txn) -> Line:
 
 def _logged_values(one: Comparison | Operation) -> Line:
     if isinstance(one, Operation):
-        return {} if one.value is None else {"value": _logged_data(one.value)}
-    return {} if isinstance(one.expected, int) else {"expected": _logged_data(one.expected)}
+        return {} if one.value is None else {"value": logged_data(one.value)}
+    return {} if isinstance(one.expected, int) else {"expected": logged_data(one.expected)}
 
 
-def _logged_data(value: Data) -> str | Line:
+def logged_data(value: Data) -> str | Line:
+    """Return a value for an event: only its size and digest if it is long or binary."""
     if isinstance(value, str):
         return logged_value(value)
     return {"bytes": len(value), "sha256": hashlib.sha256(value).hexdigest()}
@@ -268,7 +269,7 @@ def _result(name: Name, result: Result) -> Line:
         "found": result.found,
     }
     if result.entry is not None:
-        line["entry"] = {**result.entry.fields(), "value": _logged_data(result.entry.value)}
+        line["entry"] = {**result.entry.fields(), "value": logged_data(result.entry.value)}
     if result.entries:
         line |= {"key_count": len(result.entries), "digest": digest(to_json(_rows(result.entries)))}
     if result.parts:

@@ -7,6 +7,7 @@ from functools import partial
 
 from paxos._multi.commands import Command, Entry, Result
 from paxos._multi.data import InvalidCommand
+from paxos._multi.recorder import logged_txn
 from paxos.protocol import NodeId, node_name
 from paxos.simulator._multi.moves import Request
 from paxos.simulator._multi.node import NoResult
@@ -92,6 +93,8 @@ class Clients:
         operation.open_count += 1
         if not operation.request.is_external:
             fields = command.fields()
+            if command.txn is not None:
+                fields["txn"] = logged_txn(command.txn)
             if not command.session:
                 del fields["session"], fields["number"]
             client = command.session or f"anonymous-{self._call_count}"
@@ -107,7 +110,7 @@ class Clients:
         world = self._world
         self._check_validation(operation, node, result)
         if not operation.request.is_external:
-            reply = reply_of(result).as_json()
+            reply = reply_of(result, operation.command.op).as_json()
             fields = {name: one for name, one in reply.items() if one not in (None, "")}
             world.tell({"event": "command_completed", "operation": number, **fields})
         if isinstance(result, Result):

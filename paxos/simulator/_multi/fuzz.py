@@ -17,6 +17,7 @@ from paxos.checker import VIOLATED, Verdict, check_lines
 from paxos.events import Line
 from paxos.simulator._multi.coverage import COUNTED, count_events
 from paxos.simulator._multi.liveness import LivenessCheck, NotLive
+from paxos.simulator._multi.lock_progress import check_lock_progress
 from paxos.simulator._multi.moves import Move, MultiPlan
 from paxos.simulator._multi.plan import NODE_COUNTS, make_plan
 from paxos.simulator._multi.run import PlanRun
@@ -117,6 +118,7 @@ def run_plan(plan: MultiPlan, parts: Parts = CORRECT) -> MultiOutcome:
         run.perform()
         if plan.checks_liveness:
             liveness.perform()
+            check_lock_progress(run)
     except NotLive as error:
         rule, problem = LIVENESS, str(error)
     except AssertionError as error:

@@ -54,11 +54,11 @@ class LockWorkload:
         """Draw a watch."""
         chance = self._chance
         key, end = ("\0", NO_END) if chance.percent(40) else self._range()
-        return OpenWatch(at, key, end, revisions_ago=chance.among((0, 0, 1, 5)))
+        return OpenWatch(at, key, end, chance.among((0, 0, 1, 5, -2)), chance.percent(50))
 
     def _txn(self, ops: Sequence[str]) -> Txn:
         comparisons = tuple(self._comparison() for _ in range(self._chance.between(0, 2)))
-        return self._fitting(Txn(comparisons, self._branch(ops, 3), self._branch(ops, 2)))
+        return self._fitting(Txn(comparisons, self._branch(ops, 4), self._branch(ops, 3)))
 
     def _fitting(self, txn: Txn) -> Txn:
         """Leave out parts of a transaction until it fits in a batch."""
@@ -80,6 +80,8 @@ class LockWorkload:
         branch: list[Operation] = []
         for _ in range(self._chance.between(0, max_count)):
             new = self._operation(self._chance.among(ops))
+            if "put" not in ops and self._chance.percent(50):
+                new = new._replace(revision=self._chance.between(1, self._chance.among((6, 25))))
             if not any(_conflict(new, one) or _conflict(one, new) for one in branch):
                 branch.append(new)
         return tuple(branch)
@@ -92,7 +94,10 @@ class LockWorkload:
         value: Data = self._text()
         if chance.percent(self._binary_percent):
             value = b"\xff" + str(value)[:8].encode()
-        return Operation(op, key, value, lease=self.lease() if chance.percent(30) else None)
+        put = Operation(op, key, value, lease=self.lease() if chance.percent(30) else None)
+        if chance.percent(10):
+            put = put._replace(value=None, ignore_value=True)
+        return put._replace(lease=None, ignore_lease=True) if chance.percent(10) else put
 
     def _range(self) -> tuple[Data, Data | None]:
         chance = self._chance

@@ -75,6 +75,7 @@ class OpenWatch:
     key: Data
     end: Data | None
     revisions_ago: int
+    with_old: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -244,11 +244,19 @@ class MultiNode(Node):
         call.finish(NoResult("unknown", "no answer came in time"))
 
     def watch(
-        self, key: Data, end: Data | None, start: int, on_reply: OnReply, on_end: OnEnd
+        self,
+        key: Data,
+        end: Data | None,
+        start: int,
+        on_reply: OnReply,
+        on_end: OnEnd,
+        *,
+        with_old: bool = False,
     ) -> int:
         """Open a watch from revision ``start`` on this running node, and return its number."""
         assert self.replica is not None, "only a running node takes a watch"
-        number = self.watches.add(self.replica.watch_class(key, end, start), on_reply, on_end)
+        watch = self.replica.watch_class(key, end, start, with_old=with_old)
+        number = self.watches.add(watch, on_reply, on_end)
         if not (self.busy or self.paused):
             self.watches.serve(self.replica.learner.store)
         return number

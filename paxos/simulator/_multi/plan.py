@@ -16,6 +16,7 @@ scramble    single moves in random order: stalls of any messages, elections, tie
             candidates, crashes of nodes by role, and long waits
 burst       many requests at once
 lock        a client takes a lock and renews its lease, while some node is cut off
+txns        many transactions and lease commands, at both ends of a plan that has locks
 blackout    all nodes go down, and start again
 disk        a node's disk is replaced, often after it was lost. The attempt meets crashes,
             stalls and interruptions, and is repeated. Old disks return.
@@ -155,6 +156,8 @@ class _Generator:
         episodes = (
             subset(chance, races + others, 45) if chance.percent(50) else (chance.among(races),)
         )
+        if self._locks is not None:
+            self._transactions(self._locks)
         for _ in range(chance.between(3, 5)):
             self._requests(1, 2, within_ms=10)
             if self._locks is not None:
@@ -165,6 +168,8 @@ class _Generator:
                 chance.among((*[self._replacement] * 4, self._amnesia))()
             else:
                 chance.among(episodes)()
+        if self._locks is not None:
+            self._transactions(self._locks)
         return self._moves
 
     # --- episodes ---------------------------------------------------------------------
@@ -360,6 +365,18 @@ class _Generator:
             )
             self._requests(0, 1, within_ms=10)
         self._end_stall(name, 300)
+
+    def _transactions(self, locks: LockWorkload) -> None:
+        self._add(StartAll())
+        self._add(locks.watch(self._target(Role.ANY)))
+        for _ in range(4):
+            self._add(self._request(self._target(Role.LEADER), "grant"), 40, 20)
+            # Requests that arrive together share slots, which keeps the log short.
+            for _ in range(7):
+                op = self._chance.among(
+                    (*["txn"] * 12, *["query"] * 3, "renew", "revoke", "leases")
+                )
+                self._add(self._request(self._target(Role.SAME), op))
 
     def _blackout(self) -> None:
         chance = self._chance

@@ -161,6 +161,10 @@ def reply_of(result: Result | NoResult, op: str = "") -> KvReply:
             return NO_LEASE
         case Status.LEASE_EXISTS:
             return KvReply("failed", reason="the lease already exists")
+        case Status.NO_KEY:
+            return KvReply("failed", reason="the key does not exist")
+        case Status.FUTURE_REVISION | Status.COMPACTED:
+            return KvReply("failed", reason="the node does not have that revision")
         case Status.TOO_MANY_LEASES:
             reason = "the store has reached its limit of leases"
             return KvReply("failed", reason=reason, error_code="RESOURCE_EXHAUSTED")

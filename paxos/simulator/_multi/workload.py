@@ -103,12 +103,11 @@ class Workload:
         )
         if self.locks is not None and op in LOCK_OPS:
             fields = tuple((self.locks.arguments(op) | arguments).items())
-            return replace(request, key="", arguments=fields, is_external=True)
+            return replace(request, key="", arguments=fields)
         if self._has_largest and request.compare == "version":
             return replace(request, compare=None, arguments=_LARGEST_COMPARISON)
         if op == "range":
-            # A `command_invoked` event cannot describe a range, so only external clients send one.
-            return replace(request, end=chance.among((None, *self._keys)), is_external=True)
+            return replace(request, end=chance.among((None, *self._keys)))
         return request
 
     def _value(self) -> str:
