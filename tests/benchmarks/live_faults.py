@@ -20,10 +20,14 @@ from pathlib import Path
 
 import grpc
 
+from node._multi.etcd_api import kv_names
 from node.wire._kv_streams_pb2 import LeaseId
 from orchestrator.admin.live_client import run_owners
 from orchestrator.utils.paths import Places
-from orchestrator.verification._real_fuzz.lock_requests import OPERATIONS, LockRequest
+from orchestrator.verification._real_fuzz.api_calls import start_call
+from orchestrator.verification._real_fuzz.api_requests import Draw, Seen
+from orchestrator.verification._real_fuzz.draw import Mix
+from paxos._multi.limits import MAX_MESSAGE_BYTES
 from paxos.chance import Chance
 from tests.support.multi.streams import Client
 from tests.support.terminal import terminal_in
@@ -38,6 +42,7 @@ class Load:
     def __init__(self, port_base):
         self.port_base, self.done = port_base, threading.Event()
         self.problems, self.revision, self.lease = [], 1, 0
+        self.seen = Seen()
 
     def repeat(self, work, chance):
         while not self.done.wait(0.05):
@@ -46,9 +51,11 @@ class Load:
                 work(client, chance)
 
     def request(self, client, chance):
-        LockRequest(client.channel, 0.5, chance, self.problems.append).send(
-            chance.among(OPERATIONS)
-        )
+        draw = Draw(chance, Mix(), self.seen, MAX_MESSAGE_BYTES)
+        method, requests = chance.among((draw.write, draw.write, draw.lease))()
+        if method != kv_names.LEASE_REVOKE or requests[0].id != self.lease:
+            for reply in start_call(client.channel, method, requests, timeout=0.5):
+                self.seen.add(reply)
 
     def watch(self, client, _chance):
         stream = client.watch(b"\0", range_end=b"\0", start_revision=self.revision + 1)

@@ -53,7 +53,7 @@ def call(
         metadata.append((kv_names.SESSION_KEY, request.session))
         metadata.append((kv_names.NUMBER_KEY, str(request.number)))
     try:
-        method, message = _encode(request)
+        method, message = encode(request)
         send: Any = channel.unary_unary(method)
         future = send.future(
             message.SerializeToString(), timeout=request.timeout_s, metadata=metadata
@@ -61,10 +61,11 @@ def call(
     except ValueError as error:  # A number or a text is invalid, or the channel is closed.
         answer(KvReply("failed", reason=f"the request was not sent: {error}"))
         return
-    future.add_done_callback(lambda done: answer(_reply(request, done)))
+    future.add_done_callback(lambda done: answer(reply_of(request, done, done.result)))
 
 
-def _encode(request: KvRequest) -> tuple[str, Message]:
+def encode(request: KvRequest) -> tuple[str, Message]:
+    """Return the method and the message of a request."""
     if request.txn is not None:
         return kv_names.TXN, _encode_txn(request.txn)
     if request.op == "grant":
@@ -130,11 +131,12 @@ def _watch(channel: grpc.Channel, request: KvRequest) -> KvReply:
     return KvReply("ok", "ok", event.kv.mod_revision, is_put, text)
 
 
-def _reply(request: KvRequest, future: Any) -> KvReply:
-    if future.code() is not grpc.StatusCode.OK:
-        return _from_error(future)
+def reply_of(request: KvRequest, status: Any, data: Callable[[], bytes]) -> KvReply:
+    """Return the outcome of a call that has ended. ``data`` returns its reply if it has one."""
+    if status.code() is not grpc.StatusCode.OK:
+        return _from_error(status)
     try:
-        return _decode(request.op, future.result())
+        return _decode(request.op, data())
     except (DecodeError, UnicodeDecodeError, IndexError):
         return KvReply("unknown", reason=f"{request.node} sent a malformed reply")
 

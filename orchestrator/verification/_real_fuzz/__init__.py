@@ -5,7 +5,8 @@ a client requests (``kv_workload`` for Multi-Paxos), and ``clients`` runs the cl
 combines them into one run, and ``command`` starts the cluster, has the log checked and prints
 the ``summary``.
 
-For Multi-Paxos, ``draw`` varies the faults, settings and requests (``kv_texts``, ``fill``,
-``lock_requests``), and ``lasting`` chooses faults that stay.
+For Multi-Paxos, ``draw`` varies the faults, settings and requests (``kv_texts``, ``fill``), and
+``lasting`` chooses faults that stay. ``api_clients`` sends the ``api_requests``, ``api_calls`` logs
+every call, and ``lock_progress`` is the last phase.
 ``wire_audit`` and ``rare_events`` read the events.
 """

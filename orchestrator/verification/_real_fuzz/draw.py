@@ -115,6 +115,8 @@ def draw_round(seed: int, at_ms: int) -> Round:
         *(_MIN_CHECKPOINT_SLOT_COUNTS.get(one, 1) for one in (fill, requests.texts)),
     )
     faults = _subset(chance, MULTI_KINDS, _MIN_KIND_COUNT, chance.among((25, 50, 75)))
+    # Only a power loss shows a missing sync, so no round goes without.
+    faults = tuple(kind for kind in MULTI_KINDS if kind in faults or kind == "power_loss")
     # Only under load do several steps share a sync. With large texts, the log would be too long.
     interval_ms = 200 if requests.texts == "large" else chance.among((10, 10, 200))
     return Round(number, faults, settings, requests, interval_ms)

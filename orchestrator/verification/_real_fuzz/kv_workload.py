@@ -4,26 +4,21 @@ import itertools
 import threading
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import partial
-from queue import SimpleQueue
-from typing import Any, Final
+from typing import Final
 
-import grpc
-
-from node._multi.etcd_api import kv_names
-from node.wire import _kv_pb2 as wire
-from orchestrator.backends._multi.client import call_store, replica_state
+from orchestrator.backends._multi import kv_client
+from orchestrator.backends._multi.client import replica_state
 from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.results.journal import Journal
-from orchestrator.verification._real_fuzz import lock_requests
+from orchestrator.verification._real_fuzz.api_calls import ApiLog
+from orchestrator.verification._real_fuzz.api_clients import OPERATIONS as API_OPERATIONS
+from orchestrator.verification._real_fuzz.api_clients import ApiClients
 from orchestrator.verification._real_fuzz.draw import Mix
 from orchestrator.verification._real_fuzz.kv_texts import draw_key, draw_value
 from orchestrator.verification._real_fuzz.wire_audit import WireAudit
 from paxos._multi.commands import COMPARED
-from paxos._multi.data import data_of, to_json
-from paxos._multi.recorder import digest
 from paxos.chance import Chance
-from paxos.events import line_id
+from paxos.events import Line, line_id
 from paxos.events._multi.slots import slot_name
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._multi.kv_operations import reply_fields, request_fields
@@ -33,9 +28,9 @@ _WEIGHTS: Final = {
     "get": 3,
     "cas": 2,
     "delete": 1,
-    "range": 1,
-    "txn": 2,
-    "lease": 1,
+    "range": 2,
+    "txn": 5,
+    "lease": 2,
     "watch": 1,
 }
 _CAS_DELETE_PERCENT: Final = 20
@@ -49,24 +44,30 @@ _HEALED_TIMEOUT_S: Final = 10.0
 class KvRequests:
     """Reads and writes of the store. Implements ``Workload``.
 
+    Args:
+        max_bytes: the size of a batch.
+
     Attributes:
         mix: the requests that the clients send from now on.
-        audit: receives every reply.
+        audit: receives the replies to simple requests on one key.
+        api: sends all other requests.
     """
 
     goal = "every node answered a request, and applied the last slot"
     instance_count = 0
 
-    def __init__(self, members: Sequence[str], rpc: Clients, journal: Journal) -> None:
+    def __init__(
+        self, members: Sequence[str], rpc: Clients, journal: Journal, max_bytes: int
+    ) -> None:
         self.mix = Mix()
         self.audit = WireAudit()
+        self.api = ApiClients(ApiLog(rpc.channel, journal.write), max_bytes)
         self._members = members
         self._rpc = rpc
         self._journal = journal
         self._lock = threading.Lock()
         self._numbers = itertools.count(1)
-        self._call_count = self._session_count = 0
-        self._free_sessions: list[str] = []
+        self._call_count = 0
         self._seen: dict[str, str | None] = {}
         self._revisions: dict[str, int] = {}
         self._unanswered = list(members)
@@ -74,7 +75,7 @@ class KvRequests:
     @property
     def extent(self) -> str:
         """The number of calls so far, which includes retries."""
-        return f"{self._call_count:,} calls"
+        return f"{self.api.log.call_count:,} calls"
 
     def request(self, node: str, chance: Chance) -> str:
         """Send a random request. Until it is answered, repeat it at a few other nodes."""
@@ -83,14 +84,9 @@ class KvRequests:
         attempts = [(one, chance.between(*_TIMEOUTS_MS) / 1000) for one in nodes]
         mix = self.mix
         op = chance.among([one for one in mix.operations for _ in range(_WEIGHTS[one])])
-        if op in lock_requests.OPERATIONS:
-            channel, report = self._rpc.channel(node), partial(self.audit.add_problem, node)
-            lock_request = lock_requests.LockRequest(channel, attempts[0][1], chance, report)
-            return _outcome_of([lock_request.send(op)])
+        if op in API_OPERATIONS:
+            return _outcome_of(self.api.send(op, attempts, chance, mix))
         key = draw_key(chance, mix)
-        if op == "range":
-            end = chance.among((None, draw_key(chance, mix)))
-            return _outcome_of([self._read_range(key or "\0", end or None, *attempts[0])])
         with self._lock:
             number = next(self._numbers)
         request = KvRequest("", op, key, 0.0)
@@ -144,52 +140,23 @@ class KvRequests:
         has_session: bool = False,
     ) -> str:
         """Try each node with its timeout until one answers, and return the request's outcome."""
-        with self._lock:
-            # The store never forgets a session, so sessions are reused.
-            if not self._free_sessions:
-                self._session_count += 1
-                self._free_sessions.append(f"fuzz-{self._session_count}")
-            session = self._free_sessions.pop()
-            if has_session:
-                request = replace(request, session=session, number=next(self._numbers))
         replies = []
-        for node, timeout_s in attempts:
-            replies.append(self._call(session, replace(request, node=node, timeout_s=timeout_s)))
-            if replies[-1].outcome == "ok":
-                break
+        with self.api.session() as (session, number):
+            if has_session:
+                request = replace(request, session=session, number=number)
+            for node, timeout_s in attempts:
+                attempt = replace(request, node=node, timeout_s=timeout_s)
+                replies.append(self._call(session, attempt))
+                if replies[-1].outcome == "ok":
+                    break
         reply = replies[-1]
         with self._lock:
-            self._free_sessions.append(session)
             if reply.outcome == "ok" and request.op != "get" and reply.status == "ok":
                 self._seen[request.key] = request.value
                 self._revisions[request.key] = reply.revision or 0
             elif reply.outcome == "ok":
                 self._seen[request.key] = reply.value
         return _outcome_of(replies)
-
-    def _read_range(self, first: str, end: str | None, node: str, timeout_s: float) -> KvReply:
-        """Read as an external client, because ``command_invoked`` cannot describe a range."""
-        request = wire.RangeRequest(key=first.encode(), range_end=(end or "\0").encode())
-        send: Any = self._rpc.channel(node).unary_unary(
-            kv_names.RANGE, wire.RangeRequest.SerializeToString, wire.RangeResponse.FromString
-        )
-        try:
-            response = send(request, timeout=timeout_s)
-        except grpc.RpcError as error:
-            reply = KvReply("failed", reason=str(error.details()), error_code=error.code().name)
-            self.audit.add_reply(KvRequest(node, "range", first, timeout_s), reply)
-            return reply
-        rows = [
-            [
-                *map(data_of, (one.key, one.value)),
-                *(one.create_revision, one.mod_revision, one.version),
-                *([f"{one.lease:x}"] if one.lease else ()),
-            ]
-            for one in response.kvs
-        ]
-        found = digest(to_json(rows)) if rows else None
-        self.audit.add_range(node, (first, end, response.header.revision, found))
-        return KvReply("ok")
 
     def _call(self, client: str, request: KvRequest) -> KvReply:
         with self._lock:
@@ -198,19 +165,26 @@ class KvRequests:
         invoked = self._journal.write(
             "command_invoked", operation=operation, client=client, **request_fields(request)
         )
-        replies: SimpleQueue[KvReply] = SimpleQueue()
-        call_store(self._rpc, request, line_id(invoked), replies.put)
-        reply = replies.get()
+        reply = self._exchange(request, invoked)
         self.audit.add_reply(request, reply)
         self._journal.write(
             "command_completed", operation=operation, outcome=reply.outcome, **reply_fields(reply)
         )
         return reply
 
+    def _exchange(self, request: KvRequest, invoked: Line) -> KvReply:
+        named = {name: invoked[name] for name in ("session", "number") if name in invoked}
+        method, message = kv_client.encode(request)
+        ended = self.api.log.call(
+            request.node, method, [message], request.timeout_s, invoked=line_id(invoked), **named
+        )
+        data = b"".join(one.SerializeToString() for one in ended.replies)
+        return kv_client.reply_of(request, ended.status, lambda: data)
+
 
 def _outcome_of(replies: Sequence[KvReply]) -> str:
     """Return the outcome of a request from the replies to all of its attempts."""
-    if replies[-1].outcome == "ok":
+    if any(reply.outcome == "ok" for reply in replies):
         return "chosen"
     if all(reply.error_code == "UNAVAILABLE" for reply in replies):
         return "unavailable"

@@ -25,6 +25,9 @@ REPLACE: Final = "replace"
 _DECK: Final = (*KINDS, *("kill", "power_loss", "pause", "isolate", "partition") * 3)
 _MULTI_DECK: Final = (*_DECK, *_ONLY_MULTI, "cut_link", "hold", "hold")
 _REPLACE_CARD_COUNT: Final = 4
+_FIRST_POWER_LOSS_MS: Final = 2_000
+_POWER_LOSS_GAP_COUNT: Final = 25
+"""A Multi-Paxos plan has a power loss early, and then at least once in about this many faults."""
 _HOLD_MS: Final = (1_000, 8_000)
 """Long enough for several elections, and for restarts of the receivers."""
 _MAX_HELD_KIND_COUNT: Final = 3
@@ -89,6 +92,7 @@ def plan_faults(
     gap_ms = max(1, round(1000 / rate))
     free_at_ms = dict.fromkeys(members, 0)
     next_crash_ms = next_absence_ms = next_hold_ms = now_ms = 0
+    power_loss_due_ms = _FIRST_POWER_LOSS_MS
     for number in itertools.count(1):
         now_ms += chance.between(1, 2 * gap_ms)
         free = [node for node in members if free_at_ms[node] <= now_ms]
@@ -103,7 +107,10 @@ def plan_faults(
             excluded.add("hold")
         if excluded.issuperset(deck):
             continue
-        kind = next(kind for kind in kinds if kind not in excluded)
+        is_due = kinds_at and now_ms >= power_loss_due_ms and "power_loss" not in excluded
+        kind = "power_loss" if is_due else next(kind for kind in kinds if kind not in excluded)
+        if kind == "power_loss":
+            power_loss_due_ms = now_ms + _POWER_LOSS_GAP_COUNT * gap_ms
         nodes = _targets(chance, kind, members, free)
         end_ms = now_ms + _duration_ms(chance, kind, gap_ms)
         if kind in PROCESS_FAULTS:

@@ -28,10 +28,12 @@ from orchestrator.verification._real_fuzz.fill import fill_store
 from orchestrator.verification._real_fuzz.injector import Injector
 from orchestrator.verification._real_fuzz.kv_workload import KvRequests
 from orchestrator.verification._real_fuzz.lasting import Lasting, draw_lasting
+from orchestrator.verification._real_fuzz.lock_progress import GOAL, LockProgress, NoProgress
 from orchestrator.verification._real_fuzz.options import Options
 from orchestrator.verification._real_fuzz.plan import plan_faults, steps_of
 from orchestrator.verification._real_fuzz.rare_events import rare_events_in
 from orchestrator.verification._real_fuzz.workload import Proposals, Workload
+from paxos._multi.limits import MAX_MESSAGE_BYTES
 from paxos.events import Line
 from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import Player
@@ -40,6 +42,9 @@ _FAULTS_DONE: Final = "every fault was injected and healed, and no node exited b
 _PROGRESS: Final = "under lasting faults, every node that reaches a majority answered"
 _PROGRESS_SETTINGS: Final = {"election_timeout_ms": 500}
 """Progress needs an election to fit in four timeouts, so a drawn one may be too short."""
+_HEALED_CALLS_PER_S: Final = 100
+"""How many random requests follow the healing, for each second of faults."""
+_MAX_HEALED_CALL_COUNT: Final = 3_000
 _POLL_S: Final = 0.2
 _DRAIN_LIMIT_S: Final = 120.0
 
@@ -112,7 +117,10 @@ class Runner:
         self._journal = Journal(self._put)
         # No events are passed to this `Watch`, because it would keep them all in memory.
         self._world = RealWorld(cluster, rpc, Watch({}), self._journal)
-        self._kv = KvRequests(cluster.members, rpc, self._journal) if options.is_multi else None
+        max_bytes = options.limits.get("message_bytes", MAX_MESSAGE_BYTES)
+        self._kv = (
+            KvRequests(cluster.members, rpc, self._journal, max_bytes) if options.is_multi else None
+        )
         self._workload: Workload = self._kv or Proposals(cluster.members, rpc, self._journal)
         self._count_lock = threading.Lock()
         self._injector = Injector(self._world, self._clock, replaces=options.replaces)
@@ -135,6 +143,7 @@ class Runner:
             if outcome.first_decision_s is not None:
                 with self._phase():
                     self._await_goal()
+                    self._check_locks()
             self._end(follower)
             write_latency(self._folder, clients.requests(), self._injector.spans, duration_s)
         outcome.requests = clients.outcomes
@@ -344,6 +353,22 @@ class Runner:
             self._progress(f"Waiting for {left}")
             time.sleep(_POLL_S)
 
+    def _check_locks(self) -> None:
+        outcome, options = self._outcome, self._options
+        has_ended = self._problems or outcome.is_interrupted or outcome.has_failed
+        if self._kv is None or has_ended or self._is_garbled:
+            return
+        self._progress("Checking the etcd API on the healed cluster")
+        locks = LockProgress(
+            self._kv.api, self._cluster.members, options.seed, options.stall_limit_s
+        )
+        try:
+            locks.perform(min(int(outcome.seconds * _HEALED_CALLS_PER_S), _MAX_HEALED_CALL_COUNT))
+        except NoProgress as problem:
+            self._expect(GOAL, str(problem))
+        else:
+            self._expect(GOAL, "")
+
     def _expect(self, expectation: str, problem: str) -> None:
         """Record the result of a requirement, which is met if there is no ``problem``."""
         evidence = problem or (f"{self._injector.count} faults, {self._workload.extent}")
@@ -354,6 +379,8 @@ class Runner:
     def _end(self, follower: Follower) -> None:
         """Stop the nodes, so that their logs are complete, and finish writing the run's files."""
         self._progress("Stopping the nodes")
+        if self._kv is not None:
+            self._kv.api.close()
         with self._noting_errors():
             self._note_crashes()
         failure = "it was interrupted" if self._outcome.is_interrupted else None

@@ -178,11 +178,10 @@ def test_multi_paxos_nodes_pass_with_every_rule_checked(tmp_path):
     assert started["limits"] == summary["limits"] != {}
     assert None not in summary["lasting"]["answer_s"].values()
     assert min(summary["slots"], summary["leaders"], sum(summary["faults"].values())) > 0
-    assert [one["met"] for one in summary["expectations"]] == [True, True]
+    assert [one["met"] for one in summary["expectations"]] == [True, True, True]
     rules = judge_path(folder / "events.jsonl").rules
     assert {one.verdict for one in rules.values()} == {"ok"}
-    # L5 and L6 apply only if a lease expired or a watch replied, which depends on timing.
-    assert len(rules.keys() - {"L5", "L6"}) == 13
+    assert len(rules) == 15
     assert "fuzz --protocol multi --world local" in (folder / "summary.txt").read_text()
     buckets = json.loads((folder / "latency.json").read_text())["buckets"]
     assert sum(bucket["chosen"] for bucket in buckets) == summary["requests"]["chosen"]

@@ -45,8 +45,10 @@ class MemoryDriver:
 
 
 @contextlib.contextmanager
-def serving(driver, channel_options=CHANNEL_OPTIONS, default_timeout_s=DEFAULT_TIMEOUT_S):
-    """Serve the driver from another thread, and yield a channel to it."""
+def serving(
+    driver, channel_options=CHANNEL_OPTIONS, default_timeout_s=DEFAULT_TIMEOUT_S, extend=None
+):
+    """Serve the driver from another thread, and yield a channel. `extend` gets the service."""
 
     async def start():
         server = grpc.aio.server()
@@ -55,6 +57,8 @@ def serving(driver, channel_options=CHANNEL_OPTIONS, default_timeout_s=DEFAULT_T
         service = KvService(
             Submitter(driver, default_timeout_s), {2: driver.address}, contextlib.nullcontext
         )
+        if extend:
+            extend(service)
         server.add_generic_rpc_handlers([service])
         await server.start()
         return server, port

@@ -25,15 +25,18 @@ REFUSED = KvReply("failed", reason="RESOURCE_EXHAUSTED: too many calls")
 class Nodes:
     """Nodes that each give a fixed reply."""
 
+    channel = None
+
     def __init__(self, *replies):
         self.replies = dict(zip(NODES, replies, strict=True))
         self.applied = dict.fromkeys(NODES, 7)
         self.requests = []
-        self.workload = KvRequests(NODES, self, Journal(lambda _: None))
+        self.workload = KvRequests(NODES, self, Journal(lambda _: None), 2**20)
+        self.workload._exchange = self.exchange
 
-    def call_store(self, request, _cause, answer):
+    def exchange(self, request, _invoked):
         self.requests.append(request)
-        answer(self.replies[request.node])
+        return self.replies[request.node]
 
     def replica_state(self, node):
         return SimpleNamespace(applied_slot=self.applied[node])
@@ -41,7 +44,6 @@ class Nodes:
 
 @pytest.fixture(autouse=True)
 def fake_calls(monkeypatch):
-    monkeypatch.setattr(kv_workload, "call_store", Nodes.call_store)
     monkeypatch.setattr(kv_workload, "replica_state", Nodes.replica_state)
 
 

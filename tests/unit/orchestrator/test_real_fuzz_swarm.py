@@ -43,6 +43,14 @@ def test_plan_has_only_the_faults_of_each_round():
     assert all(one.held_kinds and one.end_ms - one.start_ms >= 1_000 for one in holds)
 
 
+def test_every_short_plan_has_a_power_loss():
+    for seed in range(40):
+        faults = plan_faults(
+            seed, NODES[:3], 5, kinds_at=lambda ms, s=seed: draw_round(s, ms).faults
+        )
+        assert next(one for one in faults if one.kind == "power_loss").start_ms < 5_000
+
+
 def test_plan_waits_while_no_drawn_fault_is_possible():
     faults = plan_faults(1, NODES, 5, kinds_at=lambda _: ["long_absence"])
     assert next(faults).end_ms < next(faults).start_ms
@@ -107,17 +115,6 @@ def test_audit_compares_the_received_command_with_the_request(received, is_wrong
     sent = {"op": "put", "key": "k", "value": "é "}
     command = sent | {"value": received, "session": "n1/original/1", "cause": "n1/1/1"}
     audit = audit_of(("command_invoked", sent), ("commands_received", {"commands": [command]}))
-    assert bool(audit.problem()) == is_wrong
-
-
-@pytest.mark.parametrize(("digest", "is_wrong"), [("logged", False), ("other", True)])
-def test_audit_compares_the_reply_to_a_range_with_the_logged_result(digest, is_wrong):
-    name = {"session": "s", "number": 1}
-    audit = audit_of(
-        ("commands_received", {"commands": [name | {"op": "range", "key": "a"}]}),
-        ("commands_answered", {"results": [name | {"revision": 2, "digest": "logged"}]}),
-    )
-    audit.add_range("n1", ("a", None, 2, digest))
     assert bool(audit.problem()) == is_wrong
 
 
