@@ -109,8 +109,7 @@ class BaseNode(ABC):
         for peer in self._peers.values():
             peer.stream.hurry()
         self._close_streams()
-        grace_s = self._config.stop_grace_ms / 1000
-        await asyncio.gather(*(server.stop(grace_s) for server in servers))
+        await self._stop_serving(servers, self._config.stop_grace_ms / 1000)
         await self._tasks.cancel_all()
         for peer in self._peers.values():
             await peer.close()
@@ -119,6 +118,10 @@ class BaseNode(ABC):
         if self._config.health_file:
             Path(self._config.health_file).unlink(missing_ok=True)  # noqa: ASYNC240 - on tmpfs
         self._log.write_last({"event": "node_stopped", "reason": reason})
+
+    async def _stop_serving(self, servers: Iterable[grpc.aio.Server], grace_s: float) -> None:
+        """Stop the servers. The driver has already stopped."""
+        await asyncio.gather(*(server.stop(grace_s) for server in servers))
 
     def end_for(self, error: Exception) -> NoReturn:
         """Exit the process immediately because of an unexpected error."""

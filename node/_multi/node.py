@@ -5,8 +5,11 @@ A client's command passes through ``etcd_api`` to the ``driver``, which steps th
 and ``streams``. A peer's message arrives through ``streams``, ``network`` and ``codec``.
 """
 
+import asyncio
 from collections.abc import Iterable
 from dataclasses import asdict, fields
+from pathlib import Path
+from typing import Final
 
 import grpc
 from grpc_health.v1 import health
@@ -20,6 +23,7 @@ from node._multi.etcd_api.kv_service import DEFAULT_TIMEOUT_S, KvService
 from node._multi.etcd_api.lease_service import LeaseService
 from node._multi.etcd_api.pulse import Pulse
 from node._multi.etcd_api.watch_service import WatchService
+from node._multi.history_file import restore_history, save_history
 from node._multi.manual import ManualTransport
 from node._multi.network import Network
 from node._multi.services import MultiControl, paxos_behaviours
@@ -35,6 +39,9 @@ from paxos._multi.records import recover
 from paxos._multi.replica import Replica
 from paxos.protocol import node_name
 from paxos.storage import Recovered, Storage
+
+_GOAWAY_S: Final = 0.1
+"""The time that gRPC gets to send HTTP/2's GOAWAY. It does not report when it has done so."""
 
 
 class MultiNode(BaseNode):
@@ -80,6 +87,7 @@ class MultiNode(BaseNode):
             self._chance,
             self._manual or self._network,
         )
+        restore_history(Path(config.state_dir), self._driver.replica.learner.store, stored.store)
         self._network.serve(self._driver)
         if self._manual is not None:
             self._manual.serve(self._driver)
@@ -90,16 +98,26 @@ class MultiNode(BaseNode):
         addresses = {node: str(address) for node, address in known}
         self._etcd = etcd = KvService(submitter, addresses, pulse.unless_cut_off)
         leases = LeaseService(submitter, etcd.budget, pulse, self._tasks)
-        watches = WatchService(self._driver, submitter, pulse, self._log, self._tasks)
-        etcd.handlers |= leases.handlers | watches.handlers
+        self._watches = WatchService(self._driver, submitter, pulse, self._log, self._tasks)
+        etcd.handlers |= leases.handlers | self._watches.handlers
 
     async def stop(self, reason: str, servers: Iterable[grpc.aio.Server]) -> None:
-        """End the clients' streams, let the other open calls finish, and then stop."""
+        """Refuse new commands, let the open calls finish, and then stop."""
         self._pulse.stop()
         # With manual delivery no message arrives by itself, so waiting would not help.
         if self._manual is None:
             await self._driver.drain(self._config.stop_drain_ms / 1000)
         await super().stop(reason, servers)
+
+    async def _stop_serving(self, servers: Iterable[grpc.aio.Server], grace_s: float) -> None:
+        await self._watches.send_positions(grace_s)
+        # A client opens an ended stream again at once. If that call arrives as the server stops,
+        # gRPC ends it with CANCELLED, and etcd's Go client gives up. So the streams end only after
+        # the server's GOAWAY, which makes the client choose another connection.
+        asyncio.get_running_loop().call_later(min(_GOAWAY_S, grace_s / 2), self._pulse.end_streams)
+        await super()._stop_serving(servers, grace_s)
+        history = self._driver.replica.learner.store.history
+        save_history(Path(self._config.state_dir), history, self._driver.durable_store)
 
     def _recover(self) -> None:
         config, log, replica = self._config, self._log, self._driver.replica

@@ -1,6 +1,7 @@
 """One node's list of the store's recent changes, for watches and for reads at old revisions.
 
-The list is neither on disk nor in a snapshot, so it is empty after a restart or a snapshot.
+The list is in neither a checkpoint nor a snapshot, so it is empty when a store is loaded. A real
+node keeps it over a clean restart (``node/_multi/history_file.py``).
 """
 
 from operator import attrgetter

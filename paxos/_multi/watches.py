@@ -17,14 +17,14 @@ _DELETE_OVERHEAD_BYTES: Final = 20
 
 
 class Compacted(Exception):
-    """A watch cannot go on without a gap.
+    """A watch cannot go on without a gap. The message says why.
 
     Attributes:
         revision: the first revision from which this node could serve the watch.
     """
 
-    def __init__(self, revision: int) -> None:
-        super().__init__(revision)
+    def __init__(self, revision: int, reason: str) -> None:
+        super().__init__(reason)
         self.revision = revision
 
 
@@ -52,12 +52,11 @@ class Watch:
         self.next = max(start, _FIRST_REVISION)
         self._reported = self.next - 1
 
-    def take(self, keys: Keys, last: int, room_bytes: float = math.inf) -> WatchReply | None:
+    def take(self, keys: Keys, last: int, batch_bytes: float = math.inf) -> WatchReply | None:
         """Return the next changes up to revision ``last``, if there are any.
 
         A reply holds whole revisions, and only as many as fit. Call this again while ``next`` is
-        not above ``last``. A driver that is short of memory passes ``room_bytes``; a revision that
-        needs more then waits for a later call.
+        not above ``last``. Only a reply with a single revision may exceed ``batch_bytes``.
 
         Raises:
             Compacted: the next revision is no longer in the history, or is too large for a reply.
@@ -65,7 +64,11 @@ class Watch:
         history = keys.history
         if self.next < history.first:
             if not self.has_missed_nothing(keys):
-                raise Compacted(history.first)
+                raise Compacted(
+                    history.first,
+                    f"revision {self.next} is no longer in this node's history, "
+                    f"which starts at {history.first}",
+                )
             self.next = history.first
         found: list[tuple[int, Change]] = []
         size = 0
@@ -73,8 +76,12 @@ class Watch:
             own = [one for one in history.changes[self.next] if covers(self.key, self.end, one.key)]
             size += sum(map(self._size, own))
             if size > keys.limits.watch_reply_bytes and not found:
-                raise Compacted(self.next + 1)
-            if size > min(keys.limits.watch_reply_bytes, room_bytes):
+                raise Compacted(
+                    self.next + 1,
+                    f"the changes of revision {self.next} have {size:,} bytes, and the limit "
+                    f"for a watch is {keys.limits.watch_reply_bytes:,}",
+                )
+            if found and size > min(keys.limits.watch_reply_bytes, batch_bytes):
                 break
             found += [(self.next, one) for one in own]
             self.next += 1

@@ -55,16 +55,19 @@ def stalled_streams(lab, value, batch_count):
         report("idle")
         for _ in range(LIMITS.lease_count):
             lease = client.grant(3600)
-        start = write_all() + 1
+        write_all()
         # Each overwrite counts twice, so this fills the history.
         write_all()
         report("full store and history, 1,024 leases")
+        # Each stream stalls on the largest revision that a watch can report.
+        end = b"%06d" % (LIMITS.watch_reply_bytes // entry_bytes("000000", value.decode()))
+        start = client.delete(b"\0", end)
         watch = {"key": b"\0", "range_end": b"\0", "prev_kv": True}
         for _ in range(MAX_STREAM_COUNT):
             stream = stalled.watches()
             for _ in range(MAX_WATCH_COUNT // MAX_STREAM_COUNT - 1):
                 assert not stream.create(b"other").canceled
-            assert not stream.create(**watch, start_revision=start + 1).canceled
+            assert not stream.create(**watch, start_revision=start).canceled
             stalled.renewals().send(wire.LeaseId(id=lease))
         write_all()
         report("256 stalled streams, all keys written again")

@@ -52,7 +52,7 @@ _REFUSALS: Final = {
     Status.COMPACTED: (
         _Code.OUT_OF_RANGE,
         "etcdserver: mvcc: required revision has been compacted",
-        "a node keeps only recent revisions, and only in memory; read the current one",
+        "a node keeps only recent revisions; read the current one",
     ),
     Status.NO_LEASE: (_Code.NOT_FOUND, "etcdserver: requested lease not found", ""),
     Status.LEASE_EXISTS: (_Code.FAILED_PRECONDITION, "etcdserver: lease already exists", ""),

@@ -72,13 +72,16 @@ class Streams(Generic[_Request]):
             self._tasks.end_for(error)
 
     async def _run(self, context: Context) -> None:
+        # Otherwise the first reply carries the headers. If that write were interrupted, gRPC would
+        # try to send them again with the status, fail, and leave the call open.
+        await context.send_initial_metadata(())
         try:
-            self._pulse.check()
+            until_ended = self._pulse.stream()
             self._count_stream()
         except CallRefused:
             await asyncio.sleep(REFUSAL_DELAY_S)
             raise
-        async with self._pulse.stream():
+        async with until_ended:
             await self._serve(self._requests(context), context)
 
     def _count_stream(self) -> None:

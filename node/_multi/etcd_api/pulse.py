@@ -33,6 +33,7 @@ class Pulse:
 
     Attributes:
         watch_count: the number of watches that the node serves or is about to start.
+        is_stopping: whether :meth:`stop` was called.
     """
 
     def __init__(self, driver: Driver) -> None:
@@ -40,7 +41,8 @@ class Pulse:
         self.watch_count = 0
         self._driver = driver
         self._is_cut_off = False
-        self._is_stopping = False
+        self.is_stopping = False
+        self._has_ended_streams = False
         self._calls: set[asyncio.Timeout] = set()
         self._streams: set[asyncio.Timeout] = set()
 
@@ -59,7 +61,7 @@ class Pulse:
 
     def check(self) -> None:
         """Raise ``CallRefused`` if the node is cut off or stopping."""
-        if self._is_cut_off or self._is_stopping:
+        if self._is_cut_off or self.is_stopping:
             raise self._refusal()
 
     async def submit(self, request: Command, cause: str | None) -> Result:
@@ -77,11 +79,17 @@ class Pulse:
 
     def stream(self) -> contextlib.AbstractAsyncContextManager[None]:
         """Return a block that ends with ``CallRefused`` as soon as the node is cut off or stops."""
+        if self._is_cut_off or self._has_ended_streams:
+            raise self._refusal()
         return self._interruptible(self._streams)
 
     def stop(self) -> None:
+        """Refuse new commands. The streams go on until :meth:`end_streams`."""
+        self.is_stopping = True
+
+    def end_streams(self) -> None:
         """End all streams and refuse new ones, so that none delays the node's shutdown."""
-        self._is_stopping = True
+        self._has_ended_streams = True
         _interrupt(self._streams)
 
     async def _read(self) -> None:
@@ -110,7 +118,7 @@ class Pulse:
             blocks.discard(block)
 
     def _refusal(self) -> CallRefused:
-        return CallRefused(_STOPPING if self._is_stopping else _CUT_OFF)
+        return CallRefused(_STOPPING if self.is_stopping else _CUT_OFF)
 
 
 def _interrupt(blocks: set[asyncio.Timeout]) -> None:

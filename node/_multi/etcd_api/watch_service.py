@@ -2,9 +2,11 @@
 
 A stream takes its next reply from the node's history only when gRPC has sent the previous one. So a
 slow client costs one reply of memory, and if it falls too far behind, its watch ends as compacted.
+Streams never wait for each other.
 """
 
 import asyncio
+import contextlib
 import itertools
 from collections.abc import AsyncIterator, Container
 from dataclasses import dataclass
@@ -16,10 +18,12 @@ from node._multi.etcd_api.kv_calls import Context, Submitter, check_known_fields
 from node._multi.etcd_api.kv_responses import key_value
 from node._multi.etcd_api.kv_streams import Send, Streams
 from node._multi.etcd_api.pulse import PULSE, Pulse
+from node._multi.inputs import OutcomeUnknown
 from node.log import Log
 from node.runtime.shutdown import Tasks
 from node.wire import _kv_pb2 as kv_wire
 from node.wire import _kv_streams_pb2 as wire
+from paxos._multi.calls import CallRefused
 from paxos._multi.data import MAX_KEY_BYTES, bytes_of, data_of
 from paxos._multi.history import Change
 from paxos._multi.recorder import watch_event
@@ -27,10 +31,8 @@ from paxos._multi.watches import Compacted, Watch
 
 MAX_WATCH_COUNT: Final = 1024
 NOTICE_INTERVAL_S: Final = 10.0
-SMALL_REPLY_BYTES: Final = 80 * 1024
-"""A stream can always send a reply of this size."""
-MAX_UNSENT_BYTES: Final = 16 * 1024 * 1024
-"""The total size of the larger replies that wait for their clients."""
+BATCH_BYTES: Final = 80 * 1024
+"""The limit on a reply with several revisions."""
 
 _NO_WATCH: Final = -1
 _FILTERED: Final = {
@@ -41,12 +43,19 @@ _FILTERED: Final = {
 
 @dataclass(slots=True)
 class _Served:
-    """A watch with its client's options. ``number`` names it in the event log."""
+    """A watch with its client's options.
+
+    Attributes:
+        number: names it in the event log.
+        client_position: the revision of its start, last event or last progress notice. The client
+            would resume from there.
+    """
 
     number: int
     watch: Watch
     filtered_types: Container[int]
     wants_notices: bool
+    client_position: int
     is_notice_due: bool = False
 
 
@@ -59,7 +68,7 @@ class WatchService:
         self.driver, self.pulse, self.log = driver, pulse, log
         self.header = submitter.header
         self.numbers = itertools.count(1)
-        self.unsent_bytes = 0
+        self.has_last_revision = asyncio.Event()
         self.handlers: dict[str, Any] = {
             kv_names.WATCH: Streams(pulse, tasks, wire.WatchRequest, self._serve).handler
         }
@@ -71,6 +80,14 @@ class WatchService:
         for stream in self._streams:
             stream.wake.set()
 
+    async def send_positions(self, limit_s: float) -> None:
+        """Bring all clients up to date, after the driver has stopped."""
+        self.has_last_revision.set()
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(limit_s):
+                for stream in list(self._streams):
+                    await stream.finished.wait()
+
     async def _serve(self, requests: AsyncIterator[wire.WatchRequest], context: Context) -> None:
         stream = _Stream(self, context.write)
         self._streams.add(stream)
@@ -79,9 +96,11 @@ class WatchService:
             async with asyncio.TaskGroup() as group:
                 group.create_task(stream.send_changes())
                 group.create_task(stream.time_notices())
+                group.create_task(stream.finish())
                 async for request in requests:
                     await stream.handle(request)
         finally:
+            stream.finished.set()
             self._streams.remove(stream)
             self.pulse.watch_count -= len(stream.watches)
 
@@ -92,6 +111,7 @@ class _Stream:
     def __init__(self, service: WatchService, send: Send) -> None:
         self.watches: dict[int, _Served] = {}
         self.wake = asyncio.Event()
+        self.finished = asyncio.Event()
         self._service = service
         self._replica = service.driver.replica
         self._write = send
@@ -123,20 +143,31 @@ class _Stream:
             return
         pulse.watch_count += 1
         try:
-            # This node may be behind, so only a read through the log says which revision is "now".
-            now = (await service.driver.submit(PULSE, None)).revision
+            now = await self._current_revision()
             start = request.start_revision or now + 1
             end = data_of(request.range_end) if request.range_end else None
             key = data_of(request.key or b"\0")
             watch = self._replica.watch_class(key, end, start, with_old=request.prev_kv)
             filtered = {event for one, event in _FILTERED.items() if one in request.filters}
-            served = _Served(next(service.numbers), watch, filtered, request.progress_notify)
+            served = _Served(
+                next(service.numbers), watch, filtered, request.progress_notify, start - 1
+            )
             watch_id = request.watch_id or next(self._free_ids)
             async with self._writing:
                 await self._send(min(now, watch.next - 1), watch_id, created=True)
                 self.watches[watch_id] = served
         except BaseException:
             pulse.watch_count -= 1
+            raise
+
+    async def _current_revision(self) -> int:
+        """Read the store's revision through the log, because this node may be behind."""
+        try:
+            return (await self._service.driver.submit(PULSE, None)).revision
+        except (CallRefused, OutcomeUnknown):
+            if self._service.pulse.is_stopping:
+                # The node will end this stream when the client can no longer open it here again.
+                await asyncio.Future()
             raise
 
     def _reason_to_refuse(self, request: wire.WatchCreateRequest) -> str | None:
@@ -154,11 +185,11 @@ class _Stream:
             return f"this node already serves {MAX_WATCH_COUNT:,} watches; cancel one first"
         return None
 
-    async def _cancel(self, watch_id: int, compact_revision: int = 0) -> None:
+    async def _cancel(self, watch_id: int, **fields: Any) -> None:
         if served := self.watches.pop(watch_id, None):
             self._service.pulse.watch_count -= 1
             position = min(served.watch.next - 1, self._service.driver.logged_revision)
-            await self._send(position, watch_id, canceled=True, compact_revision=compact_revision)
+            await self._send(position, watch_id, canceled=True, **fields)
 
     # --- replies ----------------------------------------------------------------------
 
@@ -169,6 +200,24 @@ class _Stream:
             for served in self.watches.values():
                 served.is_notice_due = served.wants_notices
             self.wake.set()
+
+    async def finish(self) -> None:
+        """When the node stops, send each watch its remaining changes and then its position.
+
+        An idle watch would otherwise resume at its start, which may have left every node's history.
+        A watch with an event in the last revision gets no notice: old Go clients resume *at* the
+        revision of a notice, and would see that event twice.
+        """
+        await self._service.has_last_revision.wait()
+        last = self._service.driver.logged_revision
+        async with self._writing:
+            for watch_id, served in list(self.watches.items()):
+                while watch_id in self.watches and served.watch.next <= last:
+                    await self._advance(watch_id, last)
+                    await asyncio.sleep(0)
+                if watch_id in self.watches and served.client_position < last:
+                    await self._send(last, watch_id)
+        self.finished.set()
 
     async def send_changes(self) -> None:
         """Serve the watches in turn, with one reply each."""
@@ -195,15 +244,15 @@ class _Stream:
     async def _advance(self, watch_id: int, last: int) -> None:
         service, served = self._service, self.watches[watch_id]
         watch = served.watch
-        room_bytes = max(SMALL_REPLY_BYTES, MAX_UNSENT_BYTES - service.unsent_bytes)
         try:
-            reply = watch.take(self._replica.learner.store, last, room_bytes)
+            reply = watch.take(self._replica.learner.store, last, BATCH_BYTES)
         except Compacted as error:
-            await self._cancel(watch_id, error.revision)
+            reason = f"{error}; read the keys again, and watch from the revision after that read"
+            await self._cancel(watch_id, compact_revision=error.revision, cancel_reason=reason)
             return
         if reply is None:
             if served.is_notice_due and watch.next == last + 1:
-                served.is_notice_due = False
+                served.is_notice_due, served.client_position = False, last
                 await self._send(last, watch_id)
             return
         if watch.next <= last:
@@ -215,25 +264,17 @@ class _Stream:
         del reply
         if data:
             served.is_notice_due = False
-            await self._write_counted(data)
+            await self._write(data)
 
     def _serialised(self, position: int, watch_id: int, changes: list[tuple[int, Change]]) -> bytes:
         """Return the reply with these changes, or nothing if the client filters all of them out."""
         served = self.watches[watch_id]
         events = (_event(*pair, with_old=served.watch.with_old) for pair in changes)
         kept = [one for one in events if one.type not in served.filtered_types]
-        return self._response(position, watch_id, events=kept) if kept else b""
-
-    async def _write_counted(self, data: bytes) -> None:
-        if len(data) <= SMALL_REPLY_BYTES:
-            await self._write(data)
-            return
-        self._service.unsent_bytes += len(data)
-        try:
-            await self._write(data)
-        finally:
-            self._service.unsent_bytes -= len(data)
-            self._service.wake_streams()
+        if not kept:
+            return b""
+        served.client_position = kept[-1].kv.mod_revision
+        return self._response(position, watch_id, events=kept)
 
     async def _send(self, position: int, watch_id: int, **fields: Any) -> None:
         await self._write(self._response(position, watch_id, **fields))

@@ -238,14 +238,16 @@ def test_cut_off_node_refuses_a_transaction_that_waits_behind_other_ranges(tmp_p
 
 
 @pytest.mark.parametrize("variant", ["", pytest.param("watch-skips-gap", marks=pytest.mark.slow)])
-def test_watch_that_would_skip_changes_after_a_restart_ends_as_compacted(tmp_path, variant):
+def test_watch_that_would_skip_changes_after_a_crash_ends_as_compacted(tmp_path, variant):
     settings = {"PAXOS_CHECKPOINT_SLOT_COUNT": "1"}
     if variant:
         settings["PAXOS_UNSAFE_VARIANT"] = variant
     with multi_cluster(tmp_path, 1, **settings) as made:
         with Client(made["n1"].start().address) as client:
             assert [client.put(key) for key in (b"lock", b"a", b"b")] == [2, 3, 4]
-        made["n1"].terminate()
+            # Each slot has a checkpoint, so the last put's is on disk once this read is answered.
+            client.start(kv.RangeRequest(key=b"a")).result()
+        made["n1"].kill()
         restart(made, "n1")
         with Client(made["n1"].address) as client:
             waiter = client.watch(b"lock", start_revision=3)
@@ -258,6 +260,7 @@ def test_watch_that_would_skip_changes_after_a_restart_ends_as_compacted(tmp_pat
             assert verdict_of(made).violations
         else:
             assert (reply.canceled, reply.compact_revision, len(reply.events)) == (True, 5, 0)
+            assert "no longer in this node's history" in reply.cancel_reason
             assert_safe(made)
 
 
@@ -272,3 +275,13 @@ def test_grant_that_reuses_the_number_of_another_write_is_refused(tmp_path):
             with pytest.raises(grpc.RpcError) as raised:
                 channel.unary_unary(kv_names.LEASE_GRANT)(grant.SerializeToString(), 30, metadata)
     assert raised.value.code() is Code.INVALID_ARGUMENT
+
+
+def test_stream_that_fails_during_its_first_reply_gets_its_status(client):
+    renew = client.channel.stream_stream(kv_names.LEASE_KEEP_ALIVE)
+    # The first request is answered at once, and the second one is malformed.
+    calls = [renew(iter([b"", b"\xff"]), timeout=20) for _ in range(100)]
+    for call in calls:
+        with pytest.raises(grpc.RpcError) as raised:
+            list(call)
+        assert raised.value.code() is Code.INVALID_ARGUMENT

@@ -7,7 +7,7 @@ import pytest
 
 from node._multi.etcd_api.kv_streams import MAX_STREAM_COUNT
 from node._multi.etcd_api.lease_service import MAX_RENEWAL_COUNT
-from node._multi.etcd_api.watch_service import MAX_UNSENT_BYTES, MAX_WATCH_COUNT
+from node._multi.etcd_api.watch_service import MAX_WATCH_COUNT
 from node.wire import _kv_pb2 as kv
 from node.wire import _kv_streams_pb2 as wire
 from node.wire import control_pb2 as control
@@ -148,23 +148,18 @@ def test_size_of_one_revision(client):
     assert len(stream.read().events) == FITTING_KEY_COUNT
     revision = delete_in_one_revision(client, FITTING_KEY_COUNT + 1)
     stream = client.watch(**ALL, start_revision=revision, prev_kv=True)
-    assert stream.read().compact_revision == revision + 1
+    reply = stream.read()
+    assert reply.compact_revision == revision + 1
+    assert "the limit for a watch is 1,048,576" in reply.cancel_reason
     assert len(client.watch(**ALL, start_revision=revision).read().events) == FITTING_KEY_COUNT + 1
 
 
-def test_stalled_readers_delay_only_large_replies(client, stalled, node):
+def test_stalled_readers_delay_no_other_stream(client, stalled, node):
     revision = delete_in_one_revision(client, FITTING_KEY_COUNT)
-    fitting_count = MAX_UNSENT_BYTES // LIMITS.watch_reply_bytes
-    streams = [
-        stalled.watch(**ALL, start_revision=revision, prev_kv=True)
-        for _ in range(fitting_count + 1)
-    ]
-    small = client.watch(b"k")
-    client.put(b"k", LARGEST)
-    assert small.events(1) == [(revision + 1, b"k", LARGEST)]
-    assert len(node.events("watch_replied", first=revision)) == fitting_count
-    assert len(streams[0].read().events) == FITTING_KEY_COUNT
-    assert len(streams[-1].read().events) >= FITTING_KEY_COUNT
+    streams = [stalled.watch(**ALL, start_revision=revision, prev_kv=True) for _ in range(20)]
+    healthy = client.watch(**ALL, start_revision=revision, prev_kv=True)
+    for stream in healthy, streams[-1]:
+        assert len(stream.read().events) == FITTING_KEY_COUNT
     assert node.terminate() == 0
 
 

@@ -54,6 +54,12 @@ def test_a_reply_holds_whole_revisions_within_its_limit():
         taken(watch, store)
 
 
+def test_only_a_single_revision_may_exceed_the_batch_size():
+    store = store_with("abc")
+    replies = [Watch("a", NO_END, 2).take(store, 4, size) for size in (1, 2 * SIZE)]
+    assert [len(one.changes) for one in replies] == [1, 2]
+
+
 def test_deletes_count_towards_the_limit_of_a_reply():
     store = store_with("ab", watch_reply_bytes=30)
     run(store, "delete", "a")

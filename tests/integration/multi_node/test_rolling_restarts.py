@@ -1,0 +1,97 @@
+"""Clean restarts, one node at a time, disturb neither waiting locks nor idle watches."""
+
+import itertools
+import signal
+
+import grpc
+import pytest
+
+from node.wire import _kv_pb2 as kv
+from node.wire import _kv_streams_pb2 as wire
+from node.wire import control_pb2 as control
+from tests.support.multi.etcdctl import ETCDCTLS, needs_etcdctl
+from tests.support.multi.locks import Etcdctl
+from tests.support.multi.nodes import assert_safe, multi_cluster, restart
+from tests.support.multi.streams import Client
+from tests.support.thorough import THOROUGH
+
+pytestmark = pytest.mark.slow
+
+ROUND_COUNT = 50 if THOROUGH else 2
+LOCK_COUNT = 14
+
+
+def test_idle_watch_gets_its_position_and_the_history_outlasts_the_restart(tmp_path):
+    settings = {"PAXOS_CHECKPOINT_SLOT_COUNT": "1", "PAXOS_STOP_GRACE_MS": "10000"}
+    with multi_cluster(tmp_path, 1, **settings) as made:
+        with Client(made["n1"].start().address) as client:
+            idle, busy = client.watch(b"a", range_end=b"b"), client.watch(b"k")
+            assert [client.put(b"k"), client.delete(b"k")] == [2, 3]
+            changes = busy.events(2)
+            assert made["n1"].terminate() == 0
+            notice = idle.read()
+            assert (notice.header.revision, notice.canceled, len(notice.events)) == (3, False, 0)
+            with pytest.raises(grpc.RpcError, match="this node is stopping"):
+                busy.read()
+        restart(made, "n1")
+        with Client(made["n1"].address) as client:
+            assert client.watch(b"a", range_end=b"z", start_revision=2).events(2) == changes
+            assert client.start(kv.RangeRequest(key=b"k", revision=2)).result().count == 1
+        assert_safe(made)
+
+
+def test_stream_stays_open_while_the_stopping_node_still_takes_new_streams(tmp_path):
+    """A client would open it again at this node, and gRPC might cancel that call."""
+    with (
+        multi_cluster(tmp_path, 1, PAXOS_STOP_DRAIN_MS="60000") as made,
+        Client(made["n1"].start().address) as client,
+    ):
+        node, stream = made["n1"], client.watch(b"k")
+        node.gate(control.GateRule(name="r", action=control.GateRule.HOLD, kinds=["accept"]))
+        write = client.start(kv.PutRequest(key=b"held"))
+        node.wait_for("slot_opened", slot=2)
+        node.control.Shutdown(control.ShutdownRequest())
+        assert client.start(kv.RangeRequest(key=b"k")).exception()
+        assert stream.ask(wire.WatchRequest(progress_request={})).header.revision == 1
+        write.cancel()
+        node.kill()
+
+
+@needs_etcdctl
+@pytest.mark.timeout(120 + 20 * ROUND_COUNT)
+@pytest.mark.parametrize("version", list(ETCDCTLS)[: None if THOROUGH else 1])
+def test_no_etcdctl_exits(tmp_path, version):
+    settings = {
+        "PAXOS_CHECKPOINT_SLOT_COUNT": "8",
+        "PAXOS_ELECTION_TIMEOUT_MS": "500",
+        "PAXOS_STOP_GRACE_MS": "500",
+        "PAXOS_STOP_DRAIN_MS": "2000",
+    }
+    with multi_cluster(tmp_path, **settings) as made:
+        made.start()
+        ports = [node.address.rpartition(":")[2] for node in made.nodes.values()]
+        with Etcdctl(ETCDCTLS[version], ports, tmp_path) as etcdctl:
+            watches = [etcdctl.start("watch", "--prefix", "idle/") for _ in range(6)]
+            holder = etcdctl.start("lock", "--ttl=600", "door")
+            assert holder.wait_until(lambda: holder.lines)
+            words = "lock", "--ttl=600", "door", "echo", "in"
+            waiters = [etcdctl.start(*words) for _ in range(LOCK_COUNT - 1)]
+            etcdctl.wait_for_keys("door/", LOCK_COUNT)
+            for number, name in itertools.product(range(ROUND_COUNT), made.nodes):
+                assert made[name].terminate() == 0
+                assert made[name].errors == ""
+                restart(made, name)
+                with Client(made[name].address) as client:
+                    # Every second round has no write, so it ends at the revision where it began.
+                    request = kv.PutRequest if number % 2 else kv.RangeRequest
+                    client.start(request(key=b"other")).result()
+                codes = [one.process.poll() for one in (holder, *waiters, *watches)]
+                assert set(codes) == {None}, (number, name, codes)
+            assert not any(one.lines for one in waiters)
+            etcdctl.run("put", "idle/key", "changed")
+            holder.process.send_signal(signal.SIGINT)
+            for one in watches:
+                one.wait_for("changed")
+            for one in waiters:
+                one.wait_for("in")
+        assert_safe(made)

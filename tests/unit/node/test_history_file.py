@@ -1,0 +1,46 @@
+"""The changes that a node keeps over a clean restart."""
+
+import pytest
+
+from node._multi import history_file
+from node._multi.history_file import NAME, restore_history, save_history
+from paxos._multi.store import Store
+from tests.support.multi.store import put, run, transact
+
+
+def stopped(folder):
+    """Return a store at revision 5 whose history is saved, and its checkpoint of revision 4."""
+    store = Store()
+    run(store, "grant", lease="7", ttl_s=9)
+    transact(store, put(b"\xff", b"\xfe", "7"), put("a", "é\n"))
+    run(store, "put", "a", "")
+    run(store, "revoke", lease="7")
+    checkpoint = store.dump()
+    run(store, "put", "later", "1")
+    save_history(folder, store.history, checkpoint)
+    return store, checkpoint
+
+
+def restored(folder, checkpoint):
+    store = Store.load(checkpoint)
+    restore_history(folder, store, checkpoint)
+    assert store.history.first + len(store.history.changes) == store.revision + 1
+    return store.history.changes
+
+
+@pytest.mark.parametrize(("limit", "revisions"), [(9000, [2, 3, 4]), (300, [4]), (150, [])])
+def test_latest_changes_up_to_the_checkpoint_are_restored(tmp_path, monkeypatch, limit, revisions):
+    monkeypatch.setattr(history_file, "MAX_SAVED_BYTES", limit)
+    store, checkpoint = stopped(tmp_path)
+    assert restored(tmp_path, checkpoint) == {one: store.history.changes[one] for one in revisions}
+
+
+def test_outdated_damaged_or_missing_file_is_ignored(tmp_path):
+    store, checkpoint = stopped(tmp_path)
+    assert restored(tmp_path, store.dump()) == {}
+    data = (tmp_path / NAME).read_bytes()
+    for damaged in b"", data[:-1], data.replace(b'"a"', b'"b"'):
+        (tmp_path / NAME).write_bytes(damaged)
+        assert restored(tmp_path, checkpoint) == {}
+    stopped(tmp_path / "missing")
+    assert restored(tmp_path / "missing", checkpoint) == {}
