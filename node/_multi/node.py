@@ -107,6 +107,7 @@ class MultiNode(BaseNode):
         # With manual delivery no message arrives by itself, so waiting would not help.
         if self._manual is None:
             await self._driver.drain(self._config.stop_drain_ms / 1000)
+            await self._etcd.wait_for_lull(self._config.stop_grace_ms / 1000)
         await super().stop(reason, servers)
 
     async def _stop_serving(self, servers: Iterable[grpc.aio.Server], grace_s: float) -> None:

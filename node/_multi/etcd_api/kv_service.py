@@ -1,5 +1,6 @@
 """The client API of a Multi-Paxos node: a subset of etcd's v3 API."""
 
+import asyncio
 from collections.abc import Callable, Mapping
 from typing import Any, Final, TypeVar
 
@@ -27,6 +28,7 @@ DEFAULT_TIMEOUT_S: Final = 30.0
 VERSION: Final = "3.4.0-paxos-lab"
 """What ``Status`` reports. Clients parse it as the version of etcd's API."""
 
+_LULL_S: Final = 0.05
 _LIST_ALARMS: Final = 0
 _CLEAR_ALARM: Final = 2
 
@@ -46,6 +48,7 @@ class KvService(grpc.GenericRpcHandler):
 
     def __init__(self, submitter: Submitter, addresses: Mapping[NodeId, str], guard: Guard) -> None:
         self._addresses = addresses
+        self._call_count = 0
         self._submitter = submitter
         self._driver = driver = submitter.driver
         self._header = submitter.header
@@ -68,9 +71,18 @@ class KvService(grpc.GenericRpcHandler):
         """Return the handler of a method, or ``None`` if the method is not etcd's."""
         method = handler_call_details.method
         handler = self.handlers.get(method)
+        self._call_count += handler is not None
         if handler is None and method.startswith(ETCD_PACKAGES):
             return _unimplemented(method)
         return handler
+
+    async def wait_for_lull(self, limit_s: float) -> None:
+        """Wait until clients' calls pause, because a server that stops cancels the arriving ones."""
+        for _ in range(int(limit_s / _LULL_S)):
+            before = self._call_count
+            await asyncio.sleep(_LULL_S)
+            if self._call_count == before:
+                return
 
     def _through_log(
         self, request_class: type[_Request], to_command: Callable[[_Request], Command]

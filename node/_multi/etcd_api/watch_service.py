@@ -47,8 +47,7 @@ class _Served:
 
     Attributes:
         number: names it in the event log.
-        client_position: the revision of its start, last event or last progress notice. The client
-            would resume from there.
+        client_position: the revision after which the client would resume.
     """
 
     number: int
@@ -149,8 +148,10 @@ class _Stream:
             key = data_of(request.key or b"\0")
             watch = self._replica.watch_class(key, end, start, with_old=request.prev_kv)
             filtered = {event for one, event in _FILTERED.items() if one in request.filters}
+            # The Go client resumes a watch without a start revision at that of its creation.
+            position = (request.start_revision or now) - 1
             served = _Served(
-                next(service.numbers), watch, filtered, request.progress_notify, start - 1
+                next(service.numbers), watch, filtered, request.progress_notify, position
             )
             watch_id = request.watch_id or next(self._free_ids)
             async with self._writing:

@@ -2,10 +2,12 @@
 
 import itertools
 import signal
+import time
 
 import grpc
 import pytest
 
+from node._multi.etcd_api.pulse import PULSE
 from node.wire import _kv_pb2 as kv
 from node.wire import _kv_streams_pb2 as wire
 from node.wire import control_pb2 as control
@@ -13,6 +15,7 @@ from tests.support.multi.etcdctl import ETCDCTLS, needs_etcdctl
 from tests.support.multi.locks import Etcdctl
 from tests.support.multi.nodes import assert_safe, multi_cluster, restart
 from tests.support.multi.streams import Client
+from tests.support.node_cluster import PATIENCE_S
 from tests.support.thorough import THOROUGH
 
 pytestmark = pytest.mark.slow
@@ -57,6 +60,12 @@ def test_stream_stays_open_while_the_stopping_node_still_takes_new_streams(tmp_p
         node.kill()
 
 
+def pulse_count(made):
+    """Count the reads with which watches start."""
+    lines = [line for node in made.nodes.values() for line in node.events("commands_received")]
+    return sum(one["key"] == PULSE.key for line in lines for one in line["commands"])
+
+
 @needs_etcdctl
 @pytest.mark.timeout(120 + 20 * ROUND_COUNT)
 @pytest.mark.parametrize("version", list(ETCDCTLS)[: None if THOROUGH else 1])
@@ -77,6 +86,10 @@ def test_no_etcdctl_exits(tmp_path, version):
             words = "lock", "--ttl=600", "door", "echo", "in"
             waiters = [etcdctl.start(*words) for _ in range(LOCK_COUNT - 1)]
             etcdctl.wait_for_keys("door/", LOCK_COUNT)
+            deadline_s = time.monotonic() + PATIENCE_S
+            while pulse_count(made) < len(watches) + len(waiters):
+                assert time.monotonic() < deadline_s
+                etcdctl.run("get", "other")
             for number, name in itertools.product(range(ROUND_COUNT), made.nodes):
                 assert made[name].terminate() == 0
                 assert made[name].errors == ""
