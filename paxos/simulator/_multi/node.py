@@ -7,7 +7,7 @@ from typing import Final, Protocol
 
 from paxos._multi import effects, recorder
 from paxos._multi.calls import CallRefused, Calls, TooManyCalls
-from paxos._multi.commands import Command, Name, Result
+from paxos._multi.commands import Command, Name, Result, Status
 from paxos._multi.context import Context, Settings
 from paxos._multi.data import Data, InvalidCommand
 from paxos._multi.invariants import broken_invariants
@@ -132,6 +132,7 @@ class MultiNode(Node):
         self._inputs: deque[tuple[effects.Input, str | None]] = deque()
         self._calls: Calls[Call] = Calls(self.name, "", 0)
         self._open_calls: dict[Call, None] = {}
+        self._answered_in_queue: set[Name] = set()
         self._command_causes: dict[Name, str] = {}
         self.timer_numbers: dict[effects.Timer, int] = {}
         self.watches = Watches(self.write)
@@ -167,7 +168,9 @@ class MultiNode(Node):
                     f"{self.name} broke an invariant on {given!s:.200}: {'; '.join(broken)}"
                 )
                 waiting = [
-                    one for one in self.replica.clients.waiting.values() if one.op != "expire"
+                    one
+                    for one in self.replica.clients.waiting.values()
+                    if one.op != "expire" and one.name not in self._answered_in_queue
                 ]
                 assert self._inputs or len(waiting) <= len(self._open_calls), (
                     f"{self.name} keeps a command for which no client waits"
@@ -293,9 +296,19 @@ class MultiNode(Node):
 
     def _answer(self, answer: effects.Answer) -> None:
         for name, result in answer.results:
+            # A duplicate call that is still queued gets this answer too. No session remembers this
+            # refusal, so the replica will run the duplicate although its client has left.
+            if result.status is Status.TOO_MANY_SESSIONS and self._is_queued(name):
+                self._answered_in_queue.add(name)
+            else:
+                self._answered_in_queue.discard(name)
             for call in self._calls.close(name):
                 del self._open_calls[call]
                 call.finish(result)
+
+    def _is_queued(self, name: Name) -> bool:
+        requests = (one for one, _ in self._inputs if isinstance(one, effects.Requested))
+        return any(command.name == name for one in requests for command in one.commands)
 
     def _begin_write(self, step: _Step, persist: effects.Persist, event: Line) -> None:
         assert self._storage is not None, "only a node that is up carries out effects"
@@ -446,6 +459,7 @@ class MultiNode(Node):
         self.replica = None
         self._inputs.clear()
         self._command_causes.clear()
+        self._answered_in_queue.clear()
         self.timer_numbers.clear()
         super().end(code, reason)
         self.watches.end_all()

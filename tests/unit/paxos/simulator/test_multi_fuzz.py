@@ -55,6 +55,10 @@ class TestCorrectProtocol:
         assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
         assert tally.unseen == ()
 
+    def test_a_queued_duplicate_of_a_refused_write_breaks_no_invariant(self):
+        """In this seed, it shares the refusal of a full session table with the first call."""
+        assert run_seed(102).rule is None
+
     def test_a_seed_always_gives_the_same_valid_log(self):
         """Replay by seed depends on this."""
         for seed in range(1, 4):
