@@ -3,13 +3,15 @@
 from collections.abc import Callable, Sequence
 from typing import Any, Final
 
-from paxos._multi.data import NO_END, Data, byte_count, covers, to_json
+from paxos._multi.data import NO_END, Data, byte_count, bytes_of, covers, to_json
 from paxos._multi.transactions import FIELDS, RELATIONS, Comparison, Operation, Txn
 from paxos.chance import Chance
 from paxos.simulator._multi.moves import OpenWatch, Target
 from paxos.simulator._multi.swarm import subset
 
 OPS: Final = ("txn", "txn", "txn", "query", "grant", "grant", "renew", "revoke", "leases")
+_TXN_BYTES: Final = 72 * 1024
+"""The documented limit. It is repeated here, so that a change to the node's own is noticed."""
 _LEASES: Final = ("1", "2", "7fffffffffffffff")
 _BINARY_KEYS: Final = (b"\x80", b"a\xff")
 
@@ -61,8 +63,8 @@ class LockWorkload:
         return self._fitting(Txn(comparisons, self._branch(ops, 4), self._branch(ops, 3)))
 
     def _fitting(self, txn: Txn) -> Txn:
-        """Leave out parts of a transaction until it fits in a batch."""
-        while byte_count(to_json(txn.fields())) > self._max_bytes:
+        """Leave out parts of a transaction until it is valid and fits in a batch."""
+        while byte_count(to_json(txn.fields())) > self._max_bytes or _size(txn) > _TXN_BYTES:
             txn = Txn(*(part[1:] for part in txn))  # type: ignore[arg-type]
         return txn
 
@@ -104,6 +106,12 @@ class LockWorkload:
         return chance.among(self._keys), chance.among(
             (None, None, NO_END, chance.among(self._keys))
         )
+
+
+def _size(txn: Txn) -> int:
+    """Return an upper bound on the bytes of a transaction's keys and values."""
+    fields = (field for part in txn for one in part for field in one)
+    return sum(len(bytes_of(one)) for one in fields if isinstance(one, str | bytes))
 
 
 def _conflict(put: Operation, other: Operation) -> bool:

@@ -59,6 +59,9 @@ class TestCorrectProtocol:
         """In this seed, it shares the refusal of a full session table with the first call."""
         assert run_seed(102).rule is None
 
+    def test_transactions_with_the_largest_values_stay_within_their_limit(self):
+        assert run_seed(930).rule is None
+
     def test_a_seed_always_gives_the_same_valid_log(self):
         """Replay by seed depends on this."""
         for seed in range(1, 4):
