@@ -63,7 +63,7 @@ site: setup ## Export the web UI as a static site (OUT=site RUNS=)
 
 .PHONY: check
 check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
-	@$(LAB) check '$(or $(RUN),logs/latest)' $(if $(WHY),--why '$(WHY)')
+	@$(LAB) check $(if $(RUN),'$(RUN)') $(if $(WHY),--why '$(WHY)')
 
 ##@ Find bugs
 

@@ -27,5 +27,5 @@ def is_reachable(cluster: Cluster, node: str) -> bool:
 
 
 def disconnected_links(cluster: Cluster) -> list[Pair]:
-    """Return the links that Docker shows as disconnected, whoever disconnected them."""
+    """Return the links that Docker shows as disconnected, by the lab or from outside."""
     return cluster.cables.unplugged() if isinstance(cluster.cables, RealNetworks) else []

@@ -6,6 +6,7 @@
 import json
 import os
 import random
+import select
 from dataclasses import replace
 
 import pytest
@@ -114,7 +115,7 @@ def mix_commands(user, request):
     is_lost = any(line["event"] == "log_lost" for line in user.events(run))
     assert verdict["verdict"] == ("unknown" if is_lost else "ok"), verdict
     assert outside(user, run)
-    assert read_scenario(user.home / "logs" / run / "scenario.yaml").steps
+    user.lab(f"scenario {user.home / 'logs' / run / 'scenario.yaml'} --world sim")
 
 
 def propose(node):
@@ -156,12 +157,18 @@ class TestSingleDecree:
             user.lab(f"wait fault_applied count={count}")
             user.docker("start n3")
             user.lab(propose("n3"))
-        assert lab.done("logs", "--no-follow", "--last", "500").count("done outside the lab") == 4
+        user.docker("pause n3")
+        name = user.lab("propose n3 pear --instance new --background")["name"]
+        user.docker("unpause n3")
+        user.lab(f"await {name}")
+        user.lab("wait fault_undone fault=pause")
+        assert lab.done("logs", "--no-follow", "--last", "500").count("done outside the lab") == 6
         assert end_run(user)[1]["verdict"] == "ok"
-        assert outside(user, run) == ["+kill n3", "-kill n3"] * 2
+        assert outside(user, run) == ["+kill n3", "-kill n3"] * 2 + ["+pause n3", "-pause n3"]
         file = user.home / "logs" / run / "scenario.yaml"
         actions = [step.action for step in read_scenario(file).steps]
-        assert [one.verb for one in actions if isinstance(one, do.Command)] == ["kill", "start"] * 2
+        verbs = [one.verb for one in actions if isinstance(one, do.Command)]
+        assert verbs == ["kill", "start", "kill", "start", "pause", "resume"]
         lab.done("scenario", str(file), "--world", "sim")
 
     def test_restarted_nodes_get_the_message_faults_again(self, user):
@@ -208,6 +215,17 @@ class TestSingleDecree:
         _, verdict = end_run(user)
         assert verdict["verdict"] == "unknown"
         assert "container was removed" in verdict["unknown"][0]["reason"]
+
+    @pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="needs Linux")
+    def test_cluster_with_new_disks_is_not_taken_for_the_old_one(self, user):
+        run = user.lab(propose("n1"))["run"]
+        (owner,) = run_owners(Places(user.home))
+        with os.fdopen(os.pidfd_open(owner.process)) as daemon:
+            user.docker("compose down --volumes")
+            user.docker("compose up --detach")
+            assert select.select([daemon], [], [], 120)[0], "the run must end by itself"
+        verdict = json.loads((user.home / "logs" / run / "verdict.json").read_bytes())
+        assert verdict["verdict"] == "ok"
 
 
 def test_random_commands_on_multi_paxos(tmp_path):

@@ -471,8 +471,13 @@ class LiveRun(Runner):
     def _add_observed(self, order: Order) -> None:
         """Record a change from outside the lab like a command."""
         if order.file:
-            self._recorder.notes.add(order.file, self._seen())
-            self._recorder.notes.name(order.file[0])
+            notes = self._recorder.notes
+            notes.name(order.file[0])
+            if order.file[0].keys() & {"start", "resume", "heal"}:
+                # The progress so far may be due to this repair, so a replay cannot wait for it yet.
+                notes.steps += map(dict, order.file)
+            else:
+                notes.add(order.file, self._seen())
         self._remember(order)
         self._recorder.faults.take_order(order, self._situation)
 

@@ -49,5 +49,6 @@ def test_newer_run_is_reported_until_it_has_a_verdict(tmp_path):
     (tmp_path / "latest").symlink_to(runs[1].name)
     assert newer_unfinished_run(tmp_path / "latest") == runs[2]
     assert newer_unfinished_run(runs[1]) is None
+    assert runs[2].name in CliRunner().invoke(app, ["check", str(tmp_path / "latest")]).stderr
     (runs[2] / "verdict.json").write_text("{}")
     assert newer_unfinished_run(tmp_path / "latest") is None
