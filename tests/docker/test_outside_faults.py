@@ -178,7 +178,7 @@ class TestSingleDecree:
         assert answer["outcome"] == "failed"
         run, verdict = end_run(user)
         restored = {one["of"]: one["faults"] for one in user.events(run) if "faults" in one}
-        assert restored == {node: ["deaf"] for node in user.layout.members}
+        assert restored == dict.fromkeys(user.layout.members, "deaf")
         assert verdict["verdict"] == "ok"
 
     def test_swapped_control_addresses_are_repaired_by_heal_and_by_a_scenario(self, lab, user):

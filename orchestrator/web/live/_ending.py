@@ -145,7 +145,9 @@ class Ending(Runner):
         if self._may_serve():
             result["sentence"] += f" {_STILL_SERVING}"
         for loss in self._reconciler.processes.losses.values() if self._reconciler else ():
-            result["sentence"] += f" {loss}"
+            # The summary already quotes the checker's first reason for an unknown verdict.
+            if loss.rstrip(".").lower() not in result["sentence"].lower():
+                result["sentence"] += f" {loss}"
         if failure is not None:
             result["sentence"] += f" Some faults could not be undone: {failure}."
         elif stays:

@@ -463,7 +463,7 @@ class LiveRun(Runner):
         if isinstance(action, do.Command) and action.verb == "start" and self._faults.rules:
             # A node serves its peers a moment before the lab can send it the rules.
             for node in action.nodes:
-                self._world.write("faults_restored", of=node, faults=list(self._faults.rules))
+                self._world.write("faults_restored", of=node, faults=", ".join(self._faults.rules))
         if self._reconciler is not None:
             self._reconciler.note_command(action)
         return reply

@@ -8,7 +8,7 @@ import pytest
 
 from orchestrator.scenarios.files import broken_names
 from orchestrator.web.assets.stories import story_files, variants_json
-from paxos.checker import Verdict, check_lines
+from paxos.checker import Verdict, check_lines, merge
 from paxos.events import Line, decode, line_id
 from tests.support.web.nodejs import ask_node
 
@@ -46,7 +46,8 @@ def test_rule_terminal_and_web_ui_cite_the_same_events(name: str) -> None:
     _, verdict, page = judged(name)
     proofs = [[line_id(line) for line in one.lines] for one in verdict.violations]
     assert proofs, name
-    assert on_terminal(verdict) == proofs[:SHOWN]
+    causal = [[line_id(line) for line in merge(one.lines)] for one in verdict.violations]
+    assert on_terminal(verdict) == causal[:SHOWN]
     assert [[event for event, _ in quotes] for quotes in page["variant"]] == proofs[:SHOWN]
     assert [[event for event, _ in quotes] for quotes in page["tab"]] == [
         names[:2] for names in proofs

@@ -114,7 +114,7 @@ class Reconciler:
             record.clients.connect(node)
             missed = record.world.catch_up(node, info, is_restarted=node in restarted)
             if missed:
-                record.world.write("faults_restored", of=node, faults=missed)
+                record.world.write("faults_restored", of=node, faults=", ".join(missed))
             restarted.discard(node)
             del self._outdated[node]
 

@@ -183,14 +183,14 @@ def test_write_without_a_reply_may_take_effect():
     assert len(searched(without_write)) == 1
 
 
-def test_name_that_a_client_uses_twice_is_reported_as_not_checked():
+def test_name_that_a_client_uses_twice_counts_as_one_write():
     """The client's mistake is not a violation of the store."""
     cluster = Cluster()
     for value in ("apple", "pear"):
         cluster.request(1, "put", "fruit", value, session="s", number=1)
         cluster.settle()
     verdict = check_lines(cluster.lines)
-    assert (verdict.violations, verdict.rules["linearizable"].verdict) == ((), "unknown")
+    assert (verdict.violations, verdict.rules["linearizable"].verdict) == ((), "ok")
 
 
 def late_retry(*, lagging_node_leads):
