@@ -152,9 +152,6 @@ class Ending(Runner):
             result["sentence"] += f" Some faults could not be undone: {failure}."
         elif stays:
             result["sentence"] += f" {'; '.join(stays)}."
-        removed = self._reconciler and self._reconciler.processes.removed
         # Temporary disks are removed with their cluster, so their faults do not count.
-        result["is_undone"] = failure is None and not (
-            (stays or removed) and self._cluster.outlives_run
-        )
+        result["is_undone"] = failure is None and not (stays and self._cluster.outlives_run)
         return result
