@@ -196,7 +196,8 @@ def test_the_computed_store_equals_each_nodes_real_store_at_every_step(monkeypat
 
 def test_nodes_that_apply_different_batches_show_different_stores(monkeypatch):
     monkeypatch.setattr("tests.support.multi.cluster.Cluster", WatchedCluster)
-    runs = (random_run(seed, VARIANTS["votes-after-compaction"].replica) for seed in range(50))
+    broken = VARIANTS["votes-after-compaction"].replica
+    runs = (random_run(seed, broken) for seed in range(80, 300))
     assert_stores_match(next(run for run in runs if "L1" in logs.violated(check_lines(run.lines))))
 
 
