@@ -43,4 +43,4 @@ def test_multi_paxos_containers_pass_with_every_rule_checked(tmp_path):
     summary = json.loads((tmp_path / "logs/latest/summary.json").read_text())
     assert (code, summary["verdict"], summary["not_checked"]) == (0, "ok", [])
     assert summary["operations_checked"] > 3
-    assert [one["met"] for one in summary["expectations"]] == [True, True]
+    assert [one["met"] for one in summary["expectations"]] == [True, True, True]

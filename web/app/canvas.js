@@ -61,17 +61,17 @@ export function paintCanvases(app, resized) {
   paint(ctx, geo, { ...seen, timeline, instance, related: litIn(app)?.related ?? findMask(app), pins: pinsOf(app) }, palette);
   const strip = /** @type {HTMLCanvasElement} */ (document.getElementById("overview"));
   paintOverview(sized(strip, app.width, OVERVIEW_HEIGHT), seen, timeline, palette);
-  markFirst(timeline.core);
+  markFirst(timeline.core, app.source?.name);
 }
 
 /** The run that was drawn last. @type {WeakRef<object> | null} */
 let drawn = null;
 
-/** Set a performance mark when a run is first drawn. tests/benchmarks/web_ui.py reads it. @param {object} run */
-function markFirst(run) {
+/** Set a performance mark when a run is first drawn. Tests and benchmarks read it. @param {object} run @param {string} [name] */
+function markFirst(run, name) {
   if (drawn?.deref() === run) return;
   drawn = new WeakRef(run);
-  performance.mark("run drawn");
+  performance.mark("run drawn", { detail: name });
 }
 
 /* --- the pointer ----------------------------------------------------------------------- */

@@ -75,6 +75,9 @@ def assert_stale_reads_are_caught(places: Places, cluster: Cluster, *, keeps_dis
         stack.pop_all()
     with recording(places, cluster, VARIANT) as run:
         if keeps_disks:
+            # A run starts local processes by itself, but leaves killed containers down.
+            if down := run.state()["down"]:
+                run.command({"start": down})
             etcdctl(n1, "put", "leader", "n1")
         else:
             write_apples()

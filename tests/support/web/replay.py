@@ -75,15 +75,15 @@ def ink(page: Page) -> int:
     return amount
 
 
-_DRAWN_COUNT = 'performance.getEntriesByName("run drawn").length'
+_DRAWN = 'performance.getEntriesByName("run drawn")'
 _FOLLOW = f"""hash => {{
     document.activeElement.blur();
     scrollTo(0, 0);
     location.hash = hash;
-    return {_DRAWN_COUNT};
+    return {_DRAWN}.length;
 }}"""
 """Follows a link, and returns how many runs the details view had drawn before."""
-_BETWEEN = "#story=broken--number-shared-shortest"
+_BETWEEN = "broken--number-shared-shortest"
 """A short run that no test is about."""
 
 
@@ -95,9 +95,11 @@ def reopened(page: Page, hash_: str) -> Page:
     """
     page.mouse.move(0, 0)
     page.keyboard.press("Escape")
-    # To a run that is shown already a link would only move.
-    for link in (_BETWEEN, hash_):
-        awaited(page, f"{_DRAWN_COUNT} > {page.evaluate(_FOLLOW, link)}")
+    # A link to the run that is already shown does not open it again, so open another run first.
+    # Wait for that run by name, because the previous test's run may still be drawn before it.
+    count = page.evaluate(_FOLLOW, f"#story={_BETWEEN}")
+    awaited(page, f"{_DRAWN}.slice({count}).some(mark => mark.detail === '{_BETWEEN}')")
+    awaited(page, f"{_DRAWN}.length > {page.evaluate(_FOLLOW, hash_)}")
     return page
 
 
