@@ -57,12 +57,19 @@ CORE_NAMES: Final = {public: name for name, public in PUBLIC_NAMES.items()}
 
 @dataclass(frozen=True, slots=True)
 class Config:
-    """One node's view of one instance: instance number, node ID, acceptors and settings."""
+    """One node's view of one instance: instance number, node ID, acceptors and settings.
+
+    Attributes:
+        quorums: the quorum sizes of phase 1 and phase 2, or ``None`` for majorities. They are safe
+            only if their sum exceeds the number of acceptors, and if no node ever uses other sizes
+            in this instance.
+    """
 
     instance: int
     node_id: NodeId
     members: tuple[NodeId, ...]
     settings: Settings = field(default_factory=Settings)
+    quorums: tuple[int, int] | None = field(default=None, kw_only=True)
 
     def __post_init__(self) -> None:
         assert self.instance >= 1, f"the instance must be at least 1, not {self.instance}"
@@ -75,8 +82,18 @@ class Config:
 
     @property
     def quorum(self) -> int:
-        """The number of acceptors that form a quorum."""
+        """The quorum size of both phases, unless ``quorums`` is set."""
         return majority(len(self.members))
+
+    @property
+    def promise_quorum(self) -> int:
+        """The number of Promises that a proposer needs in phase 1."""
+        return self.quorums[0] if self.quorums else self.quorum
+
+    @property
+    def accept_quorum(self) -> int:
+        """The number of acceptors that must accept a proposal in phase 2 for it to be chosen."""
+        return self.quorums[1] if self.quorums else self.quorum
 
     @property
     def peers(self) -> tuple[NodeId, ...]:

@@ -6,7 +6,7 @@ Status requests, and once the learner knows the chosen value, the proposer repli
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from paxos.protocol.acceptor import Acceptor
 from paxos.protocol.ballot import Ballot, NodeId, Proposal
@@ -84,6 +84,7 @@ class Roles:
         recover: a hook that the driver applies to the state read from disk.
         arrange: a hook that can reorder the effects of a step.
         abstainer, relay: the acceptor and the proposer of a non-voting node.
+        quorums: the quorum sizes of phase 1 and phase 2, or ``None`` for majorities.
     """
 
     acceptor: type[Acceptor] = Acceptor
@@ -94,6 +95,7 @@ class Roles:
     arrange: Callable[[list[Effect]], list[Effect]] = lambda effects: effects
     abstainer: type[Acceptor] = Abstainer
     relay: type[Proposer] = Relay
+    quorums: tuple[int, int] | None = field(default=None, kw_only=True)
 
     def of_node(self, *, votes: bool) -> "Roles":
         """Return these roles, with the non-voting acceptor and proposer if ``votes`` is false.
@@ -149,6 +151,8 @@ class Instance:
         up, the caller passes ``Started`` to :meth:`step`.
         """
         config = roles.config(number, node_id, members, settings)
+        if roles.quorums:
+            config = replace(config, quorums=roles.quorums)
         return cls(
             config,
             roles.acceptor(number, stored.promised, stored.accepted),

@@ -9,6 +9,8 @@ the peer acknowledges it.
 A node that missed the Learn asks its peers with Status. If no peer knows the
 value, a node that has accepted a proposal starts a ballot of its own ("have a
 proposer issue a proposal", §2.3).
+
+With ``Config.quorums``, read "majority" as "phase 2 quorum".
 """
 
 from dataclasses import dataclass
@@ -79,7 +81,7 @@ class Learner:
         if source in self.counted(proposal):
             return self, [Ignore("its acceptance is counted already")]
         acceptors = tuple(sorted((*self.counted(proposal), source)))
-        if len(acceptors) < self.config.quorum:
+        if len(acceptors) < self.config.accept_quorum:
             others = [tally for tally in self.tallies if tally.proposal != proposal]
             tallies = [*others, Tally(proposal, acceptors)]
             tallies.sort(key=lambda tally: (tally.proposal.ballot, tally.proposal.value))
@@ -120,7 +122,7 @@ class Learner:
         distinct = set(message.acceptors)
         if len(distinct) != len(message.acceptors) or not distinct <= set(self.config.members):
             return self, [Ignore("its evidence names no distinct acceptors of this cluster")]
-        if len(distinct) < self.config.quorum:
+        if len(distinct) < self.config.accept_quorum:
             return self, [Ignore("its evidence is no quorum")]
         confirm: list[Effect] = [] if answer else [Send(source, Learned(message.instance))]
         if self.learned is not None:

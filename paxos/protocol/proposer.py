@@ -4,6 +4,8 @@ In phase 1 it sends Prepare with a ballot that it has never used. When a majorit
 has replied Promise, phase 2 sends Accept with the value of the highest-numbered
 proposal that a Promise reported, or with the client's value if none reported
 one. If the ballot cannot reach a majority, it retries with a higher ballot.
+
+With ``Config.quorums``, read "majority" as a quorum of the phase in question.
 """
 
 from dataclasses import dataclass
@@ -98,6 +100,11 @@ class Proposer:
     def pending(self) -> tuple[PendingRequest, ...]:
         """The pending client requests, oldest first. Empty if a ballot runs only to learn."""
         return self.wishes
+
+    @property
+    def needed_count(self) -> int:
+        """The quorum size of the phase that the latest ballot has reached."""
+        return self.config.accept_quorum if self.pushing else self.config.promise_quorum
 
     def on_propose(self, wish: ProposeRequested) -> tuple["Proposer", list[Effect]]:
         """Handle a client request: start a ballot, or add the request to the running one.
@@ -199,7 +206,7 @@ class Proposer:
         # does not count twice towards the majority.
         promises = {known.node: known for known in self.promises} | {source: report}
         counted = replace(self, promises=tuple(promises[node] for node in sorted(promises)))
-        if len(counted.promises) < self.config.quorum:
+        if len(counted.promises) < self.config.promise_quorum:
             return counted, []
         return counted._push()
 
@@ -277,7 +284,7 @@ class Proposer:
         )
         if refused == self:
             return self, [Ignore("its refusal is counted already")]
-        if len(self.config.members) - len(refused.refused_by) >= self.config.quorum:
+        if len(self.config.members) - len(refused.refused_by) >= self.needed_count:
             return refused, []
         backed_off, effects = refused._back_off()
         return backed_off, [self._cancel_patience(), *effects]
@@ -358,7 +365,7 @@ class Proposer:
         """Explain to a client why the current ballot has not succeeded. The text is logged."""
         if self.ballot == Ballot.ZERO:
             return "no ballot was begun"
-        needed = f"{self.config.quorum} of {len(self.config.members)} are needed"
+        needed = f"{self.needed_count} of {len(self.config.members)} are needed"
         if self.refused_by:
             return f"{_names(self.refused_by)} refused {self.ballot}, having promised up to {self.highest}; {needed}"
         if self.pushing is not None:

@@ -3,6 +3,9 @@
 Any two majorities of the same acceptors share at least one acceptor, which is the
 only property of a quorum that safety needs ("Paxos Made Simple" §2.2). With
 N ≥ 2F + 1 acceptors, a majority remains after F failures.
+
+Less is enough: every phase 1 quorum must share an acceptor with every phase 2 quorum (Howard,
+Malkhi and Spiegelman, "Flexible Paxos"). ``Config.quorums`` gives each phase its own size.
 """
 
 
