@@ -110,9 +110,16 @@ class Answered:
 class Codec:
     """Message encoder and decoder for one node of a cluster."""
 
-    def __init__(self, node_id: protocol.NodeId, members: tuple[protocol.NodeId, ...]) -> None:
+    def __init__(
+        self,
+        node_id: protocol.NodeId,
+        members: tuple[protocol.NodeId, ...],
+        *,
+        quorums: tuple[int, int] | None = None,
+    ) -> None:
         self._node_id = node_id
         self._members = members
+        self._quorums = quorums
 
     # --- incoming requests ----------------------------------------------------
 
@@ -454,7 +461,7 @@ class Codec:
                 "no quorum",
                 f"acceptors names {non_members[0]}, which is no acceptor of this cluster",
             )
-        quorum = protocol.majority(len(self._members))
+        quorum = self._quorums[1] if self._quorums else protocol.majority(len(self._members))
         if len(acceptors) < quorum:
             raise WireError(
                 "no quorum",

@@ -17,6 +17,7 @@ from typing import Any, Final, NoReturn
 from node.codec import NUMBER_LIMIT
 from paxos._multi.context import Settings as ReplicaSettings
 from paxos._multi.limits import LIMITS
+from paxos._quorums import NOT_WITH_MULTI, NOT_WITH_VARIANT, problem_with
 from paxos.protocol import NodeId, NumberScheme, Settings, node_name
 from paxos.protocol.config import PUBLIC_NAMES
 from paxos.storage.records import IDENTITY_DIGIT_COUNT
@@ -143,6 +144,13 @@ def _peers(text: str) -> tuple[tuple[NodeId, Address], ...]:
     return tuple(sorted(peers.items()))
 
 
+def _quorums(text: str) -> tuple[int, int] | None:
+    if not text:
+        return None
+    first, second = _text("[0-9]{1,2},[0-9]{1,2}", "two sizes, such as 4,2")(text).split(",")
+    return int(first), int(second)
+
+
 def _limits(text: str) -> tuple[tuple[str, int], ...]:
     usual, lowered = dataclasses.asdict(LIMITS), {}
     for part in text.split(",") if text.strip() else ():
@@ -255,6 +263,12 @@ class Config:
         "Multi-Paxos: lower limits for fuzzing, equal on all nodes: store_bytes=500,… "
         "Never use with real data.",
         default=(),
+    )
+    unsafe_quorums: tuple[int, int] | None = _setting(
+        _quorums,
+        "Single-decree Paxos: the quorum sizes of phase 1 and phase 2, such as 4,2, equal on all "
+        "nodes. The disk does not record them, so use only throwaway disks.",
+        default=None,
     )
 
     propose_timeout_ms: int = _number(
@@ -526,6 +540,14 @@ def _checked_text(text: str) -> str:
     return text
 
 
+def _quorums_problem(config: Config) -> str:
+    if config.protocol == "multi":
+        return NOT_WITH_MULTI
+    if config.unsafe_variant:
+        return NOT_WITH_VARIANT
+    return problem_with(config.unsafe_quorums, len(config.members))
+
+
 def _check_consistency(config: Config) -> None:
     if config.node not in config.members:
         raise BadConfiguration(f"PAXOS_MEMBERS must include this node, {node_name(config.node)}")
@@ -543,6 +565,8 @@ def _check_consistency(config: Config) -> None:
         raise BadConfiguration("PAXOS_UNSAFE_CLASSES requires PAXOS_PROTOCOL=single")
     if config.protocol != "multi" and config.unsafe_limits:
         raise BadConfiguration("PAXOS_UNSAFE_LIMITS requires PAXOS_PROTOCOL=multi")
+    if config.unsafe_quorums and (problem := _quorums_problem(config)):
+        raise BadConfiguration(f"PAXOS_UNSAFE_QUORUMS: {problem}")
     if config.control_listen in config.listen:
         raise BadConfiguration(
             "PAXOS_CONTROL_LISTEN must differ from PAXOS_LISTEN, "

@@ -37,6 +37,7 @@ from node.state.files import RealFiles
 from node.state.io_thread import DiskThread
 from node.unsafe import CORRECT, NodeParts
 from paxos.events import Line
+from paxos.events._quorums import sizes_field
 from paxos.protocol import ROLES, Roles, node_name
 from paxos.recorder import recovered_line
 from paxos.storage import (
@@ -137,7 +138,7 @@ class Node(BaseNode):
         super().__init__(config, files, recovered)
         self._roles = roles
         self._disk = DiskThread(storage, lambda: self._driver.is_calm)
-        self._codec = Codec(config.node, config.members)
+        self._codec = Codec(config.node, config.members, quorums=roles.quorums)
         self._peers = {
             peer: Peer(peer, address, config, recovered.identity) for peer, address in config.peers
         }
@@ -209,6 +210,7 @@ class Node(BaseNode):
             "members": [node_name(member) for member in config.members],
             "settings": config.shown(),
             "variant": config.unsafe_variant or None,
+            **sizes_field(self._roles.quorums),
         }
         if not self._recovered.votes:
             started["votes"] = False

@@ -1,6 +1,6 @@
 """The single entry point for features that make a node unsafe for real data.
 
-Broken variants, role classes from a file, manual delivery and disk faults cannot be
+Broken variants, role classes from a file, quorum sizes, manual delivery and disk faults cannot be
 enabled by accident. Each needs a ``PAXOS_UNSAFE_*`` setting and an installation that
 includes ``paxos.variants``. The image that ``make up`` starts does not include it.
 """
@@ -49,6 +49,7 @@ def played_by(config: Config) -> NodeParts:
         "PAXOS_UNSAFE_MANUAL": config.unsafe_manual,
         "PAXOS_UNSAFE_FAULTS": config.unsafe_faults,
         "PAXOS_UNSAFE_LIMITS": config.unsafe_limits,
+        "PAXOS_UNSAFE_QUORUMS": config.unsafe_quorums,
     }
     given = [name for name, text in asked.items() if text]
     if given and importlib.util.find_spec(_VARIANTS) is None:
@@ -60,6 +61,8 @@ def played_by(config: Config) -> NodeParts:
         return CORRECT  # A Multi-Paxos variant replaces the replica; see node._multi.unsafe.
     if config.unsafe_classes:
         return _load_classes(config)
+    if config.unsafe_quorums:
+        return NodeParts(Roles(quorums=config.unsafe_quorums))
     return _load(config.unsafe_variant) if config.unsafe_variant else CORRECT
 
 

@@ -1,5 +1,8 @@
 """Quorum sizes that a user gives in place of majorities: their validation, and the warning."""
 
+NOT_WITH_VARIANT = "a broken variant runs only with majorities; leave out the variant or the sizes"
+NOT_WITH_MULTI = "Multi-Paxos runs only with majorities; leave out the quorum sizes"
+
 
 def problem_with(sizes: object, node_count: int) -> str:
     """Return why a value is not a pair of quorum sizes for a cluster, or "" if it is one."""

@@ -30,6 +30,7 @@ from paxos.conformance._shards import conform_in_shards
 from paxos.events import Line
 
 _MIXED: Final = "the log mixes several runs that use the same event IDs"
+_NO_SIZES: Final = Conformance(SKIPPED, ("the quorum sizes are unknown",), 0, 0, 0, ())
 
 
 def judge_lines(
@@ -48,6 +49,8 @@ def judge_lines(
     verdict = check_lines(lines, table, trusted=trusted)
     if verdict.protocol == "multi":
         return verdict.with_conformance(not_applicable())
+    if verdict.members and not verdict.quorum:
+        return verdict.with_conformance(_NO_SIZES.as_json())
     run = run_told(lines) if table is None else Run.parse(table)
     return verdict.with_conformance(conform(lines, replay_table(run)).as_json())
 
@@ -81,6 +84,8 @@ def judge_path(*paths: str | Path) -> Verdict:
     if log.is_mixed:
         mixed = Conformance(SKIPPED, (_MIXED,), 0, 0, 0, ())
         return verdict.with_conformance(mixed.as_json())
+    if verdict.members and not verdict.quorum:
+        return verdict.with_conformance(_NO_SIZES.as_json())
     # The replay reads the events again, so free the memory first.
     del log
     return verdict.with_conformance(_replayed(log_files(*paths), run, strangers))
@@ -130,4 +135,5 @@ def replay_table(run: Run | None) -> RunSetup | None:
         },
         settings=run.settings,
         variant=run.variant,
+        quorums=run.quorums,
     )

@@ -134,20 +134,20 @@ def _counted(message: protocol.Message, after: protocol.Instance) -> Line:
     """Return the progress towards a quorum after this reply."""
     if not isinstance(message, _COUNTED):
         return {}
-    proposer, quorum = after.proposer, after.config.quorum
+    proposer, config = after.proposer, after.config
     match message:
         case protocol.Promise(_, ballot) if ballot == proposer.ballot:
             have = [report.node for report in proposer.promises]
-            return {"have": _names(have), "quorum": quorum}
+            return {"have": _names(have), "quorum": config.promise_quorum}
         case protocol.Accepted(_, ballot, value):
-            known = after.learner.learned
+            known, quorum = after.learner.learned, config.accept_quorum
             if known is not None and (known.ballot, known.value) == (ballot, value):
                 return {"have": _names(known.acceptors), "quorum": quorum}
             counted = after.learner.counted(protocol.Proposal(ballot, value))
             return {"have": _names(counted), "quorum": quorum} if counted else {}
         case protocol.Nack(_, ballot) if ballot == proposer.ballot:
             line: Line = {"refused_by": _names(proposer.refused_by)}
-            if len(after.config.members) - len(proposer.refused_by) < quorum:
+            if len(config.members) - len(proposer.refused_by) < proposer.needed_count:
                 line["hopeless"] = True
             return line
         case _:
@@ -160,15 +160,15 @@ def _timeout_fields(before: protocol.Instance, token: int) -> Line:
     if token != proposer.ballot.round:
         return {}
     if proposer.phase is protocol.Phase.ACCEPTING and proposer.pushing is not None:
-        have = before.learner.counted(proposer.pushing)
+        have, quorum = before.learner.counted(proposer.pushing), config.accept_quorum
     else:
-        have = tuple(report.node for report in proposer.promises)
+        have, quorum = tuple(report.node for report in proposer.promises), config.promise_quorum
     return {
         "ballot": str(proposer.ballot),
         "phase": str(proposer.phase),
         "have": _names(have),
         "missing": _names([member for member in config.members if member not in have]),
-        "quorum": config.quorum,
+        "quorum": quorum,
     }
 
 

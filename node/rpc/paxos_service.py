@@ -215,7 +215,8 @@ class PaxosService:
                 proposer.ballot.round,
                 proposer.ballot.node_id,
             )
-            facts.promise_count, facts.quorum = len(proposer.promises), proposer.config.quorum
+            facts.promise_count = len(proposer.promises)
+            facts.quorum = proposer.config.promise_quorum
             facts.member_count = len(proposer.config.members)
         return reply
 

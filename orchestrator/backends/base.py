@@ -41,6 +41,7 @@ class Unsafe:
         protocol: the protocol of the separate cluster. A Multi-Paxos scenario always gets
             a separate cluster, because its replicated log must start at slot 1.
         limits: the lowered Multi-Paxos limits, as for ``--unsafe-limits``.
+        quorums: the quorum sizes, as for ``--unsafe-quorums``, or empty for majorities.
     """
 
     variant: str = ""
@@ -50,6 +51,7 @@ class Unsafe:
     classes: str = ""
     protocol: str = field(default=SINGLE.name, kw_only=True)
     limits: str = field(default="", kw_only=True)
+    quorums: str = field(default="", kw_only=True)
 
     @classmethod
     def of(cls, scenario: Scenario) -> "Unsafe":
@@ -57,7 +59,8 @@ class Unsafe:
         faults = any(isinstance(step.action, DiskFault) for step in scenario.steps)
         protocol = scenario.protocol
         apart = scenario.name if faults or protocol == MULTI.name else ""
-        return cls(scenario.variant or "", scenario.manual, faults, apart, protocol=protocol)
+        variant, quorums = scenario.variant or "", ",".join(map(str, scenario.quorums or ()))
+        return cls(variant, scenario.manual, faults, apart, protocol=protocol, quorums=quorums)
 
     @classmethod
     def live(cls, flag: str, *, protocol: str = SINGLE.name) -> "Unsafe":
@@ -78,7 +81,8 @@ class Unsafe:
     @property
     def name(self) -> str:
         """The suffix for the names of the cluster and its disks."""
-        parts = [self.variant or "correct", "manual" if self.manual else "", self.apart]
+        sizes = self.quorums and f"quorums-{self.quorums.replace(',', '-')}"
+        parts = [self.variant or sizes or "correct", "manual" if self.manual else "", self.apart]
         return "-".join(part for part in parts if part)
 
     @property
@@ -90,6 +94,7 @@ class Unsafe:
             "PAXOS_UNSAFE_MANUAL": "yes" if self.manual else "",
             "PAXOS_UNSAFE_FAULTS": "yes" if self.faults else "",
             "PAXOS_UNSAFE_LIMITS": self.limits,
+            "PAXOS_UNSAFE_QUORUMS": self.quorums,
             **protocol_info(self.protocol).environment,
         }
         return {name: text for name, text in variables.items() if text}

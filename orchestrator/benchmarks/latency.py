@@ -29,6 +29,7 @@ from orchestrator.results.journal import Journal
 from orchestrator.utils.errors import LabError
 from paxos.events import Line
 from paxos.lab.faults import Faults
+from paxos.protocol import majority
 from paxos.scenario.model import Cut
 
 VALUE: Final = "bench"
@@ -177,7 +178,7 @@ def fault_times(
     """
     lines: list[Line] = []
     nodes = cluster.members
-    last, half = nodes[-1], len(nodes) // 2 + 1
+    last, half = nodes[-1], majority(len(nodes))
     pair = Cut("cut", "cut", ((*nodes[:-1],), (*nodes[1:],)))
     sides = Cut("partition", "partition", (tuple(nodes[:half]), tuple(nodes[half:])))
     alone = Cut("isolate", "isolate", (tuple(nodes[:-1]), (last,)))

@@ -12,6 +12,7 @@ from operator import attrgetter
 from typing import Final
 
 from paxos.events import Line, line_id, narrate
+from paxos.events._quorums import phase_sizes
 from paxos.events.fold import empty, fold, quorum
 from paxos.events.lines import NO_BALLOT
 from paxos.events.narration import show
@@ -284,11 +285,13 @@ class Flow:
         if count != reply.get("quorum"):
             return
         share = f"{count} of {len(self.members)}"
-        if count < quorum(self._state):
-            row.remarks[f"{share}: not a majority"] = set()
+        phase = 1 if reply["event"] == "promise_received" else 2
+        name = f"a phase {phase} quorum" if "quorums" in self._state else "a majority"
+        if count < phase_sizes(self._state)[phase - 1]:
+            row.remarks[f"{share}: not {name}"] = set()
             return
-        if reply["event"] == "promise_received":
-            row.remarks[f"{share}: a majority"] = set()
+        if phase == 1:
+            row.remarks[f"{share}: {name}"] = set()
             return
         if all(one["value"] != reply["value"] for one in self._chosen(row.instance)):
             # The value is not chosen: a broken learner has counted replies that form no quorum.
@@ -386,7 +389,7 @@ class Flow:
         return f"{show('value', value)} is {'' if is_first else 'ALSO '}chosen"
 
     def _follow_disks(self, event: Line) -> None:
-        """Track the disks, and add a row when a majority has accepted a value."""
+        """Track the disks, and add a row when a quorum has accepted a value."""
         known = {instance: len(self._chosen(instance)) for instance in self.instances}
         self._state = fold(self._state, event)
         for instance, count in known.items():

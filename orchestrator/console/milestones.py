@@ -1,4 +1,4 @@
-"""Milestones that no single event states: a majority of Promises, and a chosen value.
+"""Milestones that no single event states: a quorum of Promises, and a chosen value.
 
 Each milestone is attached to the event that completes it, and is worded as in the web UI.
 """
@@ -6,7 +6,8 @@ Each milestone is attached to the event that completes it, and is worded as in t
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from paxos.events import Line, ballot_key, line_id, narrate, narrate_turn
+from paxos.events import Line, ballot_key, cluster, line_id, narrate, narrate_turn
+from paxos.events._quorums import phase_sizes
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,7 +25,8 @@ def turns(lines: Iterable[Line]) -> dict[str, Turn]:
         lines: the run's events, each after its cause.
     """
     found: dict[str, Turn] = {}
-    node_count = 0
+    node_count = promise_quorum = accept_quorum = 0
+    is_flexible = False
     asked: dict[tuple[str, int], Line] = {}
     promised: dict[int, str] = {}
     disks: dict[tuple[int, str, str], set[str]] = {}
@@ -35,7 +37,9 @@ def turns(lines: Iterable[Line]) -> dict[str, Turn]:
         node, instance, name = line["node"], line.get("instance", 0), line_id(line)
         match line["event"]:
             case "run_started":
-                node_count = len(line["members"])
+                state = cluster.follow(cluster.empty(), line)
+                node_count, is_flexible = len(line["members"]), "quorums" in state
+                promise_quorum, accept_quorum = phase_sizes(state)
             case "propose_received":
                 asked[node, instance] = line
             case "prepare_sent" if (node, instance) in asked:
@@ -44,7 +48,7 @@ def turns(lines: Iterable[Line]) -> dict[str, Turn]:
                     "propose", node=node, value=request["value"], ballot=line["ballot"]
                 )
                 found[line_id(request)] = Turn(text, 1)
-            case "promise_received" if 0 < node_count < 2 * len(line.get("have", ())):
+            case "promise_received" if node_count and len(line.get("have", ())) >= promise_quorum:
                 ballot, before = line["ballot"], promised.get(instance)
                 if before is None or ballot_key(before) < ballot_key(ballot):
                     promised[instance] = ballot
@@ -56,6 +60,7 @@ def turns(lines: Iterable[Line]) -> dict[str, Turn]:
                         all=node_count,
                         ballot=ballot,
                         outbids=before if outbid else None,
+                        flexible=is_flexible,
                     )
                     found[name] = Turn(text, 2 if outbid else 1)
             case "node_started":
@@ -68,7 +73,8 @@ def turns(lines: Iterable[Line]) -> dict[str, Turn]:
                 value = accepted["value"]
                 there = disks.setdefault((instance, accepted["ballot"], repr(value)), set())
                 there.add(node)
-                if 0 < node_count < 2 * len(there) and (instance, repr(value)) not in chosen:
+                is_chosen = node_count and len(there) >= accept_quorum
+                if is_chosen and (instance, repr(value)) not in chosen:
                     chosen.add((instance, repr(value)))
                     text = narrate_turn(
                         "chosen",

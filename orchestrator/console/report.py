@@ -18,6 +18,7 @@ from orchestrator.results.writer import Result
 from orchestrator.utils.command_hints import command, typed
 from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
+from paxos._quorums import overlap_warning
 from paxos.checker import OK, RULES, UNKNOWN, VIOLATED
 from paxos.events import line_id
 from paxos.events._multi.rules import LOG_RULES
@@ -105,6 +106,10 @@ def show_opening(
         goal = f", which should violate {rule_label(scenario.breaks)}" if scenario.breaks else ""
         text = f"UNSAFE: every node runs the broken variant {scenario.variant}{goal}."
         paragraph(console, text, "bold red")
+    if sizes := scenario.quorums:
+        paragraph(console, f"Quorum sizes: {sizes[0]} in phase 1 and {sizes[1]} in phase 2.")
+    if warning := overlap_warning(sizes, node_count):
+        paragraph(console, warning, "bold red")
     if scenario.manual:
         paragraph(
             console, "Manual delivery: the scenario delivers each message and fires each timer."

@@ -19,6 +19,7 @@ from paxos.checker import OK, RULES, VIOLATED, Verdict, merge
 from paxos.checker._multi.start import Start
 from paxos.events import Line, encode
 from paxos.events._multi.rules import LOG_RULES
+from paxos.events._quorums import sizes_field
 from paxos.lab.run import RunRecord
 from paxos.scenario import Finding, Lines, Run, judge
 
@@ -241,6 +242,7 @@ def _table(place: Place, record: RunRecord) -> dict[str, Any]:
         "pieces": record.pieces,
         "settings": record.settings,
         "variant": record.scenario.variant,
+        **sizes_field(record.scenario.quorums),
     }
 
 

@@ -14,6 +14,7 @@ from orchestrator.scenarios._multi_catalog import (
     multi_paths,
     name_of,
 )
+from orchestrator.scenarios._unsafe_sizes import DISJOINT_QUORUMS
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
@@ -30,7 +31,7 @@ _DEFAULT_NODE_COUNT: Final = 5
 
 def scenario_names() -> list[str]:
     """Return the names of the scenarios for the correct protocol, in teaching order."""
-    found = [path.stem for path in FOLDER.glob("*.yaml")]
+    found = [path.stem for path in FOLDER.glob("*.yaml") if path.stem != DISJOINT_QUORUMS]
     order = {name: position for position, name in enumerate(ORDER)}
     return sorted(found, key=lambda name: (order.get(name, len(order)), name))
 
@@ -65,6 +66,7 @@ ORDER: Final = (
     "ranges",
     "degrade",
     "sizes",
+    "flexible-quorums",
     "tour",
     "intro",
 )
@@ -76,7 +78,7 @@ def print_scenarios(*, as_json: bool, _brief: bool = False) -> None:
 
     With ``_brief``, the text only counts the scenarios of broken variants.
     """
-    entries = [_entry(FOLDER / f"{name}.yaml") for name in scenario_names()]
+    entries = [_entry(FOLDER / f"{name}.yaml") for name in (*scenario_names(), DISJOINT_QUORUMS)]
     multi = [_entry(path) | {"protocol": "multi"} for path in multi_paths().values()]
     entries += [_entry(BROKEN / f"{name}.yaml") for name in broken_names()]
     broken_multi = [

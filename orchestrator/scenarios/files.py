@@ -11,6 +11,7 @@ from orchestrator.scenarios._multi_catalog import (
     multi_paths,
     name_of,
 )
+from orchestrator.scenarios._unsafe_sizes import DISJOINT_QUORUMS
 from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import CODE, IS_INSTALLED, SCHEMA
@@ -135,7 +136,13 @@ def find_scenario(name: str) -> Path:
 
 def _meant(given: Path) -> str:
     """Suggest a bundled scenario or a nearby file whose name is similar to ``given``."""
-    names = (*scenario_names(), *multi_paths(), *broken_names(), *broken_multi_names())
+    names = (
+        *scenario_names(),
+        DISJOINT_QUORUMS,
+        *multi_paths(),
+        *broken_names(),
+        *broken_multi_names(),
+    )
     known = {name: name for name in names}
     nearby = (path for path in given.parent.glob("*") if has_yaml_suffix(path.name))
     known |= {path.stem: str(path) for path in nearby}

@@ -55,9 +55,10 @@ def repeat_command(order: FuzzOrder, seed_count: int) -> str:
     options += [] if order.protocol == "single" else [("protocol", order.protocol)]
     options += [("nodes", str(nodes)) for nodes in order.node_counts]
     options += [] if order.variant is None else [("variant", order.variant)]
-    if order.recovers or order.replaces:
-        flag = "--recover" if order.recovers else "--replace"
-        return f"paxos-lab fuzz {flag}" + "".join(f" --{name} {word}" for name, word in options)
+    options += [] if order.quorums is None else [("quorums", ",".join(map(str, order.quorums)))]
+    if order.recovers or order.replaces or order.quorums:
+        flag = " --recover" if order.recovers else " --replace" if order.replaces else ""
+        return f"paxos-lab fuzz{flag}" + "".join(f" --{name} {word}" for name, word in options)
     return "make fuzz" + "".join(f" {name.upper()}={word}" for name, word in options)
 
 

@@ -27,6 +27,7 @@ from orchestrator.verification._fuzz_output import (
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
 from paxos.events.rules import rule_label
 from paxos.scenario import parse
+from paxos.simulator._sizes import with_sizes
 from paxos.simulator.fuzz import LIVENESS, LIVENESS_S, SOMETIMES, Outcome, run_seed
 from paxos.simulator.parts import Parts
 from paxos.simulator.plan import NODE_COUNTS
@@ -57,7 +58,7 @@ def run_fuzz(wish: FuzzOrder, places: Places, *, as_json: bool) -> int:
     Raises:
         LabError: there is no such variant.
     """
-    parts = parts_of(wish.variant)
+    parts = with_sizes(parts_of(wish.variant), wish.quorums)
     # With --json, progress goes to stderr and the report is suppressed.
     console, output = make_console(stderr=as_json), make_console(quiet=as_json)
     last = "" if wish.seconds is not None else f" to {wish.first + wish.count - 1}"
@@ -205,6 +206,10 @@ def _print_conclusion(
                 f"Nothing found in {tally.seed_count:,} seeds: safety held. Whenever a client "
                 "proposed after the faults were healed, every running node learned a value in time."
             )
+            if order.quorums:
+                text += (
+                    f" Progress was checked only with {max(order.quorums)} or more voting nodes up."
+                )
             paragraph(console, text, "bold green")
         whole(console, f"Again: {command(repeat_command(order, tally.seed_count))}")
         return

@@ -17,6 +17,7 @@ from orchestrator.verification import parallel
 from orchestrator.verification.parallel.base import go_on
 from paxos.simulator._multi import fuzz as multi_fuzz
 from paxos.simulator._multi import plan as multi_plan
+from paxos.simulator._sizes import with_sizes
 from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, Tally, find
 from paxos.simulator.plan import NODE_COUNTS
 
@@ -61,6 +62,7 @@ class FuzzOrder:
         scheduler: the address of a Dask cluster to use instead of local processes.
         protocol: ``single`` or ``multi``.
         replaces: whether the disks of Multi-Paxos nodes are replaced.
+        quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities.
     """
 
     first: int
@@ -73,6 +75,7 @@ class FuzzOrder:
     scheduler: str | None = None
     protocol: str = field(default="single", kw_only=True)
     replaces: bool = field(default=False, kw_only=True)
+    quorums: tuple[int, int] | None = field(default=None, kw_only=True)
 
 
 def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
@@ -122,6 +125,6 @@ def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
         tally, sizes = multi_fuzz.MultiTally(), tuple(order.node_counts) or multi_plan.NODE_COUNTS
         failed = multi_fuzz.find(filter(go_on, seeds), parts, sizes, tally, replaces=order.replaces)
         return tally, None if failed is None else failed.plan.seed
-    node_counts = tuple(order.node_counts) or NODE_COUNTS
+    node_counts, parts = tuple(order.node_counts) or NODE_COUNTS, with_sizes(parts, order.quorums)
     outcome = find(filter(go_on, seeds), parts, node_counts, tally, recovers=order.recovers)
     return tally, None if outcome is None else outcome.plan.seed

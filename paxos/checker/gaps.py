@@ -13,6 +13,7 @@ from paxos.checker.log import ORCHESTRATOR, Log, Span
 from paxos.checker.order import START, Key, Order, incarnation_of, key_at, key_of, name_at, named
 from paxos.checker.table import Piece
 from paxos.events import Line, line_id
+from paxos.events._quorums import UNKNOWN_SIZES, recorded_sizes
 from paxos.events.rules import RULEBOOK
 from paxos.events.witnessed import witnessed
 
@@ -69,6 +70,8 @@ class Gaps:
 
     Attributes:
         members: the acceptors; empty if neither an event nor ``run.json`` lists them.
+        quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities, and zeros if
+            the log has invalid or contradictory ones.
         nodes: every writer except the orchestrator, including members without events.
         witnessed: the role of each node whose events were recorded from network traffic.
         silent: (node, position, reason) for each skipped incarnation. Such an incarnation lies
@@ -86,6 +89,7 @@ class Gaps:
         self.doubts: list[Doubt] = []
         self.witnessed: Final = witnessed(order.of_event("node_started"))
         self.members: Final = self._find_members()
+        self.quorums: Final = self._find_quorums()
         self.nodes: dict[str, NodeLog] = self._node_logs()
         self._look_for_gaps()
 
@@ -123,6 +127,21 @@ class Gaps:
                 first, second, *_ = places.values()
                 self._doubt(ALL_RULES, f"{first} and {second} name different {what}")
         return next(iter(listed))
+
+    def _find_quorums(self) -> tuple[int, int] | None:
+        listed: dict[tuple[int, int] | None, str] = {}
+        if self._log.run is not None and self._manifest.is_final:
+            listed[self._log.run.quorums] = "run.json"
+        for line in self._order.of_events("node_started", "run_started"):
+            listed.setdefault(recorded_sizes(line), line_id(line))
+        if UNKNOWN_SIZES in listed:
+            self._doubt(ALL_RULES, f"{listed[UNKNOWN_SIZES]} has invalid quorum sizes")
+        elif len(listed) > 1:
+            first, second, *_ = listed.values()
+            self._doubt(ALL_RULES, f"{first} and {second} name different quorum sizes")
+        else:
+            return next(iter(listed), None)
+        return UNKNOWN_SIZES
 
     def _node_logs(self) -> dict[str, NodeLog]:
         names = dict.fromkeys([*self.members, *self._log.spans])

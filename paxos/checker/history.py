@@ -15,6 +15,7 @@ from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.order import START, Order, key_of
 from paxos.checker.table import Bookends
 from paxos.events import Line, ballot_key, logged_value, show
+from paxos.events._quorums import majority
 from paxos.events.lines import LONG_VALUE_BYTES
 from paxos.events.rules import OWN_CLASSES
 
@@ -171,8 +172,8 @@ class History:
     """The view of a run that the rules work on.
 
     Attributes:
-        members, voteless, nodes, doubts, silent, witnessed: see :class:`Gaps`.
-        quorum: the size of a majority, or 0 if the members are unknown.
+        members, voteless, nodes, doubts, silent, witnessed, quorums: see :class:`Gaps`.
+        promise_quorum, quorum: the quorum sizes of phase 1 and phase 2, or 0 if they are unknown.
         instances: the checked instances, by number.
     """
 
@@ -188,7 +189,10 @@ class History:
         self.doubts: list[Doubt] = gaps.doubts
         self.silent: Final = gaps.silent
         self.witnessed: Final = gaps.witnessed
-        self.quorum: Final = len(self.members) // 2 + 1 if self.members else 0
+        self.quorums: Final = gaps.quorums
+        usual = majority(len(self.members)) if self.members else 0
+        self.promise_quorum: Final = self.quorums[0] if self.quorums else usual
+        self.quorum: Final = self.quorums[1] if self.quorums else usual
         self.instances = {number: InstanceHistory(number) for number in listed}
         self._fill()
         for instance in self.instances.values():

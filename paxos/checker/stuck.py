@@ -222,7 +222,7 @@ class _StuckExplainer:
         }
         have = [member for member in self._members if member in heard]
         word = "promises" if phase == "preparing" else "acceptances"
-        quorum = self._history.quorum
+        quorum = self._history.promise_quorum if phase == "preparing" else self._history.quorum
         count = f"{len(have)} of the {quorum} {word} that {ballot} needs"
         if len(have) > quorum:
             count = f"more than the {quorum} {word} that {ballot} needs"

@@ -14,6 +14,7 @@ from typing import Any, Final
 
 from paxos.checker.order import Key, key_at, name_at
 from paxos.events import Line, LogFormatError, line_id, node_key, problems
+from paxos.events._quorums import recorded_sizes
 
 TABLE: Final = "run.json"
 STARTED: Final = "run_started"
@@ -74,6 +75,8 @@ class Run:
             each node has one piece, which gives the beginning of its log and has no end.
         previous_part: the run that this one continues, if a long live run was split.
         protocol: ``single`` for single-decree Paxos, or ``multi`` for Multi-Paxos.
+        quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities, and zeros if
+            the description has invalid ones.
     """
 
     run: str
@@ -88,6 +91,7 @@ class Run:
     told: Bookends | None = None
     previous_part: str = ""
     protocol: str = field(default="single", repr=False)
+    quorums: tuple[int, int] | None = field(default=None, repr=False, kw_only=True)
 
     @property
     def is_told(self) -> bool:
@@ -162,6 +166,7 @@ class Run:
             variant=None if variant is None else str(variant),
             previous_part=str(table.get("previous_part") or ""),
             protocol=str(table.get("protocol", "single")),
+            quorums=recorded_sizes(table),
         )
 
 

@@ -6,7 +6,7 @@ replayed one after another. The result equals that of ``conform``.
 
 import heapq
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from operator import itemgetter
 from typing import IO
 
@@ -14,6 +14,7 @@ from paxos.conformance.replay import NodeReplay, OutOfOrder, Place
 from paxos.conformance.verdict import Conformance, RunSetup, conform
 from paxos.events import Line, line_id, node_key
 from paxos.events._spool import Spool
+from paxos.protocol import ROLES
 
 _Entry = tuple[Place, Line]
 """A pair: the position of the node's previous event, and the event itself."""
@@ -56,9 +57,9 @@ class _ShardReplay(NodeReplay):
             super().__init__(node, judged=judged)
         else:
             members = tuple(sorted(map(node_key, table.members)))
-            super().__init__(
-                node, members, judged, table.begins.get(node), table.settings.get(node)
-            )
+            begin, settings = table.begins.get(node), table.settings.get(node)
+            roles = replace(ROLES, quorums=table.quorums)
+            super().__init__(node, members, judged, begin, settings, roles)
         for previous, line in entries:
             # Act as if the events of other shards had been seen, so that no gap is reported.
             self._last = previous

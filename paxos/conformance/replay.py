@@ -8,6 +8,7 @@ from typing import Any, Final
 from paxos import protocol
 from paxos.conformance import inputs
 from paxos.events import HEADER, Line, line_id, narrate, node_key, show
+from paxos.events._quorums import UNKNOWN_SIZES, recorded_sizes
 from paxos.events.failpoints import Failpoint
 from paxos.events.messages import OPTIONAL
 from paxos.protocol import NodeId, Roles, Settings, Stored
@@ -261,6 +262,7 @@ class NodeReplay:
             if line["variant"] is not None:
                 self.variants.add(line["variant"])
             members = tuple(node_key(member) for member in line["members"])
+            self._roles = replace(self._roles, quorums=recorded_sizes(line))
             votes = line.get("votes", True)
             if not votes and self._left is not None:
                 # A non-voting node's disk may be a replacement, and holds only learned values.
@@ -287,6 +289,9 @@ class NodeReplay:
         node_id = node_key(self.node)
         if node_id not in members or members != tuple(sorted(set(members))):
             self._lose(f"{where} does not name {self.node} as a member")
+            return
+        if self._roles.quorums == UNKNOWN_SIZES:
+            self._lose(f"{where} has invalid quorum sizes")
             return
         try:
             known = replace(Settings(), **inputs.settings_of(settings))

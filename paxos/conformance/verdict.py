@@ -1,7 +1,7 @@
 """The conformance result of a whole log: whether and where it differs from the core."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos.conformance.replay import Departure, NodeReplay, Place
@@ -29,6 +29,7 @@ class RunSetup:
         begins: the position of each node's first event in the run.
         settings: each node's settings at the start.
         variant: the broken variant that ran, if any.
+        quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities.
     """
 
     members: tuple[str, ...]
@@ -36,6 +37,7 @@ class RunSetup:
     begins: Mapping[str, Place]
     settings: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     variant: str | None = None
+    quorums: tuple[int, int] | None = field(default=None, kw_only=True)
 
 
 Table = RunSetup  # the name in earlier releases
@@ -146,6 +148,7 @@ def replay_of(
     if table is None:
         return NodeReplay(node, roles=roles, any_disk=any_disk)
     members = tuple(sorted(map(node_key, table.members)))
+    roles = replace(roles, quorums=table.quorums)
     begin, settings = table.begins.get(node), table.settings.get(node)
     return NodeReplay(node, members, table.instances, begin, settings, roles, any_disk=any_disk)
 

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable
 from typing import Any, Final
 
 from paxos.events._faults import LINK_FAULTS
+from paxos.events._quorums import UNKNOWN_SIZES, recorded_sizes, sizes_field
 from paxos.events.lines import Line, line_id, node_key
 
 State = dict[str, Any]
@@ -56,9 +57,13 @@ def turned(state: State, name: str, kind: str, instance: int | None) -> State:
     return {**state, "turning_points": [*state["turning_points"], point]}
 
 
+def _on_run_started(state: State, line: Line, _name: str) -> State:
+    return _with_sizes(_with_members(state, line["members"]), line)
+
+
 def _on_node_started(state: State, line: Line, name: str) -> State:
     node, incarnation = line["node"], line["incarnation"]
-    state = _with_members(state, line["members"])
+    state = _with_sizes(_with_members(state, line["members"]), line)
     state = _with_node(state, node, status="up", incarnation=incarnation, ended_by=None, gate=[])
     state = _with_cuts(state)
     return turned(state, name, "restart", None) if incarnation > 1 else state
@@ -96,7 +101,7 @@ def _on_fault_undone(state: State, line: Line, name: str) -> State:
 
 
 _HANDLERS: Final[dict[str, Callable[[State, Line, str], State]]] = {
-    "run_started": lambda state, line, _name: _with_members(state, line["members"]),
+    "run_started": _on_run_started,
     "node_started": _on_node_started,
     "node_stopped": lambda state, line, name: _ended(state, line["node"], "stop", name),
     "failpoint_hit": lambda state, line, name: _ended(
@@ -234,6 +239,12 @@ def _with_members(state: State, members: list[str]) -> State:
     for node in everyone:
         nodes.setdefault(node, _UNSEEN)
     return {**state, "members": everyone, "nodes": nodes}
+
+
+def _with_sizes(state: State, line: Line) -> State:
+    """Keep the first valid quorum sizes of the log. With majorities, the state has no such key."""
+    sizes = recorded_sizes(line)
+    return state if "quorums" in state or sizes == UNKNOWN_SIZES else state | sizes_field(sizes)
 
 
 def _with_node(state: State, node: str, **change: Any) -> State:

@@ -5,7 +5,7 @@ parts with its predecessor. ``web/log/reducer.js`` is the JavaScript port. Tests
 the two after every event, so change them together. ``web/log/types.d.ts`` lists the fields.
 
 The state is a global view, not what any one node knows. As in
-``docs/reference/log-format.md``, a value is *chosen* when a majority has accepted it at one
+``docs/reference/log-format.md``, a value is *chosen* when a quorum has accepted it at one
 ballot. An acceptance counts once it is on disk or its Accepted is sent, whichever is first.
 
 Only those tests and users' programs use this module. Paxos Lab itself needs only the node and link
@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterable
 from typing import Any, Final
 
 from paxos.events import cluster
+from paxos.events._quorums import phase_sizes
 from paxos.events.cluster import State, turned
 from paxos.events.lines import NO_BALLOT, Line, line_id, node_key
 from paxos.events.messages import REPLIES
@@ -47,8 +48,8 @@ def everybody_up(members: Iterable[str]) -> State:
 
 
 def quorum(state: State) -> int:
-    """Return the number of acceptors that form a quorum."""
-    return len(state["members"]) // 2 + 1
+    """Return the number of acceptors that form a quorum in phase 2."""
+    return phase_sizes(state)[1]
 
 
 def fold(state: State, line: Line) -> State:
@@ -272,7 +273,7 @@ def _on_reply(state: State, line: Line, name: str) -> State:
         before = _ballot_of(state, instance, line["ballot"])["promises_heard"]
         have = line.get("have", _added(before, line["source"]))
         state = _with_ballot(state, instance, line["ballot"], promises_heard=have)
-        complete = len(before) < line.get("quorum", quorum(state)) <= len(have)
+        complete = len(before) < line.get("quorum", phase_sizes(state)[0]) <= len(have)
         return turned(state, name, "quorum", instance) if complete else state
     if line["event"] == "accepted_received":
         before = _ballot_of(state, instance, line["ballot"])["accepts_heard"]

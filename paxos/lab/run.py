@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from paxos._protocols import MULTI
+from paxos.events._quorums import sizes_field
 from paxos.lab._logged_failures import logged_failure
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab.errors import StepFailed
@@ -36,7 +37,7 @@ class Player:
         heading: tuple[str, str, str],
         starts: Starts,
         settings: Mapping[str, Mapping[str, Any]],
-        **more: str | None,
+        **more: object,
     ) -> None:
         """Log ``run_started``. ``heading`` is the scenario's name, title and ``predict`` text."""
         world = self._world
@@ -171,9 +172,8 @@ class RunRecord:
         self.pieces.update({node: [] for node in self.world.absent})
         scenario = self.scenario
         heading = scenario.name, scenario.title, scenario.predict
-        self.player.begin(
-            self.run, heading, starts, self.settings, identity=identity, variant=scenario.variant
-        )
+        more = {"identity": identity, "variant": scenario.variant, **sizes_field(scenario.quorums)}
+        self.player.begin(self.run, heading, starts, self.settings, **more)
 
     def end(self, lasts: Mapping[str, int | None]) -> None:
         """Record each node's restarts in the run and its last event (``None`` if it is down)."""

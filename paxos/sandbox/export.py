@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
 from paxos._protocols import MULTI
+from paxos.events._quorums import sizes_field
 from paxos.sandbox._background import Awaitable, in_background
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import Stories
@@ -76,6 +77,7 @@ def _written(
         # Only a recipe that starts with a scenario has a `predict` question.
         **({"predict": begun["predict"]} if "predict" in begun else {}),
         "nodes": recipe.node_count,
+        **sizes_field(recipe.parts.roles.quorums),
         **({"protocol": MULTI.name} if is_multi else {"instances": list(recipe.instances)}),
     }
     if recipe.manual:

@@ -8,6 +8,7 @@ from paxos import _limits
 from paxos._protocols import protocol_info
 from paxos.checker import merge
 from paxos.events import Line, LogFormatError, decode, encode
+from paxos.events._quorums import sizes_field
 from paxos.judging import verdict_and_why
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import SandboxError
@@ -43,6 +44,7 @@ def table_of(play: Play) -> dict[str, Any]:
         "pieces": pieces,
         "settings": play.settings,
         "variant": play.recipe.parts.name,
+        **sizes_field(play.recipe.parts.roles.quorums),
         **protocol_info(play.recipe.protocol).json_fields,
     }
 

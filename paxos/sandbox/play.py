@@ -10,6 +10,7 @@ from typing import Any, Final
 
 from paxos._protocols import MULTI, protocol_info
 from paxos.events import Line, closing_fields
+from paxos.events._quorums import sizes_field
 from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.run import Player
 from paxos.lab.script import LONGEST_WAIT_S
@@ -171,7 +172,8 @@ class Play(Player):
     def _log_start(self) -> None:
         scenario = self.recipe.scenario
         heading = self.name, self.title, "" if scenario is None else scenario.predict
-        self.begin(self.run_name, heading, self.starts, self.settings, variant=self.world.variant)
+        more = {"variant": self.world.variant, **sizes_field(self.world.roles.quorums)}
+        self.begin(self.run_name, heading, self.starts, self.settings, **more)
         self._virtual.begin((scenario or self.recipe).settings)
 
     # --- the scenario -----------------------------------------------------------------

@@ -9,16 +9,19 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
+from paxos._quorums import NOT_WITH_VARIANT
 from paxos.lab.script import AtLine, Cue, rows_of
 from paxos.parts import parts_of
 from paxos.sandbox._background import Awaitable, in_background
 from paxos.scenario import Names, Scenario, ScenarioError, Step, parse, read_step, verbs
+from paxos.scenario._file import QUORUMS
 from paxos.scenario._multi import fields as multi_fields
 from paxos.scenario._multi.actions import Workload
 from paxos.scenario._multi.protocols import AUTOMATIC, verbs_of
 from paxos.scenario.reading import DataNode, Fields, Path, dotted
 from paxos.scenario.steps import read_settings
 from paxos.scenario.verb import Place, Role
+from paxos.simulator._sizes import with_sizes
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.variants import UnknownVariant
 
@@ -246,6 +249,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         "v",
         "seed",
         "nodes",
+        "quorums",
         "protocol",
         "variant",
         "manual",
@@ -295,6 +299,9 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
     measured = (name for row in rows_of(scenario).values() for name in row)
     members = tuple(f"n{number}" for number in range(1, node_count + 1))
     names = Names(members, (*instances, *measured), manual=manual, protocol=protocol)
+    quorums = _quorums(fields, names, scenario)
+    if quorums and variant:
+        raise fields["variant"].error(NOT_WITH_VARIANT)
     return Recipe(
         seed=fields["seed"].whole(0, MOST_SEED),
         node_count=node_count,
@@ -304,7 +311,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         commands=_commands(fields, names, scenario),
         story=story,
         scenario=scenario,
-        parts=_parts(fields, variant, protocol),
+        parts=with_sizes(_parts(fields, variant, protocol), quorums),
         most_lines=most_lines,
         most_ms=most_ms,
         protocol=protocol,
@@ -317,6 +324,15 @@ def _settings(fields: Fields, names: Names) -> tuple[tuple[str, Any], ...]:
     if names.protocol == MULTI.name:
         return tuple(multi_fields.SETTINGS.read(fields["settings"], names))
     return read_settings(fields["settings"])
+
+
+def _quorums(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[int, int] | None:
+    if fields.data.get("quorums") is None:
+        return None if scenario is None else scenario.quorums
+    sizes: tuple[int, int] = QUORUMS.shape.read(fields["quorums"], names)
+    if scenario is not None and sizes != scenario.quorums:
+        raise fields["quorums"].error(f"{scenario.name} has its own quorums, so leave this out")
+    return sizes
 
 
 def _text_or_none(fields: Fields, name: str) -> str | None:

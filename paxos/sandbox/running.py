@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
+from paxos._quorums import overlap_warning
 from paxos.checker import merge
 from paxos.events import Line, encode, line_id
 from paxos.judging import verdict_and_why
@@ -71,6 +72,8 @@ def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
         "scenario_why": why_not_exact,
         "seed": checked.seed,
     }
+    if warning := overlap_warning(checked.parts.roles.quorums, checked.node_count):
+        result["warning"] = warning
     return result, data
 
 

@@ -4,6 +4,7 @@ from dataclasses import replace
 from typing import Final
 
 from paxos._protocols import PROTOCOL_NAMES, SINGLE
+from paxos._quorums import NOT_WITH_MULTI, NOT_WITH_VARIANT, problem_with
 from paxos.events._multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK
 from paxos.scenario import contents, shapes
@@ -44,8 +45,18 @@ def _check_expectation(given: Fields) -> None:
 
 
 def _check_file(top: Fields) -> None:
-    if "breaks" in top and "variant" not in top:
-        raise top["breaks"].error("only a scenario with a `variant` may have `breaks`")
+    if "quorums" in top and "variant" in top:
+        raise top["quorums"].error(NOT_WITH_VARIANT)
+    if "breaks" in top and "variant" not in top and "quorums" not in top:
+        raise top["breaks"].error("only a scenario with a `variant` or `quorums` may have `breaks`")
+
+
+def _quorums(node: DataNode, names: Names) -> tuple[int, ...]:
+    if names.protocol != SINGLE.name:
+        raise node.error(NOT_WITH_MULTI)
+    if problem := problem_with(node.data, len(names.members)):
+        raise node.error(problem)
+    return tuple(size.whole(1, len(names.members)) for size in node.items())
 
 
 def _instances(node: DataNode, _names: Names) -> tuple[str, ...]:
@@ -125,6 +136,14 @@ INSTANCES: Final = Field(
 MANUAL: Final = Field(
     "manual", TRUTH, "Manual delivery: messages and timers wait for deliver and fire steps.", False
 )
+_SIZES: Final = listed(shapes.whole(1, max(NODE_COUNTS)), minItems=2, maxItems=2)
+QUORUMS: Final = Field(
+    "quorums",
+    replace(_SIZES, read=_quorums),
+    "The quorum sizes of phase 1 and phase 2, as `[4, 2]`, each from 1 to the number of nodes "
+    "(default: majorities). Not with variant or Multi-Paxos.",
+    None,
+)
 _PROTOCOL: Final = Field(
     "protocol",
     choice(PROTOCOL_NAMES),
@@ -138,6 +157,7 @@ FILE: Final = record(
     Field("title", TEXT, "A one-line description of the scenario."),
     Field("predict", TEXT, "A question for the reader to answer before the run.", ""),
     NODES,
+    QUORUMS,
     INSTANCES,
     Field("settings", contents.SETTINGS, "Protocol settings for the run, on every node.", ()),
     Field("steps", _STEPS, "The steps to run, in order."),
@@ -154,7 +174,8 @@ FILE: Final = record(
     Field(
         "breaks",
         choice(RULES),
-        "The rule that the variant is expected to violate first. Needs variant.",
+        "The rule that the run is expected to violate first. Needs variant, or for agreement, "
+        "quorums that need not overlap.",
         None,
     ),
     MANUAL,
@@ -166,7 +187,10 @@ FILE: Final = record(
         (),
     ),
     check=_check_file,
-    dependencies={"breaks": ["variant"]},
+    dependencies={
+        "breaks": {"anyOf": [{"required": ["variant"]}, {"required": ["quorums"]}]},
+        "quorums": {"not": {"required": ["variant"]}},
+    },
 )
 """The fields of a scenario file. Only ``title`` and ``steps`` are required."""
 
@@ -179,6 +203,7 @@ _MULTI_SHAPES: Final = {
     "steps": multi_fields.with_multi_steps(_STEPS),
     "expectations": listed(_MULTI_EXPECTATION),
     "breaks": choice(_MULTI_RULES),
+    "quorums": replace(QUORUMS.shape, schema={"not": {}}),
 }
 MULTI_FILE: Final = record(
     *(

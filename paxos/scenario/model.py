@@ -467,11 +467,12 @@ class Scenario:
         notice: the lesson to print after the run; may be empty.
         broken_by: the variants that break the property that the scenario demonstrates.
         variant: the broken variant to run; ``None`` for the correct protocol.
-        breaks: the rule that the variant violates first.
+        breaks: the rule that the run violates first.
         manual: every timer and every message, even from a node to itself, waits for a
             ``fire`` or ``deliver`` step. Only nodes that are marked unsafe support this.
         show: the events that the terminal must show, even when it shortens the run.
         protocol: ``single``, or ``multi`` for Multi-Paxos, which has no ``instances``.
+        quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities.
     """
 
     name: str
@@ -490,6 +491,7 @@ class Scenario:
     manual: bool = False
     show: tuple[Sight, ...] = ()
     protocol: str = field(default=SINGLE.name, kw_only=True)
+    quorums: tuple[int, int] | None = field(default=None, kw_only=True)
     measures: int = field(init=False, default=0)
 
     def __post_init__(self) -> None:

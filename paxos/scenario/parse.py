@@ -4,6 +4,7 @@ from contextlib import suppress
 from typing import Any
 
 from paxos._protocols import MULTI, protocol_info
+from paxos._quorums import overlap_warning
 from paxos.scenario import model as do
 from paxos.scenario import shapes
 from paxos.scenario._file import EXPECTATION as EXPECTATION  # noqa: PLC0414
@@ -35,6 +36,14 @@ def parse(name: str, data: object) -> Scenario:
     values = {"instances": (), **file.read(DataNode(data), names)}
     del values["version"]
     values["expectations"] = tuple(map(_expectation, values["expectations"]))
+    sizes, breaks = values["quorums"], values["breaks"]
+    can_conflict = overlap_warning(sizes, min(values["node_counts"]))
+    if sizes and breaks and not (breaks == "agreement" and can_conflict):
+        raise ScenarioError(
+            ("breaks",),
+            "quorum sizes can break only agreement, and only if their sum is at most the number "
+            "of nodes; leave out `breaks`, or change the sizes",
+        )
     return Scenario(name, **values)
 
 

@@ -7,9 +7,11 @@ warning instead of an error.
 
 import warnings
 from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
 from numbers import Number, Real
 
-from paxos.protocol import NodeId
+from paxos._quorums import NOT_WITH_VARIANT, overlap_warning, problem_with
+from paxos.protocol import NodeId, Roles
 
 
 def check_time(at_ms: object) -> None:
@@ -22,6 +24,20 @@ def check_instance(instance: object) -> None:
     """Raise ``ValueError`` unless this is an instance number."""
     if not isinstance(instance, Real) or instance < 1:
         raise ValueError(f"the instance must be a number from 1 up, not {instance!r}")
+
+
+def checked_roles(
+    roles: Roles, quorums: tuple[int, int] | None, node_count: int, variant: str | None
+) -> Roles:
+    """Return the roles with the given quorum sizes. Raise ``ValueError`` if they are unusable."""
+    sizes = roles.quorums if quorums is None else quorums
+    if sizes is None:
+        return roles
+    if problem := NOT_WITH_VARIANT if variant else problem_with(sizes, node_count):
+        raise ValueError(problem)
+    if warning := overlap_warning(quorums, node_count):
+        _warn(warning.removeprefix("Warning: "))
+    return replace(roles, quorums=(sizes[0], sizes[1]))
 
 
 def no_such_node(node: object, members: Sequence[NodeId]) -> str:

@@ -23,7 +23,7 @@ from paxos.lab.errors import StepFailed
 from paxos.lab.run import Player
 from paxos.lab.script import sight_of
 from paxos.lab.world import SECOND
-from paxos.protocol import NumberScheme
+from paxos.protocol import NumberScheme, majority
 from paxos.scenario import Step
 from paxos.scenario import model as do
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node
@@ -317,7 +317,8 @@ class _Run(Player):
         world = self.world
         up = [node for node in world.nodes.values() if node.up]
         voters = [node for node in up if node.votes]
-        if len(voters) <= self.plan.node_count // 2:
+        # A new ballot needs a quorum in each phase.
+        if len(voters) < max(world.roles.quorums or [majority(self.plan.node_count)]):
             return None
         names = self._to_be_decided(voters)
         if not names:

@@ -8,6 +8,7 @@ from typing import Any, Final, Protocol
 from paxos import protocol
 from paxos.chance import Chance
 from paxos.events import Line
+from paxos.events._quorums import sizes_field
 from paxos.events.failpoints import SIMULATED_WORDS, Failpoint
 from paxos.faults.failpoints import Armed, due
 from paxos.recorder import recovered_line
@@ -268,6 +269,7 @@ class Node:
                 "settings": _shown(world.settings).copy(),
                 "variant": world.variant,
                 **({} if self.votes else {"votes": False}),
+                **sizes_field(roles.quorums),
             }
         )
         if recovered.torn is not None:

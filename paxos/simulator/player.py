@@ -10,6 +10,7 @@ from paxos.scenario import Scenario
 from paxos.simulator import _legacy
 from paxos.simulator._multi.virtual import MultiVirtualWorld
 from paxos.simulator._multi.world import MultiWorld
+from paxos.simulator._sizes import with_sizes
 from paxos.simulator.conditions import CALM, Conditions
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.virtual import VirtualWorld
@@ -68,6 +69,7 @@ def play(
         parts: the implementation to run. If the scenario names a variant, pass that variant.
     """
     assert parts.name == scenario.variant, f"{scenario.name} needs variant {scenario.variant}"
+    parts = with_sizes(parts, scenario.quorums)
     instances = script.number_instances(scenario, 1)
     world, virtual = _ready_cluster(scenario, node_count, seed, parts, conditions, instances)
     first = len(world.lines)

@@ -2,6 +2,8 @@
 
 from typing import Any
 
+from paxos._quorums import overlap_warning
+from paxos.events._quorums import sizes_field
 from paxos.events.rules import rule_label
 from paxos.scenario import VERSION, Names
 from paxos.scenario.steps import write_step
@@ -23,8 +25,11 @@ def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
         "title": f"{who} {what} (found by the fuzzer with seed {plan.seed})",
         "predict": "Which event is the first that should not happen?",
         "nodes": plan.node_count,
+        **sizes_field(parts.roles.quorums),
         "instances": list(plan.instances),
     }
+    if outcome.rule == "agreement" and overlap_warning(parts.roles.quorums, plan.node_count):
+        data["breaks"] = outcome.rule
     if parts.name is not None:
         data["variant"] = parts.name
         data["breaks"] = outcome.rule

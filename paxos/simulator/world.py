@@ -43,6 +43,8 @@ class World:
         variant: the name of the broken variant, for the log.
         manual: whether messages and timers wait for manual delivery.
         keeps_log: whether events are stored. Without them, the run cannot be checked.
+        quorums: the quorum sizes of phase 1 and phase 2, instead of majorities. Sizes that need
+            not overlap cause a warning, because two values can then be chosen.
 
     Attributes:
         lines: the events so far, in the order in which they were logged.
@@ -62,13 +64,14 @@ class World:
         variant: str | None = None,
         manual: bool = False,
         keeps_log: bool = True,
+        quorums: tuple[int, int] | None = None,
     ) -> None:
         """Format the disks of the nodes and start them at time 0."""
         self.chance = Chance(seed)
         self.members = tuple(range(1, node_count + 1))
         self.settings = settings or Settings()
         self.conditions = conditions
-        self.roles = roles
+        self.roles = _arguments.checked_roles(roles, quorums, node_count, variant)
         self.variant = variant
         self.manual = manual
         self.keeps_log = keeps_log

@@ -78,6 +78,8 @@ def find_moment(
         raise WhatIfError("the log is empty")
     if known.protocol == "multi":
         raise WhatIfError("whatif does not support Multi-Paxos, which this run used")
+    if known.quorums:
+        raise WhatIfError("whatif supports only majorities, and this run has its own quorum sizes")
     if known.not_judged:
         raise WhatIfError(
             "this run was recorded from network traffic, which does not show what the "
@@ -85,6 +87,8 @@ def find_moment(
         )
     if not known.members:
         raise WhatIfError("no event lists the cluster's members, so the quorum size is unknown")
+    if not known.quorum:
+        raise WhatIfError("the log's quorum sizes are invalid or contradict each other")
     number = _instance(known, table, instance)
     place = _place(merged, at, known, number)
     if number is None:

@@ -8,14 +8,17 @@ import sys
 
 import click
 
+from orchestrator.cli._quorums_option import QUORUMS
 from orchestrator.cli.options import JSON, SCHEDULER, jobs_option
 from orchestrator.utils.errors import LabError
 from paxos._protocols import PROTOCOL_NAMES
+from paxos._quorums import NOT_WITH_VARIANT, overlap_warning, problem_with
 
 
 @click.command("fuzz")
 @click.option("--seeds", metavar="A..B", help="A range of seeds, or a count from a random seed.")
 @click.option("--nodes", type=click.Choice(["3", "4", "5", "7", "9"]), help="Number of nodes.")
+@QUORUMS
 @click.option("--variant", help="UNSAFE: fuzz this broken variant instead of correct Paxos.")
 @click.option("--time", "seconds", type=click.FloatRange(min=0), help="Time limit in seconds.")
 @jobs_option("one per core")
@@ -61,11 +64,13 @@ def fuzz_command(
     clients: int | None = None,
     protocol: str = "single",
     replace: bool = False,
+    quorums: tuple[int, int] | None = None,
 ) -> None:
     """Fuzz Paxos with random clients and faults, simulated or on real nodes.
 
     In the simulator, the first seed that violates a rule, or does not choose a value in time, is
     shrunk to the steps that the failure needs and saved as a scenario that reproduces it.
+    With --quorums, the default is 5 nodes.
 
     With --protocol multi, clients use the key-value store. A failing simulated seed is shrunk and
     saved as a run directory; to repeat seed N, give --seeds N..N.
@@ -85,10 +90,12 @@ def fuzz_command(
     if seconds is not None and not math.isfinite(seconds):
         raise LabError(f"--time must be a finite number of seconds, not {seconds}")
     if protocol == "multi":
-        _refuse({"recover": recover or None}, "single-decree Paxos", "leave out one of the two")
+        single = {"recover": recover or None, "quorums": quorums}
+        _refuse(single, "single-decree Paxos", "leave out one of the two")
     else:
         _refuse({"replace": replace or None}, "Multi-Paxos", "add --protocol multi")
     if world in {"local", "docker"}:
+        _refuse({"quorums": quorums}, "the simulator", f"leave out --world {world}")
         _refuse(
             {"seeds": seeds, "jobs": jobs, "scheduler": scheduler, "recover": recover or None},
             f"the simulator, not to --world {world}",
@@ -118,6 +125,13 @@ def fuzz_command(
     )
     first, count = seed_range(seeds, bounded=seconds is not None)
     node_counts = () if nodes is None else (int(nodes),)
+    if quorums:
+        # Whether two sizes overlap depends on the number of nodes, so every seed gets the same.
+        node_counts = node_counts or (DEFAULT_NODE_COUNT,)
+        if problem := NOT_WITH_VARIANT if variant else problem_with(quorums, node_counts[0]):
+            raise LabError(f"--quorums: {problem}")
+        if warning := overlap_warning(quorums, node_counts[0]):
+            click.echo(warning, err=True)
     jobs = jobs or core_count()
     order = FuzzOrder(
         first,
@@ -130,6 +144,7 @@ def fuzz_command(
         scheduler,
         protocol=protocol,
         replaces=replace,
+        quorums=quorums,
     )
     if protocol == "multi":
         from orchestrator.verification._multi.fuzz import run_multi_fuzz  # noqa: PLC0415

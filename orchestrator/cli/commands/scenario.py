@@ -22,6 +22,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible
+from paxos._quorums import NOT_WITH_VARIANT
 from paxos.scenario import Scenario
 
 _FILES: Final = (".yaml", ".yml")
@@ -104,6 +105,8 @@ def run_scenarios(
             # Before any node starts, reject a variant that is unknown or belongs to the other
             # protocol.
             parts_of(variant, protocol=one.protocol)
+            if one.quorums:
+                raise LabError(f"{one.name} has quorum sizes, but {NOT_WITH_VARIANT}")
     plays = []
     whys = []
     left_out: dict[str, LabError] = {}

@@ -8,6 +8,7 @@ from orchestrator.console._multi.labels import batch_label, counted, slot_range
 from orchestrator.console._multi.upkeep import is_upkeep
 from paxos.events import Line, line_id
 from paxos.events._multi.slots import slot_name
+from paxos.events._quorums import majority
 from paxos.lab._multi.replace_interface import READ_KEY
 from paxos.lab._multi.workload import CLIENT_PREFIX
 
@@ -55,7 +56,7 @@ class Facts:
             self._by_type.setdefault(event["event"], []).append(event)
         started = self.of("run_started")
         self.members: list[str] = list(started[0]["members"]) if started else []
-        self.quorum = len(self.members) // 2 + 1
+        self.quorum = majority(len(self.members))
         self.sent = {line_id(one): one for one in events if kind_of(one, "_sent")}
         self.received = {one.get("cause") for one in events if kind_of(one, "_received")}
         learned = self.of("slot_learned", "snapshot_installed")

@@ -7,6 +7,7 @@ JavaScript port is ``web/log/draft.js``.
 from typing import Any
 
 from orchestrator.results.index.tables import POINT, SHAPE, TABLES, Codes, ColumnTable
+from paxos.events._quorums import phase_sizes
 from paxos.events.cluster import empty
 
 
@@ -36,8 +37,8 @@ class Draft(Codes):
             self.node_of(node)
 
     def quorum(self) -> int:
-        """Return the size of a majority of the members known so far."""
-        return len(self.world["members"]) // 2 + 1
+        """Return the size of a phase 2 quorum, as far as the log has shown it."""
+        return phase_sizes(self.world)[1]
 
     def sent_by(self, at: int) -> int:
         """Return the row of the message that the event in row ``at`` sent, or -1."""

@@ -9,6 +9,7 @@ from typing import Any
 from orchestrator.results.index.builder import Draft
 from orchestrator.results.index.tables import END, OPEN, SHAPE
 from paxos.events import Line
+from paxos.events._quorums import phase_sizes
 from paxos.events.lines import NO_BALLOT
 
 _State = list[Any]
@@ -118,7 +119,7 @@ class Notes:
             ballot.heard = line["have"]
         elif line["source"] not in ballot.heard:
             ballot.heard = [*ballot.heard, line["source"]]
-        need = line.get("quorum", self._draft.quorum())
+        need = line.get("quorum", phase_sizes(self._draft.world)[0])
         if before < need <= len(ballot.heard):
             self._draft.point(at, "quorum", line["instance"])
 
@@ -252,14 +253,16 @@ class Notes:
         if not self._touched:
             return
         columns = self._draft.tables["ballots"].columns
-        quorum, member_count = self._draft.quorum(), len(self._draft.world["members"])
+        promise_quorum, quorum = phase_sizes(self._draft.world)
+        member_count = len(self._draft.world["members"])
         for span, ballot in self._touched.items():
             columns["to"][span] = at
-            if columns["quorumAt"][span] < 0 and len(ballot.heard) >= quorum:
+            if columns["quorumAt"][span] < 0 and len(ballot.heard) >= promise_quorum:
                 columns["quorumAt"][span] = at
+            needed_count = promise_quorum if columns["quorumAt"][span] < 0 else quorum
             if any(len(tally) >= quorum for tally in ballot.tallies.values()):
                 columns["end"][span] = END["chosen"]
-            elif member_count - len(ballot.refused) < quorum:
+            elif member_count - len(ballot.refused) < needed_count:
                 columns["end"][span] = END["refused"]
         self._touched.clear()
 

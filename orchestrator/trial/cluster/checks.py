@@ -54,6 +54,8 @@ def traps(trial: Trial) -> Result:
 def scenarios(trial: Trial) -> Result:
     """Run the built-in scenarios that do not need access to a node's internals."""
     known = [read_scenario(catalog.FOLDER / f"{name}.yaml") for name in catalog.ORDER]
+    # An implementation under test uses majorities.
+    known = [scenario for scenario in known if scenario.quorums is None]
     inside = [one.name for one in known if schedules.needs_inside(one)]
     plays = [
         schedules.of_scenario(one, _patience_s(trial)) for one in known if one.name not in inside

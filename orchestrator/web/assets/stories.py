@@ -17,6 +17,7 @@ from typing import Any, Final
 from orchestrator.harness.simulation import play_sim
 from orchestrator.results.writer import collect
 from orchestrator.scenarios._multi_catalog import BROKEN_MULTI, broken_multi_names, multi_paths
+from orchestrator.scenarios._unsafe_sizes import DISJOINT_QUORUMS
 from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
 from orchestrator.scenarios.files import read_with_data
 from orchestrator.utils.json_io import indented
@@ -30,6 +31,7 @@ from orchestrator.verification.variant_docs import (
     diff,
     smallest,
 )
+from paxos.events._quorums import sizes_field
 from paxos.events.rules import rule_label
 from paxos.protocol import ROLES, Roles
 from paxos.scenario import Scenario
@@ -152,7 +154,8 @@ def _broken_multi_story(variant: str) -> _Story:
 @cache
 def _names() -> dict[str, _Story]:
     """Return the stories of single-decree Paxos, by name."""
-    found = [_Story(name, "scenario", FOLDER / f"{name}.yaml") for name in scenario_names()]
+    names = (*scenario_names(), DISJOINT_QUORUMS)
+    found = [_Story(name, "scenario", FOLDER / f"{name}.yaml") for name in names]
     found += [
         _Story(f"broken--{name}", "counterexample", BROKEN / f"{name}.yaml")
         for name in broken_names()
@@ -233,6 +236,7 @@ def _entry(story: _Story) -> dict[str, Any]:
         "scenario": story.scenario,
         "seed": SEED,
         "nodes": _count(scenario),
+        **sizes_field(scenario.quorums),
         "manual": scenario.manual,
         "predict": scenario.predict,
         "notice": scenario.notice,

@@ -16,6 +16,7 @@ from orchestrator.backends.base import Condition
 from orchestrator.web.live._recording.progress import Place as Place
 from orchestrator.web.live._recording.progress import ProgressReader
 from orchestrator.web.live._recording.progress import Seen as Seen
+from paxos.protocol import majority
 from paxos.scenario import model as do
 
 _SLOW_MS: Final = 5_000.0
@@ -41,7 +42,7 @@ def cut_off(
     return frozenset(
         node
         for node in members
-        if sum(frozenset((node, other)) not in severed for other in up) <= len(members) // 2
+        if sum(frozenset((node, other)) not in severed for other in up) < majority(len(members))
     )
 
 

@@ -16,6 +16,7 @@ from paxos.checker.rules import RULES, Violation
 from paxos.checker.sight import why_not_judged
 from paxos.events import line_id
 from paxos.events._multi.rules import LOG_RULES
+from paxos.events._quorums import majority
 from paxos.events.witnessed import NOT_JUDGED
 
 _EMPTY: Final = "the log is empty"
@@ -77,6 +78,7 @@ def single_verdict(log: Log, judged: Judged, totals: Totals) -> Verdict:
         coverage=totals.coverage,
         members=history.members,
         quorum=history.quorum,
+        quorums=history.quorums if history.quorum else None,
         line_count=log.line_count,
         event_count=totals.event_count,
         other_line_count=log.other_line_count,
@@ -113,7 +115,7 @@ def multi_verdict(log: Log, checked: Checked) -> Verdict:
         unknown=tuple(checked.doubts),
         coverage=checked.coverage,
         members=checked.members,
-        quorum=len(checked.members) // 2 + 1 if checked.members else 0,
+        quorum=majority(len(checked.members)) if checked.members else 0,
         line_count=log.line_count,
         event_count=checked.event_count,
         outside_count=log.outside_count,

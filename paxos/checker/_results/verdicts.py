@@ -16,6 +16,7 @@ from paxos.checker.order import merge
 from paxos.checker.rules import Violation
 from paxos.events import line_id, node_key, show
 from paxos.events._multi.slots import slot_name
+from paxos.events._quorums import sizes_field
 from paxos.events.rules import rule_label
 from paxos.events.witnessed import NOT_JUDGED
 
@@ -70,6 +71,8 @@ class Verdict:
         other_line_count: the number of events of other instances, which were not checked.
         outside_count: the number of events of checked instances from before or after the
             run, which were not checked.
+        quorums: the run's quorum sizes for phase 1 and phase 2, if it has its own. ``quorum`` is
+            then the size for phase 2.
 
     For Multi-Paxos, read *slot* for *instance*. Such a verdict has more rules and JSON fields.
     """
@@ -95,6 +98,7 @@ class Verdict:
     other_instance_count: int = 0
     outside_count: int = 0
     _multi: Summary | None = field(default=None, repr=False)
+    quorums: tuple[int, int] | None = field(default=None, repr=False, kw_only=True)
 
     @property
     def ok(self) -> bool:
@@ -165,6 +169,7 @@ class Verdict:
             "world": self.world,
             "members": list(self.members),
             "quorum": self.quorum,
+            **sizes_field(self.quorums),
             "lines": self.line_count,
             "events": self.event_count,
             "not_judged": {

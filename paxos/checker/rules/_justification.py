@@ -44,8 +44,8 @@ def justification(history: History, node: str, sender: str, promises: Iterable[L
     allowed: dict[Pair, tuple[str, ...]] = {}
     for pair in sorted(reported_pairs(reports), key=lambda pair: pair[0], reverse=True):
         supporters = who_reported_at_most(reports, pair[0])
-        if len(supporters) >= history.quorum:
+        if len(supporters) >= history.promise_quorum:
             allowed[pair] = tuple(sorted(supporters, key=node_key))
     silent = sorted(who_reported_at_most(reports, NO_BALLOT), key=node_key)
-    free = tuple(silent) if len(silent) >= history.quorum else ()
+    free = tuple(silent) if len(silent) >= history.promise_quorum else ()
     return Justified(node, by_sender, allowed, free)

@@ -47,10 +47,21 @@ def _check_choices(found: Findings, instance: InstanceHistory) -> None:
             instance,
             other.moment,
             f"two values are chosen: {_choice(first.ballot, first.value, first.acceptances)}, "
-            f"and {_choice(other.ballot, other.value, other.acceptances)}",
+            f"and {_choice(other.ballot, other.value, other.acceptances)}{_cause(found.history)}",
             [first.moment, *first.acceptances.values(), *other.acceptances.values()],
         )
         return
+
+
+def _cause(history: History) -> str:
+    """Return a clause that says that the quorum sizes allow two values, or "" if they do not."""
+    count = len(history.members)
+    if history.promise_quorum + history.quorum > count:
+        return ""
+    return (
+        f"; the quorum sizes allow this, because among {count} acceptors a phase 1 quorum of "
+        f"{history.promise_quorum} need not overlap a phase 2 quorum of {history.quorum}"
+    )
 
 
 def _check_learned(found: Findings, instance: InstanceHistory) -> None:

@@ -196,7 +196,7 @@ def justified_accept(history: History, tell: Tell | None = None) -> Findings:
     that was reported to it in an earlier ballot.
     """
     found = Findings("R4", history, tell)
-    if not history.quorum:
+    if not history.promise_quorum:
         return found
     for instance in history.instances.values():
         judged: set[BallotKey] = set()
@@ -247,7 +247,7 @@ def _check_accept(
     if forged:
         names = ", ".join(line_id(line) for line in forged)
         wrong += f" (not counted, because no acceptor sent such a Promise: {names})"
-    is_short = len(reports) < history.quorum
+    is_short = len(reports) < history.promise_quorum
     witness = forged[-1:] if is_short and forged else _witness(history, reports, genuine)
     found.broken(
         instance,
@@ -270,7 +270,7 @@ def _earlier(
 ) -> tuple[Line, Line] | None:
     """Return the earlier proposal that justifies another implementation's Accept, and its event."""
     node = accept["node"]
-    if node not in history.held_to_the_paper or len(reports) < history.quorum:
+    if node not in history.held_to_the_paper or len(reports) < history.promise_quorum:
         return None
     lowest = sorted(min(map(_ballot_of, answers)) for answers in reports.values())
     # Include the pairs that Promises report. A node may have passed a proposal only to its own
@@ -281,7 +281,7 @@ def _earlier(
         if line["accepted"] is not None and _is_genuine(history, instance, line)
     ]
     proposals += [(line, line) for line in accept_events(instance)]
-    return earlier_proposal(history, accept, lowest[history.quorum - 1], proposals)
+    return earlier_proposal(history, accept, lowest[history.promise_quorum - 1], proposals)
 
 
 def _unseen_reports(instance: InstanceHistory, node: str, accept: Line) -> list[Line | None]:
@@ -314,7 +314,7 @@ def _witness(
     event. In a tie, prefer a Promise from a node other than the proposer. If no quorum promised,
     return the last Promise received, because its event lists the acceptors that had promised.
     """
-    if len(reports) < history.quorum:
+    if len(reports) < history.promise_quorum:
         return promises[-1:]
 
     def weight(line: Line) -> tuple[BallotKey, bool]:
@@ -404,7 +404,7 @@ def _unjustified(
     reports: Mapping[str, list[Line | None]],
 ) -> str | None:
     """Return why no quorum of these Promises justifies a value, or ``None`` if one does."""
-    quorum = history.quorum
+    quorum = history.promise_quorum
     if len(reports) < quorum:
         who = show("have", sorted(reports, key=node_key))
         return f"it had Promises of that ballot from {who}, and a quorum is {quorum}"

@@ -16,6 +16,7 @@ from functools import partial
 from typing import Any, Final
 
 from paxos.events import node_key
+from paxos.events._quorums import majority
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab._multi.replace_interface import ORIGINAL_DISK, DiskState, NodeState, Replacing
@@ -93,7 +94,7 @@ class Replacement:
         self.disk = ""
         self._world, self._faults, self._node = world, faults, action.node
         self._replacing = replacing_of(world)
-        self._quorum = len(world.members) // 2 + 1
+        self._quorum = majority(len(world.members))
         self._timeout_ms = action.timeout_ms
         self._until_ns = self._epoch = 0
         self._old_disk = ""
