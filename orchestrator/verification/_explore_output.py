@@ -11,12 +11,13 @@ from rich.console import Console
 from rich.status import Status
 
 from orchestrator.console.narrator import make_console
-from orchestrator.console.report import whole
+from orchestrator.console.report import paragraph, whole
 from orchestrator.utils.signals import at_interrupt
 from orchestrator.utils.system import peak_mib
 from orchestrator.utils.wrapping import wrapped
 from paxos import explorer
 from paxos.explorer import messages
+from paxos.explorer._coverage import Untested
 
 _BAD: Final = {"broken", "never"}
 _UNDECIDED: Final = "Rules without a violation so far are unknown."
@@ -26,6 +27,8 @@ STYLES: Final = {
     "broken": "bold red",
     "never": "bold red",
     "unknown": "yellow",
+    "not tested": "yellow",
+    "partial": "yellow",
 }
 
 
@@ -78,6 +81,27 @@ def exit_code(verdicts: Mapping[str, str]) -> int:
     if found & _BAD:
         return 1
     return 3 if "unknown" in found else 0
+
+
+def shown_verdicts(verdicts: Mapping[str, str], untested: Mapping[str, Untested]) -> dict[str, str]:
+    """Return the verdicts to print: ``holds`` only for the properties that the bounds can test."""
+    return dict(verdicts) | {
+        name: "partial" if one.part else "not tested"
+        for name, one in untested.items()
+        if verdicts.get(name) == "holds"
+    }
+
+
+def explain_untested(
+    console: Console, verdicts: Mapping[str, str], untested: Mapping[str, Untested]
+) -> None:
+    """Print which bounds would test the properties that held only for lack of a test."""
+    by_need: dict[str, list[str]] = {}
+    for name, one in untested.items():
+        if verdicts.get(name) == "holds":
+            by_need.setdefault(one.needs, []).append(f"{name} ({one.part})" if one.part else name)
+    for needs, names in by_need.items():
+        paragraph(console, f"Not tested: {', '.join(names)}. The bounds must allow {needs}.")
 
 
 def early_end_text(ended: explorer.Ended, why: str, progress: explorer.Progress) -> str:

@@ -5,7 +5,7 @@ import json
 import shlex
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 from functools import partial
 from typing import Any, Final
 
@@ -28,13 +28,18 @@ from orchestrator.verification._explore_output import (
     cost_since,
     early_end_text,
     exit_code,
+    explain_untested,
+    hanging,
+    shown_verdicts,
     with_progress,
 )
 from orchestrator.verification.limits import STATE_LIMIT as LIMIT
 from orchestrator.verification.parallel.base import go_on
 from paxos import explorer
+from paxos._quorums import overlap_warning
 from paxos.events.rules import rule_label
 from paxos.explorer import messages
+from paxos.explorer._coverage import untested
 from paxos.explorer.schedule import NotPlayable, scenario, told_move
 from paxos.parts import accused_of as accused_by
 from paxos.scenario import ScenarioError, parse
@@ -47,6 +52,10 @@ _BOUND_NAMES: Final = {
 }
 MESSAGES: Final = "messages"
 """The name of the message-set model of ``Paxos.tla``, which has its own search."""
+_DEFAULT_MODELS: Final = ("disk", "textbook", "restart")
+"""``restart`` is last, because a counterexample with two nodes cannot be replayed."""
+_UNREDUCED_LIMIT: Final = 5_000_000
+"""The most states to search without the reduction. The whole of such a model would be too large."""
 
 
 def accused_of(variant: str | None) -> explorer.Accused:
@@ -56,7 +65,12 @@ def accused_of(variant: str | None) -> explorer.Accused:
 
 @dataclass(frozen=True, slots=True)
 class Search:
-    """The options of one search, from the command line."""
+    """The options of one search, from the command line.
+
+    Attributes:
+        falls_back: whether to search without dropping dead messages if that reduction does not
+            apply. Otherwise that is an error.
+    """
 
     model: explorer.Model
     accused: explorer.Accused
@@ -64,6 +78,7 @@ class Search:
     limit: int
     until: tuple[str, ...]
     as_json: bool
+    falls_back: bool = field(default=False, kw_only=True)
 
 
 def run_explore(wish: Search) -> int:
@@ -90,7 +105,47 @@ def _search(search: Search, watch: explorer.Watch) -> explorer.Explored:
             watch=watch,
         )
     except (explorer.ModelError, explorer.NotReducible) as error:
-        raise LabError(str(error)) from error
+        if not (search.falls_back and isinstance(error, explorer.NotReducible)):
+            raise LabError(str(error)) from error
+    model = replace(search.model, reduced=False, name="")
+    found = _search(replace(search, model=model, limit=min(search.limit, _UNREDUCED_LIMIT)), watch)
+    if found.ended is not explorer.Ended.LIMIT:
+        return found
+    why = (
+        "a message that the reduction drops has an effect in this core, and the model is too large "
+        "without the reduction, so it is not checked"
+    )
+    return replace(found, ended=explorer.Ended.TOO_LARGE, why=why)
+
+
+def _run_default() -> int:
+    """Check the default models up to the first violation, and return the worst exit code."""
+    console, accused = make_console(), accused_by(parts_of(None))
+    count = len(_DEFAULT_MODELS)
+    paragraph(console, f"Checking every interleaving of the protocol in {count} models.", "bold")
+    undecided = []
+    for name in _DEFAULT_MODELS:
+        model = explorer.MODELS[name]
+        hanging(console, f"  {name:<10}", model.bounds)
+        search = Search(model, accused, "", LIMIT, explorer.ALWAYS, as_json=False, falls_back=True)
+        with with_progress(quiet=False) as progress:
+            found = _search(search, progress)
+        if not exit_code(found.verdicts):
+            counts = f"{found.distinct:,} states in {found.progress.seconds:.1f} s: "
+            console.print(Text.assemble(" " * 12, counts, ("no violation", STYLES["holds"])))
+            continue
+        code = _report(search, found, {})
+        if code == 1 or found.ended is explorer.Ended.STOPPED:
+            return code
+        undecided.append(name)
+    if undecided:
+        paragraph(console, f"Not checked: {', '.join(undecided)}.", "bold yellow")
+        return 3
+    paragraph(console, "Reached: a value is chosen, every node learns it, two proposers compete.")
+    paragraph(
+        console, "Within these bounds, all rules hold: R1 to R7, agreement, validity.", "bold green"
+    )
+    return 0
 
 
 def _print_subject(search: Search) -> None:
@@ -99,6 +154,8 @@ def _print_subject(search: Search) -> None:
     paragraph(
         console, f"Checking every interleaving of {subject} with {search.model.bounds}.", "bold"
     )
+    if warning := overlap_warning(search.model.quorums, search.model.nodes):
+        paragraph(make_console(stderr=search.as_json), warning, "yellow")
 
 
 def _report(search: Search, found: explorer.Explored, cost: dict[str, float]) -> int:
@@ -129,8 +186,14 @@ def _report_messages(found: messages.Explored, *, as_json: bool) -> int:
         f"depth {found.depth}" + ("." if found.complete else "; the search was stopped."),
         "bold",
     )
-    for name, verdict in found.verdicts.items():
+    # In this model, every ballot has its own proposer, and no rule is about crashes.
+    missing = untested(explorer.Model(2, 2, found.values, found.ballots))
+    if found.values > 1:
+        # A single ballot may send an Accept for either value.
+        missing.pop("R3", None)
+    for name, verdict in shown_verdicts(found.verdicts, missing).items():
         console.print(f"  {rule_label(name):<26} {verdict}")
+    explain_untested(console, found.verdicts, missing)
     verdicts = set(found.verdicts.values())
     if verdicts & {"violated", "never"}:
         return 1
@@ -143,11 +206,12 @@ def _report_messages(found: messages.Explored, *, as_json: bool) -> int:
 def _show(console: Console, found: explorer.Explored) -> None:
     progress = found.progress
     table = Table(box=None, show_header=False, pad_edge=False)
-    for name, verdict in found.verdicts.items():
+    for name, verdict in shown_verdicts(found.verdicts, untested(found.model)).items():
         trace = found.traces.get(name)
         steps = "" if trace is None else f"after {len(trace)} steps"
         table.add_row(f"  {name}", explorer.TITLES[name], Text(verdict, STYLES[verdict]), steps)
     console.print(table)
+    explain_untested(console, found.verdicts, untested(found.model))
     rate = progress.distinct / progress.seconds if progress.seconds else 0
     paragraph(
         console,
@@ -178,6 +242,7 @@ def _as_json(found: explorer.Explored, search: Search) -> dict[str, Any]:
         "crashes": model.crashes,
         "disk_faults": model.disk_faults,
         "recovered": model.recovered,
+        "quorums": model.quorums,
         "whole_steps": model.whole_steps,
         "reduced": model.reduced,
         "variant": search.accused.name or None,
@@ -189,6 +254,7 @@ def _as_json(found: explorer.Explored, search: Search) -> dict[str, Any]:
         "seconds": round(progress.seconds, 3),
         "core_calls": found.call_count,
         "verdicts": found.verdicts,
+        "untested": {name: one._asdict() for name, one in untested(model).items()},
         "steps": {name: len(trace) for name, trace in found.traces.items()},
     }
 
@@ -212,8 +278,14 @@ def _play_counterexample(
     if search.accused.name:
         title += f" with {search.accused.name}"
     report: dict[str, Any] = {"first_broken": first, "played": name}
+    # A scenario can expect a violation only of a variant or of quorums that need not overlap. Any
+    # other violation comes from an edited core, and the scenario must pass once that is fixed.
+    is_expected = search.accused.name or (
+        first == "agreement" and overlap_warning(found.model.quorums, found.model.nodes)
+    )
+    breaks = first if is_expected else None
     try:
-        data = scenario(found.traces[name], found.model, search.accused, title=title, breaks=first)
+        data = scenario(found.traces[name], found.model, search.accused, title=title, breaks=breaks)
         ending = "shortest" if name == first else name
         story = parse(f"{search.accused.name or 'counterexample'}-{ending}", data)
     except (NotPlayable, ScenarioError) as error:
@@ -278,6 +350,9 @@ def explore_asked(
     Raises:
         LabError: the options conflict, or name an unknown model or variant.
     """
+    given = (*others, jobs, scheduler, *options.values())
+    if not model and all(value is None or value is False for value in given):
+        return _run_default()
     names: Sequence[str | None] = [model] if isinstance(model, str) else model or [None]
     asked = [_job(name, *others, **options) for name in names]
     if len(asked) == 1 and scheduler is None:
@@ -317,6 +392,7 @@ def _job(
     whole_steps: bool,
     reduced: bool,
     as_json: bool,
+    quorums: tuple[int, int] | None = None,
     **bounds: int | None,
 ) -> _Job:
     given = {name: value for name, value in bounds.items() if value is not None}
@@ -328,17 +404,25 @@ def _job(
             "until": until,
             "whole_steps": whole_steps or None,
             "reduce": reduced or None,
+            "quorums": quorums,
         }
         _reject_node_options({**given, **others})
         return _messages_job(acceptors, given, as_json=as_json)
     if acceptors is not None:
         raise LabError("--acceptors applies only to the model `messages`; use --nodes instead")
+    if quorums and variant:
+        raise LabError("a broken variant runs only with majorities; remove --quorums or --variant")
     accused = accused_by(parts_of(variant))
+    if quorums and model is None:
+        model = "textbook"
+        if 1 in {given.get("nodes"), given.get("proposing")}:
+            # A single proposer gets a second value only after a crash.
+            given = {"proposing": 1, "crashes": 1} | given
     try:
         chosen = _select_model(model, variant if not given else None)
         # A named model loses its name when an option changes it.
-        name = "" if given or reduced or whole_steps else chosen.name
-        chosen = replace(chosen, name=name, **given)  # type: ignore[arg-type]
+        name = "" if given or reduced or whole_steps or quorums else chosen.name
+        chosen = replace(chosen, name=name, quorums=quorums, **given)  # type: ignore[arg-type]
         chosen = replace(
             chosen,
             whole_steps=whole_steps or reduced or chosen.whole_steps,
@@ -353,13 +437,14 @@ def _job(
         limit=LIMIT if limit is None else limit,
         until=_UNTIL[until or "broken"],
         as_json=as_json,
+        falls_back=quorums is not None,
     )
     search, task = search_for(accused=accused), partial(_search_anywhere, search_for, variant)
     return _Job(partial(run_explore, search), task, partial(_report_searched, search))
 
 
 def _select_model(model: str | None, variant: str | None) -> explorer.Model:
-    """Return the named model, else the smallest one that exposes the variant, else the default."""
+    """Return the named model, else the smallest one that exposes the variant, else ``crash``."""
     if model is not None:
         if model not in explorer.MODELS:
             raise LabError(

@@ -58,15 +58,13 @@ def explore(
 def search(model: Model, accused: Accused | None = None, engine: str = "") -> Search:
     """Create a search without starting it; see :func:`explore`."""
     tables = Tables(model, accused or Accused())
-    if model.reduced and engine == "arrays":
-        raise ModelError("only the plain engine can drop dead messages; use --engine plain")
-    if model.reduced:
-        return ReducedSearch(tables)
+    plain = ReducedSearch if model.reduced else PlainSearch
     if engine == "plain":
-        return PlainSearch(tables)
+        return plain(tables)
     if engine in {"", "arrays"}:
         # numpy may be installed and fail to load if it was built for another CPU or Python.
         try:
+            from paxos.explorer._reduced_arrays import ReducedArraySearch  # noqa: PLC0415
             from paxos.explorer.arrays import ArraySearch  # noqa: PLC0415
         except (ImportError, RuntimeError) as error:
             if engine:
@@ -74,8 +72,8 @@ def search(model: Model, accused: Accused | None = None, engine: str = "") -> Se
                     "the engine `arrays` needs numpy, which is not installed or failed to load; "
                     "use --engine plain"
                 ) from error
-            return PlainSearch(tables)
-        return ArraySearch(tables)
+            return plain(tables)
+        return ReducedArraySearch(tables) if model.reduced else ArraySearch(tables)
     raise ModelError(f"unknown engine {engine!r}; use {' or '.join(ENGINES)}")
 
 

@@ -65,10 +65,14 @@ def accepted_on_disk(local: Local) -> frozenset[Pair]:
     return local.ghost.accepted | {(accepted.ballot, accepted.value)}
 
 
-def broken_by_first_accept(local: Local, value: str, members: int) -> list[str]:
-    """Return the rules that a ballot's first Accept violates with this value."""
+def quorum_size(phase: int, node_count: int, quorums: tuple[int, int] | None) -> int:
+    """Return the quorum size of phase 1 or 2, without asking the roles under test."""
+    return quorums[phase - 1] if quorums else protocol.majority(node_count)
+
+
+def broken_by_first_accept(local: Local, value: str, quorum: int) -> list[str]:
+    """Return the rules that a ballot's first Accept violates, given the size of phase 1 quorums."""
     assert local.memory is not None, "a node that is down cannot send an Accept"
-    quorum = protocol.majority(members)
     reports = heard(local)
     by_node: dict[protocol.NodeId, list[protocol.Proposal | None]] = {}
     for report in reports:
@@ -86,7 +90,7 @@ def broken_by_first_accept(local: Local, value: str, members: int) -> list[str]:
 
 
 def premise_of(
-    local: Local, outbox: Outbox, message: protocol.Message, members: int
+    local: Local, outbox: Outbox, message: protocol.Message, quorum: int
 ) -> _Premise | None:
     """Return the condition that would justify a ballot's first Accept, if it needs one.
 
@@ -100,8 +104,7 @@ def premise_of(
     for report in heard(local):
         ballot = ballot_of(report.accepted)
         lowest[report.node] = min(ballot, lowest.get(report.node, ballot))
-    quorum = protocol.majority(members)
-    if len(lowest) < quorum or not broken_by_first_accept(local, message.value, members):
+    if len(lowest) < quorum or not broken_by_first_accept(local, message.value, quorum):
         return None
     return sorted(lowest.values())[quorum - 1], message.ballot, message.value
 

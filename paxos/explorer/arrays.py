@@ -374,9 +374,11 @@ class Seen:
 class ArraySearch(Search):
     """A breadth-first search, a level at a time."""
 
+    _tables_class: type[ArrayTables] = ArrayTables
+
     def __init__(self, tables: Tables) -> None:
         super().__init__(tables)
-        self._arrays = ArrayTables(tables)
+        self._arrays = self._tables_class(tables)
         self._checked = Judged(tables, self._arrays)
         first = np.array([self._arrays.layout.pack([0] * self.model.nodes, (0, 0, 0))], _U64)
         self._levels = [first]
@@ -522,5 +524,6 @@ class Judged:
         for _ in self._arrays.nodes:
             code, number = divmod(code, self._base)
             facts.append(self._tables.facts.items[number])
-        broken, shown = judge(facts, self._tables.model.wishes)
+        model = self._tables.model
+        broken, shown = judge(facts, model.wishes, quorums=model.quorums)
         return broken + shown

@@ -54,7 +54,7 @@ class OnwardSearch(PlainSearch):
     def names_of(self, facts: Sequence[Facts]) -> tuple[str, ...]:
         """Return the properties of a state and the values that are chosen in it."""
         found = super().names_of(facts)
-        values = sorted({value for _, value in chosen_pairs(facts)})
+        values = sorted({value for _, value in chosen_pairs(facts, quorums=self.model.quorums)})
         return found + tuple(CHOSEN + value for value in values)
 
 

@@ -3,6 +3,7 @@
 from dataclasses import dataclass, field
 from typing import Final
 
+from paxos._quorums import problem_with
 from paxos.protocol import ROLES, NodeId, Roles, Settings, tolerated
 from paxos.storage import DiskFaults
 
@@ -33,6 +34,7 @@ class Model:
         name: the display name; empty for a model that is defined only by its bounds.
         recovered: how many nodes, starting with n1, may lose their disk and return as non-voting
             nodes. Each recovery uses one crash and one disk fault.
+        quorums: the quorum sizes of phase 1 and phase 2, or ``None`` for majorities.
     """
 
     nodes: int = 3
@@ -45,6 +47,7 @@ class Model:
     reduced: bool = False
     name: str = ""
     recovered: int = field(default=0, kw_only=True)
+    quorums: tuple[int, int] | None = field(default=None, kw_only=True)
 
     def __post_init__(self) -> None:
         for what, number, least, most in (
@@ -57,6 +60,12 @@ class Model:
         ):
             if not least <= number <= most:
                 raise ModelError(f"{what} must be from {least} to {most}, not {number}")
+        if self.quorums is not None and (problem := problem_with(self.quorums, self.nodes)):
+            raise ModelError(problem)
+        if self.quorums and self.recovered:
+            raise ModelError(
+                "recovered nodes are modelled only with majorities; remove --quorums or --recovered"
+            )
         if not 0 <= self.recovered <= tolerated(self.nodes):
             raise ModelError(
                 f"recovered must be from 0 to {tolerated(self.nodes)}, not {self.recovered}, "
@@ -120,6 +129,8 @@ class Model:
             parts.append(f"{self.disk_faults} disk {faults}")
         if self.recovered:
             parts.append(f"{self.recovered} recovered")
+        if self.quorums:
+            parts.append(f"quorums of {self.quorums[0]} and {self.quorums[1]}")
         if self.whole_steps:
             parts.append("whole steps")
         if self.reduced:
@@ -158,6 +169,8 @@ MODELS: Final[dict[str, Model]] = {
         Model(3, 1, 1, 1, 1, 1, name="disk"),
         Model(3, 1, 1, 2, whole_steps=True, name="again"),
         Model(3, 2, 1, 2, whole_steps=True, reduced=True, name="duel"),
+        Model(2, 1, 2, 2, 1, whole_steps=True, reduced=True, name="restart"),
+        Model(3, 2, 2, 2, whole_steps=True, reduced=True, name="textbook"),
     )
 }
-"""The named models, smallest first."""
+"""The named models."""

@@ -132,8 +132,9 @@ def heard(local: Local) -> frozenset[protocol.Report]:
 
 def newborn(model: Model, accused: Accused, node_id: protocol.NodeId) -> Local:
     """Return a node that has just been formatted and started."""
+    roles = _roles_in(model, accused)
     return Local(
-        protocol.Instance.new(INSTANCE, node_id, model.members, accused.settings, accused.roles),
+        protocol.Instance.new(INSTANCE, node_id, model.members, accused.settings, roles),
         disk=DiskState(
             older=protocol.Stored() if accused.faults.corrupt is CorruptRecord.OLDER else None
         ),
@@ -283,7 +284,7 @@ def power_loss(local: Local) -> Local:
 def start(local: Local, accused: Accused, model: Model, node_id: protocol.NodeId) -> Local:
     """Start a node from its disk. What it reads is made durable before it serves."""
     stored = accused.roles.recover(local.disk.cached)
-    roles = accused.roles.of_node(votes=local.disk.votes)
+    roles = _roles_in(model, accused).of_node(votes=local.disk.votes)
     memory = protocol.Instance.recovered(
         INSTANCE, node_id, model.members, accused.settings, stored, roles
     )
@@ -356,6 +357,10 @@ def _lose(local: Local, left: protocol.Stored) -> Local:
 
 
 # Helpers.
+
+
+def _roles_in(model: Model, accused: Accused) -> protocol.Roles:
+    return replace(accused.roles, quorums=model.quorums) if model.quorums else accused.roles
 
 
 def _at_rest(local: Local) -> protocol.Instance:

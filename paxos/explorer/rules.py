@@ -21,6 +21,7 @@ from paxos.explorer._summaries import (
     broken_by_first_accept,
     premise_of,
     premises_hold,
+    quorum_size,
 )
 from paxos.explorer.node import Local, Pair
 from paxos.explorer.node import heard as heard  # noqa: PLC0414 - it was released here
@@ -57,6 +58,7 @@ def broken_by_sending(
     members: Sequence[protocol.NodeId],
     *,
     only_promises_bind: bool = False,
+    quorums: tuple[int, int] | None = None,
 ) -> tuple[str, ...]:
     """Return the rules that a node violates by sending a message, in order.
 
@@ -91,10 +93,11 @@ def broken_by_sending(
             asked = {other for at, other in outbox.accepts if at == ballot}
             if ballot.node_id != node_id or asked - {value}:
                 broken.append("R3")
+            quorum = quorum_size(1, len(members), quorums)
             if not asked and not (
-                only_promises_bind and premise_of(local, outbox, send.message, len(members))
+                only_promises_bind and premise_of(local, outbox, send.message, quorum)
             ):
-                broken += broken_by_first_accept(local, value, len(members))
+                broken += broken_by_first_accept(local, value, quorum)
         case _:
             pass
     return tuple(broken)
@@ -138,14 +141,16 @@ def _is_durable(local: Local, ballot: protocol.Ballot, reported: protocol.Propos
     return (reported.ballot, reported.value) in accepted_on_disk(local)
 
 
-def chosen_pairs(facts: Sequence[Facts]) -> set[Pair]:
-    """Return the pairs that a quorum has accepted."""
-    quorum = protocol.majority(len(facts))
+def chosen_pairs(facts: Sequence[Facts], *, quorums: tuple[int, int] | None = None) -> set[Pair]:
+    """Return the pairs that a phase 2 quorum has accepted."""
+    quorum = quorum_size(2, len(facts), quorums)
     counts = Counter(pair for one in facts for pair in one.accepted)
     return {pair for pair, count in counts.items() if count >= quorum}
 
 
-def judge(facts: Sequence[Facts], wishes: Sequence[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+def judge(
+    facts: Sequence[Facts], wishes: Sequence[str], *, quorums: tuple[int, int] | None = None
+) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Return the safety properties that a state violates and the reachability ones that it reaches.
 
     Args:
@@ -153,7 +158,7 @@ def judge(facts: Sequence[Facts], wishes: Sequence[str]) -> tuple[tuple[str, ...
         wishes: all values that clients may propose. Whether a client proposed a value *before* it
             was used is checked when a proposer sends its Accept.
     """
-    pairs = chosen_pairs(facts)
+    pairs = chosen_pairs(facts, quorums=quorums)
     chosen = {value for _, value in pairs}
     learned = {pair for one in facts for pair in one.learned}
     values = {value for _, value in learned}

@@ -354,7 +354,7 @@ def scenario(
     """Return a complete scenario for a trace, in the form in which it is saved.
 
     Args:
-        breaks: the violated property, or ``None`` if the trace shows a reachability property.
+        breaks: the property that the scenario is expected to violate, if any.
 
     Raises:
         NotPlayable: a move cannot be expressed as a scenario step.
@@ -368,6 +368,7 @@ def scenario(
         "manual": True,
         "predict": f"The shortest counterexample with {model.bounds}. Which step goes wrong?",
         "nodes": model.nodes,
+        **({"quorums": list(model.quorums)} if model.quorums else {}),
         "instances": [INSTANCE_NAME],
         "settings": {"own_ballots": False},
         "steps": [*steps(trace, model, accused), *told_by_a_log(trace, accused)],

@@ -18,7 +18,7 @@ from dataclasses import dataclass, replace
 from typing import Final, Generic, NamedTuple, TypeVar
 
 from paxos.explorer import node as nodes
-from paxos.explorer._summaries import facts_key, premise_of, with_premise
+from paxos.explorer._summaries import facts_key, premise_of, quorum_size, with_premise
 from paxos.explorer.model import Accused, Model
 from paxos.explorer.node import Local
 from paxos.explorer.rules import Facts, Outbox, broken_by_sending, broken_by_starting
@@ -444,9 +444,10 @@ class Tables:
         send = local.pending[0]
         assert isinstance(send, Send), f"expected a Send, not {send}"
         bits, outbox = table.sents.items[sent]
-        lenient = self.accused.only_promises_bind
+        lenient, members = self.accused.only_promises_bind, self.model.members
+        quorums = self.model.quorums
         broken = broken_by_sending(
-            local, outbox, send, table.node_id, self.model.members, only_promises_bind=lenient
+            local, outbox, send, table.node_id, members, only_promises_bind=lenient, quorums=quorums
         )
         leaves = table.more_sent.get((sent, bit))
         if leaves is None:
@@ -454,7 +455,8 @@ class Tables:
                 bits | 1 << bit, outbox.plus(send.to, send.message, only_promises_bind=lenient)
             )
             leaves = table.more_sent[sent, bit] = table.sents.number(more)
-        if lenient and (premise := premise_of(local, outbox, send.message, self.model.nodes)):
+        quorum = quorum_size(1, len(members), quorums)
+        if lenient and (premise := premise_of(local, outbox, send.message, quorum)):
             bits, outbox = table.sents.items[leaves]
             outbox = with_premise(outbox, premise)
             leaves = table.sents.number(Sent(bits, outbox))

@@ -6,6 +6,7 @@ from typing import Any, Final
 import click
 
 from orchestrator.cli._protocol_option import protocol_option
+from orchestrator.cli._quorums_option import QUORUMS
 from orchestrator.cli.options import SCHEDULER, jobs_option
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
@@ -82,6 +83,7 @@ def _explore_multi(asked: dict[str, Any]) -> int:
 @click.option("--crashes", type=int, help="Maximum total number of kills and power losses.")
 @click.option("--disk-faults", type=int, help="Maximum total number of disk faults.")
 @click.option("--recovered", type=int, help="Maximum number of nodes that return as non-voting.")
+@QUORUMS
 @click.option("--acceptors", type=int, help="Number of acceptors in the model `messages`, up to 5.")
 @click.option("--variant", help="Check this broken variant instead of correct Paxos.")
 @click.option("--whole-steps", is_flag=True, help="Treat all effects of a node's step as atomic.")
@@ -114,8 +116,10 @@ def _explore_multi(asked: dict[str, Any]) -> int:
 def explore_command(**asked: Any) -> None:
     """Model-check Paxos: try every interleaving within given bounds.
 
-    MODEL is tiny, crash (the default), pair, disk, again, duel or messages. The options override
-    its bounds. With --variant alone, the model is the smallest one that shows the variant's bug.
+    Without arguments, it searches the models disk, textbook and restart, up to the first that
+    fails. --list shows every MODEL. The options override its bounds, or those of crash if no model
+    is named. With --variant alone, the model is the smallest one that shows the variant's bug. With
+    --quorums and no MODEL, it is one in which two values can conflict.
     --jobs or --scheduler searches several models in parallel, one process per model.
 
     With --protocol multi and no MODEL, it searches several small models, up to the first that

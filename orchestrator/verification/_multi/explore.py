@@ -30,13 +30,16 @@ from orchestrator.verification._explore_output import (
     cost_since,
     early_end_text,
     exit_code,
+    explain_untested,
     hanging,
+    shown_verdicts,
     with_progress,
 )
 from orchestrator.verification.parallel.base import go_on
 from paxos._multi.replica import Replica
 from paxos.checker import check_lines
 from paxos.explorer import Ended, ModelError, Watch
+from paxos.explorer._coverage import Untested
 from paxos.explorer._multi.models import DEFAULT_MODELS, EXPOSED_BY, MODELS, Model
 from paxos.explorer._multi.rules import ALWAYS, SOMETIMES
 from paxos.explorer._multi.scenario import Script
@@ -182,9 +185,12 @@ def _show(console: Console, found: Explored) -> None:
     console.print()
     paragraph(console, f"{found.model.name}: {found.model.bounds}.")
     table = Table(box=None, show_header=False, pad_edge=False)
-    for name, verdict in found.verdicts.items():
+    has_read = any(request.op == "get" for request in found.model.requests)
+    untested = {} if has_read else {"reads": Untested("a get")}
+    for name, verdict in shown_verdicts(found.verdicts, untested).items():
         table.add_row(f"  {name}", (ALWAYS | SOMETIMES)[name], Text(verdict, STYLES[verdict]))
     console.print(table)
+    explain_untested(console, found.verdicts, untested)
     if others := [SOMETIMES[name] for name in found.reached if name not in found.verdicts]:
         paragraph(console, f"Also reached: {'; '.join(others)}.")
     progress = found.progress

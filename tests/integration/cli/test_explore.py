@@ -125,7 +125,12 @@ class TestExitCodes:
             (["messages", "--variant", "small-quorum"], "not --variant"),
             (["messages", "--engine", "plain"], "not --engine"),
             (["--variant", "nosuch"], "unknown variant 'nosuch'; the closest names .*lists all"),
-            (["tiny", "--reduce", "--engine", "arrays"], "only the plain engine"),
+            (["--quorums", "4,1"], "phase 1 quorum must be from 1 to 3"),
+            (["--nodes", "5", "--quorums", "5,0"], "phase 2 quorum must be from 1 to 5"),
+            (["--quorums", "3,1", "--variant", "small-quorum"], "only with majorities"),
+            (["disk", "--quorums", "3,1", "--recovered", "1"], "only with majorities"),
+            (["messages", "--quorums", "3,1"], "not --quorums"),
+            (["--protocol", "multi", "--quorums", "3,1"], "only to single-decree"),
         ],
     )
     def test_exits_2_with_message_for_invalid_options(

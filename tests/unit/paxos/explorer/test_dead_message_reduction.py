@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from paxos.explorer import ALWAYS, Model, NotReducible, explore, reduced
+from paxos.explorer import ALWAYS, ENGINES, Model, NotReducible, _dead_messages, explore
 from paxos.explorer.reduced import ReducedSearch
 from paxos.explorer.tables import Envelope
 from paxos.protocol import Accepted
@@ -55,20 +55,43 @@ def test_variant_is_caught_at_same_depth_or_reduction_refuses(name: str) -> None
     assert len(bare.traces[bare.first_broken]) == len(whole.traces[whole.first_broken])
 
 
+@pytest.mark.parametrize(
+    "model", [WITH_A_CRASH, replace(TWO_NODES, values=2)], ids=["crash", "duel"]
+)
+def test_both_engines_visit_the_same_states(model):
+    def counts(engine):
+        found = explore(replace(model, reduced=True), engine=engine)
+        steps = {name: len(trace) for name, trace in found.traces.items()}
+        return found.distinct, found.progress.generated, found.progress.depth, steps
+
+    assert counts("arrays") == counts("plain")
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_step_that_revives_a_dead_message_raises_not_reducible(monkeypatch, engine):
+    """The wrong claim is that a proposer needs no replies while it is in phase 1."""
+    monkeypatch.setattr(
+        _dead_messages, "_is_over", lambda local, _: local.memory.proposer.phase == "preparing"
+    )
+    with pytest.raises(NotReducible, match="relevant again"):
+        explore(replace(ONE_BALLOT, reduced=True), engine=engine)
+
+
+@pytest.mark.parametrize("engine", ENGINES)
 def test_live_message_classed_as_dead_raises_not_reducible(
-    monkeypatch: pytest.MonkeyPatch,
+    monkeypatch: pytest.MonkeyPatch, engine: str
 ) -> None:
     """A wrong hint could hide a bug, so each dropped message is given to the real object."""
-    right = reduced._is_done_with
+    right = _dead_messages._is_done_with
 
     def wrong(local: object, envelope: Envelope, told: object, *, crashes: bool) -> bool:
         if isinstance(envelope.message, Accepted):
             return True
         return right(local, envelope, told, crashes=crashes)  # type: ignore[arg-type]
 
-    monkeypatch.setattr(reduced, "_is_done_with", wrong)
+    monkeypatch.setattr(_dead_messages, "_is_done_with", wrong)
     with pytest.raises(NotReducible, match="was dropped as dead but has an effect"):
-        explore(replace(ONE_BALLOT, reduced=True))
+        explore(replace(ONE_BALLOT, reduced=True), engine=engine)
 
 
 def test_forgotten_promise_is_caught_or_reduction_refuses() -> None:
