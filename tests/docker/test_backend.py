@@ -49,8 +49,9 @@ CROSSING: Final = {
     ("n3", "n5"),
 }
 
-SAMPLE: Final = ("partition", "crash-after-promise")
-"""The scenarios of the short list, which cover a network fault, a failpoint and a restart.
+SAMPLE: Final = ("partition", "crash-after-promise", "flexible-quorums")
+"""The scenarios of the short list, which cover a network fault, a failpoint, a restart and quorum
+sizes.
 
 Other tests here cover the engine's remaining faults, and test_live_run.py covers disk faults.
 """

@@ -90,7 +90,7 @@ def fuzz_command(
     if seconds is not None and not math.isfinite(seconds):
         raise LabError(f"--time must be a finite number of seconds, not {seconds}")
     if protocol == "multi":
-        single = {"recover": recover or None, "quorums": quorums}
+        single: dict[str, object] = {"recover": recover or None, "quorums": quorums}
         _refuse(single, "single-decree Paxos", "leave out one of the two")
     else:
         _refuse({"replace": replace or None}, "Multi-Paxos", "add --protocol multi")

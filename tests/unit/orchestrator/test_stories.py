@@ -108,7 +108,7 @@ def test_unknown_story_is_rejected(name: str) -> None:
 
 def test_scenarios_as_plain_data_are_those_of_the_files() -> None:
     plain = scenarios_json()["scenarios"]
-    paths = {name: FOLDER / f"{name}.yaml" for name in scenario_names()}
+    paths = {name: FOLDER / f"{name}.yaml" for name in (*scenario_names(), "disjoint-quorums")}
     paths |= {f"broken/{name}": BROKEN / f"{name}.yaml" for name in broken_names()}
     paths |= {"broken/liveness/stale-nack": BROKEN / "liveness" / "stale-nack.yaml"}
     paths |= {f"multi/{path.stem}": path for path in multi_paths().values()}
