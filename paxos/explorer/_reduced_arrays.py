@@ -19,19 +19,19 @@ class _Memo:
     def __init__(self, function: Callable[[int, int], int]) -> None:
         self._function = function
         # The keys are sorted. The last is above all others, so a search stays within the array.
-        self._keys = np.array([np.iinfo(np.int64).max], np.int64)
-        self._results = np.zeros(1, np.int64)
+        self._keys: Numbers = np.array([np.iinfo(np.int64).max], np.int64)
+        self._results: Numbers = np.zeros(1, np.int64)
 
     def __call__(self, first: Numbers, second: Numbers) -> Numbers:
         keys, inverse = np.unique(first << _SHIFT | second, return_inverse=True)
-        places = np.searchsorted(self._keys, keys)
-        results = self._results.take(places)
-        new = np.flatnonzero(self._keys.take(places) != keys)
+        places = np.asarray(np.searchsorted(self._keys, keys))
+        results: Numbers = self._results[places]
+        new = np.flatnonzero(self._keys[places] != keys)
         if len(new):
             results[new] = [self._function(*divmod(key, 1 << _SHIFT)) for key in keys[new].tolist()]
             self._keys = np.insert(self._keys, places[new], keys[new])
             self._results = np.insert(self._results, places[new], results[new])
-        return results.take(inverse)
+        return results[inverse]
 
 
 class _ReducedTables(ArrayTables):
@@ -83,4 +83,4 @@ class _ReducedTables(ArrayTables):
 class ReducedArraySearch(ArraySearch):
     """An :class:`ArraySearch` over states without their dead messages. It requires whole steps."""
 
-    _tables_class = _ReducedTables
+    _tables_class: type[ArrayTables] = _ReducedTables
