@@ -280,6 +280,9 @@ export const words = {
   }),
   /** @param {number} quorum @param {number} members */
   quorums: (quorum, members) => `Quorum: ${quorum} of ${members}`,
+  /** @param {number[]} sizes @param {number} members */
+  quorumsByPhase: ([first, second], members) => `Quorums: ${first} and ${second} of ${members}`,
+  quorumSizes: "Quorums",
   meterHeads: { done: "nodes", heard: "replies" },
   meterHelp: "How many acceptors have promised or accepted, and how many of their replies the proposer has received.",
   pushesValue: "proposes",
@@ -295,7 +298,7 @@ export const words = {
     }`,
   choice: "Chosen and learned",
   notChosen: "Nothing is chosen yet.",
-  notChosenWhy: /** @param {number} quorum */ (quorum) => `A value is chosen when ${quorum} acceptors accept it in the same ballot.`,
+  notChosenWhy: /** @param {number} quorum */ (quorum) => `A value is chosen when ${quorum === 1 ? "one acceptor accepts it" : `${quorum} acceptors accept it in the same ballot`}.`,
   /** @param {string[]} acceptors */
   byAcceptors: (acceptors) => `accepted by ${joined(acceptors)}`,
   /** @param {string[]} nodes */

@@ -1,9 +1,10 @@
 // The Python source of a rule. The server reads it from paxos/protocol/.
 
+/** @import {Timeline} from "../log/timeline.js" */
 /** @import {Algorithm, Bug, Handler, Rule} from "../state/algorithm.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { ruleLabel, ruleText } from "./rule_text.js";
+import { printedRule, ruleLabel, ruleText } from "./rule_text.js";
 import { singleRules } from "./rule_words.js";
 import { RULES } from "../state/algorithm.js";
 import { algorithmWords as words } from "./words.js";
@@ -17,12 +18,13 @@ const DIFF_MARKS = { same: " ", add: "+", del: "−" };
 
 /**
  * @param {Algorithm} state
+ * @param {Timeline | null} timeline
  * @param {Rule} rule
  * @param {Bug | null} bug
  * @param {unknown} heading
  * @param {CodeActs} act
  */
-export function codeView({ sources, error }, rule, bug, heading, act) {
+export function codeView({ sources, error }, timeline, rule, bug, heading, act) {
   const select = (/** @type {Rule} */ one) => {
     document.querySelector(".algorithm-sources")?.scrollTo(0, 0);
     act.show(one);
@@ -34,7 +36,8 @@ export function codeView({ sources, error }, rule, bug, heading, act) {
     <div class="algorithm-code-head">
       ${heading}
       <div class="row" role="group" aria-label=${words.chooseRule}>${RULES.map(tab)}</div>
-      <p>${ruleText(singleRules[rule].text, bug?.clauses[rule])}</p>
+      <p>${ruleText(printedRule(timeline, rule).text, bug?.clauses[rule])}</p>
+      ${timeline?.quorums ? html`<p class="muted small">${words.quorumsInComments}</p>` : nothing}
     </div>
     <div class="algorithm-sources" role="region" aria-label=${ruleLabel(singleRules[rule])} tabindex="0">
       ${bug?.rules.includes(rule) ? difference(bug) : nothing}

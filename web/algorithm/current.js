@@ -9,6 +9,8 @@
 
 import { SHAPES } from "../log/columns.js";
 import { compareBallots } from "../log/lines.js";
+import { quorum } from "../log/quorums.js";
+import { reworded } from "../log/quorum_wording.js";
 import { broadcastOf, turnAt, turnsOf } from "../ring/key_moments.js";
 import { algorithmWords as words } from "./words.js";
 
@@ -50,7 +52,7 @@ const MATCHERS = {
   promise_received(line, timeline, at) {
     if (line.ignored !== undefined) return ["2a", now.ignored];
     const { parts, count, complete } = reportsOf(timeline, at);
-    const isShort = complete && count < majority(timeline);
+    const isShort = complete && count < quorum(timeline, 1);
     // In Multi-Paxos, rule 2a is the leader's, and a node without a majority is still a candidate.
     return [isShort && timeline.multi ? "1a" : "2a", isShort ? now.tooFew : now.reports, { reports: parts }];
   },
@@ -91,7 +93,8 @@ export function currentRule(app) {
     const match = matcher(line, timeline, at);
     if (match === null) continue;
     const [rule, text, facts] = match;
-    return { rule, node: line.node, parts: filled(text, line, { need: [String(majority(timeline))], ...facts }) };
+    const need = [String(quorum(timeline, rule === "learn" ? 2 : 1))];
+    return { rule, node: line.node, parts: filled(reworded(timeline, text), line, { need, ...facts }) };
   }
   return null;
 }
@@ -109,9 +112,6 @@ function captioned(timeline, { kind, at: start }, cursor) {
   }
   return start;
 }
-
-/** @param {Timeline} timeline */
-const majority = ({ members }) => Math.floor(members.length / 2) + 1;
 
 /**
  * List what the Promises that a proposer has counted report, one per acceptor, in order of arrival.

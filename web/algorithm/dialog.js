@@ -2,26 +2,28 @@
 // the panel may have no room.
 
 /** @import {CodeActs} from "./code.js" */
+/** @import {Timeline} from "../log/timeline.js" */
 /** @import {Algorithm, Bug, Rule} from "../state/algorithm.js" */
 
+import { sizesText } from "../log/quorum_wording.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { codeView } from "./code.js";
-import { ruleLabel, ruleText } from "./rule_text.js";
-import { definitions, multiRules, singleRules } from "./rule_words.js";
+import { printedRule, ruleLabel, ruleText } from "./rule_text.js";
+import { definitions } from "./rule_words.js";
 import { RULES } from "../state/algorithm.js";
 import { algorithmWords as words } from "./words.js";
 
-/** @param {Algorithm} state @param {boolean} isMulti @param {Bug | null} bug @param {CodeActs} act */
-export function algorithmDialog(state, isMulti, bug, act) {
+/** @param {Algorithm} state @param {Timeline | null} timeline @param {Bug | null} bug @param {CodeActs} act */
+export function algorithmDialog(state, timeline, bug, act) {
   const { dialog } = state;
   const close = () => act.show(null);
-  const title = dialog !== "all" ? words.codeTitle : isMulti ? words.multiTitle : words.singleTitle;
+  const title = dialog !== "all" ? words.codeTitle : timeline?.multi ? words.multiTitle : words.singleTitle;
   const heading = html`<h2>${title}</h2>
     <button class="quiet" aria-label=${words.close} title=${words.close} @click=${close}>✕</button>`;
   const content = () => {
     if (dialog === null) return nothing;
-    if (dialog === "all") return allRules(isMulti ? multiRules : singleRules, bug, heading);
-    return codeView(state, dialog, bug, heading, act);
+    if (dialog === "all") return allRules(timeline, bug, heading);
+    return codeView(state, timeline, dialog, bug, heading, act);
   };
   // Keys pressed in the dialog must not reach the stage's shortcuts.
   return html`<dialog
@@ -36,16 +38,21 @@ export function algorithmDialog(state, isMulti, bug, act) {
   </dialog>`;
 }
 
-/** @param {typeof singleRules} rules @param {Bug | null} bug @param {unknown} heading */
-function allRules(rules, bug, heading) {
-  const paragraph = (/** @type {Rule} */ rule) =>
-    html`<p data-rule=${rule}><b>${ruleLabel(rules[rule])}.</b> ${ruleText(rules[rule].text, bug?.clauses[rule])}</p>`;
+/** @param {Timeline | null} timeline @param {Bug | null} bug @param {unknown} heading */
+function allRules(timeline, bug, heading) {
+  const paragraph = (/** @type {Rule} */ rule) => {
+    const printed = printedRule(timeline, rule);
+    return html`<p data-rule=${rule}><b>${ruleLabel(printed)}.</b> ${ruleText(printed.text, bug?.clauses[rule])}</p>`;
+  };
+  const defined = timeline?.quorums
+    ? definitions.replace(/A majority is [^.]*\./, words.quorumDefinition(sizesText(timeline)))
+    : definitions;
   return html`
     <div class="algorithm-code-head">${heading}</div>
     <div class="algorithm-sources algorithm-list" role="region" aria-label=${words.allRules} tabindex="0">
       ${RULES.map(paragraph)}
       ${bug?.rules.length ? html`<p class="algorithm-bug">${words.changedBy(bug.name)} ${bug.change}</p>` : nothing}
-      <p class="muted">${definitions} <a href="questions.html">${words.commonQuestions}</a></p>
+      <p class="muted">${defined} <a href="questions.html">${words.commonQuestions}</a></p>
     </div>
   `;
 }

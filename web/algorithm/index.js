@@ -15,8 +15,7 @@ import { styledValue } from "../ring/parts.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { algorithmDialog } from "./dialog.js";
 import { currentRule, variantName } from "./current.js";
-import { multiRules, singleRules } from "./rule_words.js";
-import { ruleLabel, ruleText } from "./rule_text.js";
+import { printedRule, ruleLabel, ruleText } from "./rule_text.js";
 import { RULES } from "../state/algorithm.js";
 import { algorithmWords as words } from "./words.js";
 
@@ -69,7 +68,7 @@ export function makeAlgorithm({ get, update }) {
         app.algorithm.sources?.[isMulti ? "multi_variants" : "variants"].find((one) => one.name === name) ?? null;
       return [
         isOffered(app) ? panel(app, bug, { toggle, show }) : nothing,
-        algorithmDialog(app.algorithm, isMulti, bug, { show, retry: () => void load() }),
+        algorithmDialog(app.algorithm, app.timeline, bug, { show, retry: () => void load() }),
       ];
     },
     /** Call after each render. algorithm.json is loaded only when it is first needed. @param {App} app */
@@ -120,7 +119,7 @@ function panel(app, bug, act) {
 /** @param {App} app @param {Rule} rule @param {Current | null} current @param {Bug | null} bug */
 function row(app, rule, current, bug) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const printed = (timeline.multi ? multiRules : singleRules)[rule];
+  const printed = printedRule(timeline, rule);
   const styled = (/** @type {Current["parts"][number]} */ part) =>
     typeof part === "string"
       ? part

@@ -1,6 +1,19 @@
 // How one printed rule is displayed.
 
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Rule} from "../state/algorithm.js" */
+
+import { reworded } from "../log/quorum_wording.js";
 import { html } from "../vendor/lit-html/lit-html.js";
+import { multiRules, singleRules } from "./rule_words.js";
+import { algorithmWords as words } from "./words.js";
+
+/** Return a rule as it holds for a run's protocol and quorum sizes. @param {Timeline | null} timeline @param {Rule} rule */
+export function printedRule(timeline, rule) {
+  const printed = (timeline?.multi ? multiRules : singleRules)[rule];
+  if (!timeline?.quorums) return printed;
+  return { ...printed, text: reworded(timeline, printed.text, words.quorumIn(timeline.quorums)[rule]) };
+}
 
 /** Return "1a Proposer" for a numbered rule, and otherwise its name. @param {{name: string, role: string}} rule */
 export const ruleLabel = ({ name, role }) => (/^\d/.test(name) ? `${name} ${role}` : name);

@@ -10,6 +10,18 @@ export const algorithmWords = {
   singleTitle: "The rules of single-decree Paxos",
   multiTitle: "The rules of Multi-Paxos",
 
+  // A run with quorum sizes
+  /** What replaces "majority" in each rule. @param {number[]} sizes @returns {Record<string, string>} */
+  quorumIn: ([first, second]) => ({
+    "1a": "quorum for its current phase",
+    "2a": `phase 1 quorum (${first})`,
+    learn: `phase 2 quorum (${second})`,
+  }),
+  /** Replaces the definition of a majority. @param {string} sizes */
+  quorumDefinition: (sizes) => `A quorum is any set of enough acceptors, whether the others are up or not: ${sizes}.`,
+  quorumsInComments:
+    "The comments assume the default quorums. In this run, config.quorums gives the size for each phase.",
+
   // The current values
   /** @param {string} node */
   nowAt: (node) => `Now at ${node}:`,

@@ -295,7 +295,7 @@ function recorded(app, sandbox, acts) {
       ${can
         ? html`<p class="muted small">${sandboxTexts.forkHint}</p>
             <button class="primary" @click=${() => void acts.fork()}>${sandboxTexts.fork}</button>`
-        : app.timeline?.multi
+        : app.timeline?.multi || app.timeline?.quorums
           ? html`<p class="muted small">${sandboxTexts.recordedHow}</p>`
           : html`<p class="muted small">${sandboxTexts.recordedHow} ${sandboxTexts.recordedAsk}</p>
             <pre class="shell">paxos-lab whatif ${app.source?.kind === "run" ? app.source.name : "RUN"} --at ${at}</pre>`}

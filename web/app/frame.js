@@ -8,6 +8,7 @@ import { asksNow } from "../details/event_panel.js";
 import { legend } from "../spacetime/signs.js";
 import { PICKED } from "../log/formats.js";
 import { ring as ringWords } from "../ring/ring_words.js";
+import { reworded } from "../log/quorum_wording.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
@@ -189,8 +190,8 @@ function verdictText(verdict) {
   return html`<span class="chip verdict-${verdict}">${words.ruleMarks[verdict] ?? "?"} ${words.verdicts[verdict] ?? verdict}</span>`;
 }
 
-/** The shortcuts and the legend. */
-export function help() {
+/** The shortcuts and the legend. @param {App} app */
+export function help({ timeline }) {
   return html`
     <div class="help stack">
       <dl class="columns small">
@@ -198,9 +199,9 @@ export function help() {
       </dl>
       <h3>${words.legendOfRing}</h3>
       <dl class="columns small">
-        ${ringWords.legend.map(([sign, what]) => html`<div><dt><strong>${sign}</strong></dt><dd>${what}</dd></div>`)}
+        ${ringWords.legend.map(([sign, what]) => html`<div><dt><strong>${sign}</strong></dt><dd>${reworded(timeline, what)}</dd></div>`)}
       </dl>
-      ${legend()}
+      ${legend(timeline)}
     </div>
   `;
 }

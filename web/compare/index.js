@@ -10,6 +10,7 @@ import { typed } from "../utils/field.js";
 import { PICKED } from "../log/formats.js";
 import { remembering } from "../log/lists.js";
 import { sentence } from "../log/narration.js";
+import { sizesText } from "../log/quorum_wording.js";
 import { apartAt } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words as base } from "../words.js";
@@ -269,7 +270,11 @@ const figuresFor = remembering(figuresOf);
 
 /** @param {{a: Side, b: Side}} sides */
 function figures({ a, b }) {
-  const [own, other] = [figuresFor(a.timeline), figuresFor(b.timeline)];
+  const hasSizes = a.timeline.quorums !== null || b.timeline.quorums !== null;
+  const [own, other] = [a, b].map(({ timeline }) => [
+    ...(hasSizes ? [[base.quorumSizes, sizesText(timeline) || words.majorities]] : []),
+    ...figuresFor(timeline),
+  ]);
   return html`
     <div class="scroll-x" role="region" tabindex="0" aria-label=${words.figures}>
       <table class="compare-figures">

@@ -89,6 +89,7 @@ export const compareWords = {
   figures: "Figures",
   figure: "figure",
   verdict: "Verdict",
+  majorities: "majorities",
   broken: "Violations",
   chosen: "Chosen",
   nothing: "nothing",

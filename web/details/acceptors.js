@@ -6,7 +6,8 @@
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { NO_BALLOT, compareBallots, equal, sameValue } from "../log/lines.js";
-import { instanceOf, quorum } from "../log/reducer.js";
+import { quorum } from "../log/quorums.js";
+import { instanceOf } from "../log/reducer.js";
 import { isShort, stateAt } from "../log/timeline.js";
 import { shortText, styleOf } from "../log/values.js";
 import { voter } from "../spacetime/signs.js";
@@ -157,7 +158,7 @@ export function meters(app, state, instance) {
   return html`
     <section class="meters" aria-labelledby="meters-title">
       <h3 id="meters-title">
-        ${words.quorums(quorum(state), state.members.length)}
+        ${state.quorums ? words.quorumsByPhase(state.quorums, state.members.length) : words.quorums(quorum(state, 1), state.members.length)}
         ${shown.length === 0
           ? nothing
           : html`<span class="meter-heads" title=${words.meterHelp} aria-hidden="true"><span>${words.meterHeads.done}</span><span>${words.meterHeads.heard}</span></span>`}
@@ -198,7 +199,7 @@ function meter(app, state, ballot, view) {
  * @param {string[]} done @param {string[]} heard @param {string[]} refused
  */
 function dots(state, name, kind, done, heard, refused) {
-  const need = quorum(state);
+  const need = quorum(state, kind === "prepare" ? 1 : 2);
   const standing = (/** @type {string} */ node) =>
     heard.includes(node) ? "heard" : done.includes(node) ? "done" : refused.includes(node) ? "refused" : "waiting";
   return html`
@@ -229,7 +230,7 @@ export function choice(app, state, instance, go) {
     <section class="choice" aria-labelledby="choice-title">
       <h3 id="choice-title">${words.choice}</h3>
       ${view.chosen.length > 1 ? html`<p class="bad">${words.disagree}</p>` : nothing}
-      ${first === undefined ? html`<p><strong>${words.notChosen}</strong> ${words.notChosenWhy(quorum(state))}</p>` : nothing}
+      ${first === undefined ? html`<p><strong>${words.notChosen}</strong> ${words.notChosenWhy(quorum(state, 2))}</p>` : nothing}
       <ol class="plain moments">
         ${view.chosen.map((one) => {
           const { value, ballot, acceptors: by, line } = one;

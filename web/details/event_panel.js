@@ -11,6 +11,7 @@ import { instanceOf } from "../log/reducer.js";
 import { pointsAt } from "../state/app.js";
 import { neighbours, restOf, stateAt } from "../log/timeline.js";
 import { shortText } from "../log/values.js";
+import { reworded } from "../log/quorum_wording.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { nothingYet } from "./verdict_panel.js";
 import { wordPicture } from "../spacetime/signs.js";
@@ -41,7 +42,7 @@ export function eventPanel(app, act) {
       <h2 class="row" id="now-title">
         ${words.eventTitle(timeOf(timeline, at))}
         <span class="muted">${words.eventOf(at, timeline.length)}</span>
-        ${points.map((kind) => html`<span class="chip point ${kind}">${wordPicture(kind)} ${words.points[kind]}</span> `)}
+        ${points.map((kind) => html`<span class="chip point ${kind}">${wordPicture(kind)} ${reworded(timeline, words.points[kind])}</span> `)}
       </h2>
       <p class="sentence">${currentSentence(app)}</p>
       ${app.selected < 0 ? nothing : message(app, timeline.flight(app.selected), act)}

@@ -8,6 +8,8 @@
 /** @import {Found} from "./search.js" */
 
 import { typed } from "../utils/field.js";
+import { reworded } from "../log/quorum_wording.js";
+import { canMiss } from "../log/quorums.js";
 import { shortText, styleOf } from "../log/values.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { timeOf } from "../spacetime/time.js";
@@ -28,6 +30,8 @@ export function findPanel(app, acts) {
   const write = (/** @type {string} */ text) => acts.update(changed({ text, shown: SHOWN_FIRST }));
   const found = matches(timeline, find.text);
   const pattern = words.patterns.find(({ query }) => query === find.text);
+  // The explanations assume that the quorums of the two phases overlap.
+  const teaches = canMiss(timeline.quorums, timeline.members.length) ? undefined : pattern?.teaches;
   return html`
     <section class="find stack" aria-labelledby="find-title">
       <h2 id="find-title">${words.title}</h2>
@@ -54,7 +58,7 @@ export function findPanel(app, acts) {
           ${words.patterns.map(({ name, query }) => html`<option value=${query} .selected=${query === find.text}>${name}</option>`)}
         </select>
       </label>
-      ${pattern === undefined ? nothing : html`<p class="find-teaches">${pattern.teaches}</p>`}
+      ${teaches === undefined ? nothing : html`<p class="find-teaches">${reworded(timeline, teaches)}</p>`}
       <details .open=${find.form} @toggle=${(/** @type {Event} */ event) => acts.update(changed({ form: /** @type {HTMLDetailsElement} */ (event.target).open }))}>
         <summary>${words.form}</summary>
         <p class="small muted" id="find-how">${words.how}</p>

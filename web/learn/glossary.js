@@ -13,9 +13,11 @@ const ENTRIES = [...glossary, ...multiGlossary].filter(({ term }) => !UNMARKED.h
  * Return the terms that a new caption does not mark. Words such as "leader" and "applied" have their
  * glossary meaning only in Multi-Paxos.
  * @param {boolean} isMulti whether the caption is about Multi-Paxos
+ * @param {boolean} [hasSizes] whether its run has quorum sizes, for which a definition with majorities is wrong
  */
-export function skippedTerms(isMulti) {
-  return new Set(isMulti ? [] : multiGlossary.map(({ term }) => term));
+export function skippedTerms(isMulti, hasSizes = false) {
+  const untrue = hasSizes ? glossary.filter(({ meaning }) => meaning.includes("majorit")) : [];
+  return new Set([...(isMulti ? [] : multiGlossary), ...untrue].map(({ term }) => term));
 }
 
 /**

@@ -30,7 +30,7 @@ export function guide(app, acts) {
   // The answer moves the scene on, so it has its own caption.
   const [headline, caption] = splitHeadline(answered === undefined ? text.beats[here.beatNumber - 1] : (asked?.then ?? ""));
   // A term that occurs in both is marked in the body, where an underline is less intrusive.
-  const marked = skippedTerms(here.beat.slot !== undefined);
+  const marked = skippedIn(app, here);
   const hasClients = here.beat.operations || here.beat.lock !== undefined;
   const body = withDefinitions(caption, marked);
   return html`
@@ -56,6 +56,9 @@ export function guide(app, acts) {
     </section>
   `;
 }
+
+/** @param {App} app @param {Place} here */
+const skippedIn = (app, here) => skippedTerms(here.beat.slot !== undefined, Boolean(app.timeline?.quorums));
 
 /** Return the name of the open tour or lesson, or null if none is open. @param {App} app */
 export function guideTitle(app) {
@@ -127,7 +130,7 @@ function question(app, acts, here, asked) {
           ${mark === "right" ? html`<span class="muted small">${words.rightAnswer}</span>` : nothing}
           ${answer === index ? html`<span class="muted small">${words.chosenAnswer}</span>` : nothing}
         </button>
-        ${answer === undefined ? nothing : html`<p class="reason">${withTerms(asked.why[index], skippedTerms(here.beat.slot !== undefined))}</p>`}`;
+        ${answer === undefined ? nothing : html`<p class="reason">${withTerms(asked.why[index], skippedIn(app, here))}</p>`}`;
       })}
     </fieldset>
   `;
@@ -165,6 +168,7 @@ function opening(acts, here, text, challenge) {
   const { story } = /** @type {import("./scenes.js").Opening} */ (here.beat.open);
   return html`
     ${text.section === undefined ? nothing : html`<p class="small muted">${words.paper} ${text.section}</p>`}
+    ${text.source === undefined ? nothing : html`<p class="small muted">${text.source}</p>`}
     <div class="challenge">
       <p><strong>${words.challenge}:</strong> ${words.challenges[challenge].goal}</p>
       <p class="guide-ways">

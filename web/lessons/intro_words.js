@@ -17,6 +17,7 @@
  * @property {Asked} [question] for the step's beat that has a question
  * @property {Record<number, Asked>} [questions] for a step with several questions: each one, by its beat's number from 1
  * @property {string} [section] of "Paxos Made Simple"
+ * @property {string} [source] another paper, cited instead of a section
  */
 
 /** @type {Record<string, StepWords>} */

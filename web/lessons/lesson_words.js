@@ -257,4 +257,25 @@ export const lessons = {
     },
     section: "§2.4, Progress",
   },
+  flexible: {
+    title: "Flexible quorums",
+    insight: "Paxos needs overlap, not majorities: each phase 1 quorum must meet each phase 2 quorum.",
+    beats: [
+      "Here, phase 1 needs four acceptors, and phase 2 needs two. n1 has completed phase 1 and accepted apple, and its other Accepts are delayed. Now n3, n4 and n5 crash.",
+      "With two nodes down, no new ballot can succeed. n3 is back, and n2 proposes tea in another instance, but it gets three Promises and needs four. That is the price of the small phase 2 quorum.",
+      "Now phase 1 needs only three, and it can miss a chosen value. n1 and n2 have chosen apple. n5's Promises came from n3, n4 and n5, which reported nothing, so it sends Accept for pear.",
+      "Two values are chosen, although every node followed the rules. Among N acceptors, sizes P and A guarantee a shared acceptor only if P + A > N. With five, 4 and 2 are safe, but 3 and 2 are not.",
+    ],
+    question: {
+      ask: "The Accept reaches n2, and n2's reply reaches n1. What does n1 learn?",
+      answers: ["Nothing, until a third node accepts", "That apple is chosen", "Nothing, until four nodes are up"],
+      why: [
+        "Phase 2 needs only two acceptors here.",
+        "n1 and n2 are a phase 2 quorum.",
+        "Only phase 1 needs four, and n1 is past it.",
+      ],
+      then: "n1 learns that apple is chosen, with three nodes down. This is safe, because any four of the five acceptors include n1 or n2. So no higher ballot can complete phase 1 without a Promise that reports apple.",
+    },
+    source: "Howard, Malkhi and Spiegelman, “Flexible Paxos”",
+  },
 };

@@ -12,6 +12,9 @@ const ACCEPTORS_ONLY = { focus: FIVE, messages: [], timeouts: false };
 /** The two disjoint quorums of the variant `half-quorum`. @type {[string[], string[]]} */
 const HALVES = [["n1", "n2"], ["n3", "n4"]];
 
+/** The phase 2 quorum that chose apple, and the phase 1 quorum that misses it. @type {[string[], string[]]} */
+const DISJOINT = [["n1", "n2"], ["n3", "n4", "n5"]];
+
 /** @type {Step[]} */
 export const SINGLE_LESSONS = [
   {
@@ -273,6 +276,21 @@ export const SINGLE_LESSONS = [
         at: { point: "chosen" },
         open: { story: "crash-majority" },
       },
+    ],
+  },
+  {
+    id: "flexible",
+    beats: [
+      {
+        story: "flexible-quorums",
+        at: { event: "fault_applied", fault: "kill", nth: 3 },
+        focus: FIVE,
+        timeouts: false,
+        question: { answers: 3, right: 1, then: { at: { event: "value_learned", node: "n1" } } },
+      },
+      { story: "flexible-quorums", at: { event: "timeout_fired", node: "n2", timer: "patience" }, focus: FIVE },
+      { story: "disjoint-quorums", at: { event: "accept_sent", node: "n5" }, majorities: DISJOINT, ...ACCEPTORS_ONLY },
+      { story: "disjoint-quorums", at: { point: "chosen", nth: 2 }, open: { story: "disjoint-quorums" } },
     ],
   },
 ];

@@ -1,5 +1,6 @@
 // The text of the status line of a live run: who leads, whether a majority is connected, and what waits for the user.
 
+import { majority } from "../log/quorums.js";
 import { live } from "./words.js";
 
 const texts = live.status;
@@ -15,7 +16,7 @@ const texts = live.status;
 
 /** Describe a cluster in a few short sentences. @param {Cluster} cluster */
 export function describeCluster({ members, voters, cuts, leaders, heldCount }) {
-  const need = Math.floor(members.length / 2) + 1;
+  const need = majority(members.length);
   const reach = (/** @type {string} */ node) =>
     voters.filter((other) => !cuts.includes(`${node}>${other}`) && !cuts.includes(`${other}>${node}`)).length;
   const most = Math.max(0, ...voters.map(reach));

@@ -10,6 +10,7 @@ import { KINDS } from "./messages.js";
 import { Endings, States } from "./states.js";
 import { membersOf } from "./files.js";
 import { Names } from "./names.js";
+import { recordedSizes } from "./quorums.js";
 import { ValueColours } from "./values.js";
 
 /**
@@ -58,6 +59,9 @@ export class Core {
     /** Set if the events are the projection of a Multi-Paxos slot. @type {import("../multi/run.js").SlotView | null} */
     this.multi = null;
     /** @type {Line | null} */ this.run = null;
+    /** The quorum sizes of phase 1 and phase 2, or null for majorities. @type {number[] | null} */
+    this.quorums = null;
+    this.sharedCount = 0;
     this.given = meta?.instances ?? null;
     this.states = new States(membersOf(meta));
     /** @type {Map<number, string>} */ this.instanceNames = namesOf(this.given);
@@ -126,6 +130,7 @@ export class Core {
     this.count = count;
     this.#extendPoints();
     this.#extendChosen();
+    this.#findQuorums();
     this.colours.add(this.known.values);
     const changed = [];
     for (; this.lateCount < tables.late.count; this.lateCount += 1) {
@@ -158,6 +163,15 @@ export class Core {
       this.instances.length = this.points.length = this.chosen.length = this.pointCount = this.choiceCount = 0;
     }
     return run;
+  }
+
+  /** Keep the first valid quorum sizes of the log, as the reducer does. */
+  #findQuorums() {
+    const { count, columns } = this.tables.shared;
+    for (; this.quorums === null && this.sharedCount < count; this.sharedCount += 1) {
+      const line = this.lineAt(columns.at[this.sharedCount]);
+      if (line !== undefined) this.quorums = recordedSizes(line);
+    }
   }
 
   #extendPoints() {

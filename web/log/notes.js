@@ -5,7 +5,7 @@
 /** @import {Draft} from "./draft.js" */
 
 import { ENDS, OPEN, codesOf } from "./columns.js";
-import { quorum } from "./updates.js";
+import { quorum } from "./quorums.js";
 import { SHAPE } from "./draft.js";
 import { NO_BALLOT } from "./lines.js";
 
@@ -100,7 +100,7 @@ export class Notes {
     const notes = this.#touch(instance, ballot, at);
     const before = notes.heard.length;
     notes.heard = line.have ?? (notes.heard.includes(source) ? notes.heard : [...notes.heard, source]);
-    const need = line.quorum ?? quorum(this.draft.world);
+    const need = line.quorum ?? quorum(this.draft.world, 1);
     if (before < need && notes.heard.length >= need) this.draft.point(at, "quorum", instance);
   }
 
@@ -196,7 +196,7 @@ export class Notes {
       tallies.push(tally);
     }
     tally.acceptors.push(node);
-    if (tally.acceptors.length < quorum(this.draft.world) || notes.chosen.includes(value)) return;
+    if (tally.acceptors.length < quorum(this.draft.world, 2) || notes.chosen.includes(value)) return;
     notes.chosen.push(value);
     this.draft.tables.chosen.push({ instance: notes.instance, ballot: code, value, quorum: this.draft.quorumOf(tally.acceptors), at });
     this.draft.point(at, notes.chosen.length === 1 ? "chosen" : "violation", notes.instance);
@@ -220,10 +220,11 @@ export class Notes {
   /** @param {BallotNotes} notes @param {number} at */
   #seeBallot({ span, heard, refused, tallies }, at) {
     const columns = this.draft.tables.ballots.columns;
-    const need = quorum(this.draft.world);
+    const [promises, accepts] = [quorum(this.draft.world, 1), quorum(this.draft.world, 2)];
     columns.to[span] = at;
-    if (columns.quorumAt[span] < 0 && heard.length >= need) columns.quorumAt[span] = at;
-    if (tallies.some((tally) => tally.acceptors.length >= need)) columns.end[span] = END.chosen;
+    if (columns.quorumAt[span] < 0 && heard.length >= promises) columns.quorumAt[span] = at;
+    const need = columns.quorumAt[span] < 0 ? promises : accepts;
+    if (tallies.some((tally) => tally.acceptors.length >= accepts)) columns.end[span] = END.chosen;
     else if (this.draft.members.length - refused.size < need) columns.end[span] = END.refused;
   }
 

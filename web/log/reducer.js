@@ -6,8 +6,8 @@
 // them together.
 //
 // The state is a global view of the cluster as the log shows it, not the knowledge of any one node.
-// As defined in docs/reference/log-format.md, a value is *chosen* once a majority has accepted it
-// at one ballot. An acceptance counts when it is on disk or when the reply is sent, whichever comes
+// As defined in docs/reference/log-format.md, a value is *chosen* once a phase 2 quorum has accepted
+// it at one ballot. An acceptance counts when it is on disk or when the reply is sent, whichever comes
 // first.
 //
 // updates.js has the helpers that update a state, and partitions.js computes which links are cut.
@@ -15,13 +15,14 @@
 /** @import {Line, Message, NodeView, Proposal, State} from "./types.d.ts" */
 
 import {
-  BLANK, acceptorOf, added, ballotOf, instanceOf, quorum, turned, withAcceptor, withBallot, withInstance, withMembers, withNode, without,
+  BLANK, acceptorOf, added, ballotOf, instanceOf, turned, withAcceptor, withBallot, withInstance, withMembers, withNode, withSizes, without,
 } from "./updates.js";
 import { NO_BALLOT, ORCHESTRATOR, lineId, sameValue } from "./lines.js";
 import { REPLIES } from "./messages.js";
 import { PARTITION_FAULTS, lastFault, withCuts } from "./partitions.js";
+import { quorum } from "./quorums.js";
 
-export { empty, instanceOf, quorum } from "./updates.js";
+export { empty, instanceOf } from "./updates.js";
 
 /** Faults that end a process. */
 const CRASHES = new Set(["kill", "stop", "power_loss"]);
@@ -45,13 +46,13 @@ export function fold(state, line) {
 /** @type {Record<string, (state: State, line: Line, id: string) => State>} */
 const HANDLERS = {
   run_started: (state, line) => ({
-    ...withMembers(state, line.members),
+    ...withSizes(withMembers(state, line.members), line),
     run: { run: line.run, scenario: line.scenario, title: line.title, world: line.world },
   }),
 
   node_started(state, line, id) {
     const again = line.incarnation > 1;
-    let next = lostWithProcess(withMembers(state, line.members), line.node);
+    let next = lostWithProcess(withSizes(withMembers(state, line.members), line), line.node);
     next = withNode(next, line.node, { status: "up", incarnation: line.incarnation, ended_by: null, gate: [] });
     // Undelivered messages of the node's earlier incarnations are lost, because their connections
     // are closed.
@@ -242,7 +243,7 @@ function heardReply(state, line) {
   if (line.event === "promise_received") {
     const { promises_heard } = ballotOf(state, instance, ballot);
     const have = line.have ?? added(promises_heard, source);
-    const need = line.quorum ?? quorum(state);
+    const need = line.quorum ?? quorum(state, 1);
     const next = withBallot(state, instance, ballot, { promises_heard: have });
     const complete = promises_heard.length < need && have.length >= need;
     return complete ? turned(next, lineId(line), "quorum", instance) : next;
@@ -317,7 +318,7 @@ function accepted(state, instance, node, pair, id) {
     accepted: found === undefined ? [...tallies, tally] : tallies.map((one) => (one === found ? tally : one)),
   });
   const { chosen } = instanceOf(next, instance);
-  if (tally.acceptors.length < quorum(state) || chosen.some((one) => sameValue(one.value, value))) return next;
+  if (tally.acceptors.length < quorum(state, 2) || chosen.some((one) => sameValue(one.value, value))) return next;
   const choice = { ballot, value, acceptors: tally.acceptors, line: id };
   const kind = chosen.length === 0 ? "chosen" : "violation";
   return turned(withInstance(next, instance, { chosen: [...chosen, choice] }), id, kind, Number(instance));

@@ -66,6 +66,7 @@ export class Timeline {
     this.groundless = new Set((results.verdict?.violations ?? []).filter(({ request }) => request !== null).map(({ at }) => at));
     this.points = judgedPoints(core.points, results, this.groundless);
     this.members = core.known.members;
+    this.quorums = core.quorums;
     /** One lane per node, sorted by number. The order never changes, so that nodes are easy to follow. */
     this.lanes = [...[...this.members].sort(compareNodes), ...core.known.nodes.filter((node) => node.startsWith("g")).sort(compareNodes)];
     /** The instances of this run, in ascending order. */

@@ -162,6 +162,8 @@ export interface State {
   last: string | null;
   run: { run: string; scenario: string; title: string; world: string } | null;
   members: string[];
+  /** The quorum sizes of phase 1 and phase 2, unless the run uses majorities. */
+  quorums?: number[];
   nodes: Record<string, NodeView>;
   instances: Record<string, InstanceView>;
   messages: Message[];

@@ -1,9 +1,10 @@
 // Helpers that read and update the reducer's immutable state. An update returns a new state that
 // shares all unchanged parts with the old one. See reducer.js.
 
-/** @import {AcceptorView, BallotView, InstanceView, Memory, NodeView, State} from "./types.d.ts" */
+/** @import {AcceptorView, BallotView, InstanceView, Line, Memory, NodeView, State} from "./types.d.ts" */
 
 import { NO_BALLOT, compareNodes } from "./lines.js";
+import { recordedSizes } from "./quorums.js";
 
 /** @type {Memory} */
 export const BLANK = { promised: NO_BALLOT, accepted: null };
@@ -34,14 +35,6 @@ export function empty(members = []) {
   return withMembers(state, members);
 }
 
-/**
- * Return the number of acceptors in a quorum.
- * @param {State} state
- */
-export function quorum(state) {
-  return Math.floor(state.members.length / 2) + 1;
-}
-
 /** @param {State} state @param {string[]} members @returns {State} */
 export function withMembers(state, members) {
   const missing = members.filter((node) => !state.members.includes(node));
@@ -49,6 +42,15 @@ export function withMembers(state, members) {
   const all = [...state.members, ...missing].sort(compareNodes);
   const nodes = Object.fromEntries(all.map((node) => [node, state.nodes[node] ?? UNSEEN]));
   return { ...state, members: all, nodes: { ...state.nodes, ...nodes } };
+}
+
+/**
+ * Keep the first valid quorum sizes of the log. With majorities, the state has no such key.
+ * @param {State} state @param {Line} line @returns {State}
+ */
+export function withSizes(state, line) {
+  const quorums = state.quorums ?? recordedSizes(line);
+  return quorums === null ? state : { ...state, quorums };
 }
 
 /** @param {State} state @param {string} node @param {Partial<NodeView>} change @returns {State} */

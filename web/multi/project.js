@@ -10,6 +10,7 @@
 /** @import {Learned, Line, Memory, Proposal, Value} from "../log/types.d.ts" */
 
 import { NO_BALLOT, compareBallots, compareNodes, equal, lineId, sameValue } from "../log/lines.js";
+import { majority } from "../log/quorums.js";
 import { CLUSTER_EVENTS } from "./log.js";
 import { epochOf, instanceOfSlot } from "../log/slots.js";
 
@@ -47,7 +48,7 @@ class Projection {
     this.slot = slot;
     this.instance = instanceOfSlot(slot);
     this.name = name;
-    this.quorum = Math.floor((lines.find(({ members }) => members !== undefined)?.members.length ?? 0) / 2) + 1;
+    this.quorum = majority(lines.find(({ members }) => members !== undefined)?.members.length ?? 0);
     const own = lines.filter((line) => line.slot === slot);
     /**
      * The lowest ballot with an Accept in this slot. Phase 1 of a lower ballot has no effect here.

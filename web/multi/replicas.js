@@ -6,6 +6,7 @@
 
 import { NO_BALLOT } from "../log/lines.js";
 import { countWhile } from "../log/lists.js";
+import { majority } from "../log/quorums.js";
 import { batchIndex } from "./batches.js";
 import { epochOf } from "../log/slots.js";
 
@@ -84,7 +85,7 @@ export class Replicas {
     switch (event) {
       case "run_started":
       case "node_started":
-        this.quorum = Math.floor(line.members.length / 2) + 1;
+        this.quorum = majority(line.members.length);
         if (event === "node_started") this.#started(line, at);
         break;
       case "multi_recovered":

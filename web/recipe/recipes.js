@@ -3,6 +3,8 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Recipe} from "../state/sandbox.js" */
 
+import { majority } from "../log/quorums.js";
+
 /** The network conditions, as commands at the start of the run. @type {Record<string, any[]>} */
 const CONDITIONS = {
   calm: [],
@@ -23,16 +25,25 @@ export function recipe(part) {
 /** Three nodes leave the most room for the replicated log. @param {Record<string, string>} form */
 export const usualSize = (form) => (form.protocol === "multi" ? 3 : 5);
 
+/** The form's fields for the quorum sizes of phase 1 and phase 2. An empty field stands for a majority. */
+export const QUORUM_FIELDS = ["phase-1", "phase-2"];
+
+/** Only correct single-decree Paxos takes quorum sizes. @param {Record<string, string>} form */
+export const takesQuorums = (form) => form.protocol !== "multi" && !form.variant;
+
 /** @param {Record<string, string>} form @returns {Recipe} */
 export function recipeOfForm(form) {
   const seed = Math.min(Math.max(Number.parseInt(form.seed ?? "7", 10) || 0, 0), SEED_MOST);
   const manual = form.manual === "yes";
   const conditions = manual ? [] : (CONDITIONS[form.conditions ?? "calm"] ?? []);
   const isMulti = form.protocol === "multi";
+  const nodes = SIZES.includes(Number(form.nodes)) ? Number(form.nodes) : usualSize(form);
+  const hasSizes = takesQuorums(form) && QUORUM_FIELDS.some((name) => form[name]);
   return recipe({
     ...(isMulti ? { protocol: "multi" } : {}),
+    ...(hasSizes ? { quorums: QUORUM_FIELDS.map((name) => Number(form[name] || majority(nodes))) } : {}),
     seed,
-    nodes: SIZES.includes(Number(form.nodes)) ? Number(form.nodes) : usualSize(form),
+    nodes,
     variant: form.variant ? form.variant : null,
     manual,
     settings: !isMulti && form.scheme && form.scheme !== "rounds" ? { number_scheme: form.scheme } : {},

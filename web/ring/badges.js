@@ -6,7 +6,8 @@
 /** @import {Space} from "./space.js" */
 /** @import {Timer} from "./timers.js" */
 
-import { instanceOf, quorum } from "../log/reducer.js";
+import { quorum } from "../log/quorums.js";
+import { instanceOf } from "../log/reducer.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { distance, gapTo, towards } from "./geometry.js";
 import { drawLeader, valueIn } from "./labels.js";
@@ -46,7 +47,11 @@ export function badgesOf(timeline, cursor, state, instance, geo) {
     const heard = (sentAccept ? accepts_heard : promises_heard).length;
     // The state counts replies by ballot, but a broken proposer may reuse a ballot after a restart.
     const forgotten = heard > 0 && noReplySinceRestart(timeline, cursor, instance, node, kind);
-    const replies = { text: texts.replies(kind, ballot), have: forgotten ? 0 : heard, need: quorum(state) };
+    const replies = {
+      text: texts.replies(kind, ballot),
+      have: forgotten ? 0 : heard,
+      need: quorum(state, sentAccept ? 2 : 1),
+    };
     const isWaiting = phase === "preparing" || phase === "accepting";
     return [
       {

@@ -8,6 +8,8 @@
 
 import { sceneOf } from "../state/learn.js";
 import { NO_BALLOT, isOfKind } from "../log/lines.js";
+import { quorum } from "../log/quorums.js";
+import { reworded } from "../log/quorum_wording.js";
 import { route } from "./geometry.js";
 import { messageRows, valueIn } from "./labels.js";
 import { violationAt, provedBy } from "./proofs.js";
@@ -43,7 +45,7 @@ export function evidenceOf(app, geo) {
       pin,
       rows: [
         ...title,
-        { text: texts.group(nodes, nodes.length > timeline.members.length / 2), minor: title.length > 0 },
+        { text: reworded(timeline, texts.group(nodes, nodes.length >= quorum(timeline, 2))), minor: title.length > 0 },
       ],
     };
   };

@@ -11,7 +11,9 @@
 
 import { NO_BALLOT, sameValue } from "../log/lines.js";
 import { show } from "../log/narration.js";
-import { instanceOf, quorum } from "../log/reducer.js";
+import { captionFor } from "../log/quorum_wording.js";
+import { quorum } from "../log/quorums.js";
+import { instanceOf } from "../log/reducer.js";
 import { pointsUpTo, stateAt } from "../log/timeline.js";
 import { FLIGHT_MS, paceOf } from "./pace.js";
 import { proposersOf } from "./proposers.js";
@@ -244,9 +246,10 @@ function makeCaption(app, turn) {
   // A sandbox or a live cluster is idle until the user gives a command.
   if (turn.at < 0) facts.idle = (app.mode === "sandbox" || app.mode === "live") && turnsOf(app).length === 1;
   const { kinds, numbers } = timeline.catalogue.turns;
-  const choice = kinds[turn.kind].find(({ when = {} }) =>
+  const entry = kinds[turn.kind].find(({ when = {} }) =>
     Object.entries(when).every(([name, want]) => (want === "*" ? facts[name] != null : facts[name] === want)),
   );
+  const choice = captionFor(timeline, turn.kind, entry);
   const parts = (/** @type {string | undefined} */ text) => (text === undefined ? [] : filled(text, facts, numbers));
   const label = turn.kind === "step" ? [] : parts(choice?.label);
   return {
@@ -298,7 +301,8 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
     count: nodes.length,
     several: nodes.length > 1,
     all: state.members.length,
-    need: quorum(state),
+    flexible: timeline.quorums !== null,
+    need: quorum(state, line.phase === "accepting" ? 2 : 1),
     witnessed: timeline.witnessed && !timeline.multi,
   };
   const view = instanceOf(state, instance);

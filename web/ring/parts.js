@@ -12,7 +12,7 @@ const MAX_VALUE_CHARS = 24;
 
 /** Render a caption, with its glossary terms marked. @param {Timeline} timeline @param {Part[]} parts */
 export function styledParts(timeline, parts) {
-  const marked = skippedTerms(timeline.multi !== null);
+  const marked = skippedTerms(timeline.multi !== null, timeline.quorums !== null);
   return parts.map((part) =>
     typeof part === "string"
       ? withTerms(part, marked)

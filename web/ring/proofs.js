@@ -44,7 +44,7 @@ function twoChoices(timeline, violation) {
   const ballot = compareBallots(first.ballot, second.ballot) > 0 ? first.ballot : second.ballot;
   // If the proposer followed its rule, the fault is an acceptor's or a disk's.
   const cause = earlier.find(({ request, at }) => request !== null && timeline.line(at).ballot === ballot) ?? earlier[0];
-  const choices = [first, second].map((choice) => ({ at: choice.at, choice, text: texts.choice(shortText(choice.value), choice.acceptors.toSorted(compareNodes), choice.ballot) }));
+  const choices = [first, second].map((choice) => ({ at: choice.at, choice, text: texts.choice(shortText(choice.value), choice.acceptors.toSorted(compareNodes), choice.ballot, timeline.quorums !== null) }));
   return [...choices, ...(cause === undefined || cause.at === first.at ? [] : [{ at: cause.at }])].sort((one, other) => one.at - other.at);
 }
 

@@ -104,9 +104,9 @@ export const ring = {
   inBoth: "in both",
   /** @param {string} value @param {string} ballot */
   chosenAt: (value, ballot) => `${value} chosen at ${ballot}`,
-  /** @param {string} value @param {string[]} acceptors @param {string} ballot */
-  choice: (value, acceptors, ballot) =>
-    `${value} is chosen: the majority ${list(acceptors)} accepted it at ballot ${ballot}.`,
+  /** @param {string} value @param {string[]} acceptors @param {string} ballot @param {boolean} hasSizes */
+  choice: (value, acceptors, ballot, hasSizes) =>
+    `${value} is chosen: the ${hasSizes ? "phase 2 quorum" : "majority"} ${list(acceptors)} accepted it at ballot ${ballot}.`,
   wrongAccept: "unjustified Accept",
   received: "received",
   sentAgain: "sent again",

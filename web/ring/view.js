@@ -7,6 +7,7 @@
 /** @import {Turn} from "./key_moments.js" */
 
 import { narrate } from "../log/narration.js";
+import { overlapWarning, sizesText } from "../log/quorum_wording.js";
 import { slotExit } from "../state/app.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
@@ -47,7 +48,7 @@ export function stage(app, act, { picker, grid, gridPlace, clients, headline, as
         ${controls}
       </div>
       ${gridPlace === "below" && grid !== nothing ? html`<div class="below-ring">${grid}</div>` : nothing}
-      <div class="says">${aside === nothing ? challenge : nothing}${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
+      <div class="says">${aside === nothing ? challenge : nothing}${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${quorumSizes(app.timeline)}${beside}</div></div>
       <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
     </section>
   `;
@@ -58,6 +59,16 @@ function guessed(timeline) {
   // The verdict of a later part of a Multi-Paxos run is partial too, but all its events come from the nodes.
   if (!timeline?.witnessed || timeline.multi) return nothing;
   return html`<p class="guessed muted small">${words.fromTheWire(timeline.members.filter((node) => timeline.witnessedAs(node) === "played"))}</p>`;
+}
+
+/** Show a run's quorum sizes, unless it uses majorities. @param {Timeline | null} timeline */
+function quorumSizes(timeline) {
+  if (!timeline?.quorums) return nothing;
+  const warning = overlapWarning(timeline.quorums, timeline.members.length);
+  return html`<p class="small" data-quorums=${timeline.quorums.join(",")}>
+    <strong>${words.quorumSizes}:</strong> ${sizesText(timeline)}.
+    ${warning === "" ? nothing : html`<span class="bad" data-warning>${warning}</span>`}
+  </p>`;
 }
 
 /** Enter clicks the focused element of the ring. Space is left for play and pause. @param {KeyboardEvent} event */

@@ -28,6 +28,7 @@ export const BOUNDS = [
 export function exploration(app, act) {
   const { whatif, busy, engine, form } = app.sandbox;
   if (app.timeline?.multi) return html`<p class="small muted">${app.timeline.multi.words.noExploring}</p>`;
+  if (app.timeline?.quorums) return html`<p class="small muted" data-refused="explore">${prose(texts.noExploringSizes)}</p>`;
   if (engine === "missing") return nothing;
   const exploring = busy === texts.exploring;
   return html`

@@ -3,12 +3,13 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Recipe} from "../state/sandbox.js" */
 
+import { overlapWarning } from "../log/quorum_wording.js";
 import { typed } from "../utils/field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../utils/prose.js";
 import { words } from "../words.js";
 import { eventCount } from "../recipe/positions.js";
-import { CONDITION_NAMES, SIZES, recipeOfForm, usualSize } from "../recipe/recipes.js";
+import { CONDITION_NAMES, QUORUM_FIELDS, SIZES, recipeOfForm, takesQuorums, usualSize } from "../recipe/recipes.js";
 import { currentBranch } from "../state/sandbox.js";
 import { sandbox as texts } from "./words.js";
 
@@ -114,9 +115,31 @@ function form(app, act) {
       ${filled.manual === "yes" ? nothing : select("conditions", texts.conditions, "calm", CONDITION_NAMES.map((name) => [name, /** @type {any} */ (texts.conditionNames)[name]]))}
       ${filled.protocol === "multi" ? nothing : select("scheme", texts.scheme, "rounds", Object.entries(texts.schemes))}
       ${select("variant", texts.variant, "", [["", texts.correct], ...variantOptions(app, filled.protocol ?? "single")])}
-      <button class="primary" data-action="make-run">${texts.make}</button> ${chosenVariant(app)}
+      ${takesQuorums(filled) ? quorumFields(filled, act) : nothing}
+      <button class="primary" data-action="make-run">${texts.make}</button> ${chosenVariant(app)} ${quorumNote(filled)}
     </form>
   `;
+}
+
+/** The browser does not submit a size outside `min` and `max`. @param {Record<string, string>} filled @param {SandboxActs} act */
+function quorumFields(filled, act) {
+  const { nodes } = recipeOfForm(filled);
+  return QUORUM_FIELDS.map(
+    (name, index) => html`<span class="field">
+      <label class="muted" for="new-${name}">${texts.quorum(index + 1)}</label>
+      <input id="new-${name}" class="quorum-size" type="number" min="1" max=${nodes} placeholder=${texts.usualQuorum}
+        .value=${filled[name] ?? ""} @input=${(/** @type {Event} */ event) => act.fill(name, typed(event))} />
+    </span>`,
+  );
+}
+
+/** Say why the form's quorum sizes are invalid or unsafe. @param {Record<string, string>} filled */
+function quorumNote(filled) {
+  const { nodes, quorums } = recipeOfForm(filled);
+  const wrong = quorums?.find((size) => !Number.isInteger(size) || size < 1 || size > nodes);
+  const note = wrong === undefined ? overlapWarning(quorums, nodes) : texts.badQuorum(wrong, nodes);
+  if (note === "") return nothing;
+  return html`<p class="small bad quorum-note" role="alert" data-note=${wrong === undefined ? "unsafe" : "invalid"}>${note}</p>`;
 }
 
 /**

@@ -35,6 +35,11 @@ export const sandbox = {
   make: "Run it",
   seed: "Seed",
   nodes: "Nodes",
+  /** @param {number} phase */
+  quorum: (phase) => `Phase ${phase} quorum`,
+  usualQuorum: "majority",
+  /** @param {number} size @param {number} nodes */
+  badQuorum: (size, nodes) => `A quorum size must be a whole number from 1 to ${nodes}, the number of nodes, not ${size}.`,
   scheme: "Ballots",
   schemes: { rounds: "round and node", interleaved: "interleaved", ranges: "one range per node" },
   protocol: "Protocol",
@@ -108,6 +113,7 @@ export const sandbox = {
   recordedHow: "The sandbox cannot reproduce this run, because it has no recipe.",
   recordedAsk: "This command runs the model checker from the current event:",
   explore: "Explore from here",
+  noExploringSizes: "“Explore from here” is not available for a run with its own quorum sizes. To check the sizes, run `paxos-lab explore` with `--quorums`.",
   /** @param {number} at */
   exploreNow: (at) => `Explore from event ${at.toLocaleString("en")}`,
   exploreHow: "The model checker tries every interleaving of messages that can follow this event, within these bounds.",

@@ -8,6 +8,7 @@ import { standingOf } from "../log/verdict.js";
 import { NO_BALLOT, equal, lineId } from "../log/lines.js";
 import { bundled, narrate } from "../log/narration.js";
 import { instanceOf } from "../log/reducer.js";
+import { sizesText } from "../log/quorum_wording.js";
 import { restOf, stateAt } from "../log/timeline.js";
 import { shortText, styleOf } from "../log/values.js";
 import { asJudged } from "../log/verdict.js";
@@ -91,6 +92,7 @@ function facts({ name, timeline, cursor, meta }) {
     ["seed", meta?.seed],
     ["variant", meta?.variant],
     ["members", base.joined(timeline.members)],
+    ["quorums", sizesText(timeline)],
     ["slot", timeline.multi?.name],
     ["events", count.toLocaleString("en")],
     ["lasted", base.ms(timeline.ms[restOf(timeline)])],

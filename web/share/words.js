@@ -91,6 +91,7 @@ export const shareWords = {
     seed: "Seed",
     variant: "Variant",
     members: "Members",
+    quorums: "Quorums",
     events: "Events",
     slot: "Shown slot",
     lasted: "Duration",

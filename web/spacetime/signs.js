@@ -1,5 +1,6 @@
 // The signs of lanes, key moments and quorum meters, for inline use and for the legend.
 
+import { reworded } from "../log/quorum_wording.js";
 import { STROKES } from "./arrows.js";
 import { TURN_SIGNS, pathOf } from "./points.js";
 import { html, svg } from "../vendor/lit-html/lit-html.js";
@@ -20,13 +21,13 @@ export function voter(node, standing) {
   return html`<span class="voter" data-standing=${standing}>${node}</span>`;
 }
 
-/** The legend. Each sign is drawn as it is in the views. */
-export function legend() {
+/** The legend. Each sign is drawn as it is in the views. @param {import("../log/timeline.js").Timeline | null} timeline */
+export function legend(timeline) {
   const point = (/** @type {string} */ kind) =>
     TURN_SIGNS[kind].parts.map((part) => svg`<path class=${kind === "violation" ? "bad" : part.filled ? "" : "stroke"} d=${pathOf(part, 17, 8)} />`);
   return [
-    signList(words.legend, SIGNS.map(([name, picture]) => [picture, words.signs[name]])),
-    signList(words.legendOfStrip, Object.keys(TURN_SIGNS).map((kind) => [point(kind), words.points[kind]])),
+    signList(words.legend, SIGNS.map(([name, picture]) => [picture, reworded(timeline, words.signs[name])])),
+    signList(words.legendOfStrip, Object.keys(TURN_SIGNS).map((kind) => [point(kind), reworded(timeline, words.points[kind])])),
     signList(words.legendZoomedOut, ZOOMED_OUT.map(([name, picture]) => [picture, words.signs[name]])),
     html`<h3>${words.legendOfMeters}</h3>
       <ul class="legend plain columns small" aria-label=${words.legendOfMeters}>

@@ -17,6 +17,7 @@ import { LABEL_FONT, cross, label, mark, square } from "./shapes.js";
 import { proofs, violationBands, violationNames, violationsShown } from "./violations.js";
 import { partitions } from "./partitions.js";
 import { shortText, styleOf } from "../log/values.js";
+import { reworded } from "../log/quorum_wording.js";
 import { words } from "../words.js";
 
 /**
@@ -376,7 +377,7 @@ function caption(timeline, at) {
     case "learn":
       return text();
     case "stuck":
-      return words.stuck;
+      return reworded(timeline, words.stuck);
     default:
       return "";
   }

@@ -42,16 +42,16 @@ export function challengeOf(id) {
 }
 
 /** Whether a new run offers the first challenge. @param {Recipe} recipe */
-export function offersFirstChallenge({ scenario, commands, variant, manual, protocol }) {
+export function offersFirstChallenge({ scenario, commands, variant, manual, protocol, quorums }) {
   const isEmpty = protocol !== "multi" && scenario === null && commands.length === 0 && variant === null && !manual;
-  return isEmpty && kept("localStorage", FIRST_CLOSED_KEY) === null;
+  return isEmpty && !quorums && kept("localStorage", FIRST_CLOSED_KEY) === null;
 }
 
 /** Do not offer the first challenge again in this browser. */
 export const rememberFirstClosed = () => keep("localStorage", FIRST_CLOSED_KEY, "closed");
 
 /** The recipe fields that, with the commands, determine how a run starts. */
-const BEGINNING = /** @type {const} */ (["seed", "nodes", "protocol", "variant", "manual", "scenario", "settings"]);
+const BEGINNING = /** @type {const} */ (["seed", "nodes", "protocol", "quorums", "variant", "manual", "scenario", "settings"]);
 
 /**
  * Return the challenge of the current sandbox run; undefined if there is none or the user hid it.

@@ -13,6 +13,7 @@ import { eventCount, positionOf } from "../recipe/positions.js";
  * @property {number} seed
  * @property {number} nodes
  * @property {"single" | "multi"} [protocol] by default that of the scenario, or else single
+ * @property {number[]} [quorums] the sizes of phase 1 and phase 2; by default those of the scenario, or else majorities
  * @property {string | null} variant
  * @property {boolean} manual
  * @property {string | null} scenario

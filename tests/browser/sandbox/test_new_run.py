@@ -1,17 +1,21 @@
 """Starting a new sandbox run, and changing its settings."""
 
+import yaml
 from playwright.sync_api import Page, expect
 
-from tests.support.web.page import action
+from paxos._quorums import overlap_warning
+from tests.support.web.page import action, choose
 from tests.support.web.sandbox import (
     branches,
     do,
     done,
+    link_of,
     open_recipe,
     place,
     propose,
     recipe,
     select,
+    unpacked,
     wish,
 )
 
@@ -95,3 +99,31 @@ class TestNewRun:
         expect(page.locator(".event-rows")).to_contain_text("takes new settings")
         do(page, "Settings…")
         expect(page.get_by_label("Phase timeout")).to_have_value("")
+
+
+def test_form_sets_quorum_sizes_that_the_link_and_the_export_keep(sandbox):
+    page = open_recipe(sandbox, recipe(seed=41))
+    action(page, "new-run").click()
+    page.locator("#new-nodes").select_option("5")
+    first, second = page.locator("#new-phase-1"), page.locator("#new-phase-2")
+    first.fill("6")
+    action(page, "make-run").click()
+    expect(page.locator("[data-note=invalid]")).to_be_visible()
+    first.fill("4")
+    second.fill("2")
+    expect(page.locator("[data-note]")).to_have_count(0)
+    first.fill("3")
+    expect(page.locator("[data-note=unsafe]")).to_have_text(overlap_warning((3, 2), 5))
+    page.locator("#new-protocol").select_option("multi")
+    expect(first).to_have_count(0)
+    page.locator("#new-protocol").select_option("single")
+    action(page, "make-run").click()
+
+    expect(page.locator('[data-quorums="3,2"] [data-warning]')).to_be_visible()
+    expect(page.locator("[data-refused=explore]")).to_be_visible()
+    expect(page.locator("main")).not_to_contain_text("majorit", ignore_case=True)
+    assert unpacked(link_of(page))["quorums"] == [3, 2]
+    choose(page, "Export")
+    with page.expect_download() as download:
+        page.locator("[aria-describedby=share-scenario]").click()
+    assert yaml.safe_load(download.value.path().read_text())["quorums"] == [3, 2]

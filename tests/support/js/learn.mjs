@@ -43,6 +43,7 @@ const describeLesson = ({ id, beats }, all) => ({
   id,
   title: all[id]?.title,
   section: all[id]?.section,
+  source: all[id]?.source,
   insight: all[id]?.insight,
   challenge: words.challenges[id]?.goal,
   beats: beats.length,

@@ -40,8 +40,9 @@ EXHIBITS = (
     "schemes",
     "retries",
     "degradation",
+    "flexible",
 )
-"""One for each insight, in the order of docs/reference/scenario-format.md."""
+"""One for each insight, in the order of docs/reference/scenario-format.md, and flexible quorums."""
 
 
 STORIES = (
@@ -54,7 +55,9 @@ STORIES = (
     "crash-majority--never-retries",
     "crash-minority",
     "crash-proposer",
+    "disjoint-quorums",
     "duel",
+    "flexible-quorums",
     "intro",
     "intro--ignore-accepted",
     "late-proposer",

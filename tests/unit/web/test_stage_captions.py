@@ -14,6 +14,8 @@ from tests.support.web.nodejs import ask_node
 LONGEST = 90
 """Of a sentence from the catalogue, in letters; it is read from the last row."""
 NUMBERS: Final = CATALOGUE["turns"]["numbers"]
+SIZED: Final = ("flexible-quorums", "disjoint-quorums")
+"""The stories with quorum sizes. Both need two acceptors in phase 2."""
 
 
 @pytest.fixture(scope="module")
@@ -77,10 +79,18 @@ def test_chosen_caption_counts_only_one_ballot(stories: list[dict[str, Any]]) ->
     turns = all_turns(stories, "chosen")
     for name, turn in turns:
         node_count = said_number(turn["text"].partition(" of ")[2])
-        assert said_number(turn["text"]) == node_count // 2 + 1, (name, turn)
+        needed_count = 2 if name in SIZED else node_count // 2 + 1
+        assert said_number(turn["text"]) == needed_count, (name, turn)
         if " say " not in turn["text"]:
             assert said_number(turn["text"]) <= turn["disks"], (name, turn)
     assert any(said_number(turn["text"]) < turn["disks"] for _, turn in turns)
+
+
+def test_captions_of_a_run_with_sizes_use_them(stories: list[dict[str, Any]]) -> None:
+    turns = [turn for name, turn in all_turns(stories) if name in SIZED]
+    assert [turn for turn in turns if "majorit" in str(turn).lower()] == []
+    (stuck,) = (turn for turn in turns if turn["kind"] == "stuck")
+    assert "needs four" in stuck["text"]
 
 
 def test_as_many_have_promised_as_the_sentence_says(stories: list[dict[str, Any]]) -> None:

@@ -5,7 +5,8 @@
 /** @import {Line} from "../../log/types.d.ts" */
 
 import { sameValue } from "../../log/lines.js";
-import { instanceOf, quorum } from "../../log/reducer.js";
+import { majority } from "../../log/quorums.js";
+import { instanceOf } from "../../log/reducer.js";
 import { stateAt } from "../../log/timeline.js";
 import { eventsOfKind } from "../../recipe/positions.js";
 
@@ -71,7 +72,7 @@ export const adoptedFromLastOf = (acceptors) => (/** @type {Timeline} */ timelin
 /** A request fails because its proposer has no ballot left, although a majority is up. @type {Goal} */
 export function ballotsRunOut(timeline) {
   const blocked = eventsOfKind(timeline, "propose_answered").filter(({ line }) => line.reason?.includes("blocked by"));
-  return blocked.find(({ at }) => nodesUp(timeline, at).length >= quorum(stateAt(timeline, at)))?.at ?? -1;
+  return blocked.find(({ at }) => nodesUp(timeline, at).length >= majority(timeline.members.length))?.at ?? -1;
 }
 
 /** Two proposers each give up two ballots because of Nacks, before any value is chosen. @type {Goal} */
@@ -90,7 +91,7 @@ export function bothPreemptedTwice(timeline) {
 export function chosenAfterOutage(timeline) {
   const [first] = timeline.chosen;
   if (first === undefined) return -1;
-  const needed = quorum(stateAt(timeline, first.at));
+  const needed = majority(timeline.members.length);
   const hasTimedOut = eventsOfKind(timeline, "timeout_fired").some(
     ({ line, at }) => line.timer === "patience" && at < first.at && nodesUp(timeline, at).length < needed,
   );

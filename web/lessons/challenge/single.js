@@ -167,4 +167,13 @@ export const SINGLE_CHALLENGES = {
     goal: goals.chosenAfterOutage,
     solution: [{ kill: "n3" }, { kill: "n4" }, { kill: "n5" }, proposeStep("n1", "apple"), { start: "n3" }],
   },
+  flexible: {
+    recipe: recipe({
+      quorums: [3, 2],
+      settings: NO_TIMEOUTS,
+      commands: atStart(HOLD_LEARNS, { hold: { name: "far", from: "n1", to: ["n3", "n4", "n5"], kinds: "accept" } }),
+    }),
+    goal: goals.twoValuesChosen,
+    solution: [proposeStep("n1", "apple"), TWO_AND_THREE, proposeStep("n5", "pear")],
+  },
 };

@@ -118,6 +118,13 @@ export const challenges = {
     solved:
       "The proposal timed out with fewer than three of the five nodes up, and three were enough to choose a value.",
   },
+  flexible: {
+    goal:
+      "Get two different values chosen. In the sandbox, phase 1 needs three of five acceptors, and phase 2 needs two. " +
+      "Learn messages are held, and so are n1's Accepts to n3, n4 and n5.",
+    hint: "Propose at n1, so that only n1 and n2 accept. Partition them from the rest, and propose at n5.",
+    solved: "Two values were chosen, although every node followed the rules: a phase 1 quorum missed a phase 2 quorum.",
+  },
   log: {
     goal: "Make another node the leader. In the sandbox, n1 leads with ballot 1.n1.",
     hint: "A put at n3 is only forwarded to n1, and the ballot stays the same. Kill n1, and then put at n2.",

@@ -61,7 +61,7 @@ def test_there_is_a_lesson_for_each_insight(room: dict[str, Any]) -> None:
     for one in room["exhibits"]:
         assert one["questions"] == (2 if one["id"] == "binding" else 1), one["id"]
         assert one["insight"], one["id"]
-        assert one["section"].startswith("§"), one["id"]
+        assert one.get("source") or one["section"].startswith("§"), one["id"]
         assert one["challenge"], one["id"]
     ends = [place for place in room["places"] if place["open"] is not None]
     assert len(ends) == len(EXHIBITS) + 1
@@ -122,7 +122,7 @@ def test_both_proposers_back_off_in_the_lesson_on_retries(
 
 
 # What becomes of it where nothing is broken, or where waiting is the harm.
-HARMLESS = {"schemes", "retries", "degradation"}
+HARMLESS = {"schemes", "retries", "degradation", "flexible"}
 
 
 def test_lesson_with_a_broken_run_ends_with_two_accepted_values(
