@@ -12,7 +12,7 @@ export const glossary = [
   {"term": "ballot", "meaning": "The unique number of one attempt by a proposer. 2.n5 is round 2 of node n5. Ballots are ordered by round, then by node.", "paper": "proposal number"},
   {"term": "proposal", "meaning": "A ballot together with a value.", "paper": "proposal"},
   {"term": "majority", "meaning": "More than half of the acceptors. Any two majorities share an acceptor.", "paper": "majority"},
-  {"term": "quorum", "meaning": "Enough acceptors to complete a phase. In the paper, and by default in this lab, that is a majority. With *flexible quorums*, each phase has its own size.", "paper": "majority"},
+  {"term": "quorum", "meaning": "Enough acceptors to complete a phase. In the paper, and by default in this lab, that is a majority. With flexible quorums, each phase has its own size.", "paper": "majority"},
   {"term": "Prepare", "meaning": "Phase 1a. A proposer asks the acceptors to promise its ballot.", "paper": "prepare request"},
   {"term": "Promise", "meaning": "Phase 1b. An acceptor promises to reject lower ballots, and reports its accepted proposal with the highest ballot, if any.", "paper": "response to a prepare request"},
   {"term": "Accept", "meaning": "Phase 2a. A proposer with Promises for its ballot from a majority asks the acceptors to accept one value in that ballot.", "paper": "accept request"},

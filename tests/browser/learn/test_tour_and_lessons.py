@@ -124,7 +124,7 @@ def test_a_lesson_goes_from_question_to_challenge(
     page = go(wide, f"#exhibit={exhibit}")
     walk(page, places_of(room, f"exhibit/{exhibit}"))
     (words,) = [one for one in room["exhibits"] if one["id"] == exhibit]
-    expect(stage(page)).to_contain_text(words["section"])
+    expect(stage(page)).to_contain_text(words.get("source") or words["section"])
     expect(stage(page).locator(".challenge")).to_contain_text(words["challenge"])
     expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
 
