@@ -19,6 +19,8 @@ from paxos import multi
 
 # Maelstrom's error codes. Only CRASH leaves open whether the request took effect.
 NOT_SUPPORTED, UNAVAILABLE, MALFORMED, CRASH, NO_KEY, MISMATCH = 10, 11, 12, 13, 20, 22
+# Far below the default, so that a short test reaches checkpoints and snapshots.
+CHECKPOINT_SLOT_COUNT = 10
 
 
 def now_ms():
@@ -57,8 +59,14 @@ class Node:
         # Maelstrom has no separate step that creates a cluster. A real node must not always pass
         # create=True, because it would mistake a lost disk for a new one.
         self.disk = multi.Disk(f"paxos-{name}", node, count, cluster="lin-kv", create=True)
-        records = self.disk.records
-        self.replica = multi.Replica(node, count, records, cluster="lin-kv", variant=variant)
+        self.replica = multi.Replica(
+            node,
+            count,
+            self.disk.records,
+            cluster="lin-kv",
+            variant=variant,
+            checkpoint_slot_count=CHECKPOINT_SLOT_COUNT,
+        )
 
     def receive(self, message):
         body = message["body"]

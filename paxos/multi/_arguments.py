@@ -2,6 +2,7 @@
 
 from typing import Final
 
+from paxos._multi.context import Settings
 from paxos._multi.replica import Replica
 from paxos.storage._format import FormatRecord, original_format
 from paxos.variants import _multi as broken
@@ -10,6 +11,7 @@ VARIANTS: Final[tuple[str, ...]] = tuple(broken.VARIANTS)
 """The names of the deliberately broken variants."""
 
 _MAX_NODE_COUNT: Final = 99
+_MAX_CHECKPOINT_SLOT_COUNT: Final = 100_000
 _MAX_TIME_MS: Final = 2**53
 
 
@@ -38,6 +40,14 @@ def owner_of(node: int, node_count: int, cluster: str) -> FormatRecord:
     if type(cluster) is not str:
         raise ValueError(f"the cluster's name must be text, not {cluster!r:.40}")
     return original_format(cluster, node, members, "", "multi")
+
+
+def settings_of(checkpoint_slot_count: int) -> Settings:
+    """Return the default settings with this interval between checkpoints."""
+    count, limit = checkpoint_slot_count, _MAX_CHECKPOINT_SLOT_COUNT
+    if type(count) is not int or not 1 <= count <= limit:
+        raise ValueError(f"checkpoint_slot_count must be from 1 to {limit}, not {count!r:.40}")
+    return Settings(checkpoint_slot_count=count)
 
 
 def core_class(variant: str | None) -> type[Replica]:

@@ -3,18 +3,21 @@
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import Final
 
 from paxos._multi import effects
 from paxos._multi.calls import CallRefused, Calls
 from paxos._multi.commands import Command
-from paxos._multi.context import Context
+from paxos._multi.context import Context, Settings
 from paxos._multi.records import Checkpoint, Record, recover
 from paxos.chance import Chance
-from paxos.multi._arguments import check_time, core_class, owner_of
+from paxos.multi._arguments import check_time, core_class, owner_of, settings_of
 from paxos.multi._messages import decode_message, encode_message
 from paxos.multi._records import encode_record, read_records
 from paxos.multi._requests import TIMEOUT_MS, Reply, command_of, reply_to
 from paxos.storage.records import IncarnationRecord
+
+_DEFAULTS: Final = Settings()
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +64,8 @@ class Replica:
         cluster: a name that all nodes share. Messages and records with another name are rejected.
         seed: seeds the random election timeouts. All nodes may use the same seed.
         variant: one of ``VARIANTS``, to run a deliberately broken protocol.
+        checkpoint_slot_count: the most slots between two checkpoints, which replace all earlier
+            records. It may differ between nodes and between starts.
 
     Raises:
         paxos.storage.StorageError: the records are damaged, or are those of another node.
@@ -75,10 +80,11 @@ class Replica:
         cluster: str = "paxos",
         seed: int = 0,
         variant: str | None = None,
+        checkpoint_slot_count: int = _DEFAULTS.checkpoint_slot_count,
     ) -> None:
         self._owner = owner_of(node, node_count, cluster)
         stored = read_records(records, self._owner)
-        context = Context(node, self._owner.members)
+        context = Context(node, self._owner.members, settings_of(checkpoint_slot_count))
         self._core = core_class(variant)(context, recover(stored.checkpoint, stored.instances))
         self._incarnation, self._record_count = stored.incarnation + 1, stored.record_count
         self._calls: Calls[int] = Calls(f"n{node}", context.disk, self._incarnation)

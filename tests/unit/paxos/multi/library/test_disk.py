@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import runpy
 import subprocess
 import sys
 
@@ -74,3 +75,16 @@ def test_example_opens_a_directory_of_its_released_version(tmp_path):
     )
     values = [json.loads(line)["body"].get("value") for line in printed.splitlines()]
     assert values == [None, "apple", None, "new"]
+
+
+def test_example_writes_a_checkpoint_within_a_dozen_requests(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    node = runpy.run_path(str(ROOT / "examples/lin_kv_node.py"))["Node"]("n0", ["n0"], None)
+    writes, sync = [], node.disk.sync
+    monkeypatch.setattr(node.disk, "sync", lambda write: (writes.append(write), sync(write)))
+    with node.disk:
+        for number in range(12):
+            body = {"type": "write", "msg_id": number, "key": 1, "value": number}
+            node.receive({"src": "c1", "dest": "n0", "body": body})
+            node.work()
+    assert sum(write.replaces_earlier for write in writes) == 1

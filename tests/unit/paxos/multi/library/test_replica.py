@@ -212,3 +212,22 @@ def test_damaged_records_are_rejected(damage):
 def test_records_of_another_node_are_rejected():
     with pytest.raises(ForeignDirectory, match="node 1 of 1"):
         multi.Replica(2, 3, stored_records())
+
+
+@pytest.mark.parametrize(("options", "expected"), [({}, 0), ({"checkpoint_slot_count": 10}, 3)])
+def test_replica_writes_checkpoints_at_the_given_interval(options, expected):
+    replica = multi.Replica(1, 1, [], **options)
+    flush(replica)
+    checkpoint_count = 0
+    for number in range(35):
+        replica.put(0, "key", str(number))
+        write = replica.to_sync()
+        checkpoint_count += write.replaces_earlier
+        assert [reply.status for reply in replica.synced(write).replies] == ["ok"]
+    assert checkpoint_count == expected
+
+
+@pytest.mark.parametrize("count", [0, 100_001, 1.5, True, "10", None])
+def test_replica_rejects_invalid_checkpoint_interval(count):
+    with pytest.raises(ValueError, match="checkpoint_slot_count must be from 1 to 100000"):
+        multi.Replica(1, 1, [], checkpoint_slot_count=count)
