@@ -246,13 +246,13 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
     """Check a run directory or log files against the safety rules.
 
     PATH defaults to the latest run. Use '-' to read standard input. The log may come from any
-    implementation. PATH may also be the history.edn of 'try --kv', Maelstrom or Jepsen, which is
-    checked for linearizability.
+    implementation. PATH may also be a run of 'try --kv', or the history.edn of such a run,
+    Maelstrom or Jepsen, which is checked for linearizability.
     """
     with Loading():
         from orchestrator.cli.commands._history import check_history_file, history_file
         from orchestrator.console.spinner import waiting
-        from orchestrator.results._latest import newer_unfinished_run
+        from orchestrator.results._latest import latest_run, newer_unfinished_run
         from orchestrator.results._truncated import as_truncated, is_truncated
         from orchestrator.utils.json_io import indented
         from orchestrator.utils.paths import Places
@@ -261,14 +261,16 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
         from paxos.events._wording import unmet_text
         from paxos.judging import judge_path
 
-    given = path or (Places.from_environment().logs / "latest",)
+    link = Places.from_environment().logs / "latest"
+    # A run of `try --kv` has no events that --why could explain.
+    given = path or (latest_run(link) if why is None else link,)
     if newer := newer_unfinished_run(given[0]):
         print(
             "Warning: this checks an older run. The newest run is still open or was aborted:\n"
             f"  {Places.shown(newer)}",
             file=sys.stderr,
         )
-    if given[0].is_symlink() and given[0].is_dir() and not as_json:
+    if (given[0].is_symlink() or not path) and given[0].is_dir() and not as_json:
         # Print the run's real name, because the `latest` symlink changes with every new run.
         print(f"Run: {given[0].resolve().name}")
     with kept(given) as paths:

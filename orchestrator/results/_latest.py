@@ -1,10 +1,28 @@
-"""Detection of a run that is newer than the target of ``logs/latest``."""
+"""Detection of runs that are newer than the target of ``logs/latest``."""
 
 import re
 from pathlib import Path
 from typing import Final
 
 _STAMP: Final = re.compile(r"\d{8}-\d{6}(?=-)")
+_STORE_TRIAL: Final = "-try-kv-"
+"""Marks the name of a run of ``try --kv``. Such a run has no verdict file and is never linked."""
+
+
+def store_histories(run: Path) -> list[Path]:
+    """Return the histories in the directory of a ``try --kv`` run, sorted by their parts' names."""
+    return sorted(run.glob("kv.*/**/history.edn"))
+
+
+def latest_run(link: Path) -> Path:
+    """Return the newest run of ``try --kv`` if it began after the linked run, or else the link."""
+
+    def age(folder: Path) -> tuple[str, float]:
+        stamp = _STAMP.search(folder.resolve().name)
+        return stamp[0] if stamp else "", folder.stat().st_mtime
+
+    runs = [one for one in link.parent.glob(f"*{_STORE_TRIAL}*") if store_histories(one)]
+    return max([link, *runs] if link.exists() else runs, key=age, default=link)
 
 
 def newer_unfinished_run(link: Path) -> Path | None:
@@ -21,5 +39,6 @@ def newer_unfinished_run(link: Path) -> Path | None:
         for folder in link.parent.iterdir()
         if begun and (stamp := _STAMP.search(folder.name)) and stamp[0] >= begun[0]
         if folder.name != target.name and folder.is_dir() and not (folder / "verdict.json").exists()
+        if _STORE_TRIAL not in folder.name
     ]
     return max(newer)[1] if newer else None

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.console.spinner import waiting
+from orchestrator.results._latest import store_histories
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.wrapping import text_width, wrapped
@@ -28,9 +29,10 @@ _BEGINNING: Final = re.compile(r"(?:[\s\[(]|;.*+)*+(?:#[\w.]+\s*)?\{\s*:")
 
 
 def history_file(paths: Sequence[Path]) -> Path | None:
-    """Return the history that the arguments name, or ``None`` if they name a log."""
+    """Return the history or ``try --kv`` run that the arguments name, or ``None`` for a log."""
     files = [path / "history.edn" if path.is_dir() else path for path in paths]
     found = next(filter(_is_history, files), None)
+    found = found or next((one for one in paths if one.is_dir() and store_histories(one)), None)
     if found and len(paths) > 1:
         raise LabError(f"{found} is a history, which cannot be merged; check it alone")
     return found
@@ -53,7 +55,34 @@ def _decoded(data: bytes) -> str:
 
 
 def check_history_file(path: Path, *, as_json: bool) -> int:
-    """Check a history, print the result, and return the exit code."""
+    """Check a history or each history of a run, print the result, and return the exit code."""
+    if path.is_dir():
+        return _check_run(path, as_json=as_json)
+    found = _checked(path)
+    if not found["operation_count"]:
+        raise LabError(f"{path} has no operations; give the history.edn of a finished run")
+    if as_json:
+        print(indented(found))
+    else:
+        _print(found)
+    return _EXIT_CODES[found["verdict"]]
+
+
+def _check_run(run: Path, *, as_json: bool) -> int:
+    parts = {str(one.parent.relative_to(run)): _checked(one) for one in store_histories(run)}
+    # The worst result comes last, where the reader looks first.
+    names = sorted(parts, key=lambda name: (OK, UNKNOWN, VIOLATED).index(parts[name]["verdict"]))
+    worst = parts[names[-1]]
+    if as_json:
+        print(indented(worst | {"parts": parts}))
+    else:
+        for name in names:
+            _print(parts[name], f"{name}: ")
+    return _EXIT_CODES[worst["verdict"]]
+
+
+def _checked(path: Path) -> dict[str, Any]:
+    """Check one history, and return the result in the form of ``--json``."""
     with waiting("Checking the history ..."):
         try:
             history = from_edn(_decoded(read_bytes(path, _MAX_BYTES)))
@@ -61,17 +90,15 @@ def check_history_file(path: Path, *, as_json: bool) -> int:
             raise LabError(f"{path}, {error}") from error
         except (LimitError, OSError) as error:
             raise LabError(f"cannot read {path}: {error}") from error
-        if not history.operations:
-            raise LabError(f"{path} has no operations; give the history.edn of a finished run")
         result = check_history(history)
     verdict, sentence = _verdict(history, result)
-    if as_json:
-        print(indented(_as_json(history, result) | {"verdict": verdict, "summary": sentence}))
-    else:
-        print(*wrapped(sentence, text_width()), sep="\n")
-        if result.violation:
-            print("", *(f"  {line}" for line in result.violation.lines), sep="\n")
-    return _EXIT_CODES[verdict]
+    return _as_json(history, result) | {"verdict": verdict, "summary": sentence}
+
+
+def _print(found: dict[str, Any], label: str = "") -> None:
+    print(*wrapped(label + found["summary"], text_width()), sep="\n")
+    if found["violation"]:
+        print("", *(f"  {line}" for line in found["violation"]["lines"]), sep="\n")
 
 
 def _verdict(history: History, result: Result) -> tuple[str, str]:

@@ -3,6 +3,7 @@
 ``history``   the operations and faults of a run;
 ``check``     ``check_history`` checks all keys; start here;
 ``search``    whether one key's operations are linearizable, and the few that show a violation;
+``evidence``  the further operations that a reader needs in order to verify it;
 ``story``     the name of a violation, and the numbered lines that describe it;
 ``jepsen``    reads and writes Jepsen's ``history.edn``; ``edn`` has that file's syntax.
 """

@@ -38,7 +38,7 @@ def check_history(history: History, max_step_count: int = MAX_STEP_COUNT) -> Res
     for key, operations in by_key.items():
         outcome = check_key(operations, max_step_count)
         if outcome is Outcome.VIOLATED:
-            violation = describe(shrink(operations), operations, history.faults)
+            violation = describe(shrink(operations), operations, history)
             return Result(violation, tuple(unchecked))
         if outcome is Outcome.UNKNOWN:
             unchecked.append(key)

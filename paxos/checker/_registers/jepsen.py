@@ -79,12 +79,21 @@ def from_edn(text: str) -> History:
     Raises:
         FormatError: the text is not a history of registers.
     """
-    reader = _Reader()
+    reader, collection_line = _Reader(), 0
     for position, (line, entry) in enumerate(edn.entries(text)):
         try:
             reader.add(position, entry)
         except ValueError as error:
             raise FormatError(line, str(error)) from None
+        if reader.has_read_collection and not collection_line:
+            collection_line = line
+    # Jepsen's bank and set workloads also have a :read, so their beginnings look like a register's.
+    if collection_line and all(one.f == "read" for one in reader.history.operations):
+        raise FormatError(
+            collection_line,
+            "this read returns a collection, but the history has no :write or :cas; "
+            "give the history of a register or lin-kv workload",
+        )
     return reader.history
 
 
@@ -93,6 +102,7 @@ class _Reader:
 
     def __init__(self) -> None:
         self.history = History()
+        self.has_read_collection = False
         self._open: dict[int, Operation] = {}
         self._has_keys: bool | None = None
 
@@ -157,6 +167,7 @@ class _Reader:
                     raise ValueError(f"this read's :value must be [{value_text(one.key)} value]")
                 value = value[1]
             one.value = as_value(value)
+            self.has_read_collection |= isinstance(value, dict | list)
 
 
 def _is_pair(value: Any) -> TypeGuard[list[Any]]:

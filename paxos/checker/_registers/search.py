@@ -6,7 +6,7 @@ and none of them changes the result.
 
 from bisect import bisect_left
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
@@ -32,24 +32,37 @@ def check_key(operations: Sequence[Operation], max_step_count: int = MAX_STEP_CO
 def shrink(operations: Sequence[Operation]) -> list[Operation]:
     """Return a few operations whose answers are a violation, whatever the other answers were.
 
-    This forgets answers. It never deletes a write, because a correct read of that write's value
-    would then look like a violation.
+    This forgets answers. It deletes a write only if a returned write had overwritten it, because
+    a correct read of the deleted value would otherwise look like a violation.
     """
     kept = _answered(operations)
     forgotten = {one: replace(one, status=Status.UNKNOWN) for one in operations if one.may_write}
     work = 0
 
-    def is_violation(answers: list[Operation], max_step_count: int = MAX_STEP_COUNT // 10) -> bool:
+    def is_violation(
+        answers: list[Operation], base: Operation | None, max_step_count: int = MAX_STEP_COUNT // 10
+    ) -> bool:
         nonlocal work
-        answered = set(answers)
-        register = _Register(answers + [forgotten[x] for x in forgotten if x not in answered])
+        answered, end = set(answers), max((one.end or 0 for one in answers), default=0)
+        others = [
+            unanswered
+            for one, unanswered in forgotten.items()
+            if one.start <= end and one not in answered and not (base and one.precedes(base))
+        ]
+        register = _Register(answers + others)
         outcome = _search(register, max_step_count)
         work += len(operations) + register.step_count // 10
         return outcome is Outcome.VIOLATED
 
     # Stop at the first answer that is impossible. Otherwise a later, correct one may be blamed.
-    count = bisect_left(range(len(kept)), 1, key=lambda count: is_violation(kept[:count]))
-    kept, work = kept[:count], 0
+    count = bisect_left(range(len(kept)), 1, key=lambda count: is_violation(kept[:count], None))
+    kept, base = kept[:count], None
+    # A forgotten write may take effect at any later time, so no earlier write of a value that is
+    # read could be forgotten. If values repeat, start from a recent write instead.
+    if len({one.value for one in forgotten}) < len(forgotten):
+        suffixes = (pair for pair in _suffixes(kept) if is_violation(*pair))
+        kept, base = next(suffixes, (kept, None))
+    work = 0
     # Reads go first, because a forgotten write makes the search longer while its readers remain.
     for may_write in (False, True):
         size = 2 * len(kept)
@@ -57,14 +70,26 @@ def shrink(operations: Sequence[Operation]) -> list[Operation]:
             candidates = [one for one in reversed(kept) if one.may_write is may_write]
             size = (min(size, 2 * len(candidates)) + 1) // 2
             for start in range(0, len(candidates), size or 1):
-                block = set(candidates[start : start + size])
+                block = set(candidates[start : start + size]) - {base}
                 fewer = [one for one in kept if one not in block]
                 # A long search is not worth it here: at its limit, the answers are simply kept.
-                if is_violation(fewer, 200 + 4 * len(operations)):
+                if is_violation(fewer, base, 200 + 4 * len(operations)):
                     kept = fewer
                 if work > _SHRINK_WORK:
                     return kept
     return kept
+
+
+def _suffixes(answers: list[Operation]) -> Iterator[tuple[list[Operation], Operation]]:
+    """Yield ever longer ends of a history, each with the write that hides everything before it."""
+    writes = [one for one in answers if one.f == "write"]
+    for power in range(len(writes).bit_length()):
+        base = writes[-(1 << power)]
+        # An operation that overlaps the write may have seen an earlier value.
+        yield (
+            [x for x in answers if base.precedes(x) or (x.f == "write" and not x.precedes(base))],
+            base,
+        )
 
 
 def _answered(operations: Sequence[Operation]) -> list[Operation]:

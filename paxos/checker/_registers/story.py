@@ -1,14 +1,18 @@
 """The name of a violation, and the numbered lines that describe it."""
 
+import itertools
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from paxos.checker._registers.history import Fault, Operation, Status, Value
+from paxos.checker._multi.summary import counted
+from paxos.checker._registers.evidence import Evidence
+from paxos.checker._registers.history import Fault, History, Operation, Status, Value
 
-_MAX_OPERATION_COUNT: Final = 12
-_MAX_FAULT_COUNT: Final = 8
+_LINE_COUNT: Final = 12
+"""The length to which an account is shortened, as far as leaving out faults can do that."""
+_MIN_FAULT_COUNT: Final = 2
 _MAX_VALUE_LENGTH: Final = 24
 _MAX_FAULT_LENGTH: Final = 200
 _RESULTS: Final = {
@@ -49,24 +53,35 @@ class _Diagnosis:
     other: Operation | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class _Gap:
+    """Consecutive faults that are not shown. ``at`` is the time of the first."""
+
+    at: int
+    count: int
+
+
+_Step = Operation | Fault | _Gap
+
+
 def describe(
-    core: Sequence[Operation], operations: Sequence[Operation], faults: Sequence[Fault]
+    core: Sequence[Operation], operations: Sequence[Operation], history: History
 ) -> Violation:
     """Describe the violation that shrinking has reduced from one key's operations to ``core``."""
-    observers = [one for one in core if one.has_seen or one.is_mismatch]
-    last = max(observers, key=lambda one: one.end or 0)
-    seen = {one.seen for one in core if one.has_seen}
-    sources = [x for x in operations if x.f != "read" and x.value in seen and not last.precedes(x)]
-    written = {one.value for one in sources if one.may_write}
-    sources = [one for one in sources if one.may_write or one.value not in written]
-    shown = sorted(dict.fromkeys([*core, *sources]), key=lambda one: one.start)
-    found = _diagnose(last, shown, operations)
-    lines = _lines(shown, faults, last, found)
+    evidence = Evidence(core, operations)
+    last, shown = evidence.last, evidence.shown
+    found = _diagnose(last, shown, operations, history)
+    steps = _steps(shown, history.faults, last, found)
+    lines = _lines(steps, last, found)
+    if evidence.base and evidence.omitted_count:
+        writes = counted(evidence.omitted_count, "more write")
+        when = f"finished before step {steps.index(evidence.base) + 1} began"
+        lines.insert(0, f"(not shown: {writes} of the values seen here, {when})")
     return Violation(last.key, found.anomaly, found.sentence, tuple(shown), tuple(lines))
 
 
 def _diagnose(
-    last: Operation, shown: list[Operation], operations: Sequence[Operation]
+    last: Operation, shown: list[Operation], operations: Sequence[Operation], history: History
 ) -> _Diagnosis:
     unnamed = _Diagnosis("not linearizable", "no order of these operations explains their results")
     if not last.has_seen:
@@ -74,8 +89,7 @@ def _diagnose(
     attempts = [x for x in shown if x.f != "read" and x.value == last.seen and not last.precedes(x)]
     sources = [one for one in attempts if one.may_write]
     if last.seen is not None and not attempts:
-        sentence = f"a {last.f} found a value that no client had written"
-        return _Diagnosis("invented value", sentence, "which no client had written")
+        return _invented(last, history)
     if last.seen is not None and not sources:
         sentence = f"a {last.f} found the value of a write that had failed"
         remark = "although step {} failed"
@@ -94,6 +108,17 @@ def _diagnose(
             sentence = "two cas operations replaced the same value"
             return _Diagnosis("lost write", sentence, "although step {} succeeded too", newer)
     return unnamed
+
+
+def _invented(last: Operation, history: History) -> _Diagnosis:
+    """Describe a value that no client had written to this key."""
+    for one in history.operations:
+        if one.may_write and one.value == last.seen and not last.precedes(one):
+            sentence = f"a {last.f} found a value that was written to another key"
+            remark = f"which was written to key {value_text(one.key)}, but not to this key"
+            return _Diagnosis("invented value", sentence, remark)
+    sentence = f"a {last.f} found a value that no client had written"
+    return _Diagnosis("invented value", sentence, "which no client had written")
 
 
 def _replaces(
@@ -121,37 +146,68 @@ def _is_lost(write: Operation, last: Operation, operations: Sequence[Operation])
     return any(one.may_write for one in stale) or len({one.node for one in stale}) > 1
 
 
-def _lines(
+def _steps(
     shown: list[Operation], faults: Sequence[Fault], last: Operation, found: _Diagnosis
-) -> list[str]:
-    latest = shown[-_MAX_OPERATION_COUNT:]
-    listed = [one for one in shown if one in latest or one is last or one is found.other]
-    relevant = _faults_during(faults, listed[0].start, last.end or 0)
-    steps: list[Operation | Fault] = [*relevant[-_MAX_FAULT_COUNT:], *listed]
-    steps.sort(key=lambda one: one.at if isinstance(one, Fault) else one.start)
-    width = max(len(_request(one)) for one in listed)
+) -> list[_Step]:
+    """Merge all operations with as many faults as fit: those after the write, and the latest."""
+    relevant = _faults_during(faults, shown[0].start, last.end or 0)
+    merged: list[Operation | Fault] = [*relevant, *shown]
+    merged.sort(key=lambda one: one.at if isinstance(one, Fault) else one.start)
+    if len(merged) <= _LINE_COUNT:
+        return [*merged]
+    writes = [one for one in shown if one.may_write and one is not last]
+    write = found.other if found.other in writes else (writes or shown)[-1]
+    places = [place for place, one in enumerate(merged) if isinstance(one, Fault)]
+    start = merged.index(write)
+    after_write = [place for place in places if place > start]
+    pairs = itertools.zip_longest(reversed(places), after_write)
+    ranked = list(dict.fromkeys(place for pair in pairs for place in pair if place is not None))
+    for count in range(_LINE_COUNT, _MIN_FAULT_COUNT, -1):
+        if len(steps := _with_gaps(merged, set(ranked[count:]))) <= _LINE_COUNT:
+            return steps
+    return _with_gaps(merged, set(ranked[_MIN_FAULT_COUNT:]))
+
+
+def _with_gaps(merged: list[Operation | Fault], hidden: set[int]) -> list[_Step]:
+    """Replace the faults in the hidden places by gaps, wherever that saves a line."""
+    steps: list[_Step] = []
+    for is_hidden, group in itertools.groupby(enumerate(merged), lambda pair: pair[0] in hidden):
+        run = [one for _, one in group]
+        if is_hidden and len(run) > 1 and isinstance(run[0], Fault):
+            steps.append(_Gap(run[0].at, len(run)))
+        else:
+            steps += run
+    return steps
+
+
+def _lines(steps: list[_Step], last: Operation, found: _Diagnosis) -> list[str]:
+    width = max(len(_request(one)) for one in steps if isinstance(one, Operation))
+    remark = found.remark.format(steps.index(found.other) + 1) if found.other else found.remark
     lines = []
     for number, one in enumerate(steps, 1):
         if isinstance(one, Fault):
             text = _printable(one.text, _MAX_FAULT_LENGTH)
+        elif isinstance(one, _Gap):
+            text = f"[{one.count:,} faults or repairs not shown]"
         else:
             text = f"{_request(one):{width}}   {_result(one)}"
-            if one is last and found.remark:
-                text += ", " + found.remark.format(found.other and steps.index(found.other) + 1)
-            elif overlap := _overlap(one, steps, number):
-                text += f" (answered after step {overlap} began)"
+            text += f", {remark}" if one is last and remark else ""
+            text += _lateness(one, steps, number)
         lines.append(f"{number:{len(str(len(steps)))}}. {text}")
-    omitted = {"operations": len(shown) - len(listed), "faults": len(relevant) - _MAX_FAULT_COUNT}
-    notes = [f"(earlier {what} not shown: {n:,})" for what, n in omitted.items() if n > 0]
-    return notes + lines
+    return lines
 
 
-def _overlap(one: Operation, steps: list[Operation | Fault], number: int) -> int:
-    """Return the number of the last later operation that began before this one ended, or 0."""
-    if one.status is Status.UNKNOWN:
-        return 0
-    later = enumerate(steps[number:], number + 1)
-    return max((n for n, x in later if isinstance(x, Operation) and not one.precedes(x)), default=0)
+def _lateness(one: Operation, steps: list[_Step], number: int) -> str:
+    """Return a note that names the last later step that came before this operation's answer."""
+    if one.status is Status.UNKNOWN or one.end is None:
+        return ""
+    note = ""
+    for later_number, later in enumerate(steps[number:], number + 1):
+        if (later.start if isinstance(later, Operation) else later.at) > one.end:
+            break
+        verb = "" if isinstance(later, Fault) else " began"
+        note = f" (answered after step {later_number}{verb})"
+    return note
 
 
 def _faults_during(faults: Sequence[Fault], start: int, end: int) -> list[Fault]:

@@ -9,6 +9,7 @@ from click.testing import CliRunner
 
 from orchestrator.__main__ import app
 from orchestrator.cli.commands import _history
+from orchestrator.results._latest import newer_unfinished_run
 from orchestrator.utils.errors import LabError
 from paxos.checker._registers import Fault, History, Operation, Status, check_history, to_edn
 from paxos.checker._registers.edn import FormatError, entries
@@ -226,3 +227,46 @@ def test_public_histories_get_their_known_answers():
         found[name] = check("-", text="\n".join(convert((FOLDER / name).read_text()))).exit_code
     assert found == {name: 0 if answer else 1 for name, _, answer in rows}
     assert set(found.values()) == {0, 1}
+
+
+@pytest.mark.parametrize("value", ["{0 10, 1 5}", "#{1 2 3}"])
+def test_read_of_a_bank_or_set_is_refused_unless_the_history_has_a_write(tmp_path, value):
+    def pair(f, argument):
+        return (
+            f"{{:process 0 :type :invoke :f {f} :value {argument}}}\n"
+            f"{{:process 0 :type :ok :f {f} :value {value}}}\n"
+        )
+
+    (path := tmp_path / "h.edn").write_text(pair(":read", "nil"))
+    assert "line 2: this read returns a collection" in refusal(path)
+    assert check("-", text=pair(":write", value) + pair(":read", "nil")).exit_code == 0
+
+
+def store_run(home, stamp, **parts):
+    run = home / "logs" / f"{stamp}-try-kv-abc"
+    for name, text in parts.items():
+        (run / f"kv.{name}").mkdir(parents=True)
+        (run / f"kv.{name}/history.edn").write_text(text)
+    return run
+
+
+@pytest.mark.parametrize(("text", "exit_code"), [(GOOD, 0), (STALE, 1), ("", 3)], ids="013")
+def test_check_of_a_store_run_gives_the_worst_result_of_its_parts(tmp_path, text, exit_code):
+    run = store_run(tmp_path, "20250101-000000", pauses=text, quiet=GOOD)
+    done = check(run, "--json")
+    found = json.loads(done.stdout)
+    assert (done.exit_code, found["parts"]["kv.quiet"]["verdict"]) == (exit_code, "ok")
+    assert found["verdict"] == found["parts"]["kv.pauses"]["verdict"]
+    assert "kv.quiet: Linearizable" in check(run).stdout
+
+
+def test_check_without_a_path_takes_the_newest_run_of_either_kind(tmp_path, monkeypatch):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    older = store_run(tmp_path, "20250101-000000", quiet=GOOD)
+    assert check().stdout.startswith(f"Run: {older.name}")
+    (scenario := tmp_path / "logs/20250102-000000-scenario").mkdir()
+    (link := tmp_path / "logs/latest").symlink_to(scenario)
+    assert "latest contains no log" in refusal()
+    store_run(tmp_path, "20250103-000000", quiet=STALE)
+    assert check().exit_code == 1
+    assert newer_unfinished_run(link) is None

@@ -14,7 +14,9 @@ from paxos.checker._registers import (
     Status,
     check_history,
     check_key,
+    search,
 )
+from paxos.checker._registers.evidence import Evidence
 from paxos.checker._registers.search import shrink
 from tests.support.thorough import THOROUGH
 
@@ -91,11 +93,13 @@ def test_search_and_shrinking_agree_with_brute_force():
         found[result.violation and result.violation.anomaly] += 1
         if result.violation:
             core = shrink(operations)
+            base = Evidence(core, operations).base
             weaker = core + [
                 replace(x, status=UNKNOWN)
                 for x in operations
-                if x.status in {OK, UNKNOWN} and x not in core
+                if x.status in {OK, UNKNOWN} and x not in core and not (base and x.precedes(base))
             ]
+            assert not brute_force(list(result.violation.operations)), seed
             assert not brute_force(weaker), seed
             assert set(core) <= set(result.violation.operations) <= set(operations), seed
     assert found[None] > 1000
@@ -174,3 +178,68 @@ def test_late_violation_in_a_long_history_is_shrunk_to_a_few_operations():
     read.value = next(one.value for one in operations if (one.f, one.status) == ("write", OK))
     shown = check_history(History(operations)).violation.operations
     assert (len(shown), shown[-1]) == (3, read)
+
+
+def chain(count, start):
+    return [op("cas", n + 1, start + 2 * n, start + 2 * n + 1, expected=n) for n in range(count)]
+
+
+@pytest.mark.parametrize("count", [2, 15])
+def test_account_keeps_every_cas_that_the_proof_needs(count):
+    """The chain leaves no place for the write of 99, but only if all its links are shown."""
+    operations = [op("write", 0, 0, 1), op("write", 99, 2, 90), *chain(count, 3)]
+    operations.append(op("read", count, 91, 92))
+    violation = check_history(History(operations)).violation
+    assert list(violation.operations) == operations
+    assert len(violation.lines) == len(operations)
+
+
+def test_account_omits_a_chain_that_the_proof_does_not_need():
+    operations = [op("write", 0, 0, 1), *chain(15, 3), op("read", 14, 91, 92)]
+    assert list(check_history(History(operations)).violation.operations) == operations[-3:]
+
+
+def test_account_marks_answers_that_came_after_a_repair():
+    operations = [op("write", 12, 1, 3), op("read", None, 4, 6, NO_KEY)]
+    faults = [Fault(0, "cut"), Fault(2, "healed", is_repair=True), Fault(5, "cut again")]
+    lines = check_history(History(operations, faults)).violation.lines
+    assert lines[1].endswith("ok (answered after step 3)")
+    assert lines[3].endswith("although step 2 had finished (answered after step 5)")
+
+
+def test_account_keeps_the_faults_after_the_write_and_before_the_last_answer():
+    operations = [op("write", 1, 0, 1), op("write", 2, 20, 21), op("read", 1, 100, 101)]
+    faults = [Fault(at, f"fault {at}") for at in (*range(5, 15), *range(30, 60))]
+    lines = check_history(History(operations, faults)).violation.lines
+    assert [line.split(". ", 1)[1] for line in lines] == [
+        "n0: write key 3 = 1   ok",
+        "[10 faults or repairs not shown]",
+        "n0: write key 3 = 2   ok",
+        *("fault 30", "fault 31", "fault 32"),
+        "[23 faults or repairs not shown]",
+        *("fault 56", "fault 57", "fault 58", "fault 59"),
+        "n0: read key 3        1, although step 3 had finished",
+    ]
+
+
+def test_value_of_another_key_is_named_as_such():
+    operations = [replace(op("write", 7, 0, 1), key="{}"), op("read", 7, 2, 3)]
+    violation = check_history(History(operations)).violation
+    assert violation.anomaly == "invented value"
+    assert violation.lines[-1].endswith('7, which was written to key "{}", but not to this key')
+
+
+def test_stale_read_among_repeated_values_is_shrunk_in_a_few_searches(monkeypatch):
+    rng, operations, sizes = random.Random(1), [], []
+    for start in range(0, 2500, 2):
+        for value in rng.randrange(5), rng.randrange(5):
+            operations += [op(f, value, start, start + 1) for f in ("write", "read")]
+    operations += [op("write", 1, 3000, 3001), op("read", 2, 3002, 3003)]
+    linearize = search.linearize
+    monkeypatch.setattr(
+        search, "linearize", lambda *given: sizes.append(len(given[0])) or linearize(*given)
+    )
+    violation = check_history(History(operations)).violation
+    assert (violation.anomaly, len(violation.operations)) == ("stale read", 3)
+    assert "more writes" in violation.lines[0]
+    assert sum(sizes) < 15 * len(operations)
