@@ -14,8 +14,13 @@ _FIRST_LINE_COUNT: Final = 4
 _BLOCK_LINE_COUNT: Final = 8
 _LINE_LIMIT_COUNT: Final = 200
 _COLOUR: Final = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
-_CRASH: Final = re.compile(r"panic: |fatal error: |Exception in thread |thread .* panicked at ")
-"""The first line of a crash report in Go, Java or Rust, which print the cause before the stack."""
+_CRASH: Final = re.compile(
+    r"panic: |fatal error: |Exception in thread |thread .* panicked at "  # Go, Java, Rust
+    r"|\S.*:\d+:in [`'][^']*': |\*\* \(|terminate called |(PHP )?Fatal error: "  # Ruby, Elixir, C++, PHP
+)
+"""The first line of a crash report in a language that prints the cause before the stack."""
+_FRAME: Final = re.compile(r"\s+(at |from |\.\.\. )")
+"""A line of a stack in JavaScript, C# and others, where the error is the line above the stack."""
 
 
 class Buffer:
@@ -57,7 +62,9 @@ class Excerpt(str):
         """Select the lines to show, and mark each gap between them."""
         lines = lines_of(complete)
         crash = max((at for at, line in enumerate(lines) if _CRASH.match(line)), default=0)
+        frames = {at for at, line in enumerate(lines) if _FRAME.match(line)}
         wanted = {
+            max((at - 1 for at in frames if at - 1 not in frames), default=0),
             *range(_FIRST_LINE_COUNT),
             *range(crash, crash + _BLOCK_LINE_COUNT),
             *range(len(lines) - _BLOCK_LINE_COUNT, len(lines)),

@@ -2,7 +2,7 @@
 
 import itertools
 import json
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from typing import Any, Final
 
@@ -21,6 +21,7 @@ class Clients:
 
     A reply counts however late it comes, so a slow node is never taken for a faulty one.
     Each write and cas stores a value of its own, so a read shows which of them it saw.
+    As in Maelstrom, each client numbers its requests from 1, so a ``msg_id`` alone is not unique.
 
     Attributes:
         operations: all requests, in the order in which they were sent.
@@ -29,18 +30,21 @@ class Clients:
         last_error: the most recent error reply that said nothing about a key, as JSON.
     """
 
-    def __init__(self, numbers: Iterator[int]) -> None:
+    def __init__(self, _numbers: Iterator[int] | None = None) -> None:
         self.operations: list[Operation] = []
         self.answered: list[Operation] = []
         self.uncoded_count = 0
         self.last_error = ""
-        self._numbers = numbers
+        self._request_counts: Counter[int] = Counter()
         # Some programs take 0 for a missing value, and c0 sends `init`.
         self._values, self._new_clients = itertools.count(1), itertools.count(1)
         self._idle: defaultdict[str, list[int]] = defaultdict(list)
         self._open: dict[tuple[str, Value], Operation] = {}
         self._last_seen: dict[Value, Value] = {}
-        self._has_written = False
+        self._writes: dict[Value, Operation] = {}
+        # For each key, the first answer that showed or set its state.
+        self._first_answers: dict[Value, Operation] = {}
+        self._started_empty = False
 
     def request(self, node: str, f: Function, key: int, now_ns: int) -> dict[str, Any]:
         """Record a new request, and return its message."""
@@ -48,14 +52,16 @@ class Clients:
             f = "write"
         process = self._idle[node].pop() if self._idle[node] else next(self._new_clients)
         operation = Operation(process=process, node=node, f=f, key=key, start=now_ns)
-        client, number = f"c{process}", next(self._numbers)
+        self._request_counts[process] += 1
+        client, number = f"c{process}", self._request_counts[process]
         body: dict[str, Value] = {"type": f, "msg_id": number, "key": key}
         if f == "write":
             operation.value = body["value"] = next(self._values)
         elif f == "cas":
             operation.expected = body["from"] = self._last_seen[key]
             operation.value = body["to"] = next(self._values)
-        self._has_written |= f != "read"
+        if f != "read":
+            self._writes[operation.value] = operation
         self.operations.append(operation)
         self._open[client, number] = operation
         return {"src": client, "dest": node, "body": body}
@@ -72,11 +78,15 @@ class Clients:
         if body.get("type") != f"{operation.f}_ok":
             operation.status = self._error(operation.f, body)
         elif operation.f == "read":
-            operation.value = self._value_read(operation.key, as_value(body.get("value")))
+            operation.value = self._value_read(operation, as_value(body.get("value")))
             operation.status = Status.NO_KEY if operation.value is None else Status.OK
         else:
             operation.status = Status.OK
         operation.end = now_ns
+        if operation.status in {Status.OK, Status.NO_KEY}:
+            self._first_answers.setdefault(operation.key, operation)
+        # Only the first keys count, because an earlier run may not have reached the later ones.
+        self._started_empty |= operation.status is Status.NO_KEY and not self._last_seen
         if operation.status is Status.OK:
             self._last_seen[operation.key] = operation.value
         # After an indefinite error the request may still run, so its client is never used again.
@@ -85,21 +95,33 @@ class Clients:
             self._idle[operation.node].append(operation.process)
         return True
 
-    def _value_read(self, key: Value, value: Value) -> Value:
+    def _value_read(self, read: Operation, value: Value) -> Value:
         if value is None:
             return None
-        if not self._has_written:
+        returned = f"returned {quoted(json.dumps(value))} for key {read.key}"
+        if self._writes and (not isinstance(value, int) or abs(value) >= _VALUE_LIMIT):
             raise ProtocolError(
-                f"returned {quoted(json.dumps(value))} for key {key} before anything was written. "
-                "A new node must start empty, so keep its files in its working directory. For a "
-                "missing key, reply with error 20."
+                f"{returned}, but clients write only small integers. Return a value as it was "
+                "written."
             )
-        if not isinstance(value, int) or abs(value) >= _VALUE_LIMIT:
+        if self._may_be_left_over(read, value):
             raise ProtocolError(
-                f"returned {quoted(json.dumps(value))} for key {key}, but clients write only small "
-                "integers. Return a value as it was written."
+                f"{returned} before anything was written to that key. A new node must start "
+                "empty, so keep its files in its working directory, and not in a directory that "
+                "nodes or runs share. For a missing key, reply with error 20."
             )
         return value
+
+    def _may_be_left_over(self, read: Operation, value: Value) -> bool:
+        """Return whether data from an earlier run is the likely source of a read's value."""
+        first = self._first_answers.get(read.key)
+        if first and first.precedes(read):
+            return False
+        if not (write := self._writes.get(value)):
+            return True
+        # Every run writes the same numbers. The value of another key or of a failed write
+        # therefore proves a mistake only in a store that is known to have started empty.
+        return not (self._started_empty or (write.key == read.key and write.may_write))
 
     def _error(self, f: Function, body: dict[str, Any]) -> Status:
         code = as_value(body.get("code")) if body.get("type") == "error" else None

@@ -2,16 +2,18 @@
 
 import fcntl
 import os
+import re
 import shutil
 import struct
 import termios
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from orchestrator.trial._kv.protocol import Message, Reader
+from orchestrator.trial._kv.protocol import Message, Reader, quoted
 from orchestrator.trial.acceptor import _traced_power
 from orchestrator.trial.acceptor._file_system import Image
 from orchestrator.trial.acceptor._system_calls import STDOUT_PIPE
@@ -22,26 +24,84 @@ INPUT_LIMIT_BYTES: Final = 16 << 20
 """How much may wait for a node to read it. Further messages are lost, as in a network."""
 _READ_BYTES: Final = 1 << 16
 _REDIRECT: Final = 'cd "$1" && exec <"$2" >"$3" && shift 3 && exec "$@"'
+_DATA_OPTION: Final = re.compile(
+    r"--?(\w+[-_.])?(data|database|db|disk|log|persist|persistence|snapshot|state|storage|store|wal)"
+    r"s?[-_.]?(dir|directory|folder|path|root)?",
+    re.IGNORECASE,
+)
+_DIRECTORY_OPTION: Final = re.compile(r"--?(d|dir|directory|work-?dir)")
+_PYTHON: Final = re.compile(r"(python|pypy)[\d.]*t?")
+_MODULE_OPTIONS: Final = re.compile(r"(-[WX] ?\S+ |-[A-Za-z]+ )*?-[bBdOqsSuv]*m")
+_SHEBANG_LIMIT_BYTES: Final = 512
+# Unlike Path, os.path accepts any word, even one that is too long for a file name.
+_is_file: Final = os.path.isfile
+_is_directory: Final = os.path.isdir
 
 
 def absolute(argv: Sequence[str]) -> list[str]:
     """Make the paths in a command absolute, because each node starts in its own directory.
 
-    A bare word that names a directory stays as it is: it may be a subcommand or a module.
+    A data directory stays as it is, so that each node gets its own. So does a bare word that names
+    a directory: it may be a subcommand or a module.
 
     Raises:
-        Trouble: the program does not exist or is not executable.
+        Trouble: the program or its interpreter does not exist or is not executable.
     """
     if not (program := shutil.which(argv[0])):
         why = "is not executable" if Path(argv[0]).is_file() else "was not found"
         raise Trouble(f"The program {argv[0]!r} {why}. Check the command after --.")
+    _check_interpreter(program)
+    words, relative = [str(Path(program).absolute())], _data_directories(argv)
+    for index, word in enumerate(argv[1:], 1):
+        is_path = _is_file(word) or (("/" in word or word == ".") and _is_directory(word))
+        words.append(str(Path(word).absolute()) if is_path and index not in relative else word)
+    return words
 
-    def is_path(word: str) -> bool:
-        # Unlike Path, os.path accepts any word, even one that is too long for a file name.
-        return os.path.isfile(word) or (("/" in word or word == ".") and os.path.isdir(word))  # noqa: PTH112, PTH113
 
-    arguments = [str(Path(word).absolute()) if is_path(word) else word for word in argv[1:]]
-    return [str(Path(program).absolute()), *arguments]
+def _data_directories(argv: Sequence[str]) -> dict[int, str]:
+    """Return, by position, the relative directories that follow an option like ``--data-dir``."""
+    found = {}
+    for index, word in enumerate(argv[2:], 2):
+        option = argv[index - 1]
+        # Before the program's file, `--dir` belongs to a launcher, as in `pnpm --dir . start`.
+        is_data = _DATA_OPTION.fullmatch(option) or (
+            _DIRECTORY_OPTION.fullmatch(option) and any(map(_is_file, argv[:index]))
+        )
+        is_inside = not Path(word).is_absolute() and ".." not in Path(word).parts
+        if is_data and is_inside and _is_directory(word):
+            found[index] = word
+    return found
+
+
+def _environment_for(argv: Sequence[str]) -> dict[str, str]:
+    """Return the variables with which ``python -m`` finds a module in the current directory."""
+    for index, word in enumerate(argv, 1):
+        if _PYTHON.fullmatch(Path(word).name) and _MODULE_OPTIONS.match(" ".join(argv[index:])):
+            paths = filter(None, (str(Path.cwd()), os.environ.get("PYTHONPATH")))
+            return {"PYTHONPATH": os.pathsep.join(paths)}
+    return {}
+
+
+def _check_interpreter(program: str) -> None:
+    """Reject a script whose interpreter is missing. The shell would call the script not found."""
+    line = b""
+    with suppress(OSError), Path(program).open("rb") as file:
+        line = file.readline(_SHEBANG_LIMIT_BYTES)
+    words = re.findall(r"[^ \t\n]+", os.fsdecode(line[2:]))
+    if not line.startswith(b"#!") or not words:
+        return
+    name, *arguments = words
+    is_found = Path(name).is_absolute() and shutil.which(name)
+    if is_found and Path(name).name == "env" and len(arguments) == 1 and arguments[0][0] != "-":
+        name, is_found = arguments[0], shutil.which(arguments[0])
+    if is_found:
+        return
+    if name.endswith("\r"):
+        raise Trouble(f"The #! line of {program!r} ends with CRLF. Save it with LF line endings.")
+    raise Trouble(
+        f"The interpreter `{quoted(name)}` in the #! line of {program!r} was not found. Install "
+        "it, write its absolute path in that line, or name it in the command after --."
+    )
 
 
 class Node:
@@ -54,7 +114,11 @@ class Node:
 
     def __init__(self, program: LocalProgram, name: str, numbers: Iterator[int]) -> None:
         self.name = name
-        self.process = Processes(program, name, {name: ""})
+        environment = {**_environment_for(program.words), **program.environment}
+        self.process = Processes(replace(program, environment=environment), name, {name: ""})
+        # The program may count on these, because they exist where the user runs it.
+        for directory in _data_directories(program.words).values():
+            (self.process.state_dir / directory).mkdir(parents=True, exist_ok=True)
         self.is_ready = False
         self.stdout = self._stdin = -1
         self.reader = Reader(numbers)
