@@ -1,5 +1,5 @@
 """``paxos-lab try --kv``: tests for a replicated store that speaks Maelstrom's ``lin-kv`` protocol.
 
 Each part starts a ``cluster`` of the user's program, lets ``clients`` send it requests, injects the
-faults of some ``episodes``, and checks that the clients' history is linearizable.
+faults of some ``episodes`` or ``elections``, and checks that the clients' history is linearizable.
 """

@@ -3,7 +3,6 @@
 import itertools
 import json
 from collections import Counter, defaultdict
-from collections.abc import Iterator
 from typing import Any, Final
 
 from orchestrator.trial._kv.protocol import ProtocolError, quoted
@@ -30,7 +29,7 @@ class Clients:
         last_error: the most recent error reply that said nothing about a key, as JSON.
     """
 
-    def __init__(self, _numbers: Iterator[int] | None = None) -> None:
+    def __init__(self) -> None:
         self.operations: list[Operation] = []
         self.answered: list[Operation] = []
         self.uncoded_count = 0
@@ -86,7 +85,8 @@ class Clients:
         if operation.status in {Status.OK, Status.NO_KEY}:
             self._first_answers.setdefault(operation.key, operation)
         # Only the first keys count, because an earlier run may not have reached the later ones.
-        self._started_empty |= operation.status is Status.NO_KEY and not self._last_seen
+        is_first = not self._last_seen or operation.key == self.operations[0].key
+        self._started_empty |= operation.status is Status.NO_KEY and is_first
         if operation.status is Status.OK:
             self._last_seen[operation.key] = operation.value
         # After an indefinite error the request may still run, so its client is never used again.

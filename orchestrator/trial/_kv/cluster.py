@@ -83,7 +83,7 @@ class Cluster(contextlib.ExitStack):
         self._rng = random.Random(seed)  # noqa: S311
         self._numbers = itertools.count(1)
         self.network = Network(node_count, self._rng)
-        self.clients = Clients(self._numbers)
+        self.clients = Clients()
         self.workload = Workload()
         self.journal = Journal()
         self.faults: list[Fault] = []
@@ -126,6 +126,14 @@ class Cluster(contextlib.ExitStack):
             self.journal.add(self.now(), "client", "request", line)
             self.nodes[name].send(line)
 
+    def deliver(self, packet: Packet, *, arrives: bool = True) -> None:
+        """Deliver or lose a message that has left the network."""
+        dest = self.nodes[packet.dest]
+        event = "delivered" if arrives and dest.is_running else "lost"
+        self.journal.add(self.now(), packet.sender, event, packet.line)
+        if arrives:
+            dest.send(packet.line)
+
     def run(self, limit_s: float, until: Callable[[], bool] = lambda: False) -> bool:
         """Route messages until a condition holds or the time is over, and return which it was.
 
@@ -145,11 +153,7 @@ class Cluster(contextlib.ExitStack):
             self._next_request = self.now() + self._rng.uniform(0, 2 / _REQUESTS_PER_S)
             self._random_request()
         for packet, arrives in self.network.due(self.now()):
-            dest = self.nodes[packet.dest]
-            event = "delivered" if arrives and dest.is_running else "lost"
-            self.journal.add(self.now(), packet.sender, event, packet.line)
-            if arrives:
-                dest.send(packet.line)
+            self.deliver(packet, arrives=arrives)
         for node in running.values():
             node.flush()
         wait_s = max(0, min(_TURN_LIMIT_S, self.network.next_arrival() - self.now()))

@@ -8,7 +8,7 @@ import itertools
 import random
 import time
 from collections.abc import Callable, Sequence
-from typing import Final
+from typing import Any, Final
 
 from orchestrator.trial._kv.cluster import Cluster, Workload
 from paxos.checker._registers import History, Operation, check_history
@@ -47,10 +47,15 @@ class Episodes:
 
     Attributes:
         lost_files: the files in which a power loss has undone a write.
+        fault_count: the number of faults that the store has worked through.
+        has_restarted: whether a node was killed, and so has to restart from its disk.
     """
 
-    def __init__(self, cluster: Cluster, seed: int, deadline: float) -> None:
+    def __init__(self, cluster: Cluster, seed: int, deadline: float, *, restarts: bool) -> None:
         self.lost_files: set[str] = set()
+        self.fault_count = 0
+        self.has_restarted = False
+        self._restarts = restarts
         self._cluster = cluster
         self._names = cluster.names
         # The faults have their own generator, so that their choice does not depend on timing.
@@ -65,9 +70,14 @@ class Episodes:
         """Start the nodes, and wait until the store serves reads and writes."""
         self._start(self._names)
         # A read before the first write shows whether the store starts empty. It may get no
-        # answer, because some leaders serve no read until they have committed a write.
+        # answer, because there is no leader yet, or because the leader serves no read until it
+        # has committed a write. Then it is repeated after a write to another key.
+        has_read = self._succeeded(lambda one: one.f == "read" and one.has_seen)
         self._cluster.workload = Workload(self._keys, read_only=self._names)
-        self._cluster.run(1, self._succeeded(lambda one: one.has_seen))
+        if not self._cluster.run(1, has_read):
+            self._cluster.workload = Workload(self._keys, diverted_to=next(self._new_keys))
+            self._await_write("even without faults")
+            self._cluster.run(1, has_read)
         self._cluster.workload = Workload(self._keys)
         self._await_write("even without faults")
         self._await_read("even without faults")
@@ -81,6 +91,7 @@ class Episodes:
         self._heal()
         self._audit("even without faults" if episode is Episodes.quiet else "after the repair")
         self._check()
+        self.fault_count += 1
         # New keys keep the search for a linearization small.
         self._keys = [self._keys[1], next(self._new_keys)]
         self._used_keys.append(self._keys[1])
@@ -206,7 +217,7 @@ class Episodes:
         return minority
 
     def _partition_text(self, minority: Sequence[str]) -> str:
-        return f"{_are(minority)} cut off from {_listed(self._others(minority))}"
+        return f"{_are(minority)} cut off from {listed(self._others(minority))}"
 
     def _cut(self, minority: Sequence[str]) -> None:
         pairs = list(itertools.product(minority, self._others(minority)))
@@ -222,6 +233,7 @@ class Episodes:
     def _kill(self, names: Sequence[str], note: str) -> None:
         self._cluster.watch()
         self._cluster.note(note)
+        self.has_restarted = True
         for name in names:
             self._cluster.nodes[name].kill()
 
@@ -313,12 +325,13 @@ class Episodes:
         raise Silence(what, why, culprit)
 
 
-Episode = Callable[[Episodes], None]
+Episode = Callable[[Any], None]
+"""A method of :class:`Episodes`, or of a subclass."""
 
 
-def _listed(names: Sequence[str]) -> str:
+def listed(names: Sequence[str]) -> str:
     return " and ".join(filter(None, (", ".join(names[:-1]), names[-1])))
 
 
 def _are(names: Sequence[str]) -> str:
-    return f"{_listed(names)} {'is' if len(names) == 1 else 'are'}"
+    return f"{listed(names)} {'is' if len(names) == 1 else 'are'}"

@@ -1,4 +1,4 @@
-"""The six parts of ``try --kv``: their episodes, and how a run of them becomes a result."""
+"""The parts of ``try --kv``: their episodes, and how a run of them becomes a result."""
 
 import contextlib
 import functools
@@ -15,6 +15,7 @@ from typing import Final
 
 from orchestrator.trial import runner
 from orchestrator.trial._kv.cluster import Cluster
+from orchestrator.trial._kv.elections import Elections
 from orchestrator.trial._kv.episodes import Episode, Episodes, Silence, Violated
 from orchestrator.trial._kv.node import absolute
 from orchestrator.trial._output import Excerpt
@@ -29,6 +30,7 @@ from paxos.checker._registers import History, Status, Violation, check_history, 
 DEFAULT_LIMIT_S: Final = 180
 """The time limit without ``--time``. Only a slow program needs more than the parts' shares."""
 _REQUEST_LIMIT_COUNT: Final = 100_000
+_NO_DISK_HINT: Final = "If the program keeps no state on disk, use --no-restarts."
 _STEP: Final = re.compile(r" *\d+\. (.*)")
 
 
@@ -37,13 +39,18 @@ class Plan:
     """What a part does. It must complete each of its episodes once, and repeats them if it can.
 
     Attributes:
-        fault: the word with which the report counts the episodes.
+        fault: the word with which the report counts the faults.
+        player: the class whose methods the episodes are.
+        is_optional: whether the part only uses the time that is left. One fault then completes
+            it, and a store that does not answer in it can still pass the trial.
     """
 
     episodes: Sequence[Episode]
     share_s: float
     fault: str = ""
     needs_restarts: bool = False
+    player: type[Episodes] = Episodes
+    is_optional: bool = False
 
     @property
     def needs_strace(self) -> bool:
@@ -52,15 +59,22 @@ class Plan:
 
 
 PLANS: Final = {
-    # A program without a disk fails the last two parts, so it gets all other results first.
-    "kv.quiet": Plan([Episodes.quiet], 3),
+    # A program without a disk fails the last three parts, so it gets all other results first.
+    "kv.quiet": Plan([Episodes.quiet], 1),
     "kv.partitions": Plan(
-        [Episodes.isolate_leader, Episodes.swap_leaders, Episodes.deafen_leader], 20, "partition"
+        [Episodes.isolate_leader, Episodes.swap_leaders, Episodes.deafen_leader], 5, "partition"
     ),
-    "kv.pauses": Plan([Episodes.pause_leader], 7, "pause"),
-    "kv.random": Plan([Episodes.random_faults], 10, "random fault"),
-    "kv.kills": Plan([Episodes.kill_leader, Episodes.kill_all], 10, "kill", needs_restarts=True),
-    "kv.power": Plan([Episodes.lose_power], 10, "power failure", needs_restarts=True),
+    "kv.pauses": Plan([Episodes.pause_leader], 1, "pause"),
+    "kv.random": Plan([Episodes.random_faults], 2, "random fault"),
+    "kv.kills": Plan([Episodes.kill_leader, Episodes.kill_all], 2, "kill", needs_restarts=True),
+    "kv.power": Plan([Episodes.lose_power], 2, "power failure", needs_restarts=True),
+    "kv.elections": Plan(
+        [Elections.rotate, Elections.duel, Elections.delay_vote, Elections.interrupt_leaders],
+        36,
+        "changed quorum",
+        player=Elections,
+        is_optional=True,
+    ),
 }
 
 
@@ -133,7 +147,7 @@ class StoreTrial:
             return Result(Outcome.NOT_JUDGED, "needs strace, and permission to trace")
         if self._has_no_answers or now >= trial.deadline:
             why = "an earlier part got no answers" if self._has_no_answers else "no time left"
-            return StoreResult(Outcome.NOT_JUDGED, why)
+            return (Result if plan.is_optional else StoreResult)(Outcome.NOT_JUDGED, why)
         if not self._time_s:
             trial = replace(trial, share_ends=min(trial.share_ends, now + plan.share_s))
         # Create the directory first, so that an unwritable place does not waste a run.
@@ -148,6 +162,8 @@ class StoreTrial:
             result = run.result(show)
             _save(cluster, folder)
         self._has_no_answers = not run.has_begun
+        if plan.is_optional and result.outcome is Outcome.NOT_JUDGED:
+            return Result(Outcome.NOT_JUDGED, result.detail)
         # The complete output is saved already, so pass on only the excerpt's text.
         return replace(result, run=folder, output=str(result.output))
 
@@ -165,8 +181,9 @@ class _Run:
         self._cluster = cluster
         self._trial = trial
         self._rng = random.Random(seed)  # noqa: S311
-        self._episodes = Episodes(cluster, self._rng.getrandbits(64), trial.deadline)
-        self._episode_count = 0
+        self._episodes = plan.player(
+            cluster, self._rng.getrandbits(64), trial.deadline, restarts=trial.restarts
+        )
 
     def result(self, show: Callable[[str], None]) -> Result:
         """Run the episodes and check the history. A violation outranks every other outcome."""
@@ -179,7 +196,10 @@ class _Run:
         except Unobservable as why:
             stopped = Result(Outcome.NOT_JUDGED, str(why))
         except Trouble as trouble:
-            stopped = StoreResult(Outcome.UNUSABLE, sentence=str(trouble), output=trouble.output)
+            hint = _NO_DISK_HINT if self._episodes.has_restarted else ""
+            stopped = StoreResult(
+                Outcome.UNUSABLE, sentence=str(trouble), hint=hint, output=trouble.output
+            )
         for node in self._cluster.nodes.values():
             with contextlib.suppress(Trouble):
                 node.kill()
@@ -204,23 +224,23 @@ class _Run:
         self.has_begun = True
         clients, kinds = self._cluster.clients, self._plan.episodes
         rounds = (self._rng.sample(kinds, len(kinds)) for _ in itertools.count())
-        for episode in itertools.chain.from_iterable(rounds):
+        for count, episode in enumerate(itertools.chain.from_iterable(rounds)):
             has_room = self._trial.has_time() and len(clients.operations) < _REQUEST_LIMIT_COUNT
-            if self._is_complete and not has_room:
+            if count >= len(kinds) and not has_room:
                 break
             show(self._summary())
             self._episodes.play(episode)
-            self._episode_count += 1
         self._episodes.finish()
 
     @property
     def _is_complete(self) -> bool:
-        return self._episode_count >= len(self._plan.episodes)
+        needed_count = 1 if self._plan.is_optional else len(self._plan.episodes)
+        return self._episodes.fault_count >= needed_count
 
     def _unanswered(self, silence: Silence) -> StoreResult | None:
-        """Return why the part has no verdict, unless the time limit only cut a repetition short."""
+        """Return why the part has no verdict, unless only optional work was cut short."""
         is_late = time.monotonic() >= self._trial.deadline
-        if is_late and self._is_complete:
+        if (is_late or self._plan.is_optional) and self._is_complete:
             return None
         what, node = str(silence), self._cluster.nodes.get(silence.node)
         return StoreResult(
@@ -239,8 +259,8 @@ class _Run:
         hint = ""
         if self._plan.needs_strace and (files := sorted(self._episodes.lost_files)):
             hint = f"Unsynced writes were lost in: {', '.join(files[:3])}. Sync before you send."
-        elif self._plan.needs_restarts:
-            hint = "If the program keeps no state on disk, use --no-restarts."
+        elif self._episodes.has_restarted:
+            hint = _NO_DISK_HINT
         return StoreResult(
             Outcome.BROKEN,
             violation.sentence,
@@ -251,7 +271,7 @@ class _Run:
         )
 
     def _summary(self) -> str:
-        clients, count = self._cluster.clients, self._episode_count
+        clients, count = self._cluster.clients, self._episodes.fault_count
         served_count = sum(one.status is not Status.FAILED for one in clients.answered)
         text = f"{served_count:,} of {len(clients.operations):,} requests served"
         if self._plan.fault:

@@ -18,11 +18,14 @@ from orchestrator.trial._kv import episodes, parts
 from orchestrator.trial.acceptor import _traced_power
 from paxos.checker._registers import Result
 from tests.support.skips import missing_tool
+from tests.support.thorough import THOROUGH
 from tests.support.trial.programs import EXAMPLES, HERE
+from tests.support.trial.raft import MISTAKES
 from tests.support.web.nodejs import node_path
 
 EXAMPLE = [sys.executable, str(EXAMPLES / "lin_kv_node.py")]
 FAULTY = [sys.executable, "-S", str(HERE / "faulty_store.py")]
+RAFT = [sys.executable, "-S", str(HERE / "raft.py")]
 PAXOS_LAB = [sys.executable, "-m", "orchestrator"]
 
 
@@ -126,6 +129,24 @@ def test_stale_read_fails_with_a_short_story_and_a_history_that_fails_again(tmp_
     )
     assert again.returncode == 1
     assert part["rule"] in again.stdout
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(600)
+@pytest.mark.parametrize("mistake", MISTAKES if THOROUGH else ["votes-twice"])
+def test_raft_mistake_is_found_on_real_processes(mistake):
+    words = ["--only=kv.elections", "--time=400", "--", *RAFT, "--mistake", mistake]
+    [part] = _report(*words)["parts"]
+    assert part["outcome"] == "broken", part
+    assert len(part["story"]) <= 12
+
+
+@pytest.mark.slow
+def test_crash_after_a_restart_has_a_hint_at_no_restarts(tmp_path):
+    program = _patched_example(tmp_path, "os.mkdir('started')")
+    report = _report("--only=kv.kills", "--", *program)
+    assert report["exit_code"] == 2, report
+    assert "--no-restarts" in report["parts"][0]["hint"]
 
 
 @pytest.mark.slow

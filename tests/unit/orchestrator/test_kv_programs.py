@@ -21,7 +21,7 @@ def _holds(value):
 
 def _exchange(*steps):
     """Send each request after the previous one's reply, and return the history's violation."""
-    clients, clock = Clients(itertools.count(1)), itertools.count()
+    clients, clock = Clients(), itertools.count()
     for f, key, reply in steps:
         sent = clients.request("n0", f, key, next(clock))
         clients.on_reply(sent["src"], reply | {"in_reply_to": sent["body"]["msg_id"]}, next(clock))
@@ -29,7 +29,7 @@ def _exchange(*steps):
 
 
 def test_each_client_numbers_its_requests_from_one():
-    clients = Clients(itertools.count(50))
+    clients = Clients()
     sent = [clients.request("n0", "write", 1, 0) for _ in range(2)]
     assert clients.on_reply("c2", WRITTEN | {"in_reply_to": 1}, 1)
     sent.append(clients.request("n0", "read", 1, 2))

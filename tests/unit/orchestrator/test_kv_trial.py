@@ -25,7 +25,7 @@ def _read(*chunks):
 
 def _answer(f, body):
     """Return a request on a key that holds a value, after this reply."""
-    clients = Clients(itertools.count(1))
+    clients = Clients()
     for function, reply in (("write", {"type": "write_ok"}), (f, body)):
         sent = clients.request("n0", function, 1, 0)
         assert clients.on_reply(sent["src"], reply | {"in_reply_to": sent["body"]["msg_id"]}, 1)
@@ -75,13 +75,13 @@ def test_value_of_another_type_is_a_protocol_error_and_no_violation():
 
 
 def test_open_requests_have_their_own_clients_and_values():
-    clients = Clients(itertools.count(1))
+    clients = Clients()
     sent = [clients.request("n0", "write", 1, 0) for _ in range(3)]
     assert len({one["src"] for one in sent}) == len({one["body"]["value"] for one in sent}) == 3
 
 
 def test_second_reply_to_a_request_is_ignored():
-    clients = Clients(itertools.count(1))
+    clients = Clients()
     clients.request("n0", "write", 1, 0)
     assert clients.on_reply("c1", {"type": "write_ok", "in_reply_to": 1}, 1)
     assert not clients.on_reply("c1", {"type": "error", "code": 11, "in_reply_to": 1}, 2)

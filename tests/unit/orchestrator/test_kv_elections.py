@@ -1,0 +1,125 @@
+"""The parts of `try --kv` against a Raft node, in virtual time."""
+
+import random
+from collections import Counter
+
+import pytest
+
+from orchestrator.trial._kv import network, parts
+from orchestrator.trial._kv.network import Network, Packet
+from orchestrator.trial.report import Outcome
+from tests.support.thorough import THOROUGH
+from tests.support.trial.raft import MISTAKES, Raft, options_of
+from tests.support.trial.virtual_store import try_virtually
+
+ELECTIONS = ["kv.elections"]
+SEEDS = range(1, 6 if THOROUGH else 2)
+
+
+@pytest.fixture(autouse=True)
+def _home(tmp_path, monkeypatch):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+
+
+def first_failure(words, **options):
+    runs = (try_virtually(words, seed, names=ELECTIONS, **options) for seed in (1, 2, 3))
+    results = (run.report.results["kv.elections"] for run in runs)
+    return next(result for result in results if result.outcome is Outcome.BROKEN)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("mistake", MISTAKES)
+def test_each_mistake_is_found_with_a_short_account(mistake):
+    assert 2 <= len(first_failure(["--mistake", mistake]).story) <= 12
+
+
+@pytest.mark.parametrize("timeout_ms", ["50", "4000"])
+def test_waits_adapt_to_the_programs_timeout(timeout_ms):
+    assert first_failure(["--mistake", "votes-twice", "--timeout-ms", timeout_ms])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize(
+    ("words", "node_count"),
+    [
+        ("", 3),
+        ("--no-op --forwards --full-heartbeats", 3),
+        ("--batch 1 --timeout-ms 1000", 3),
+        ("--timeout-ms 2000", 3),
+        ("--timeout-ms 1000", 5),
+    ],
+)
+def test_correct_node_passes_every_part(words, node_count, seed):
+    run = try_virtually(words.split(), seed, node_count=node_count)
+    assert {one.outcome for one in run.report.results.values()} == {Outcome.KEPT}
+    assert run.seconds < parts.DEFAULT_LIMIT_S
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("time_s", range(24, 60, 5))
+def test_lack_of_time_for_the_elections_never_prevents_a_pass(time_s):
+    words, earlier = ["--timeout-ms", "600"], list(parts.PLANS)[:-1]
+    with_elections = try_virtually(words, 1, time_s=time_s).report
+    if all(with_elections.results[name].outcome is Outcome.KEPT for name in earlier):
+        assert with_elections.outcome is Outcome.KEPT
+    else:
+        assert try_virtually(words, 1, names=earlier, time_s=time_s).report.outcome != Outcome.KEPT
+
+
+def test_store_that_elects_no_second_leader_is_not_checked_but_may_pass():
+    class OneTerm(Raft):
+        def tick(self, now):
+            if self.role != "leader" and self.term:
+                self.restart_timer(now)
+            super().tick(now)
+
+    def create(*given):
+        return OneTerm(*given, options_of([]))
+
+    report = try_virtually([], 1, names=["kv.quiet", *ELECTIONS], create=create).report
+    assert report.results["kv.elections"].outcome is Outcome.NOT_JUDGED
+    assert report.outcome is Outcome.KEPT
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("restarts", [True, False])
+def test_node_without_a_stored_log_fails_only_with_restarts(restarts):
+    words = ["--mistake", "forgets-log"]
+    result = try_virtually(words, 1, names=ELECTIONS, restarts=restarts).report.results[
+        ELECTIONS[0]
+    ]
+    assert result.outcome is (Outcome.BROKEN if restarts else Outcome.KEPT)
+    assert ("--no-restarts" in result.hint) == restarts
+
+
+def test_no_message_is_delivered_twice():
+    [cluster] = try_virtually([], 1, names=ELECTIONS, time_s=15).clusters
+    rows = [row.split(maxsplit=3) for row in cluster.journal.read().splitlines()]
+    # Each message has a number of its own.
+    counts = Counter(line for _, _, event, line in rows if event == b"delivered")
+    assert set(counts.values()) == {1}
+
+
+def test_held_messages_are_limited_in_bytes(monkeypatch):
+    monkeypatch.setattr(network, "HELD_LIMIT_BYTES", 25)
+    links, packet = Network(3, random.Random(1)), Packet("n0", "n1", b"x" * 10)
+    links.holding = {packet.link}
+    for _ in range(2):
+        for _ in range(3):
+            links.send(packet, 0)
+        assert list(links.due(0)) == [(packet, False)]
+        assert links.take(links.holding) == [packet, packet]
+
+
+def test_leftover_data_is_an_error_even_if_the_first_election_is_slow():
+    def create(*given):
+        node = Raft(*given, options_of(["--timeout-ms", "2000"]))
+        node.store = {1: 1, 2: 2}
+        return node
+
+    for seed in range(1, 6):
+        [result] = try_virtually(
+            [], seed, names=["kv.quiet"], create=create
+        ).report.results.values()
+        assert result.outcome is Outcome.UNUSABLE
