@@ -17,7 +17,7 @@ SCRIPT_PATH = re.compile(r"""["'`](\.{0,2}/[^"'`\s]*\.js)["'`]""")
 
 @pytest.fixture(scope="module")
 def layers():
-    table = (ROOT / "docs/explanation/architecture.md").read_text("utf-8")
+    table = (ROOT / "docs/internals/architecture.md").read_text("utf-8")
     return {name: int(layer) for layer, name in ROW.findall(table)}
 
 
