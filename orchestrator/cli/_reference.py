@@ -2,7 +2,7 @@
 
 import inspect
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 
 import click
@@ -10,6 +10,7 @@ import click
 from orchestrator.cli._root_group import RootGroup, step_commands
 from orchestrator.cli.main import app
 from paxos.scenario._shared_rows import Row, SharedRows
+from paxos.scenario.field_tables import anchor_of
 
 _INTRODUCTION: Final = """\
 # Command line
@@ -22,9 +23,28 @@ shortcuts. Every command takes `-h` or `--help`, and `paxos-lab --version` print
 
 ## Shared options
 
-The commands under "Live cluster" are the steps of a [scenario](scenario-format.md), applied to a \
-[running cluster](../how-to/run-a-cluster.md). All of them take `--world`, `--nodes` and \
-`--json`. Otherwise, each command lists the shared options that it takes.
+Each command lists the shared options that it takes.
+"""
+
+_STEPS: Final = """\
+## Steps as commands
+
+The commands in the following sections apply a [scenario step](scenario-format.md#steps) to a \
+[running cluster](../how-to/run-a-cluster.md), and each links to its step. A step's required \
+fields are the arguments, and its other fields are the options. All these commands also take \
+`--world`, `--nodes` and `--json`. They differ from a scenario file as follows:
+
+- Commas separate the nodes or kinds in an option, as in `--from n1,n2`. Spaces separate the \
+groups of a partition: `partition n1,n2,n3 n4,n5`.
+- Except in a message filter, `--instance` defaults to the current instance. \
+`propose --instance new` starts the next one.
+- Without arguments, `start`, `resume` and `heal` apply to all nodes or faults.
+- After `--background`, `await` prints the reply.
+- `wait` takes patterns such as `value_learned node=n2`, or YAML as in a file.
+- `cas --absent KEY VALUE` sets the key only if it does not exist.
+- `restart` stops nodes and starts them again. With `-v`, it and `start` also print each node's \
+incarnation.
+- Write `--` before the arguments if one of them starts with a dash.
 """
 
 _EXIT_CODES: Final = """\
@@ -81,18 +101,24 @@ def markdown() -> str:
         title: {name: _load(root, name, command) for name, command in commands.items()}
         for title, commands in app.sections(root).items()
     }
+    step_titles = [title for title in sections if sections[title].keys() <= step_commands().keys()]
     options = {
-        name: _options(context, _STEP_OPTIONS if name in step_commands() else ())
-        for contexts in sections.values()
+        name: _options(context)
+        for title, contexts in sections.items()
+        if title not in step_titles
         for name, context in contexts.items()
     }
     shared = SharedRows(options)
     blocks = [_INTRODUCTION, _table(shared.rows())]
     for title, contexts in sections.items():
+        if title in step_titles:
+            if title == step_titles[0]:
+                blocks.append(_STEPS)
+            blocks += [f"### {title}", _step_list(contexts)]
+            continue
         blocks.append(f"## {title}")
         for name, context in contexts.items():
-            arguments = context.command.collect_usage_pieces(context)[1:]
-            blocks.append(f"### `{' '.join([name, *arguments])}`")
+            blocks.append(f"### `{_usage(name, context)}`")
             blocks.extend(_paragraphs(context.command.help or ""))
             blocks.append(_table([row for row in options[name] if row not in shared]))
             if flags := [_flag(row) for row in options[name] if row in shared]:
@@ -106,6 +132,24 @@ def _load(root: click.Context, name: str, command: click.Command) -> click.Conte
     return command.make_context(name, [], parent=root, resilient_parsing=True)
 
 
+def _usage(name: str, context: click.Context) -> str:
+    return " ".join([name, *context.command.collect_usage_pieces(context)[1:]])
+
+
+def _step_list(contexts: Mapping[str, click.Context]) -> str:
+    """List step commands with their flags, and link to the scenario format for their meaning."""
+    items = []
+    for name, context in contexts.items():
+        usage = f"`{_usage(name, context)}`"
+        if anchor := anchor_of(name.replace("-", "_")):
+            usage = f"[{usage}](scenario-format.md#{anchor})"
+        flags = ", ".join(
+            re.sub(r"--\S+ / --no-", "--[no-]", row[0]) for row in _options(context, _STEP_OPTIONS)
+        )
+        items.append(f"- {usage}: {flags}" if flags else f"- {usage}")
+    return "\n".join(items)
+
+
 def _paragraphs(help_text: str) -> Iterator[str]:
     """Convert a help text to Markdown, without its exit codes, which have their own section."""
     for paragraph in inspect.cleandoc(help_text).split("\n\n"):
@@ -115,7 +159,7 @@ def _paragraphs(help_text: str) -> Iterator[str]:
         yield _inline(text) if text == paragraph else f"```text\n{text}\n```"
 
 
-def _options(context: click.Context, omitted: Collection[str | None]) -> list[Row]:
+def _options(context: click.Context, omitted: Collection[str | None] = ()) -> list[Row]:
     rows: list[Row] = []
     for option in context.command.params:
         record = option.get_help_record(context)

@@ -26,13 +26,13 @@ Paxos Lab includes {count} broken variants of single-decree Paxos, each with one
 They show what each rule prevents, and that the log checker, the model checker and the fuzzer find real bugs.
 
 ```
-paxos-lab variant ignore-accepted   # describe one and replay its shortest counterexample
+paxos-lab variant ignore-accepted   # explain one, with its diff and its shortest counterexample
 paxos-lab variants                  # test all; fails if one is not caught
 ```
 
 Each variant is a file under `paxos/variants/`, listed in the `__init__.py` beside it.
 [The model checker](../explanation/model-checker.md) describes the two models in the table.
-Each section says where the bug occurred or is taught. Sources marked *{told}* were not checked against the original.
+Each section says where the bug occurred or is taught; `paxos-lab variant NAME` has the details. Sources marked *{told}* were not checked against the original.
 
 | Column | Meaning |
 |---|---|
@@ -158,13 +158,7 @@ def _section(variant: Variant) -> list[str]:
         "",
         variant.change,
         contradiction(variant.name, "../explanation/paxos.md"),
-        f"Related principle: *{variant.insight}*.",
-        "",
-        f"Seen in {variant.seen_in}. {variant.story}",
-        "",
-        "```diff",
-        *diff(variant),
-        "```",
+        f"Seen in {variant.seen_in}.",
     ]
 
 

@@ -1,7 +1,6 @@
 """Generator of the tables in ``docs/reference/scenario-format.md``, run by ``make schema``."""
 
 from collections.abc import Iterable, Iterator
-from itertools import groupby
 from typing import Final
 
 from paxos._protocols import MULTI
@@ -38,6 +37,14 @@ def with_fields(document: str) -> str:
     return "\n\n".join([before + _BEGIN, *_paragraphs(), after])
 
 
+def anchor_of(action: str) -> str | None:
+    """Return the anchor at which the page describes an action, or ``None`` if it does not."""
+    verb = steps.VERBS.get(action)
+    if verb is None:
+        return action if action in OWN_VERBS else None
+    return "steps" if isinstance(verb.content, Field) else action
+
+
 def _paragraphs() -> Iterator[str]:
     yield from ("### Top-level fields", _table(FILE.fields))
     yield from ("### Settings", _table(contents.SETTINGS.fields))
@@ -53,11 +60,11 @@ def _paragraphs() -> Iterator[str]:
         ((f"`{v.name}`", _takes(v.shape), _does(v), v.fields[0].help) for v in bare),
     )
     yield "The other actions take named fields, as in `propose: {at: n1, value: apple}`."
-    others = (verb for verb in steps.VERBS.values() if verb not in bare)
     shared = _shared_fields()
-    for table, alike in groupby(others, lambda verb: _action_fields(verb, shared)):
-        yield from (*(f"**`{verb.name}`**: {_does(verb)}" for verb in alike), table)
-    yield from _record(steps.REPEAT)
+    for verb in steps.VERBS.values():
+        if verb not in bare:
+            yield from _action(verb, shared)
+    yield from (f"#### `{steps.REPEAT.name}`", steps.REPEAT.help, _list(steps.REPEAT.shape.fields))
     yield from ("### Shared fields", _rows(_FIELD_HEADINGS, shared.rows()))
     yield from (
         "### Expectations",
@@ -66,7 +73,7 @@ def _paragraphs() -> Iterator[str]:
     yield _table(EXPECTATION.fields)
     for one in EXPECTATION.fields:
         if one.shape.fields:
-            yield from _record(one)
+            yield from (f"**`{one.name}`**:", _list(one.shape.fields))
     yield from ("### Entries of must_happen", _table(MUST_HAPPEN.fields))
     yield from ("### Patterns", _table(patterns.OWN))
     yield (
@@ -83,23 +90,16 @@ def _multi_paragraphs(shared: SharedRows) -> Iterator[str]:
         "### Multi-Paxos steps",
         "With `protocol: multi`, these actions are added or differ from those above.",
     )
-    for verb in (
-        *OWN_VERBS.values(),
-        verbs_of(MULTI.name)["deliver"],
-        verbs_of(MULTI.name)["fire"],
-    ):
-        does = _does(verb).replace(" (Multi-Paxos)", "")
-        yield from (f"**`{verb.name}`**: {does}", _action_fields(verb, shared))
+    for verb in OWN_VERBS.values():
+        yield from _action(verb, shared)
+    for name in ("deliver", "fire"):
+        yield from _action(verbs_of(MULTI.name)[name], shared, " in Multi-Paxos")
     yield from ("### Multi-Paxos expectations", "The only kind is `answer`, with these fields:")
     yield _table(REPLY.fields)
 
 
 def _does(verb: Verb) -> str:
     return verb.help + _MANUAL[verb.manual]
-
-
-def _record(one: Field) -> tuple[str, str]:
-    return f"**`{one.name}`**: {one.help}", _table(one.shape.fields)
 
 
 def _shared_fields() -> SharedRows:
@@ -113,12 +113,24 @@ def _shared_fields() -> SharedRows:
     )
 
 
-def _action_fields(verb: Verb, shared: SharedRows) -> str:
-    """Return the table of an action's own fields, followed by the names of its shared fields."""
+def _action(verb: Verb, shared: SharedRows, heading_suffix: str = "") -> Iterator[str]:
+    """Yield an action's section, which describes its own fields and names its shared ones."""
+    yield from (f"#### `{verb.name}`{heading_suffix}", _does(verb).replace(" (Multi-Paxos)", ""))
     own = [one for one in verb.fields if _row(one) not in shared]
     names = ", ".join(f"`{one.name}`" for one in verb.fields if one not in own)
-    parts = (own and _table(own), names and f"[Shared](#shared-fields): {names}.")
-    return "\n\n".join(part for part in parts if part)
+    items = (_list(own), names and f"- [Shared](#shared-fields): {names}.")
+    yield "\n".join(item for item in items if item)
+
+
+def _list(fields: Iterable[Field]) -> str:
+    return "\n".join(map(_list_item, fields))
+
+
+def _list_item(one: Field) -> str:
+    notes = [_takes(one.shape)]
+    if default := _default(one):
+        notes.append(default if one.default is REQUIRED else f"default {default}")
+    return f"- `{one.name}` ({'; '.join(notes)}): {one.help}"
 
 
 def _row(one: Field) -> Row:

@@ -49,7 +49,7 @@ Multi-Paxos has {count} broken variants of its own, defined in `paxos/variants/_
 Each has a scenario of the same name in `scenarios/broken-multi/`, which shows the harm.
 
 ```
-paxos-lab variant no-sessions         # describe one and simulate its scenario
+paxos-lab variant no-sessions         # explain one, with its diff, and simulate its scenario
 paxos-lab variants --protocol multi   # simulate each scenario, and fuzz each variant
 paxos-lab broken --protocol multi     # run the scenarios on local processes
 ```
@@ -181,16 +181,13 @@ def _changed_rows(broken: type, correct: type) -> Iterator[str]:
 def markdown() -> str:
     """Return the Multi-Paxos part of docs/reference/variants.md."""
     rows = ["", "## Broken Multi-Paxos", "", _INTRODUCTION.format(count=len(VARIANTS))]
-    rows += ["| Variant | Mistake | Violates |", "|---|---|---|"]
-    for name, variant in VARIANTS.items():
+    rows += ["| Variant | Violates |", "|---|---|"]
+    for name in VARIANTS:
         rules = ", ".join(map(rule_label, _scenario_rules(name)))
-        rows.append(f"| [{name}](#{name}) | {variant.title} | {rules} |")
+        rows.append(f"| [{name}](#{name}) | {rules} |")
     for name, variant in VARIANTS.items():
-        scenario = read_scenario(find_scenario(name))
         rows += ["", f"### {name}", "", f"{variant.title}. {variant.consequence}"]
-        rows += [contradiction(name, "../explanation/multi-paxos.md"), ""]
-        rows += [f"Scenario: {scenario.predict}", "", scenario.notice or "", ""]
-        rows += ["```diff", *diff(name), "```"]
+        rows.append(contradiction(name, "../explanation/multi-paxos.md"))
     return "\n".join(rows) + "\n"
 
 

@@ -76,9 +76,12 @@ def test_cli_reference_is_up_to_date():
 
 def test_cli_reference_has_every_command_with_its_arguments_and_options():
     text = markdown()
-    assert re.findall(r"^### `([a-z-]+)", text, re.MULTILINE) == listed_commands()
-    propose = text.partition("### `propose AT VALUE`")[2].partition("###")[0]
-    assert "`--timeout-ms`" in propose
-    assert text.count("| `--timeout-ms N` | How long the client waits for the reply.") == 1
+    # The notes that introduce the step commands name some of them too.
+    entries = re.sub(r"(?s)## Steps as commands.*?(?=###)", "", text)
+    assert re.findall(r"^(?:### |- \[?)`([a-z-]+)", entries, re.MULTILINE) == listed_commands()
+    propose = text.partition("- [`propose AT VALUE`](scenario-format.md#propose)")[2].split("\n")[0]
+    assert "`--timeout-ms N`" in propose
+    assert "`--[no-]background`" in propose
     assert "--json" not in propose
+    assert text.count("| `-q, --quiet` | Print only the verdict.") == 1
     assert "| `--world [docker\\|local\\|sim]` |" in text
