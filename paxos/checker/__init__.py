@@ -30,7 +30,7 @@ The modules, in the order in which data flows through them:
 ``_multi``     checks a Multi-Paxos log: each slot by these rules, and the store by a model;
 ``_shards``    does all this for a few instances at a time, if the log is too long for memory.
 
-``docs/explanation/checker.md`` lists each rule's evidence and what makes a verdict unknown.
+``docs/explanation/checker.md`` states the rules, and ``docs/internals/checker.md`` the edge cases.
 """
 
 from paxos.checker.gaps import Doubt

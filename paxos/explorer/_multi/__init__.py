@@ -8,5 +8,5 @@
 ``search``    the breadth-first search;
 ``scenario``  conversion of a counterexample to a scenario and to sentences.
 
-``docs/explanation/model-checker.md`` describes the model and gives the reason for each reduction.
+``docs/internals/model-checker.md`` describes the models and gives the reason for each reduction.
 """
