@@ -4,7 +4,9 @@ import re
 from dataclasses import replace
 
 import pytest
+from click.testing import CliRunner
 
+from orchestrator.__main__ import app
 from orchestrator.harness.variants import parts_of
 from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
 from paxos.checker import check_lines
@@ -51,14 +53,17 @@ def test_every_scenario_appears_in_an_experiment() -> None:
     assert run == set(scenario_names())
 
 
+@pytest.fixture(scope="module")
+def listing() -> str:
+    """The output of the command to which the page refers for all scenarios."""
+    assert "paxos-lab list --all" in DOCUMENT
+    return CliRunner().invoke(app, ["list", "--all"]).output
+
+
 @pytest.mark.parametrize("name", scenario_names())
-def test_the_table_names_each_scenario_with_what_breaks_it(name: str) -> None:
-    row = re.search(rf"^\| `{name}` \|.*\| (.*) \|$", DOCUMENT, re.MULTILINE)
-    assert row is not None
-    assert (
-        tuple(re.findall(r"`([a-z-]+)`", row[1]))
-        == read_scenario(FOLDER / f"{name}.yaml").broken_by
-    )
+def test_every_scenario_is_listed_with_its_title(name: str, listing: str) -> None:
+    title = read_scenario(FOLDER / f"{name}.yaml").title
+    assert f" {name} {title} " in f" {' '.join(listing.split())} "
 
 
 @pytest.mark.parametrize(
@@ -80,9 +85,9 @@ def test_each_broken_by_variant_violates_its_rule(name: str, variant: str) -> No
 
 
 @pytest.mark.parametrize("name", broken_names())
-def test_every_broken_scenario_is_named_with_its_rule(name: str) -> None:
+def test_every_broken_scenario_is_named_with_its_rule(name: str, listing: str) -> None:
     """A reader must be able to look up the scenarios that violate a rule."""
     rule = read_scenario(BROKEN / f"{name}.yaml").breaks
-    listed = re.search(rf"^\| (R[1-7]) .*`{name}`", DOCUMENT, re.MULTILINE)
+    listed = re.search(rf"^{name} +(R[1-7]) ", listing, re.MULTILINE)
     assert listed is not None
     assert listed[1] == rule
