@@ -23,7 +23,7 @@ SMOKE_FILES: Final = (
 SLOW_UNIT_FILES: Final = (
     "tests/unit/orchestrator/test_flow_order.py",
     "tests/unit/orchestrator/test_index.py",
-    "tests/unit/orchestrator/test_kv_trial.py",
+    "tests/unit/orchestrator/try_kv/test_kv_trial.py",
     "tests/unit/orchestrator/test_lab_service.py",
     "tests/unit/orchestrator/test_lock_steps.py",
     "tests/unit/orchestrator/test_message_flow.py",
