@@ -68,7 +68,9 @@ class _Log:
         self.lines = merge(lines)
         self.places = {line_id(line): place for place, line in enumerate(self.lines)}
         self.members = next((line["members"] for line in self.lines if "members" in line), [])
-        self.quorum = len(self.members) // 2 + 1
+        usual = [len(self.members) // 2 + 1] * 2
+        sizes = next((line["quorums"] for line in self.lines if "quorums" in line), usual)
+        self.promise_quorum, self.quorum = sizes
         self.recorded = {line["node"] for line in self.lines if "witnessed" in line}
         self.instances = {}
         for place, line in enumerate(self.lines):
@@ -353,14 +355,15 @@ def _allowed(case, node):
     return {
         pair and pair[1]
         for _, pair in reports
-        if len({who for who, other in reports if _rank(other) <= _rank(pair)}) >= case.quorum
+        if len({who for who, other in reports if _rank(other) <= _rank(pair)})
+        >= case.log.promise_quorum
     }
 
 
 @_form("<node> may propose any client's value: <nodes> promised <ballot> and reported nothing")
 def _free(case, node, who, ballot):
     assert ballot == case.line["ballot"]
-    assert len(set(_names(who))) >= case.quorum
+    assert len(set(_names(who))) >= case.log.promise_quorum
     assert {(name, None) for name in _names(who)} <= set(case.reports(node))
 
 
@@ -388,7 +391,7 @@ def _bound(case, node, verb, value, who, ballot, highest, quorum, forbidden, oth
         assert forbidden not in since
         assert verb == "may" or since <= {value}
     lower = {name for name, pair in reports if _rank(pair) <= ballot_key(ballot)}
-    assert not quorum or (set(_names(quorum)) == lower and len(lower) >= case.quorum)
+    assert not quorum or (set(_names(quorum)) == lower and len(lower) >= case.log.promise_quorum)
 
 
 @_form(
@@ -404,7 +407,7 @@ def _remembered(case, node, value, earlier, name, who, ballot, limit):
     assert ballot_key(limit) == ballot_key(earlier) < ballot_key(ballot)
     lower = {one for one, pair in case.reports(node) if _rank(pair) <= ballot_key(limit)}
     assert set(_names(who)) <= lower
-    assert len(set(_names(who))) >= case.quorum
+    assert len(set(_names(who))) >= case.log.promise_quorum
 
 
 @_form("<node> proposes <value>, although the earlier Promises of <ballot> in the log do not .*")
@@ -542,9 +545,10 @@ def _stuck(case, value, node, count, quorum, word, ballot, who, clauses):
     about = {"node": node, "ballot": ballot, "incarnation": case.line["incarnation"]}
     heard = {line["source"] for line in case.find(f"{reply}_received", ignored=None, **about)}
     assert set(_names(who)) == heard
-    assert int(quorum) == case.quorum
-    assert int(count) == len(heard) <= case.quorum if count else len(heard) > case.quorum
-    missing = [name for name in case.log.members if name not in heard and len(heard) < case.quorum]
+    size = case.log.promise_quorum if word == "promises" else case.quorum
+    assert int(quorum) == size
+    assert int(count) == len(heard) <= size if count else len(heard) > size
+    missing = [name for name in case.log.members if name not in heard and len(heard) < size]
     clauses = clauses.split("; ")[1:]
     assert len(clauses) == len(missing)
     for member, clause in zip(missing, clauses, strict=True):
@@ -642,7 +646,7 @@ def _two_values(case, ballot, one, first, other, second):
 )
 def _too_few_promises(case, node, who):
     assert {name for name, _ in case.reports(node)} <= set(_names(who))
-    assert len(_names(who)) < case.quorum
+    assert len(_names(who)) < case.log.promise_quorum
 
 
 @_form("<node> sent .*, but the highest-ballot value in the Promises of .* is <value> at <ballot>")
