@@ -78,7 +78,8 @@ def print_scenarios(*, as_json: bool, _brief: bool = False) -> None:
 
     With ``_brief``, the text only counts the scenarios of broken variants.
     """
-    entries = [_entry(FOLDER / f"{name}.yaml") for name in (*scenario_names(), DISJOINT_QUORUMS)]
+    entries = [_entry(FOLDER / f"{name}.yaml") for name in scenario_names()]
+    entries += map(_entry, FOLDER.glob(f"{DISJOINT_QUORUMS}.yaml"))
     multi = [_entry(path) | {"protocol": "multi"} for path in multi_paths().values()]
     entries += [_entry(BROKEN / f"{name}.yaml") for name in broken_names()]
     broken_multi = [

@@ -311,6 +311,7 @@ def test_list_has_a_broken_scenario_for_every_rule(call: Called) -> None:
     entries = json.loads(call("list", "--json")[1])
     assert {entry["breaks"] for entry in entries if "protocol" not in entry} == {
         None,
+        "agreement",
         *(f"R{number}" for number in range(1, 8)),
     }
 
