@@ -9,8 +9,10 @@ import click
 
 from orchestrator.cli._root_group import RootGroup, step_commands
 from orchestrator.cli.main import app
+from paxos.scenario import steps
+from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario._shared_rows import Row, SharedRows
-from paxos.scenario.field_tables import anchor_of
+from paxos.scenario.shapes import Field
 
 _INTRODUCTION: Final = """\
 # Command line
@@ -132,6 +134,14 @@ def _load(root: click.Context, name: str, command: click.Command) -> click.Conte
     return command.make_context(name, [], parent=root, resilient_parsing=True)
 
 
+def _anchor_of(action: str) -> str | None:
+    """Return the anchor at which the scenario format describes an action, if it does."""
+    verb = steps.VERBS.get(action)
+    if verb is None:
+        return action if action in OWN_VERBS else None
+    return "steps" if isinstance(verb.content, Field) else action
+
+
 def _usage(name: str, context: click.Context) -> str:
     return " ".join([name, *context.command.collect_usage_pieces(context)[1:]])
 
@@ -141,7 +151,7 @@ def _step_list(contexts: Mapping[str, click.Context]) -> str:
     items = []
     for name, context in contexts.items():
         usage = f"`{_usage(name, context)}`"
-        if anchor := anchor_of(name.replace("-", "_")):
+        if anchor := _anchor_of(name.replace("-", "_")):
             usage = f"[{usage}](scenario-format.md#{anchor})"
         flags = ", ".join(
             re.sub(r"--\S+ / --no-", "--[no-]", row[0]) for row in _options(context, _STEP_OPTIONS)

@@ -37,14 +37,6 @@ def with_fields(document: str) -> str:
     return "\n\n".join([before + _BEGIN, *_paragraphs(), after])
 
 
-def anchor_of(action: str) -> str | None:
-    """Return the anchor at which the page describes an action, or ``None`` if it does not."""
-    verb = steps.VERBS.get(action)
-    if verb is None:
-        return action if action in OWN_VERBS else None
-    return "steps" if isinstance(verb.content, Field) else action
-
-
 def _paragraphs() -> Iterator[str]:
     yield from ("### Top-level fields", _table(FILE.fields))
     yield from ("### Settings", _table(contents.SETTINGS.fields))
