@@ -3,12 +3,7 @@
 They are frozen, so a message in flight can be shared, compared and hashed. Each
 carries its instance. The sender is passed alongside a message, not inside it.
 
-To add a field, change six files: this one; the role that fills the field;
-``catalogue.json`` (the message's sent and received events); ``paxos.proto``;
-``control.proto`` (``HandedMessage``); and ``node/codec.py``.
-All other code uses the table in ``kinds``, and ``tests/unit/paxos/test_message_kinds.py``
-fails if you miss a file. Older logs lack the field, so give it a default here and a ``?``
-after its name in the catalogue.
+To add a field, follow the recipe "A message field" in ``CONTRIBUTING.md``.
 """
 
 from dataclasses import dataclass

@@ -89,7 +89,8 @@ def documented_session() -> list[tuple[list[str], str]]:
     for block in re.findall(r"```console\n(.*?)```", text, flags=re.DOTALL):
         for step in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]:
             command, _, printed = step.partition("\n")
-            session.append((shlex.split(command), printed))
+            repeated = printed == "...\n"
+            session.append((shlex.split(command), session[-1][1] if repeated else printed))
     return session
 
 
