@@ -166,7 +166,7 @@ def test_down_works_in_any_state_and_keeps_the_volumes(up: Lab) -> None:
     up.api.disconnect_container_from_network(names[0], cable)
     up.api.pause(names[1])
     up.api.kill(names[2])
-    assert "3 volumes are kept" in up.done("down", *SIZE)
+    assert "3 volumes are kept: `make up NODES=3` reuses them" in up.done("down", *SIZE)
     assert containers_of(up.api, up.layout) == {}
     assert networks_of(up.api, up.layout) == {}
     up.done("up", *SIZE)

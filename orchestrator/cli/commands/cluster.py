@@ -14,6 +14,7 @@ from orchestrator.backends.docker.compose_file import document_of, path_of
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.cli._slot_option import SLOT
+from orchestrator.cli.commands._kept_volumes import describe_kept_volumes
 from orchestrator.cli.commands._up import print_docker_summary, up_local, up_unsafe, variant_flag
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.utils._cluster_hints import ClusterHints
@@ -211,10 +212,7 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
             take_over=take_over,
             is_all=not found,
             is_aside=bool(local) and not needs_engine,
-            again=next(
-                (_same_cluster(one) for one in found if one.world == "docker" and not one.unsafe),
-                "make up",
-            ),
+            ended=[one for one in found if one.world == "docker" and not one.unsafe],
         )
     elif not local:
         unseen = " Docker is not responding, so containers were not checked."
@@ -234,7 +232,7 @@ def _down_docker(
     take_over: bool,
     is_all: bool,
     is_aside: bool = False,
-    again: str = "make up",
+    ended: Sequence[live_client.LiveClient] = (),
 ) -> None:
     """Remove the containers. With ``is_aside``, print a summary only if something was removed."""
     from orchestrator.backends.docker import teardown
@@ -251,7 +249,7 @@ def _down_docker(
     elif is_all:
         print("Nothing is running.")
     if removed.volumes:
-        print(typed(f"{len(removed.volumes)} volumes are kept: `{again}` reuses them."))
+        print(typed(describe_kept_volumes(removed.volumes, removed.containers, ended)))
 
 
 @click.command()

@@ -1,6 +1,7 @@
 """The arguments and messages of the key-value commands, and ``down`` beside a Docker engine."""
 
 import shlex
+from types import SimpleNamespace
 
 import click
 import pytest
@@ -12,6 +13,7 @@ from orchestrator.admin._multi import replicas, state_report
 from orchestrator.admin.live_client import LiveClient, noted
 from orchestrator.backends import selection
 from orchestrator.backends.docker import teardown
+from orchestrator.cli.commands._kept_volumes import describe_kept_volumes
 from orchestrator.cli.commands.steps import command_of, step_of
 from orchestrator.cli.main import app
 from orchestrator.utils.paths import HOME_VARIABLE, Places
@@ -129,6 +131,26 @@ def test_down_of_a_local_cluster_mentions_docker_only_if_it_removed_containers(
     printed = capsys.readouterr().out
     assert "have stopped" in printed
     assert ("volumes" in printed, "owns" in printed) == (bool(containers), bool(containers))
+
+
+@pytest.mark.parametrize(
+    ("stopped", "live_protocol", "kept", "ending"),
+    [
+        (3, None, ["3_n"], "3 volumes are kept: `make up NODES=3` reuses them."),
+        (3, None, ["3_n", "5_n"], "8 volumes are kept: `make up NODES=3` reuses 3 of them."),
+        (None, None, ["3_n", "5_n"], "`make up` reuses 5 of them."),
+        (5, None, ["5_multi-n"], "`make up PROTOCOL=multi` reuses them."),
+        (5, "multi", ["5_n", "5_multi-n"], "`make up PROTOCOL=multi` reuses 5 of them."),
+    ],
+)
+def test_down_names_the_command_that_reuses_the_volumes(
+    stopped, live_protocol, kept, ending, monkeypatch
+):
+    monkeypatch.setenv("PAXOS_LAB_PROJECT", "lab")
+    volumes = [f"lab-{name}{node + 1}" for name in kept for node in range(int(name[0]))]
+    containers = [f"lab-{stopped}_n1"] if stopped else []
+    ended = [SimpleNamespace(node_count=stopped, protocol=live_protocol)] if live_protocol else []
+    assert describe_kept_volumes(volumes, containers, ended).endswith(ending)
 
 
 def test_verdict_shortens_a_long_key():

@@ -1,0 +1,40 @@
+"""The last line of ``down``, which says how to start a cluster on its kept volumes."""
+
+from collections.abc import Collection, Sequence
+
+from orchestrator.admin.live_client import LiveClient
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS, ComposeSettings, Layout
+from orchestrator.utils._cluster_hints import ClusterHints
+from paxos._protocols import PROTOCOL_NAMES
+
+
+def describe_kept_volumes(
+    volumes: Collection[str], removed_containers: Collection[str], ended: Sequence[LiveClient]
+) -> str:
+    """Return a sentence with the command that reuses the volumes.
+
+    Each size and each protocol has its own volumes. The command is for the cluster that was
+    stopped, as far as the ended live runs and the removed containers identify it.
+    """
+
+    def volume_count(layout: Layout) -> int:
+        return sum(layout.volume_name(node) in volumes for node in range(1, layout.node_count + 1))
+
+    def relevance(layout: Layout) -> tuple[bool, ...]:
+        return (
+            (layout.node_count, layout.protocol) in {(r.node_count, r.protocol) for r in ended},
+            any(name.startswith(f"{layout.project}_") for name in removed_containers),
+            layout.node_count == DEFAULT_NODE_COUNT,
+        )
+
+    settings = ComposeSettings.from_environment()
+    layouts = (
+        Layout(count, settings, protocol=name) for count in NODE_COUNTS for name in PROTOCOL_NAMES
+    )
+    kept = f"{len(volumes)} volumes are kept"
+    layout = max(filter(volume_count, layouts), key=relevance, default=None)
+    if layout is None:
+        return f"{kept}."
+    command = ClusterHints("docker", layout.node_count, layout.protocol).up
+    reused = "them" if volume_count(layout) == len(volumes) else f"{volume_count(layout)} of them"
+    return f"{kept}: `{command}` reuses {reused}."
