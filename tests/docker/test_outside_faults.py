@@ -150,6 +150,13 @@ class TestSingleDecree:
         assert end_run(user)[1]["verdict"] == "ok"
         assert outside(user, run) == ["+pause n2", "+stop n3", "+cut n1 n2", "+remove n3"]
 
+    def test_title_names_each_disconnected_link_as_a_cut(self, user):
+        user.lab(propose("n1"))
+        user.docker("network disconnect n1-n3 n3")
+        user.docker("network disconnect n2-n3 n3")
+        user.lab("wait fault_applied count=2")
+        assert end_run(user)[1]["title"] == "Live: propose apple at n1; cut n1 n3; cut n2 n3"
+
     def test_every_kill_and_start_is_logged_and_exported(self, lab, user):
         run = user.lab(propose("n1"))["run"]
         for count in (1, 2):

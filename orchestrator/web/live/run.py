@@ -472,7 +472,11 @@ class LiveRun(Runner):
         """Record a change from outside the lab like a command."""
         if order.file:
             notes = self._recorder.notes
-            notes.name(order.file[0])
+            command, action = order.file[0], order.step.action
+            if isinstance(action, do.Cut):
+                # A second cut is exported as two one-way cuts, which would mislead in the title.
+                command = {"cut": list(action.pairs(self._cluster.members)[0])}
+            notes.name(command)
             if order.file[0].keys() & {"start", "resume", "heal"}:
                 # The progress so far may be due to this repair, so a replay cannot wait for it yet.
                 notes.steps += map(dict, order.file)
