@@ -92,6 +92,19 @@ def test_challenge_is_solved_through_the_toolbar_and_by_show_me(page, name):
     expect_card_caption_and_play(page)
 
 
+def test_why_shows_its_explanation_between_the_card_and_the_slot_grid(page):
+    open_challenge(page, "reads")
+    for step in definitions()["reads"]["solution"][:-1]:
+        perform(page, step)
+    why = page.locator(".go > button[aria-expanded]")
+    click(why)
+    try:
+        expect(page.locator(".more p")).to_be_in_viewport(ratio=0.99)
+        expect_card_caption_and_play(page)
+    finally:
+        click(why)
+
+
 def test_animation_plays_past_the_first_violation_to_the_goal(page):
     open_challenge(page, "two-phases")
     page.emulate_media(reduced_motion="no-preference")
