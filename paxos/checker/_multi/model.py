@@ -152,12 +152,18 @@ class Model:
             return self._result("superseded")
         return None
 
+    def refuses_session(self, session: str) -> bool:
+        """Return whether this is a client's new session, and the store has no room for it."""
+        if "/" in session or session in self._last_writes:
+            return False
+        return self._client_count >= self._limit("client_session_count", MAX_CLIENT_SESSION_COUNT)
+
     def write(self, command: Line) -> Line:
         """Run a write, even if it is a repeat."""
         session = command["session"]
+        if self.refuses_session(session):
+            return self._result("too_many_sessions")
         if "/" not in session and session not in self._last_writes:
-            if self._client_count >= self._limit("client_session_count", MAX_CLIENT_SESSION_COUNT):
-                return self._result("too_many_sessions")
             self._client_count += 1
         result = self.execute(command)
         self._last_writes[session] = {"number": command["number"]} | {

@@ -117,7 +117,7 @@ class StoreRules:
 
     @cached_property
     def _first_model(self) -> Model:
-        return Model.load(self._first[1])
+        return Model.load(self._first[1], self._log_facts.limits)
 
     def first_value(self, key: str) -> Hashable:
         """Return a key's value before :attr:`first_slot`, or ``None`` if it had none."""
@@ -149,6 +149,9 @@ class StoreRules:
         """Return whether a command may have run before the model's first slot."""
         # The model is behind if it could not follow an earlier part.
         if command["op"] not in WRITES or self._first[0] < self._start.first_slot - 1:
+            return True
+        # A write whose session was refused has left no trace in the store.
+        if self._first_model.refuses_session(command["session"]):
             return True
         return self._first_model.repeated_result(*name_of(command)) is not None
 

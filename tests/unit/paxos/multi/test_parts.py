@@ -9,6 +9,8 @@ import pytest
 from orchestrator.results._streaming import multi_judgement
 from paxos._multi.calls import Calls
 from paxos._multi.effects import Timer
+from paxos._multi.limits import Limits
+from paxos._multi.messages import Forward
 from paxos.checker import LogFormatError, check_lines, check_path
 from paxos.checker._multi import handover
 from paxos.checker._multi.check import check
@@ -155,6 +157,36 @@ def test_invented_write_is_found_in_a_later_part():
     arrival["commands"][0]["key"] = "another"
     at = lines.index(arrival)
     assert "L4" in violated(check_in_parts([lines[:at], lines[at:]], MEMBERS)[1])
+
+
+@pytest.mark.parametrize("is_invented", [False, True])
+def test_late_copy_of_a_write_whose_session_was_refused(is_invented, monkeypatch):
+    """A full table of sessions excuses that copy, but no invented write of a known session."""
+    monkeypatch.setattr(handover, "MAX_SLOT_COUNT", 1)
+    cluster = Cluster()
+    for line in cluster.lines:
+        if line["event"] == "node_started":
+            line["limits"] = {"client_session_count": 1}
+    for replica in cluster.replicas.values():
+        replica.learner.store.limits = Limits(client_session_count=1)
+    cluster.request(1, "put", "k", "v", session="known", number=1)
+    cluster.settle()
+    cluster.request(2, "put", "k", "w", session="refused", number=1)
+    forwards = cluster.take(Forward)
+    cluster.deliver(forwards)
+    for _ in range(4):
+        cluster.request(1, "get", "k")
+        cluster.settle()
+    at = len(cluster.lines)
+    cluster.deliver(forwards)
+    cluster.request(1, "put", "k", "x", session="known", number=2)
+    cluster.settle()
+    if is_invented:
+        last(cluster.lines, "commands_received")["commands"][0]["key"] = "another"
+    before, after = check_in_parts([cluster.lines[:at], cluster.lines[at:]], MEMBERS)
+    assert before.ok
+    assert "L4" in unchecked(after)
+    assert ("L4" in violated(after), after.ok) == (is_invented, not is_invented)
 
 
 def test_part_after_a_gap_has_no_false_violation():
