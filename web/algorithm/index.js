@@ -11,6 +11,7 @@ import { sceneOf } from "../state/learn.js";
 import { getJson } from "../log/source.js";
 import { MAX_BATCH_CHARS } from "../log/values.js";
 import { showsWelcome } from "../state/welcome.js";
+import { turnAt, turnsOf } from "../ring/key_moments.js";
 import { styledValue } from "../ring/parts.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { algorithmDialog } from "./dialog.js";
@@ -99,7 +100,7 @@ function panel(app, bug, act) {
   const item = (rule) =>
     html`<li class=${classes(rule)} data-rule=${rule}
       aria-current=${rule === current?.rule}>${row(app, rule, current, bug)}</li>`;
-  const ruleList = () => html`<ol class="plain algorithm-rules">
+  const ruleList = () => html`<ol class="plain algorithm-rules" ?data-at-start=${turnAt(turnsOf(app), app.cursor) === 0}>
     ${RULES.map(item)}
   </ol>`;
   return html`

@@ -39,6 +39,18 @@ class TestPanel:
         expect(active).to_contain_text("reports: none, none, none; v = apple")
         expect(page.locator(".algorithm .changed")).to_have_count(0)
 
+    def test_the_rules_scroll_back_to_the_first_at_the_start_of_a_run(self, visit):
+        page = visit("#story=late-proposer", viewport={"width": 1366, "height": 650}, **CALM)
+        first = page.locator(".algorithm-rules [data-rule='1a']")
+        expect(first).to_be_in_viewport(ratio=0.99)
+        for _ in range(3):
+            page.keyboard.press("ArrowRight")
+        expect(page.locator(".algorithm-rules .active")).to_have_attribute("data-rule", "2a")
+        expect(first).not_to_be_in_viewport(ratio=0.99)
+        page.keyboard.press("Home")
+        expect(page.locator(".algorithm-rules .active")).to_have_count(0)
+        expect(first).to_be_in_viewport(ratio=0.99)
+
     def test_one_click_shows_the_python_and_the_bug(self, visit: Visit) -> None:
         page = visit(BROKEN, **CALM)
         changed = page.locator(".algorithm-rules .changed")
