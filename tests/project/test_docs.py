@@ -66,6 +66,21 @@ def test_every_file_and_heading_that_a_document_links_to_exists() -> None:
                 assert heading in _anchors(target), f"{document.name} links to {name}#{heading}"
 
 
+def test_every_page_that_the_product_names_exists():
+    """Help texts, errors and comments name pages by their path, which no link check follows."""
+    folders = ("paxos", "node", "orchestrator", "proto", "scenarios", "examples", "web")
+    found = subprocess.run(
+        ["grep", "-rhoIE", "--exclude-dir=node_modules", r"docs/[a-z/-]+\.md", *folders],
+        cwd=ROOT,
+        capture_output=True,
+        text=True,
+        check=True,
+    )
+    pages = set(found.stdout.split())
+    assert "docs/how-to/test-your-store.md" in pages
+    assert [page for page in pages if not (ROOT / page).exists()] == []
+
+
 def _anchors(document: Path) -> set[str]:
     headings = re.findall(r"^#+ (.*)$", document.read_text(encoding="utf-8"), re.MULTILINE)
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}

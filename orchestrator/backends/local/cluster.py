@@ -34,7 +34,7 @@ from paxos.storage import StorageError
 # still finds its port free.
 _PORTS: Final = range(20_000, 32_000)
 PORT_BASE: Final = 7000
-"""The default port base of a live cluster, as in docs/reference/grpc.md."""
+"""The default port base of a live cluster, as in docs/reference/clusters.md."""
 CONTROL_ABOVE: Final = 100
 _STOP_LIMIT_S: Final = WAIT_LIMIT_S
 _PAUSE_LIMIT_S: Final = WAIT_LIMIT_S
