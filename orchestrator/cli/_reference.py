@@ -67,9 +67,11 @@ Inconclusive |
 | `fuzz` on real nodes | Safety held, and every node learned every instance (Multi-Paxos: answered and applied the last slot) | A rule was violated, an instance stayed undecided or unlearned, a Multi-Paxos node did not answer or catch up or garbled a message, a node exited by itself, or a fault could not be injected or healed | The log cannot show whether safety held, a step timed out, or no fault was injected |
 | `variants`, `variant` | Each bug was caught, and correct Paxos was not flagged | Otherwise | |
 | `try` | Every part that could be checked passed | A part failed | \
-Time ran out, or a required part was not checked |
+Time ran out, or a required part was not checked. With `--kv`, also: the store answered too \
+little, or the search reached its limit, in a part other than `kv.elections` |
 | `down` | The cluster has stopped, also if the verdict is unknown | \
-A rule was violated, or a fault could not be undone | The log could not be written |
+A rule was violated, a fault could not be undone, or a node departed from the protocol core | \
+The log could not be written |
 | Live cluster commands | Done. For a proposal: a value was chosen, possibly another client's | \
 The wait timed out, or a request or its comparison failed | \
 The request got no answer, and may still take effect |

@@ -126,7 +126,7 @@ def demo(nodes: str | None, detail: int, protocol: str = "single") -> None:
 @_WORLD
 @NODES
 @_SEED
-@click.option("--variant", help="UNSAFE: run this broken variant of Paxos (local or sim).")
+@click.option("--variant", help="UNSAFE: run this broken variant of Paxos.")
 @click.option(
     "--protocol",
     type=click.Choice(PROTOCOL_NAMES),
