@@ -169,7 +169,7 @@ FILE: Final = record(
         (),
     ),
     Field("notice", TEXT, "The lesson to print after the run.", ""),
-    Field("broken_by", several(TEXT), "The variants that break the property shown here.", ()),
+    Field("broken_by", several(TEXT), "Some variants that break the property shown here.", ()),
     Field("variant", TEXT, "The broken variant to run instead of the correct protocol.", None),
     Field(
         "breaks",

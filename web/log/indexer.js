@@ -4,7 +4,7 @@
 //
 // Tests check that the result equals that of the slower approach: running the reducer over the log
 // and comparing consecutive states. orchestrator/results/index/file.py writes the same columns,
-// byte for byte, and its parts have the same names: change them together.
+// byte for byte: change them together.
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
