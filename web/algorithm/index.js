@@ -100,7 +100,8 @@ function panel(app, bug, act) {
   const item = (rule) =>
     html`<li class=${classes(rule)} data-rule=${rule}
       aria-current=${rule === current?.rule}>${row(app, rule, current, bug)}</li>`;
-  const ruleList = () => html`<ol class="plain algorithm-rules" ?data-at-start=${turnAt(turnsOf(app), app.cursor) === 0}>
+  const isAtStart = turnAt(turnsOf(app), app.cursor) === 0;
+  const ruleList = () => html`<ol class="plain algorithm-rules" ?data-at-start=${isAtStart}>
     ${RULES.map(item)}
   </ol>`;
   return html`
