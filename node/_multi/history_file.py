@@ -39,7 +39,7 @@ def save_history(folder: Path, history: History, checkpoint_store: str) -> None:
 
 
 def restore_history(folder: Path, keys: Keys, checkpoint_store: str) -> None:
-    """Give a store that was just loaded from its checkpoint the saved changes that led to it."""
+    """Give a store that was just loaded from its checkpoint the saved changes."""
     try:
         with (folder / NAME).open("rb") as file:
             digest, _, body = file.read(2 * MAX_SAVED_BYTES).partition(b"\n")
@@ -47,11 +47,11 @@ def restore_history(folder: Path, keys: Keys, checkpoint_store: str) -> None:
         return
     if digest != _digest(body, checkpoint_store):
         return
-    # The node makes the later revisions again when it applies their slots.
-    saved = [changes for revision, changes in json.loads(body) if revision <= keys.revision]
-    keys.history = History(keys.limits, keys.revision - len(saved))
-    for changes in saved:
-        keys.history.add([_change(*one) for one in changes])
+    saved = {revision: [_change(*one) for one in some] for revision, some in json.loads(body)}
+    keys.history = History(keys.limits, min(min(saved) - 1, keys.revision))
+    # The node makes the revisions after the checkpoint again, unless a snapshot skips their slots.
+    keys.history.later = saved
+    keys.history.extend_to(keys.revision)
 
 
 def _digest(body: bytes, checkpoint_store: str) -> bytes:

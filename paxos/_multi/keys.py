@@ -43,7 +43,7 @@ class Keys:
         leases: the leases that exist, by their IDs.
         stamp: the last stamp that a lease has got. No stamp is used twice.
         leased: the keys of each lease. This follows from the entries.
-        history: the changes since the store was loaded. It differs between nodes.
+        history: the latest changes. It differs between nodes.
     """
 
     def __init__(self, limits: Limits, revision: int = 1) -> None:

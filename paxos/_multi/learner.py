@@ -112,7 +112,12 @@ class Learner:
     def install(self, snapshot: Snapshot) -> None:
         """Replace the store with a peer's snapshot."""
         self.applied, self.log = snapshot.slot, {}
+        history = self.store.history
         self.store = self.store_class.load(snapshot.store, self.context.limits)
+        # A restarted node often gets a snapshot of revisions that it had already applied. Without
+        # their changes, it would have to cancel the watches that resume here.
+        if history.extend_to(self.store.revision):
+            self.store.history = history
         self.context.emit(Installed(snapshot.slot, snapshot.store))
 
     def is_checkpoint_due(self) -> bool:

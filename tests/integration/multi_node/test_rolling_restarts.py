@@ -70,8 +70,9 @@ def pulse_count(made):
 @pytest.mark.timeout(120 + 20 * ROUND_COUNT)
 @pytest.mark.parametrize("version", list(ETCDCTLS)[: None if THOROUGH else 1])
 def test_no_etcdctl_exits(tmp_path, version):
+    """The settings are the defaults, with which each node writes a checkpoint at another slot."""
     settings = {
-        "PAXOS_CHECKPOINT_SLOT_COUNT": "8",
+        "PAXOS_CHECKPOINT_SLOT_COUNT": "500",
         "PAXOS_ELECTION_TIMEOUT_MS": "500",
         "PAXOS_STOP_GRACE_MS": "500",
         "PAXOS_STOP_DRAIN_MS": "2000",

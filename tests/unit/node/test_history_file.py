@@ -4,6 +4,10 @@ import pytest
 
 from node._multi import history_file
 from node._multi.history_file import NAME, restore_history, save_history
+from paxos._multi.context import Context, Settings
+from paxos._multi.learner import Learner
+from paxos._multi.messages import Snapshot
+from paxos._multi.records import Checkpoint
 from paxos._multi.store import Store
 from tests.support.multi.store import put, run, transact
 
@@ -33,6 +37,30 @@ def test_latest_changes_up_to_the_checkpoint_are_restored(tmp_path, monkeypatch,
     monkeypatch.setattr(history_file, "MAX_SAVED_BYTES", limit)
     store, checkpoint = stopped(tmp_path)
     assert restored(tmp_path, checkpoint) == {one: store.history.changes[one] for one in revisions}
+
+
+@pytest.mark.parametrize("applied_count", [0, 1])
+@pytest.mark.parametrize(("missed_count", "first"), [(0, 2), (1, 8)])
+def test_snapshot_discards_the_history_only_if_it_skips_unknown_changes(
+    tmp_path, applied_count, missed_count, first
+):
+    peer, checkpoint = stopped(tmp_path)
+    run(peer, "put", "later", "2")
+    save_history(tmp_path, peer.history, checkpoint)
+    learner = Learner(Context(1, (1, 2, 3), Settings()), Checkpoint(slot=4, store=checkpoint))
+    restore_history(tmp_path, learner.store, checkpoint)
+    for _ in range(applied_count):
+        run(learner.store, "put", "later", "1")
+    for _ in range(missed_count):
+        run(peer, "put", "missed", "1")
+
+    learner.install(Snapshot(9, peer.dump()))
+    for store in peer, learner.store:
+        run(store, "put", "next", "1")
+
+    assert learner.store.history.first == first
+    expected = {one: changes for one, changes in peer.history.changes.items() if one >= first}
+    assert learner.store.history.changes == expected
 
 
 def test_outdated_damaged_or_missing_file_is_ignored(tmp_path):
