@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Quorums of the two phases must overlap, but can differ in size
+title: The phases' quorums must overlap, but can differ in size
 predict: >-
   Of five nodes, phase 1 needs four and phase 2 needs two. Three nodes are
   killed just after n1 completes phase 1. Can n1 finish? Can a new ballot

@@ -140,7 +140,8 @@ def try_command(
 
     Your program can be in any language. It runs with your permissions, without a sandbox.
 
-    See docs/how-to/test-your-implementation.md, and for --kv docs/how-to/test-your-store.md.
+    See docs/how-to/test-your-implementation.md. For --kv, the guide is instead
+    docs/how-to/test-your-store.md.
 
     \b
     Exit codes: 0 all parts passed, except any that could not be run
