@@ -1,7 +1,6 @@
 """The node's command line: ``python -m node serve | format | format-all | read | …``."""
 
 # ruff: noqa: T201 - a command-line tool prints its output.
-import asyncio
 import gc
 import json
 import logging
@@ -25,6 +24,7 @@ from node.config import (
     parse_protocol,
     read_config,
 )
+from node.runtime._event_loop import run_event_loop
 from node.runtime._signals import stop_signals_deferred
 from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
 from node.state._identity_file import read_identity, write_identity
@@ -122,7 +122,7 @@ def _serve(arguments: list[str]) -> int:
     gc.freeze()
     gc.set_threshold(COLLECTION_THRESHOLD_COUNT)
     try:
-        return asyncio.run(serve(config, parts))
+        return run_event_loop(serve(config, parts))
     except (NotFormatted, Damaged) as error:
         if config.protocol == "multi":
             error.args = (with_replace_advice(advised(error), node_name(config.node)),)

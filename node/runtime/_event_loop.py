@@ -1,0 +1,26 @@
+"""The event loop of a node's process."""
+
+import asyncio
+from collections.abc import Awaitable
+from typing import Final, TypeVar
+
+_LAST_TASKS_LIMIT_S: Final = 1.0
+
+_Result = TypeVar("_Result")
+
+
+def run_event_loop(main: Awaitable[_Result], limit_s: float = _LAST_TASKS_LIMIT_S) -> _Result:
+    """Run ``main`` in a new event loop, and then wait up to ``limit_s`` for the other tasks.
+
+    A gRPC server has stopped as soon as its calls are cancelled, but their tasks need a few more
+    turns of the loop. ``asyncio.run`` alone would cancel those tasks, and gRPC would then print a
+    traceback for each.
+    """
+
+    async def main_and_other_tasks() -> _Result:
+        result = await main
+        if others := asyncio.all_tasks() - {asyncio.current_task()}:
+            await asyncio.wait(others, timeout=limit_s)
+        return result
+
+    return asyncio.run(main_and_other_tasks())
