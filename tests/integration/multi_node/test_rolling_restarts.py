@@ -5,6 +5,7 @@ import signal
 import time
 
 import grpc
+import psutil
 import pytest
 
 from node._multi.etcd_api.pulse import PULSE
@@ -66,6 +67,22 @@ def pulse_count(made):
     return sum(one["key"] == PULSE.key for line in lines for one in line["commands"])
 
 
+def wait_until_connected(etcdctl, clients, node):
+    """Wait until each client has reconnected to a restarted node, which takes about a second.
+
+    Faster restarts leave a client without any connection. It then opens its watch whenever it
+    reconnects, perhaps just as that node closes its port, and gRPC cancels such a call.
+    """
+    port, deadline_s = int(node.address.rpartition(":")[2]), time.monotonic() + PATIENCE_S
+    for client in clients:
+        while client.process.poll() is None and not any(
+            one.status == psutil.CONN_ESTABLISHED and one.raddr.port == port
+            for one in psutil.Process(client.process.pid).net_connections("tcp")
+        ):
+            assert time.monotonic() < deadline_s
+            etcdctl.run("endpoint", "status")
+
+
 @needs_etcdctl
 @pytest.mark.timeout(120 + 20 * ROUND_COUNT)
 @pytest.mark.parametrize("version", list(ETCDCTLS)[: None if THOROUGH else 1])
@@ -91,6 +108,7 @@ def test_no_etcdctl_exits(tmp_path, version):
             while pulse_count(made) < len(watches) + len(waiters):
                 assert time.monotonic() < deadline_s
                 etcdctl.run("get", "other")
+            clients = holder, *waiters, *watches
             for number, name in itertools.product(range(ROUND_COUNT), made.nodes):
                 assert made[name].terminate() == 0
                 assert made[name].errors == ""
@@ -99,7 +117,8 @@ def test_no_etcdctl_exits(tmp_path, version):
                     # Every second round has no write, so it ends at the revision where it began.
                     request = kv.PutRequest if number % 2 else kv.RangeRequest
                     client.start(request(key=b"other")).result()
-                codes = [one.process.poll() for one in (holder, *waiters, *watches)]
+                wait_until_connected(etcdctl, clients, made[name])
+                codes = [one.process.poll() for one in clients]
                 assert set(codes) == {None}, (number, name, codes)
             assert not any(one.lines for one in waiters)
             etcdctl.run("put", "idle/key", "changed")
