@@ -11,10 +11,11 @@ from typing import Final
 
 import grpc
 import pytest
+from docker.errors import NotFound
 
 from node.wire import paxos_pb2, paxos_pb2_grpc
 from orchestrator.backends.base import Condition
-from orchestrator.backends.docker._lock import locked
+from orchestrator.backends.docker._lock import locked, need_unlocked
 from orchestrator.backends.docker.cluster import DockerCluster, clusters_up, disk_folder
 from orchestrator.backends.docker.provision import bring_up
 from orchestrator.backends.readiness import make_whole
@@ -360,6 +361,27 @@ def test_one_of_several_simultaneous_runs_gets_the_lock(lab: Lab) -> None:
             return False
 
         assert sorted(at_once(gets_lock, range(4))) == [False, False, False, True]
+
+
+def test_lock_container_that_is_about_to_start_is_not_removed(
+    lab: Lab, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Otherwise simultaneous runs could remove each other's, and none would get the lock."""
+    name, wait = "paxos-test-5_lock", lab.api.wait
+    lab.api.create_container(lab.layout.image, name=name, entrypoint=["cat"], stdin_open=True)
+
+    def start_during_wait(container: str, **options: object) -> object:
+        lab.api.start(container)
+        return wait(container, **options)
+
+    try:
+        with monkeypatch.context() as patch:
+            patch.setattr(lab.api, "wait", start_during_wait)
+            with pytest.raises(LabError, match="another run uses"):
+                need_unlocked(lab.api, lab.layout)
+    finally:
+        with contextlib.suppress(NotFound):
+            lab.api.remove_container(name, force=True)
 
 
 def test_interrupt_undoes_every_fault(lab: Lab) -> None:

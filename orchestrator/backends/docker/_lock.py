@@ -10,6 +10,7 @@ import contextlib
 import os
 import socket
 import sys
+import time
 from collections.abc import Iterator
 from http import HTTPStatus
 from pathlib import Path
@@ -29,8 +30,10 @@ from orchestrator.utils.paths import Places
 
 _HOLDER_LABEL: Final = "lab.paxos.holder"
 _ATTEMPT_COUNT: Final = 5
+_RETRY_PAUSE_S: Final = 0.1
+"""While the engine creates or removes a container, its name is taken but cannot be inspected."""
 _EXIT_LIMIT_S: Final = 3
-"""How long the engine may take to notice that a holder was killed."""
+"""How long the engine may take to notice that a holder was killed, or to start a new one's lock."""
 GONE_OR_BUSY: Final = (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT)
 
 
@@ -51,6 +54,7 @@ def locked(places: Places, layout: Layout) -> Iterator[None]:
                 if _try_lock(api, places, layout, held):
                     break
                 need_unlocked(api, layout)
+                time.sleep(_RETRY_PAUSE_S)
             else:
                 raise LabError(_busy_message(layout, {}))
         yield
@@ -63,21 +67,30 @@ def need_unlocked(api: docker.APIClient, layout: Layout) -> None:
         LabError: a run holds the lock.
     """
     with engine.doing(f"checking the lock of {layout.project}"), _ignoring_races():
-        found = api.inspect_container(_name(layout))
+        container = api.inspect_container(_name(layout))["Id"]
+        # Also wait if the container is not running yet. If runs removed each other's new containers
+        # at once, none of them might get the lock.
+        if _is_removed_soon(api, container):
+            return
+        found = api.inspect_container(container)
         if found["State"]["Running"]:
-            # If the wait times out, the holder is still alive. The requests library reports a
-            # timeout as either of the two exceptions below.
-            try:
-                api.wait(found["Id"], timeout=_EXIT_LIMIT_S)
-            except (requests.ReadTimeout, requests.ConnectionError):
-                raise LabError(_busy_message(layout, found["Config"]["Labels"])) from None
-        # Another process may have created the container and be about to start it. Without `force`,
-        # the removal fails if that process has started the container meanwhile. If the removal
-        # succeeds, that process's start fails. Either way, at most one process holds the lock.
+            raise LabError(_busy_message(layout, found["Config"]["Labels"]))
+        # A slow process may still be about to start the container. Without `force`, the removal
+        # fails if that process has started the container meanwhile. If the removal succeeds, that
+        # process's start fails. Either way, at most one process holds the lock.
         with _ignoring_races():
-            api.remove_container(found["Id"])
-        with contextlib.suppress(requests.ReadTimeout, requests.ConnectionError):
-            api.wait(found["Id"], timeout=_EXIT_LIMIT_S, condition="removed")
+            api.remove_container(container)
+        _is_removed_soon(api, container)
+
+
+def _is_removed_soon(api: docker.APIClient, container: str) -> bool:
+    """Wait for a container's removal, and return false after ``_EXIT_LIMIT_S``."""
+    try:
+        api.wait(container, timeout=_EXIT_LIMIT_S, condition="removed")
+    except (requests.ReadTimeout, requests.ConnectionError):
+        # The requests library reports a timeout as either of these.
+        return False
+    return True
 
 
 def _try_lock(
