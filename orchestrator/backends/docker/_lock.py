@@ -31,9 +31,13 @@ from orchestrator.utils.paths import Places
 _HOLDER_LABEL: Final = "lab.paxos.holder"
 _ATTEMPT_COUNT: Final = 5
 _RETRY_PAUSE_S: Final = 0.1
-"""While the engine creates or removes a container, its name is taken but cannot be inspected."""
+"""The pause between attempts.
+
+While the engine creates or removes a container, the name is taken but the container cannot be
+inspected. Without a pause, all attempts could fall within that time.
+"""
 _EXIT_LIMIT_S: Final = 3
-"""How long the engine may take to notice that a holder was killed, or to start a new one's lock."""
+"""How long the engine may take to notice that a holder was killed, or to start a lock container."""
 GONE_OR_BUSY: Final = (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT)
 
 
