@@ -212,7 +212,7 @@ const KINDS = {
   data: (field) => KINDS.value(field) || isBinary(field),
   operand: (field) => Number.isInteger(field) || KINDS.data(field),
   comparisons: lists(objects({ key: "key", field: "text", relation: "text", expected: "operand" })),
-  operations: lists(objects({ op: "text", key: "key" }, { value: "data", end: "key", lease: "text" })),
+  operations: lists(objects({ op: "text", key: "key" }, { value: "data", end: "key", lease: "text", revision: "int", ignore_value: "bool", ignore_lease: "bool" })),
   txn: objects({ comparisons: "comparisons", then: "operations", otherwise: "operations" }),
   commands: lists(objects({ ...COMMAND_NAME, op: "text", key: "text" }, { value: "value", compare: "text", expected: "expected", end: "text", txn: "txn", lease: "text", ttl_s: "int", cause: "line" })),
   results: lists(objects({ ...COMMAND_NAME, status: "text", revision: "int", found: "bool" }, { entry: "entry", deleted_count: "int", lease: "text", ttl_s: "int", lease_count: "int", key_count: "int", digest: "text", repeated: "bool" })),
