@@ -153,6 +153,17 @@ def test_runs_get_the_same_verdict(release: Path, tmp_path: Path) -> None:
     assert seen == {"ok", "violated", "unknown"}
 
 
+@only(RELEASES[4:] + MULTI[2:])
+def test_runs_include_faults_from_outside_the_lab(release: Path, tmp_path: Path) -> None:
+    """Since 0.5.0, the tests of stored runs cover each of these faults and its repair."""
+    shutil.unpack_archive(release / "runs" / "live-outside-docker.zip", tmp_path)
+    lines = lines_of((tmp_path / "events.jsonl").read_bytes())
+    outside = [line for line in lines if line.get("mechanism") == "outside"]
+    for event in ("fault_applied", "fault_undone"):
+        faults = {line["fault"] for line in outside if line["event"] == event}
+        assert faults == {"kill", "pause", "cut"}
+
+
 def test_exported_logs_get_the_same_verdict(release: Path) -> None:
     """An exported log has no ``run.json``, so it must be self-contained."""
     for name, then in recorded(release, "exported").items():

@@ -6,6 +6,7 @@ run to take another course. ``test_released_data.py`` also lists and serves the 
 
 import json
 import shutil
+from contextlib import ExitStack
 
 import pytest
 
@@ -14,6 +15,7 @@ from orchestrator.web.assets.stories import story_files
 from paxos.events import encode
 from paxos.events._multi.slots import parse_slot
 from paxos.judging import judge_path
+from tests.released import library
 from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import as_released, recorded
 from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
@@ -24,6 +26,8 @@ from tests.support.web.nodejs import ask_node
 
 FOLDERS = sorted(RELEASED.glob("[0-9]*/multi/"))
 since_0_4 = pytest.mark.parametrize("release", FOLDERS[1:], ids=lambda path: path.parent.name)
+since_0_5 = pytest.mark.parametrize("release", FOLDERS[2:], ids=lambda path: path.parent.name)
+COMPLETE_LIVE_RUNS = ("live-new", "live-leases", "live-revisions", "live-outside-docker")
 
 
 @pytest.fixture(scope="module", params=FOLDERS, ids=lambda path: path.parent.name)
@@ -108,6 +112,18 @@ def test_up_continues_from_a_cluster_with_a_replaced_disk(release, tmp_path):
     ("name", "tag"), [("leases", b'"acceptor_v4"'), ("leases-checkpoint", b'"version":4')]
 )
 def test_nodes_serve_stored_leases_and_binary_keys(release, name, tag, tmp_path):
+    assert_nodes_serve_keys_and_leases(release, name, tag, tmp_path)
+
+
+@since_0_5
+@pytest.mark.parametrize(
+    ("name", "tag"), [("revisions", b'"acceptor_v5"'), ("revisions-checkpoint", b'"version":5')]
+)
+def test_nodes_serve_disks_of_format_5(release, name, tag, tmp_path):
+    assert_nodes_serve_keys_and_leases(release, name, tag, tmp_path)
+
+
+def assert_nodes_serve_keys_and_leases(release, name, tag, tmp_path):
     need_etcd()
     then = recorded(release, "served")[name]
     disks = unpack_disks(release, name, tmp_path / "state" / "local" / "3-multi")
@@ -118,6 +134,31 @@ def test_nodes_serve_stored_leases_and_binary_keys(release, name, tag, tmp_path)
             etcdctl(port, "lease", "revoke", lease)
         left = served_store(port)["keys"]
     assert left == [entry for entry in then["keys"] if "lease" not in entry] != then["keys"]
+
+
+@since_0_5
+@pytest.mark.parametrize("name", ["votes", "checkpoint"])
+@pytest.mark.parametrize("storage", ["records", "directories"])
+@pytest.mark.parametrize("nodes", [(1, 2), (3, 1)], ids=["n1-n2", "n3-n1"])
+def test_library_replicas_serve_the_stored_keys_and_keep_a_new_write(
+    release, name, storage, nodes, tmp_path
+):
+    """Only two replicas run, so every request needs both. The second start reads mixed records."""
+    store = recorded(release, "library")[name]["store"]
+    assert store["fruit"] == "pear"
+    checkpoint = recorded(release, "disks")[f"library-{name}/n1"]["recovered"]["slot"]
+    assert bool(checkpoint) == (name == "checkpoint")
+    records = library.read_records(release, name, nodes)
+    unpack_disks(release, f"library-{name}", tmp_path)
+    for node in nodes:
+        with ExitStack() as stack:
+            if storage == "records":
+                cluster = library.on_records(records)
+            else:
+                cluster = library.on_disks(stack, tmp_path, nodes)
+            assert {key: cluster.request(node, "get", key) for key in store} == store
+            cluster.request(node, "put", "fruit", "quince")
+            store["fruit"] = "quince"
 
 
 # --- runs ----------------------------------------------------------------------------------
@@ -143,7 +184,7 @@ def test_runs_get_the_same_verdict(runs):
     for name, folder in runs.items():
         then, now = recorded(folder, "verdict"), judge_path(folder).as_json()
         assert_same_findings(then, now, name)
-        is_complete = name in ("live-new", "live-leases") or not name.startswith("live-")
+        is_complete = name in COMPLETE_LIVE_RUNS or not name.startswith("live-")
         assert now["verdict"] in ({then["verdict"]} if is_complete else {"ok", "unknown"}), name
         seen.add(then["verdict"])
     assert seen == {"ok", "violated"}

@@ -58,7 +58,7 @@ def served_store(port: int) -> Outcome:
         leases[name] = {"ttl_s": lease["granted-ttl"], "keys": lease["keys"]}
     return {
         "revision": everything["header"]["revision"],
-        "keys": everything["kvs"],
+        "keys": everything.get("kvs", []),
         "leases": leases,
     }
 

@@ -25,6 +25,13 @@ def copy_latest_run(home: Path, made: Path, name: str) -> None:
     shutil.copytree(home / "logs" / "latest", made / "runs" / name)
 
 
+def copy_container_runs(containers: Path, made: Path) -> None:
+    """Record the runs of ``write_container_runs.py``, and the scenarios that live runs export."""
+    shutil.copytree(containers / "runs", made / "runs", dirs_exist_ok=True)
+    for run in containers.glob("runs/live-*"):
+        shutil.copy(run / "scenario.yaml", made / "scenarios" / f"{run.name}.yaml")
+
+
 @contextmanager
 def recording(made: Path, home: Path, name: str, *flags: str) -> Iterator[Path]:
     """Start a live run in ``home``; afterwards record its folder and its exported scenario."""

@@ -213,12 +213,29 @@ TORN: Final[Scenario] = {
     "notice": "What n3 had written of its acceptance was not synced.",
 }
 
+QUORUMS: Final[Scenario] = {
+    "version": 1,
+    "title": "Three Promises, and one acceptance",
+    "nodes": 3,
+    "quorums": [3, 1],
+    "settings": {"patience_ms": 60_000, "own_ballots": False},
+    "steps": [
+        {"drop": {"name": "loss", "to": ["n2", "n3"], "kinds": "accept", "percent": 100}},
+        {"propose": {"at": "n1", "value": "apple"}},
+        {"learned": {"by": "all", "value": "apple"}},
+    ],
+    "expectations": [{"answer": {"of": "apple", "outcome": "ok"}}],
+    "must_happen": [{"fact": "n1 accepted", "lines": {"event": "accepted_sent", "node": "n1"}}],
+    "notice": "A checker that assumes majorities would report a violation.",
+}
+
 SCENARIOS: Final = {
     "every-verb": EVERY_VERB,
     "by-hand": BY_HAND,
     "disks": DISKS,
     "long-values": LONG_VALUES,
     "torn": TORN,
+    "quorums": QUORUMS,
 }
 """The scenarios, by file name."""
 
@@ -289,6 +306,8 @@ def recipes() -> dict[str, Recipe]:
         "past its end": recipe((6, PEAR), (10_000, {"kill": "n3"}), (20_000, APPLE)),
         "not possible": recipe((6, {"start": "n1"}), (9, PEAR), (20, {"resume": "n2"})),
         "two instances": recipe((8, PEAR), (8, plum), instances=["first", "second"]),
+        "quorums": recipe((6, PEAR), (9, APPLE), quorums=[4, 2]),
+        "disjoint quorums": recipe(scenario="disjoint-quorums"),
         "fork in the past": fork(crashes, 60, {"isolate": "n5"}),
         "fork of a fork": fork(fork(crashes, 60, {"isolate": "n5"}), 25, {"by_hand": True}),
     }

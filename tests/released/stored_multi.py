@@ -257,6 +257,9 @@ get missing
 """
 """Input for ``etcdctl txn``, with a range delete and binary data."""
 
+LIVE_WITH_REVISIONS: Final = {"revisions": 500, "revisions-checkpoint": 1}
+"""Consecutive live runs that write disk format 5, each with its ``checkpoint_slot_count``."""
+
 LIVE_PARTS: Final = (
     "put fruit apple --at n1",
     "isolate n3",

@@ -2,8 +2,9 @@
 
 Run it in the root of a clean checkout of the release, with Node.js and etcdctl on the path:
 
-    .venv/bin/python -m tests.released.write_data [VERSION]
+    .venv/bin/python -m tests.released.write_data [VERSION] --containers FOLDER
 
+FOLDER holds the runs that ``write_container_runs.py`` recorded with the same checkout.
 VERSION names the new folder and defaults to the installed package's version. An existing
 folder is never overwritten. If the release's checkout has older scripts, copy those of this
 folder into it first. The output of real processes, the names of runs and the timestamps in
@@ -46,6 +47,7 @@ from tests.released.played import (
     story_lines,
 )
 from tests.released.recording import (
+    copy_container_runs,
     copy_latest_run,
     recording,
     run_to_verdict,
@@ -69,7 +71,7 @@ VARIANT: Final = "promise-omits-accepted"
 DISKS: Final = {"disks": ("n1", "n2"), "torn": ("n3",), "long-values": ("n1",)}
 """The nodes whose state directories are recorded after each scenario on real processes."""
 
-EXPORTED: Final = ("by hand from there", "counterexample")
+EXPORTED: Final = ("by hand from there", "counterexample", "quorums", "disjoint quorums")
 """Recipes whose log is recorded as the web UI exports it, without ``run.json``."""
 
 
@@ -82,7 +84,11 @@ def main() -> None:
         default=version("paxos-lab"),
         help="name of the new folder (default: %(default)s, the installed version)",
     )
-    folder = HERE / parser.parse_args().version
+    parser.add_argument(
+        "--containers", type=Path, required=True, help="the folder of write_container_runs.py"
+    )
+    arguments = parser.parse_args()
+    folder = HERE / arguments.version
     if folder.exists():
         sys.exit(f"{folder} exists, and released data is never rewritten; pass a new version")
     with tempfile.TemporaryDirectory() as temporary:
@@ -90,6 +96,7 @@ def main() -> None:
         made = home / folder.name
         made.mkdir()
         _write_scenarios(made, home)
+        copy_container_runs(arguments.containers, made)
         _write_runs(made, home)
         _write_live_runs(made, home)
         write_parts(made, home / "parts", stored.LIVE_PARTS)
@@ -97,7 +104,7 @@ def main() -> None:
         _write_upgraded_disk(made, home / "upgraded")
         _write_trials(made, home)
         write_disk_contents(made)
-        write_multi_data(made / "multi", home / "multi")
+        write_multi_data(made / "multi", home / "multi", arguments.containers / "multi")
         _replace_schema_paths(made)
         write_run_list(made, home / "listed")
         write_run_list(made / "multi", home / "multi" / "listed")
@@ -141,6 +148,9 @@ def _write_scenarios(made: Path, home: Path) -> None:
         run_to_verdict(home, *words, "--variant", VARIANT)
         (saved,) = (home / "logs" / "latest").glob("*.yaml")
         shutil.copy(saved, folder)
+    lab(home, "explore", "--nodes", "3", "--quorums", "2,1", exit_codes=(1,))
+    (saved,) = (home / "logs" / "latest").glob("*.yaml")
+    shutil.copy(saved, folder / "disjoint-quorums-shortest.yaml")
 
 
 def _write_runs(made: Path, home: Path) -> None:
@@ -153,6 +163,8 @@ def _write_runs(made: Path, home: Path) -> None:
         (by_explorer, "local"),
         (by_explorer, "sim"),
         ("by-hand", "sim"),
+        ("quorums", "local"),
+        ("disjoint-quorums-shortest", "sim"),
     ):
         file = made / "scenarios" / f"{name}.yaml"
         seed = ["--seed", str(SEED)] if world == "sim" else []

@@ -17,9 +17,11 @@ from paxos.scenario._multi.protocols import verbs_of
 from paxos.scenario.verb import Place
 from tests.released import stored_multi
 from tests.released.lab_home import install_runs, lab
+from tests.released.library import write_library_data
 from tests.released.played import lines_of
 from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
 from tests.released.recording import (
+    copy_container_runs,
     copy_latest_run,
     recording,
     run_to_verdict,
@@ -37,7 +39,7 @@ STORY: Final = "multi-leader-crash"
 EPOCH_SLOT_COUNT: Final = 1_000_000_000
 
 
-def write_multi_data(made: Path, home: Path) -> None:
+def write_multi_data(made: Path, home: Path, containers: Path) -> None:
     """Record the Multi-Paxos data in the new folder ``made``."""
     used = {verb for data in stored_multi.SCENARIOS.values() for verb in _verbs(data["steps"])}
     unused = verbs_of("multi", Place.FILE).keys() - used
@@ -48,7 +50,10 @@ def write_multi_data(made: Path, home: Path) -> None:
     _write_exports(made)
     _write_runs(made, home)
     _write_live_runs(made, home / "live")
-    _write_leases(made, home / "leases")
+    served = _write_leases(made, home / "leases") | _write_revisions(made, home / "revisions")
+    write_rows(made / "served.json", served)
+    write_library_data(made)
+    copy_container_runs(containers, made)
     _write_histories(made, home / "histories")
     write_parts(made, home / "parts", stored_multi.LIVE_PARTS, *MULTI)
     write_disk_contents(made)
@@ -103,20 +108,45 @@ def _write_live_runs(made: Path, home: Path) -> None:
     write_rows(made / "stores.json", stores)
 
 
-def _write_leases(made: Path, home: Path) -> None:
-    """Record live runs with leases, watches and transactions, and what ``etcdctl`` then reads."""
+def _write_leases(made: Path, home: Path) -> dict[str, Any]:
+    """Record live runs with leases, watches and transactions; return what ``etcdctl`` reads."""
     served = {}
     for name, commands in stored_multi.LIVE_WITH_LEASES.items():
         with recording(made, home, f"live-{name}", *MULTI):
             for command in commands:
                 lab(home, *command.split())
-            address = json.loads(lab(home, "status", "--json"))["nodes"][0]["paxos"]
-            port = int(address.rpartition(":")[2])
+            port = _port_of_n1(home)
             etcdctl(port, "put", "old/fruit", "apple")
             etcdctl(port, "txn", stdin=stored_multi.TRANSACTION)
             served[name] = served_store(port)
         _copy_disks(home, made / "disks" / name)
-    write_rows(made / "served.json", served)
+    return served
+
+
+def _write_revisions(made: Path, home: Path) -> dict[str, Any]:
+    """Record live runs with each request that needs format 5; return what ``etcdctl`` reads."""
+    served = {}
+    for name, slot_count in stored_multi.LIVE_WITH_REVISIONS.items():
+        with recording(made, home, f"live-{name}", *MULTI):
+            lab(home, "configure", "--checkpoint-slot-count", str(slot_count))
+            lab(home, "put", "account", name, "--at", "n1")
+            port = _port_of_n1(home)
+            lease = etcdctl(port, "lease", "grant", "3600")[0].split()[1]
+            etcdctl(port, "put", "account", "--ignore-value", "--lease", lease)
+            etcdctl(port, "put", name, "old", "--lease", lease)
+            etcdctl(port, "put", name, "new", "--ignore-lease")
+            etcdctl(port, "get", "account", "--rev", "2")
+            # The session of this last write keeps the status no_key.
+            etcdctl(port, "put", "missing", "--ignore-value", code=1)
+            served[name] = served_store(port)
+            lab(home, "applied")
+        _copy_disks(home, made / "disks" / name)
+    return served
+
+
+def _port_of_n1(home: Path) -> int:
+    address = json.loads(lab(home, "status", "--json"))["nodes"][0]["paxos"]
+    return int(address.rpartition(":")[2])
 
 
 def _copy_disks(home: Path, target: Path) -> None:
