@@ -16,7 +16,7 @@ export const latencyWords = {
   percentiles: { p50: "median", p99: "up to 99th percentile", max: "maximum" },
   requests: "Requests by outcome",
   faults: "Faults by kind",
-  active: "fault is active",
+  active: "fault, including its injection and repair",
   shaded: "fault",
   share: "bar height: share of the time with such a fault",
   time: "Time since the workload started (s)",

@@ -109,7 +109,11 @@ def _requests_panel(chart: Chart) -> Iterator[str]:
 
 def _faults_panel(chart: Chart) -> Iterator[str]:
     is_counted = any("active_percent" in row for row in chart["faults"])
-    meaning = "bar height: share of the time with such a fault" if is_counted else "fault is active"
+    meaning = (
+        "bar height: share of the time with such a fault"
+        if is_counted
+        else "fault, including its injection and repair"
+    )
     yield from _heading(_FAULTS_TOP, "Faults by kind", {"fault": meaning})
     width, full = _PLOT_WIDTH / len(chart["buckets"]), _ROW_HEIGHT - 5
     for at, row in enumerate(chart["faults"]):
