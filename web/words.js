@@ -132,6 +132,17 @@ export const words = {
   // Cluster
   /** @param {string} node @param {string} status @param {string} promised */
   nodeLabel: (node, status, promised) => `${node}, ${status}${promised === "" ? "" : `, has promised ${promised}`}`,
+  /** A fault on real nodes that is starting or ending. */
+  changes: /** @type {Record<string, string>} */ ({
+    crashing: "going down",
+    stopping: "stopping",
+    restarting: "restarting",
+    pausing: "pausing",
+    resuming: "resuming",
+    cutting: "partition starting",
+    healing: "partition healing",
+  }),
+  outlastedCut: "Sent during the partition, and arrived after the link returned.",
   statuses: /** @type {Record<string, string>} */ ({ up: "up", down: "down", paused: "paused", unseen: "no events yet" }),
   endings: /** @type {Record<string, string>} */ ({
     kill: "killed",
@@ -156,6 +167,8 @@ export const words = {
   flights: (flying, held, lost) =>
     `${counted(flying, "message")} in flight${held > 0 ? `, ${held} held` : ""} · ${lost.toLocaleString("en")} lost so far`,
   faultsInForce: "Active faults:",
+  /** @param {string} phase */
+  faultsChanging: (phase) => (phase === "starting" ? "Starting:" : "Ending:"),
   doneOutside: " (done outside the lab)",
   /** @param {string} fault @param {string[]} targets @param {any} detail */
   faultOf: (fault, targets, detail) => {
@@ -466,7 +479,7 @@ export const words = {
     stuck: "a timer; bold if the proposer has no majority",
     down: "crashed, then restarted",
     paused: "paused",
-    wall: "a partition",
+    wall: "a partition; dotted while it is starting or healing",
     chosen: "chosen",
     openBallot: "a ballot: phase 1 thin, phase 2 hollow",
     chosenBallot: "a ballot that got its value chosen: filled",

@@ -61,7 +61,8 @@ function row(app, state, view, node, pick) {
   const memory = status === "down" ? null : acceptor === undefined ? disk : acceptor.memory;
   const active = timeline.nodeOf(app.cursor) === node;
   const how = state.nodes[node]?.ended_by ?? "";
-  const sign = { down: `✕ ${words.endings[how] ?? ""}`, paused: `❚❚ ${words.statuses.paused}`, up: "", unseen: "" }[status];
+  const change = state.nodes[node]?.change;
+  const sign = change ? `${words.changes[change]}…` : { down: `✕ ${words.endings[how] ?? ""}`, paused: `❚❚ ${words.statuses.paused}`, up: "", unseen: "" }[status];
   const known = view.learned[node];
   const unsure = how === "power_loss" && status === "down" && !diskRead(timeline, app.cursor, node);
   return html`

@@ -237,6 +237,7 @@ function message(app, flight, act) {
           ? html`<p class="muted">${words.fates.open}.</p>`
           : end(timeline, words.fates[flight.fate], flight.to, ended, flight, act.go)}
       </div>
+      ${timeline.faults?.outlastsCut(flight) ? html`<p data-outlasts-cut>${words.outlastedCut}</p>` : nothing}
       ${act.message(app.selected)}
     </section>
   `;

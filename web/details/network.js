@@ -15,13 +15,15 @@ const OF_NODES = new Set(["kill", "stop", "power_loss", "pause"]);
 export function inForce(app, state) {
   const { flying, lost } = flightsNow(/** @type {Timeline} */ (app.timeline), state, app.cursor);
   const held = state.messages.filter((message) => message.held_at !== null).length;
-  const faults = state.faults.filter((fault) => !OF_NODES.has(fault.fault));
+  const changing = state.changing?.faults ?? [];
+  const faults = state.faults.filter((fault) => !OF_NODES.has(fault.fault) && !changing.some(({ line }) => line === fault.line));
   return html`
     <p class="network small muted">
       ${words.flights(flying.length, held, lost)}
       ${faults.length === 0
         ? nothing
         : html`· ${words.faultsInForce} ${faults.map((fault) => html`<span class="chip warn">${words.faultOf(fault.fault, fault.targets, fault.detail)}${fault.mechanism === "outside" ? words.doneOutside : ""}</span> `)}`}
+      ${changing.map(({ fault, targets, detail, phase }) => html`· ${words.faultsChanging(phase)} <span class="chip" data-phase=${phase}>${words.faultOf(fault, targets, detail)}</span> `)}
     </p>
   `;
 }

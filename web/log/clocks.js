@@ -10,6 +10,10 @@
 // orchestrator/results/index/clocks.py implements the same algorithm: change them together.
 
 /** @import {Table} from "./columns.js" */
+/** @import {Names} from "./names.js" */
+/** @import {Line} from "./types.d.ts" */
+
+import { ORCHESTRATOR, isLineName } from "./lines.js";
 
 /**
  * Discrepancies below this are ignored. The orchestrator may take its timestamp this long before it
@@ -44,6 +48,24 @@ export class Clocks {
     this.settled = 0;
     /** Whether the logged timestamps contradict the order of events. */
     this.isOff = false;
+  }
+
+  /**
+   * Add the next event with its references to earlier ones. Its time, node and cause must be in the columns.
+   * @param {Line} line @param {number} at @param {Names} names
+   */
+  see(line, at, names) {
+    const { cause, node } = this.lines.columns;
+    this.add(at, node[at], line.node === ORCHESTRATOR);
+    if (cause[at] >= 0) this.tie(cause[at], at, false);
+    if (!Array.isArray(line.behind)) return;
+    // The log is untrusted, so skip entries that are not event IDs.
+    for (const name of line.behind.filter(isLineName)) {
+      const place = names.get(name);
+      if (place < 0) continue;
+      this.tie(place, at, true);
+      if (line.event === "run_started") this.begin(place, at);
+    }
   }
 
   /**

@@ -8,6 +8,7 @@
 import { ENDS, FATES, OPEN, POINTS, withCapacity } from "./columns.js";
 import { KINDS } from "./messages.js";
 import { Endings, States } from "./states.js";
+import { FaultPhases } from "./fault_phases.js";
 import { membersOf } from "./files.js";
 import { Names } from "./names.js";
 import { recordedSizes } from "./quorums.js";
@@ -87,6 +88,7 @@ export class Core {
      */
     this.late = new Map();
     this.lateCount = 0;
+    this.phases = new FaultPhases(this.tables.lines, known, lineAt);
     this.colours = new ValueColours();
     // Look up a column on each use, because its array is replaced when it grows.
     const [flight, ballot] = [this.tables.flights.columns, this.tables.ballots.columns];

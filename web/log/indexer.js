@@ -12,7 +12,6 @@ import { Clocks } from "./clocks.js";
 import { Cluster } from "./cluster.js";
 import { Draft, SHAPE, TooLarge } from "./draft.js";
 import { Flights } from "./flights.js";
-import { ORCHESTRATOR, isLineName } from "./lines.js";
 import { levelOf, sameFanOut } from "./narration.js";
 import { Notes } from "./notes.js";
 import { REPLIES } from "./messages.js";
@@ -74,7 +73,7 @@ export class Indexer extends Draft {
     columns.value[at] = -1;
     if (this.lastOf[node]?.incarnation !== line.incarnation) this.starts[node] = `${line.node}/${line.incarnation}`;
     this.names.set(this.starts[node], line.seq, at);
-    this.#seeTime(line, at, node);
+    this.clocks.see(line, at, this.names);
     if (typeof line.source === "string") this.nodeOf(line.source);
     if (typeof line.to === "string") this.nodeOf(line.to);
     if (line.wanted !== undefined) this.valueOf(line.wanted);
@@ -89,21 +88,6 @@ export class Indexer extends Draft {
     else this.#onOther(line, at, node);
     this.notes.seen(at);
     return shared;
-  }
-
-  /** @param {Line} line @param {number} at @param {number} node */
-  #seeTime(line, at, node) {
-    const cause = this.lines.columns.cause[at];
-    this.clocks.add(at, node, line.node === ORCHESTRATOR);
-    if (cause >= 0) this.clocks.tie(cause, at, false);
-    if (!Array.isArray(line.behind)) return;
-    // The log is untrusted, so skip entries that are not event IDs.
-    for (const name of line.behind.filter(isLineName)) {
-      const place = this.names.get(name);
-      if (place < 0) continue;
-      this.clocks.tie(place, at, true);
-      if (line.event === "run_started") this.clocks.begin(place, at);
-    }
   }
 
   /** @param {Line} line @param {number} at @param {number} node @param {boolean} sent */

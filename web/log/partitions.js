@@ -24,16 +24,7 @@ export function lastFault(faults, line) {
  * @param {State} state @returns {State}
  */
 export function withCuts(state) {
-  /** @type {Set<string>} */
-  const cuts = new Set();
-  for (const fault of state.faults) {
-    if (!PARTITION_FAULTS.has(fault.fault)) continue;
-    if (fault.fault === "cut one way") {
-      for (const [source, to] of oneWay(fault, state.members)) cuts.add(`${source}>${to}`);
-    } else {
-      for (const [one, other] of bothWays(fault, state.members)) cuts.add(`${one}>${other}`).add(`${other}>${one}`);
-    }
-  }
+  const cuts = new Set(state.faults.flatMap((fault) => linksOf(fault, state.members)));
   for (const [node, { gate }] of Object.entries(state.nodes)) {
     for (const rule of gate) cutByRule(state.members, node, rule, cuts);
   }
@@ -42,6 +33,13 @@ export function withCuts(state) {
     return compareNodes(a[0], b[0]) || compareNodes(a[1], b[1]);
   });
   return equal(sorted, state.cuts) ? state : { ...state, cuts: sorted };
+}
+
+/** Return the directions that a fault cuts, such as `n1>n2`. @param {Fault} fault @param {string[]} members */
+export function linksOf(fault, members) {
+  if (!PARTITION_FAULTS.has(fault.fault)) return [];
+  if (fault.fault === "cut one way") return oneWay(fault, members).map(([source, to]) => `${source}>${to}`);
+  return bothWays(fault, members).flatMap(([one, other]) => [`${one}>${other}`, `${other}>${one}`]);
 }
 
 /**

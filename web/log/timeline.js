@@ -16,6 +16,7 @@ import { countWhile } from "./lists.js";
 import { Indexer } from "./indexer.js";
 import { MemoryLines } from "./memory.js";
 import { compareNodes } from "./lines.js";
+import { shownFaults } from "./shown_faults.js";
 import { SHORT } from "./states.js";
 import { asJudged, readVerdict } from "./verdict.js";
 import { readWhys } from "./why.js";
@@ -39,14 +40,17 @@ export { causality, neighbours } from "./causes.js";
  * @property {{node: string, from: number, to: number}[]} holds when a message filter held it; `to` may be OPEN
  */
 
-/** @typedef {{node: string, status: string, how: string | null, from: number, to: number}} NodeSpan `to` may be OPEN */
-/** @typedef {{cuts: string[], from: number, to: number}} PartitionSpan `to` may be OPEN */
+/** @typedef {{node: string, status: string, how: string | null, from: number, to: number, change?: string}} NodeSpan `to` may be OPEN */
+/** @typedef {{cuts: string[], from: number, to: number, change?: string}} PartitionSpan `to` may be OPEN; with `change`, the links are being cut or healed */
 /** @typedef {{instance: number, ballot: string, value: Value, acceptors: string[], at: number}} Choice */
 /** @typedef {{at: number, kind: string, instance: number | null}} Point */
 /** @typedef {{instance: number, node: string, value: Value, from: number, to: number}} LearnedSpan `to` may be OPEN */
 /** @typedef {{instance: number, ballot: string, proposer: string, from: number, to: number, quorumAt: number, end: "chosen" | "refused" | "open"}} BallotSpan */
 
 export class Timeline {
+  /** @type {ReturnType<typeof shownFaults> | undefined} */
+  #faults;
+
   /**
    * @param {Core} core @param {{verdict: Verdict | null, judged: number, why: Map<number, Why[]>}} results
    * @param {{indexer: Indexer, kept: MemoryLines} | null} growing
@@ -72,8 +76,6 @@ export class Timeline {
     /** The instances of this run, in ascending order. */
     this.instances = core.instances;
     this.instanceNames = core.instanceNames;
-    this.nodeSpans = core.known.nodeSpans;
-    this.walls = core.known.walls;
     this.chosen = core.chosen;
     this.values = core.colours.styles;
     /** The position at which each scenario step begins, and each step's heading. */
@@ -94,6 +96,20 @@ export class Timeline {
     /** For each event, the most recently mentioned instance of this run, or 0 if there is none yet. */
     this.current = core.current.subarray(0, this.length);
     this.flightCount = core.tables.flights.count;
+  }
+
+  /** The faults of real nodes, with their phases. It is null in a simulated run, whose faults are instant. */
+  get faults() {
+    this.#faults ??= shownFaults(this.core);
+    return this.#faults;
+  }
+
+  get nodeSpans() {
+    return this.faults?.nodeSpans ?? this.core.known.nodeSpans;
+  }
+
+  get walls() {
+    return this.faults?.partitions ?? this.core.known.walls;
   }
 
   /**
@@ -256,14 +272,15 @@ function readResults(core, verdict, why) {
 }
 
 /**
- * Return the state after the event at `at`. Position -1 is before the first event. For a long run,
+ * Return the state shown after the event at `at`. Position -1 is before the first event. For a long run,
  * the state has only one instance, plus the cluster-wide state.
  * @param {Timeline} timeline @param {number} at @param {number} [instance] the instance that is displayed
  * @returns {State}
  */
 export function stateAt(timeline, at, instance = timeline.current[Math.max(at, 0)] || (timeline.instances[0] ?? 0)) {
   const { core, length } = timeline;
-  return core.states.at(core, length, at, length <= SHORT ? 0 : instance || OPEN);
+  const state = core.states.at(core, length, at, length <= SHORT ? 0 : instance || OPEN);
+  return timeline.faults?.state(state, at) ?? state;
 }
 
 /** The event types that only close the log, and do not describe activity in the cluster. */

@@ -42,6 +42,8 @@ export interface TurnEntry {
   text: string;
   label: string;
   why?: string;
+  /** Follows the text of a scenario's step, which replaces `text`. */
+  after_step?: string;
 }
 
 export interface Catalogue {
@@ -124,6 +126,8 @@ export interface NodeView {
   /** How the process ended: kill, stop, power_loss, failpoint or exit. */
   ended_by: string | null;
   gate: any[];
+  /** On real nodes, a crash or pause that is starting or ending: a key of `words.changes`. */
+  change?: string;
 }
 
 export interface Message {
@@ -173,5 +177,7 @@ export interface State {
   faults: Fault[];
   /** The cut links, by direction: "n1>n4" means that no message from n1 reaches n4. */
   cuts: string[];
+  /** On real nodes, the network faults that are starting or ending, and their links. See shown_faults.js. */
+  changing?: { cutting: string[]; healing: string[]; faults: (Fault & { phase: string })[] };
   turning_points: TurningPoint[];
 }

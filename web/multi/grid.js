@@ -116,15 +116,8 @@ export function slotGrid(app, acts) {
       @click=${() => void select(column.slot)}>${column.followsUpkeep ? "… " : ""}${column.name}</button>
   </th>`;
   const nodeRows = rows.map(({ node, leads, replaced, promise, cells }) => {
-    const { status = "up", ended_by: endedBy = null } = nodes[node] ?? {};
-    const halted =
-      status === "down"
-        ? endedBy === "stop"
-          ? ringWords.stopped
-          : ringWords.crashed
-        : status === "paused"
-          ? ringWords.paused
-          : null;
+    const status = nodes[node]?.status ?? "up";
+    const halted = ringWords.condition(nodes[node]);
     const promised = promise === null ? "" : words.promise(promise.ballot, slotName(promise.from));
     const leaderMark =
       leads === null || status === "down"

@@ -11,6 +11,7 @@ import { History } from "./operations/history.js";
 import { Stores } from "./operations/stores.js";
 import { Replicas } from "./replicas.js";
 import { Route } from "./route.js";
+import { Times } from "./times.js";
 
 /** The events that concern the cluster as a whole, and mean the same under both protocols. */
 export const CLUSTER_EVENTS = new Set([
@@ -61,6 +62,8 @@ export class MultiLog {
     this.replicas = new Replicas();
     /** The slot that playback shows at each position. */
     this.route = new Route();
+    /** When each event happened, for the phases of faults. */
+    this.times = new Times(this);
     /** The events that drop, hold or release a message, by the position of its send. @type {Map<number, number[]>} */
     this.fates = new Map();
     /** The events that are always in memory, by position. @type {Map<number, Line>} */
@@ -85,6 +88,7 @@ export class MultiLog {
     const at = this.length;
     this.length += 1;
     this.#name(line, at);
+    this.times.add(line);
     this.history.add(line, at);
     this.stores.add(line, at);
     const isShared = this.#isShared(line);
@@ -202,10 +206,17 @@ export class MultiLog {
     return inOrder([
       ...this.shared,
       ...steps,
+      ...this.phaseChangesOf(slot),
       ...this.route.notesOf(slot),
       ...messages,
       ...messages.flatMap((at) => this.fates.get(at) ?? []),
     ]);
+  }
+
+  /** Return the positions at which a fault enters a phase while playback shows a slot. @param {number} slot */
+  phaseChangesOf(slot) {
+    const changes = this.times.phases().faults.flatMap(({ start, from, until }) => [start, from, until]);
+    return changes.filter((at) => at < this.length && this.route.slotAt(at) === slot);
   }
 
   /** Return an event that is in memory. Without `file`, all are. @param {number} at */

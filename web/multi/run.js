@@ -182,7 +182,12 @@ export class MultiRun {
   #timeline(slot, positions, real, shown, anchor) {
     const { replicas } = this.log;
     const findings = this.findingsFor(slot);
-    const cited = new Set([0, ...this.log.route.notesOf(slot), ...findings.flatMap(({ evidence }) => evidence)]);
+    const cited = new Set([
+      0,
+      ...this.log.route.notesOf(slot),
+      ...this.log.phaseChangesOf(slot),
+      ...findings.flatMap(({ evidence }) => evidence),
+    ]);
     const conflict = this.main === null ? null : conflictAt(this, this.main.at);
     const answers = new Map(
       conflict?.operations.filter(({ outcome }) => outcome === "ok").map((one) => [one.answered, answerText(one)]),

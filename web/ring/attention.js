@@ -18,7 +18,7 @@ import { captionOf, turnAt, turnsOf } from "./key_moments.js";
  */
 
 /** Captions of these turning points are about the whole cluster. */
-const GENERAL_TURNS = new Set(["start", "step", "wall", "heal", "all_learned", "violation"]);
+const GENERAL_TURNS = new Set(["start", "step", "wall", "heal", "changing", "all_learned", "violation"]);
 const NODE_FAULTS = new Set(["kill", "stop", "power_loss", "pause"]);
 
 /**

@@ -15,6 +15,8 @@ import { captionFor } from "../log/quorum_wording.js";
 import { quorum } from "../log/quorums.js";
 import { instanceOf } from "../log/reducer.js";
 import { pointsUpTo, stateAt } from "../log/timeline.js";
+import { words } from "../words.js";
+import { withFaultMoments } from "./fault_moments.js";
 import { FLIGHT_MS, paceOf } from "./pace.js";
 import { proposersOf } from "./proposers.js";
 import { waitsOf } from "./waits.js";
@@ -27,6 +29,8 @@ import { waitsOf } from "./waits.js";
  * @property {string} say the scenario's text for it, or ""
  * @property {boolean} [yours] for a reply: whether the client's own value was chosen
  * @property {number[]} [more] the events of the same fault at other nodes
+ * @property {string} [change] for a fault that is starting or ending: see `changeOf` in log/shown_faults.js
+ * @property {string[]} [nodes] the nodes that it is about, if its event does not name them
  */
 /** @typedef {string | {value: Value}} Part a piece of a caption */
 /** @typedef {{kind: string, parts: Part[], label: Part[], why: Part[]}} Caption */
@@ -47,7 +51,9 @@ const WEIGHTS = {
  * These kinds merge with the scenario step directly before them, and use its text. Any other step is a separate
  * turn.
  */
-const OPENS = new Set(["propose", "kill", "restart", "pause", "resume", "wall", "heal", "all_learned"]);
+const OPENS = new Set(["propose", "kill", "restart", "pause", "resume", "wall", "heal", "changing", "all_learned"]);
+/** A node without a majority repeats these for as long as the fault lasts. */
+const RETRIES = new Set(["stuck", "prepare"]);
 /** Events within this distance belong to the same moment. */
 const NEAR = 12;
 /** How many events to search for the broadcast that follows a turn. */
@@ -71,11 +77,10 @@ export function turnsOf({ timeline, instance }) {
   const last = known.get(instance);
   if (last?.timeline === timeline) return last.turns;
   const settled = last === undefined ? [] : settledOf(last, timeline);
-  const turns = withStops(
-    timeline,
-    joined(timeline, settled, found(timeline, instance, endOf(settled.at(-1)))),
-    settled.length,
-  );
+  const after = endOf(settled.at(-1));
+  // Where a fault's turn goes depends on the turns just before it.
+  const added = found(timeline, instance, Math.max(after - NEAR, -1)).filter(({ at }) => at > after);
+  const turns = withStops(timeline, joined(timeline, settled, added), settled.length);
   known.set(instance, { timeline, turns });
   return turns;
 }
@@ -89,6 +94,7 @@ function settledOf({ timeline: before, turns }, timeline) {
   const at = endOf(settled.at(-1));
   const isSame =
     timeline.length >= before.length &&
+    timeline.faults?.revision === before.faults?.revision &&
     violationCount(timeline) === violationCount(before) &&
     pointsUpTo(timeline.points, at) === pointsUpTo(before.points, at);
   return isSame ? settled : [];
@@ -125,9 +131,8 @@ function found(timeline, instance, after) {
       .map(({ at, kind, yours }) => ({ ...turn(at, kind), yours })),
     ...steps.flatMap((at, step) => (at <= after || stepTexts[step] === "" ? [] : [turn(at, "step", stepTexts[step])])),
   ];
-  return (timeline.multi?.turns(turns, after) ?? turns).sort(
-    (one, other) => one.at - other.at || weight(one) - weight(other),
-  );
+  const all = withFaultMoments(timeline, timeline.multi?.turns(turns, after) ?? turns, after);
+  return all.sort((one, other) => one.at - other.at || weight(one) - weight(other));
 }
 
 /** @param {Turn} turn */
@@ -141,7 +146,10 @@ function joined(timeline, settled, found) {
   const turns = settled.length > 0 ? [...settled] : [{ at: -1, kind: "start", say: "", rest: 0 }];
   // A scenario's step announces what follows. In a Multi-Paxos sandbox, a step only switches the delivery.
   const stepsAnnounce = !(timeline.multi && timeline.run?.scenario === "sandbox");
+  // A cut from outside the lab is logged link by link.
+  const joins = ["kill", "restart", "pause", "resume", ...(timeline.faults === null ? [] : ["wall", "heal"])];
   for (const turn of found) {
+    if (timeline.faults !== null && isRepeated(timeline, turns, turn)) continue;
     const last = turns[turns.length - 1];
     const sameNode = last.at >= 0 && timeline.nodeOf(last.at) === timeline.nodeOf(turn.at);
     if (last.kind === "step" && OPENS.has(turn.kind) && stepsAnnounce)
@@ -159,15 +167,28 @@ function joined(timeline, settled, found) {
     )
       continue;
     // The same fault at several nodes is one turn.
-    else if (
-      turn.kind === last.kind &&
-      ["kill", "restart", "pause", "resume"].includes(turn.kind) &&
-      turn.at - endOf(last) < NEAR
-    )
-      turns[turns.length - 1] = { ...last, rest: turn.at, more: [...(last.more ?? []), turn.at] };
+    else if (turn.kind === last.kind && joins.includes(turn.kind) && turn.at - endOf(last) < NEAR)
+      turns[turns.length - 1] = {
+        ...last,
+        rest: turn.at,
+        more: [...(last.more ?? []), turn.at],
+        nodes: [last, turn].flatMap((one) => nodesOf(timeline, one)),
+      };
     else turns.push(turn);
   }
   return turns;
+}
+
+/**
+ * Return whether a turn is a node's further retry, with nothing but retries since its last one.
+ * @param {Timeline} timeline @param {Turn[]} turns the earlier turns @param {Turn} turn
+ */
+function isRepeated(timeline, turns, { kind, at }) {
+  if (!RETRIES.has(kind)) return false;
+  const retries = turns.slice(turns.findLastIndex((turn) => !RETRIES.has(turn.kind)) + 1);
+  return retries.some(
+    (one) => timeline.nodeOf(one.at) === timeline.nodeOf(at) && timeline.instanceOf(one.at) === timeline.instanceOf(at),
+  );
 }
 
 /**
@@ -254,7 +275,10 @@ function makeCaption(app, turn) {
   const label = turn.kind === "step" ? [] : parts(choice?.label);
   return {
     kind: turn.kind,
-    parts: turn.say === "" ? parts(choice?.text) : scenarioParts(timeline, turn.say),
+    parts:
+      turn.say === ""
+        ? parts(choice?.text)
+        : [...scenarioParts(timeline, turn.say), ...parts(entry?.after_step && ` ${entry.after_step}`)],
     label,
     why: parts(choice?.why),
   };
@@ -290,12 +314,13 @@ function scenarioParts(timeline, say) {
 }
 
 /** @param {Timeline} timeline @param {Turn} turn @returns {Facts} */
-function factsOf(timeline, { kind, at, rest, more = [] }) {
+function factsOf(timeline, turn) {
+  const { kind, at, rest } = turn;
   if (at < 0) return { all: timeline.members.length };
   const line = timeline.narratedLine(at);
   const state = stateAt(timeline, Math.max(at, rest), timeline.instanceOf(at) || undefined);
   const instance = timeline.instanceOf(at) || timeline.current[at];
-  const nodes = [...new Set([at, ...more].flatMap((one) => subjectsOf(timeline.narratedLine(one))))];
+  const nodes = [...new Set(nodesOf(timeline, turn))];
   const common = {
     node: nodes,
     count: nodes.length,
@@ -341,6 +366,17 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
         have: line.acceptors?.length,
         again: view.chosen[0] !== undefined && line.ballot !== view.chosen[0].ballot,
       };
+    case "heal":
+      return {
+        ...common,
+        partly: timeline.faults !== null && state.cuts.length + (state.changing?.healing.length ?? 0) > 0,
+      };
+    case "resume":
+      return { ...common, running: stateAt(timeline, at - 1).nodes[nodes[0]]?.change === "resuming" };
+    case "changing":
+      return { ...common, change: turn.change };
+    case "delayed":
+      return { ...common, source: line.source, message: words.kinds[timeline.flight(timeline.flightAt[at]).kind] };
     case "stuck":
       return { ...common, have: line.have?.length };
     case "kill":
@@ -373,10 +409,12 @@ function skipsPrepare(timeline, at) {
 }
 
 /**
- * Return the nodes that an event is about. A fault is logged by the orchestrator, not by its target.
- * @param {import("../log/types.d.ts").Line} line
+ * Return the nodes that a turn is about. A fault is logged by the orchestrator, not by its target.
+ * @param {Timeline} timeline @param {Turn} turn @returns {string[]}
  */
-function subjectsOf({ node, of, targets }) {
+function nodesOf(timeline, { at, nodes }) {
+  if (nodes !== undefined) return nodes;
+  const { node, of, targets } = timeline.line(at);
   return Array.isArray(targets) && targets.length > 0 ? targets : [of ?? node];
 }
 

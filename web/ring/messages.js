@@ -15,7 +15,8 @@ import { proposersOf } from "./proposers.js";
  * @typedef {object} Message
  * @property {number} place the index of its flight
  * @property {Flight} flight
- * @property {boolean} held a gate is delaying it
+ * @property {boolean} held a gate or a cut link is delaying it
+ * @property {boolean} outlastsCut it was sent during a partition, and arrives after its link has returned
  * @property {boolean} manual the user can deliver it with a click
  * @property {boolean} late its receiver has already promised a higher ballot
  * @property {boolean} obsolete the proposer or learner that it serves no longer needs it
@@ -32,8 +33,8 @@ const LOST_AT = { walled: 0.5, others: 0.86 };
 const LOSS_MS = 1100;
 /** How many events before the cursor are searched for losses. */
 const LOSS_LOOK_BACK = 120;
-/** Where a message waits, by whether the sender's or the receiver's gate holds it. */
-const HELD_AT = { out: 0.3, in: 0.72 };
+/** Where a message waits, by whether the sender's or the receiver's gate holds it, or a cut link. */
+const HELD_AT = { out: 0.3, in: 0.72, cut: 0.08 };
 
 /**
  * @param {Timeline} timeline @param {number} cursor @param {State} state @param {number} instance @param {Clock} clock
@@ -68,9 +69,11 @@ export function messagesOf(timeline, cursor, state, instance, { ms, now }, isMan
     const promised = view.acceptors[flight.to]?.memory?.promised;
     const late =
       isRequest && flight.ballot !== null && promised !== undefined && compareBallots(promised, flight.ballot) > 0;
-    return [
-      { place, flight, held: held !== null, manual, late, obsolete, progress: progressOf(flight, held, ms, now) },
-    ];
+    const outlastsCut = timeline.faults?.outlastsCut(flight) ?? false;
+    const sent = timeline.faults?.departure(flight) ?? flight.sent;
+    const waits = cursor < sent;
+    const progress = waits ? HELD_AT.cut : progressOf({ ...flight, sent }, held, ms, now);
+    return [{ place, flight, held: held !== null || waits, outlastsCut, manual, late, obsolete, progress }];
   });
 }
 

@@ -23,6 +23,7 @@ import { fitting, widthOf } from "./text.js";
  * @property {string} name
  * @property {Circle} spot
  * @property {string} status
+ * @property {string | undefined} change a fault that is starting or ending
  * @property {boolean} isGuest
  * @property {Memory} memory for a node that is down, the same as `disk`
  * @property {Memory} disk
@@ -42,7 +43,8 @@ const CHORD = 0.06;
 export function nodesOf(state, instance, geo, badges, shared, roleOf) {
   const view = instanceOf(state, instance);
   return [...geo.spots].map(([name, spot]) => {
-    const { status = "up", ended_by = null } = state.nodes[name] ?? {};
+    const { status = "up", change } = state.nodes[name] ?? {};
+    const condition = texts.condition(state.nodes[name]);
     const disk = view.acceptors[name]?.disk ?? { promised: NO_BALLOT, accepted: null };
     const memory = status === "down" ? disk : (view.acceptors[name]?.memory ?? disk);
     const learned = view.learned[name]?.value ?? null;
@@ -52,8 +54,7 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf) {
     // A batch's name is too long for a tag, so it is not repeated if the node shows it already.
     const isRepeated = geo.batches && learned === disk.accepted?.value;
     const below = /** @type {[boolean, string, string][]} */ ([
-      [status === "down", "halted", ended_by === "stop" ? texts.stopped : texts.crashed],
-      [status === "paused", "halted", texts.paused],
+      [condition !== null, change === undefined ? "halted" : "changing", condition],
       [shared.includes(name), "shared", texts.inBoth],
       [
         memory.promised !== disk.promised || memory.accepted?.ballot !== disk.accepted?.ballot,
@@ -66,7 +67,19 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf) {
       ...(above === null ? [] : [tag(above === role?.disk ? "halted" : "proposer", above, spot, -1, geo)]),
       ...(below === undefined ? [] : [tag(below[1], below[2], spot, 1, geo)]),
     ];
-    return { name, spot, status, isGuest: !state.members.includes(name), memory, disk, learned, badge, role, tags };
+    return {
+      name,
+      spot,
+      status,
+      change,
+      isGuest: !state.members.includes(name),
+      memory,
+      disk,
+      learned,
+      badge,
+      role,
+      tags,
+    };
   });
 }
 
@@ -107,7 +120,7 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
     memory.accepted === null ? null : { ballot: memory.accepted.ballot, text: shortText(memory.accepted.value, most) };
   const label = texts.nodeLabel(
     name,
-    status,
+    node.change ?? status,
     memory.promised === NO_BALLOT ? "" : memory.promised,
     pair,
     learned === null ? null : shortText(learned, most),
@@ -125,7 +138,8 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
     <circle class="backing" cx=${x} cy=${y} r=${r} />
     <g class="node ${status} ${picked ? "picked" : ""} ${dimmed ? "dimmed" : ""} ${isGuest ? "guest" : ""}"
       role="button" tabindex="0"
-      aria-pressed=${picked} aria-label=${label} data-node=${name} @click=${() => pick(name)}>
+      aria-pressed=${picked} aria-label=${label} data-node=${name} data-change=${node.change ?? nothing}
+      @click=${() => pick(name)}>
       <circle class="body" cx=${x} cy=${y} r=${r} />
       ${learnedFill}
       <text class="name" x=${x} y=${y - r * (isGuest ? 0.2 : 0.52)}

@@ -18,12 +18,26 @@ import { ring as texts } from "./ring_words.js";
  * @property {Point[]} points samples along the line
  * @property {Point} anchor where the label should be
  * @property {Row[]} rows of the label
+ * @property {string[]} cuts the links
+ * @property {"cutting" | "healing" | undefined} change set unless the fault is in force
  */
 
 const MAX_ROWS = 3;
 
-/** @param {State} state @param {Geometry} geo @returns {Partition | null} */
-export function partitionOf({ members, cuts }, geo) {
+/** Return the cuts in force, and those that are starting or ending. @param {State} state @param {Geometry} geo */
+export function partitionsOf({ members, cuts, changing }, geo) {
+  return [
+    partitionOf(members, cuts, undefined, geo),
+    partitionOf(members, changing?.cutting ?? [], "cutting", geo),
+    partitionOf(members, changing?.healing ?? [], "healing", geo),
+  ].filter((partition) => partition !== null);
+}
+
+/**
+ * @param {string[]} members @param {string[]} cuts @param {Partition["change"]} change @param {Geometry} geo
+ * @returns {Partition | null}
+ */
+function partitionOf(members, cuts, change, geo) {
   if (cuts.length === 0) return null;
   const nodes = [...geo.spots.keys()].filter((node) => members.includes(node));
   const spotOf = (/** @type {string} */ node) => /** @type {Circle} */ (geo.spots.get(node));
@@ -44,8 +58,13 @@ export function partitionOf({ members, cuts }, geo) {
     .filter(([from, to]) => nodes.includes(from) && nodes.includes(to) && sideOf(from) === sideOf(to));
   const stubs = links.map(([from, to]) => stub(spotOf(from), spotOf(to), geo));
   const points = curves.flat();
-  const details = [...(gaps.length > 2 ? [texts.sides(sides)] : []), ...linkTexts(links)];
+  const title = curves.length === 0 ? texts.linksCut : texts.partition;
+  const details = change
+    ? [texts.oneByOne[change]]
+    : [...(gaps.length > 2 ? [texts.sides(sides)] : []), ...linkTexts(links)];
   return {
+    cuts,
+    change,
     line: curves.map((samples) => `M${samples.map(xy).join("L")}`).join(""),
     stubs: stubs.map(({ path }) => path).join(""),
     ends: stubs.map(({ end }) => end),
@@ -57,7 +76,7 @@ export function partitionOf({ members, cuts }, geo) {
             .flatMap((samples) => [samples[0], samples[samples.length - 1]])
             .reduce((low, end) => (end.y > low.y ? end : low)),
     rows: [
-      { text: curves.length === 0 ? texts.linksCut : texts.partition },
+      { text: change ? texts.changing(change, curves.length > 0) : title },
       ...details
         .slice(0, MAX_ROWS)
         .map((text, row) => ({ minor: true, text: row === MAX_ROWS - 1 && details.length > MAX_ROWS ? "…" : text })),

@@ -27,7 +27,7 @@ export function ring(scene, act) {
   const inProof = evidence.flatMap(({ flights }) => flights);
   return svg`
     ${scene.majorities.map((majority, index) => majorityOutline(scene, majority, index))}
-    ${partitionLine(scene, act)}
+    ${scene.partitions.map((partition) => partitionLine(scene, partition, act))}
     <g class="arrows">
       ${messages.filter(({ place }) => !inProof.includes(place)).map((one) => drawArrow(scene, one.route, `${colourOf(timeline, carriedValue(one))} ${stateOf(one)}`))}
       ${evidence.map(({ routes, isFault }) => routes.map((route) => drawArrow(scene, route, isFault ? "fault" : "")))}
@@ -40,7 +40,7 @@ export function ring(scene, act) {
     ${labels.map((label) => messageLabel(scene, label, act))}
     ${scene.majorities.map(({ placed }, index) => (placed === null ? nothing : svg`<g class="majority-label ${ORDINALS[index]}">${drawLabel(timeline, placed)}</g>`))}
     ${evidence.map(({ node, placed, point, pin, isFault }) => svg`<g class="exhibit ${isFault ? "fault" : ""}" data-of=${node}>${placed === null ? drawPin(point, pin, geo.font * 0.7) : drawLabel(timeline, placed)}</g>`)}
-    ${partitionLabel(scene, act)} ${collapsedCount(scene, act)}
+    ${scene.partitions.map((partition) => partitionLabel(scene, partition, act))} ${collapsedCount(scene, act)}
     ${scene.losses.map((loss) => cross(loss, geo.font * 0.5))}
   `;
 }
@@ -53,9 +53,14 @@ function majorityOutline({ timeline, geo }, { nodes, value }, index) {
   return svg`<path class="majority ${ORDINALS[index]} ${colourOf(timeline, value)}" data-nodes=${nodes.join(" ")} d=${outline(spots, geo.r + geo.margin * (0.45 + index * 0.42))} />`;
 }
 
-/** @param {Scene} scene @param {RingActs} act */
-function partitionLine({ partition, geo: { font } }, { heal }) {
-  if (partition === null) return nothing;
+/** @param {Scene} scene @param {Scene["partitions"][number]} partition @param {RingActs} act */
+function partitionLine({ geo: { font } }, partition, { heal }) {
+  if (partition.change !== undefined) {
+    return svg`<g class="changing-links" data-change=${partition.change}>
+      <path stroke-width=${font * 0.16} stroke-dasharray="0.1 ${font * 0.6}" d=${partition.line} />
+      <path stroke-width=${font * 0.1} stroke-dasharray="0.1 ${font * 0.2}" d=${partition.stubs} />
+    </g>`;
+  }
   return svg`<g class="walls">
     ${partition.line === "" ? nothing : svg`<path class="wall" stroke-width=${font * 0.2} stroke-dasharray="${font * 0.55} ${font * 0.45}" d=${partition.line} />`}
     ${partition.stubs === "" ? nothing : svg`<path class="cut" stroke-width=${font * 0.14} d=${partition.stubs} />`}
@@ -63,10 +68,10 @@ function partitionLine({ partition, geo: { font } }, { heal }) {
   </g>`;
 }
 
-/** @param {Scene} scene @param {RingActs} act */
-function partitionLabel({ timeline, partitionLabel: placed }, { heal }) {
+/** @param {Scene} scene @param {Scene["partitions"][number]} partition @param {RingActs} act */
+function partitionLabel({ timeline }, { placed, change }, { heal }) {
   if (placed === null) return nothing;
-  if (heal === null) return svg`<g class="wall-label">${drawLabel(timeline, placed)}</g>`;
+  if (heal === null || change !== undefined) return svg`<g class="wall-label">${drawLabel(timeline, placed)}</g>`;
   return svg`<g class="wall-label" role="button" tabindex="0" aria-label=${texts.heal} @click=${heal}><title>${texts.heal}</title>${drawLabel(timeline, placed)}</g>`;
 }
 
@@ -87,7 +92,7 @@ function drawArrow({ geo: { font } }, route, look) {
 function messageDot({ app, timeline, messages, geo }, message, act) {
   const { dot, flight, place, held, text } = message;
   const { font } = geo;
-  const label = texts.messageLabel(flight, text, held ? texts.held(app.mode) : "");
+  const label = texts.messageLabel(flight, text, message.outlastsCut ? texts.outlastsCut : held ? texts.held(app.mode) : "");
   // The clickable area ends halfway to the next message, and at a node's edge.
   const reach = Math.min(
     font * 1.1,

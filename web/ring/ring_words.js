@@ -1,6 +1,7 @@
 // The English on the ring.
 
 /** @import {Flight} from "../log/timeline.js" */
+/** @import {NodeView} from "../log/types.d.ts" */
 
 import { words } from "../words.js";
 
@@ -33,9 +34,12 @@ export const ring = {
   nothingPromised: "no promise",
   nothingAccepted: "nothing accepted",
   guest: "external",
-  crashed: "crashed",
-  stopped: "stopped",
-  paused: "paused",
+  /** Describe a node's fault, or return null if it has none. @param {Partial<NodeView>} [node] */
+  condition({ status, ended_by, change } = {}) {
+    if (change !== undefined) return `${words.changes[change]}…`;
+    if (status === "down") return ended_by === "stop" ? "stopped" : "crashed";
+    return status === "paused" ? "paused" : null;
+  },
   notOnDisk: "not on disk yet",
   /** @param {string} value */
   learned: (value) => `learned ${value}`,
@@ -49,7 +53,7 @@ export const ring = {
    */
   nodeLabel: (node, status, promised, accepted, learned, more) =>
     [
-      words.nodeLabel(node, words.statuses[status], promised),
+      words.nodeLabel(node, words.changes[status] ?? words.statuses[status], promised),
       ...(accepted === null ? [] : [`has accepted ${accepted.text} ${words.at(accepted.ballot)}`]),
       ...(learned === null ? [] : [`has learned ${learned}`]),
       ...more,
@@ -74,6 +78,8 @@ export const ring = {
   hasPromised: (ballot) => `promised ${ballot}`,
   /** The sandbox uses the name of its fault. Captions of recorded runs describe a slow network. @param {string} mode */
   held: (mode) => (mode === "sandbox" ? "held" : "delayed"),
+  waitsForLink: "delayed by the partition",
+  outlastsCut: "sent during the partition",
   stale: "stale ballot",
   /** @param {string} held */
   staleAnd: (held) => `stale, ${held}`,
@@ -92,6 +98,10 @@ export const ring = {
   // Partitions
   partition: "partition",
   linksCut: "links cut",
+  /** @param {"cutting" | "healing"} change @param {boolean} isPartition */
+  changing: (change, isPartition) =>
+    `${isPartition ? words.changes[change] : change === "cutting" ? "cutting links" : "links healing"}…`,
+  oneByOne: { cutting: "links are cut one by one", healing: "links return one by one" },
   /** @param {string[][]} sides */
   sides: (sides) => sides.map((side) => side.join(" ")).join(" | "),
   /** @param {string[]} from @param {string[]} to @param {boolean} both whether both directions are cut */
@@ -130,6 +140,7 @@ export const ring = {
     ["crashed, paused", "the node is not running; it keeps what is on its disk"],
     ["faded node", "the caption does not mention this node"],
     ["partition, links cut", "no message passes; in your own cluster, click the label to heal the network"],
+    ["dotted line or tag", "on real nodes, a fault is starting or ending, so messages may pass"],
     ["red ✕", "a lost message"],
     ["red 1, 2", "the events that prove a violation"],
   ]),

@@ -22,7 +22,7 @@ import { nodesOf } from "./nodes.js";
 import { restMs } from "./pace.js";
 import { ring as texts } from "./ring_words.js";
 import { Space, crossings } from "./space.js";
-import { partitionOf } from "./partitions.js";
+import { partitionsOf } from "./partitions.js";
 
 /** @typedef {Message & {route: Route}} Routed */
 /** @typedef {Routed & {dot: Point, text: string}} Drawn a message with the position of its dot and the text of its label */
@@ -61,14 +61,14 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const badges = badgesOf(timeline, app.cursor, state, instance, geo).map((badge) => (hidesTimeouts && badge.timer?.timer === "patience" ? { ...badge, timer: null } : badge));
   const shared = majorities.length === 2 ? majorities[0].nodes.filter((node) => majorities[1].nodes.includes(node)) : [];
   const nodes = nodesOf(state, instance, geo, badges, shared, (node) => timeline.multi?.roleOf(node, app.cursor));
-  const partition = partitionOf(state, geo);
+  const cuts = partitionsOf(state, geo);
   const space = new Space(geo, [...geo.corners, ...nodes.flatMap(({ tags }) => tags.map(({ box }) => box))]);
-  space.circles.push(...(partition?.ends ?? []).map((end) => ({ ...end, r: geo.r * 0.1 })));
+  space.circles.push(...cuts.flatMap(({ ends }) => ends).map((end) => ({ ...end, r: geo.r * 0.1 })));
   space.circles.push(...badges.filter(({ timer }) => timer !== null).map(({ spot }) => ({ ...spot, r: spot.r * 1.08 })));
-  const lines = [...routed.map((one) => one.route.points), ...evidence.flatMap(({ routes }) => routes.map(({ points }) => points)), partition?.points ?? []];
+  const lines = [...routed.map((one) => one.route.points), ...evidence.flatMap(({ routes }) => routes.map(({ points }) => points)), ...cuts.map(({ points }) => points)];
 
   const count = others.length === 0 ? null : placeCount(others, expanded, space, texts.held(app.mode));
-  const partitionLabel = partition === null ? null : placePartitionLabel(partition, space, lines);
+  const partitions = cuts.map((partition) => ({ ...partition, placed: placePartitionLabel(partition, space, lines) }));
   const placedEvidence = evidence.map((item) => ({ ...item, ...placeEvidence(item, space, lines) }));
   const outlined = majorities.map((majority) => ({ ...majority, placed: placeMajority(majority, shared, space, lines) }));
   const active = proving ? [] : badges.filter(({ node }) => bright?.includes(node) ?? true);
@@ -88,7 +88,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
     dot: early.get(message) ?? (app.playing && !message.held ? along(message.route, message.progress) : placeDot(message, space)),
   }));
   const losses = lossesOf(timeline, app.cursor, geo, clock);
-  return { app, timeline, geo, instance, state, view, nodes, bright, partition, partitionLabel, majorities: outlined, evidence: placedEvidence, progress, messages, labels, count, expanded, losses };
+  return { app, timeline, geo, instance, state, view, nodes, bright, partitions, majorities: outlined, evidence: placedEvidence, progress, messages, labels, count, expanded, losses };
 }
 
 /** @param {Message[]} messages @param {Geometry} geo @returns {Routed[]} */
@@ -118,7 +118,7 @@ function grouped(messages) {
   const groups = new Map();
   for (const message of messages.toSorted((one, other) => Number(one.obsolete) - Number(other.obsolete) || one.flight.sent - other.flight.sent)) {
     const { kind, ballot, value, accepted, promised } = message.flight;
-    const key = JSON.stringify([hubOf(message), kind, ballot, value, accepted, promised]);
+    const key = JSON.stringify([hubOf(message), kind, ballot, value, accepted, promised, message.outlastsCut]);
     groups.set(key, [...(groups.get(key) ?? []), message]);
   }
   return [...groups.values()];
@@ -128,7 +128,7 @@ function grouped(messages) {
 function placeGroup(group, space, lines, heldText) {
   const { geo } = space;
   const [late, held] = [group.some((one) => one.late), group.every((one) => one.held && !one.manual)];
-  const note = late && held ? texts.staleAnd(heldText) : late ? texts.stale : held ? heldText : "";
+  const note = group[0].outlastsCut ? (held ? texts.waitsForLink : texts.outlastsCut) : late && held ? texts.staleAnd(heldText) : late ? texts.stale : held ? heldText : "";
   const shapes = [false, true].map((narrow) => measured([...messageRows(group[0].flight, geo, narrow), ...(note === "" ? [] : [{ text: note, minor: true }])], geo.font));
   return placeOnRoutes(shapes, group.map((one) => one.route), spotOf(geo, hubOf(group[0])), space, lines);
 }

@@ -184,7 +184,8 @@ function row(timeline, state, instance, node) {
   const memory = status === "down" ? null : acceptor === undefined ? disk : acceptor.memory;
   const known = view.learned[node];
   const knows = known === undefined ? (status === "down" ? markup`<span class="lost">${words.lost}</span>` : words.none) : value(timeline, known.value);
-  const how = status === "up" || status === "unseen" ? "" : (base.endings[state.nodes[node]?.ended_by ?? ""] ?? base.statuses[status]);
+  const change = state.nodes[node]?.change;
+  const how = change ? base.changes[change] : status === "up" || status === "unseen" ? "" : (base.endings[state.nodes[node]?.ended_by ?? ""] ?? base.statuses[status]);
   return markup`<tr><th scope="row">${node} <span class="small muted">${how}</span></th>
 ${cell(memory, (one) => ballot(one.promised), memory?.promised === disk.promised)}<td>${ballot(disk.promised)}</td>
 ${cell(memory, (one) => pair(timeline, one.accepted), equal(memory?.accepted, disk.accepted))}<td>${pair(timeline, disk.accepted)}</td>

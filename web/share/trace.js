@@ -20,6 +20,7 @@
 import { ORCHESTRATOR, compareNodes, lineId } from "../log/lines.js";
 import { narrate } from "../log/narration.js";
 import { shortText } from "../log/values.js";
+import { partitionText } from "../spacetime/partitions.js";
 import { ShareError, lineOf, pace } from "../utils/pace.js";
 import { shareWords as words } from "./words.js";
 
@@ -86,7 +87,7 @@ async function eventsOf(timeline) {
     events.push(...flowOf(placed, timeline.flight(place), place));
     await breathe();
   }
-  events.push(...choicesOf(placed), ...ballotsOf(placed), ...absencesOf(placed));
+  events.push(...choicesOf(placed), ...ballotsOf(placed), ...absencesOf(placed), ...partitionsOf(placed));
   // Sort by time, with metadata first, so that viewers need not sort.
   return events.sort((one, other) => (one.ts ?? -1) - (other.ts ?? -1) || ORDER[one.ph] - ORDER[other.ph]);
 }
@@ -166,7 +167,7 @@ function flowOf(placed, flight, place) {
   if (flight.fate !== "received") {
     return [instant("lost", words.lostMessage(flight.kind, flight.to, flight.fate), spot(placed, flight.sent), "p")];
   }
-  const flow = { cat: "message", name, id: place + 1 };
+  const flow = { cat: "message", name: placed.timeline.faults?.outlastsCut(flight) ? words.outlastsCut(name) : name, id: place + 1 };
   return [
     { ph: "s", ...spot(placed, flight.sent), ...flow },
     { ph: "f", ...spot(placed, flight.ended), bp: "e", ...flow },
@@ -192,12 +193,21 @@ function ballotsOf({ timeline, pids, starts }) {
 /** When a node was down or paused. @param {Placed} placed */
 function absencesOf({ timeline, pids, starts }) {
   return timeline.nodeSpans
-    .filter((span) => span.status === "down" || span.status === "paused")
+    .filter((span) => span.status === "down" || span.status === "paused" || span.change !== undefined)
     .flatMap((span, place) => {
       const pid = pids.get(span.node);
-      const about = { pid, tid: pid, cat: "node", id: `absence ${place + 1}`, name: words.absence(span.status, span.how) };
+      const about = { pid, tid: pid, cat: "node", id: `absence ${place + 1}`, name: words.absence(span.change ?? span.status, span.how) };
       return lasting(starts, span, about);
     });
+}
+
+/** When links between real nodes were cut. A fault's instant marks only its verification. @param {Placed} placed */
+function partitionsOf({ timeline, pids, starts }) {
+  const pid = pids.get(ORCHESTRATOR);
+  return (timeline.faults?.partitions ?? []).flatMap((span, place) => {
+    const about = { pid, tid: pid, cat: "partition", id: `partition ${place + 1}`, name: partitionText(timeline.members, span) };
+    return lasting(starts, span, about, { links: span.cuts });
+  });
 }
 
 /**

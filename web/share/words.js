@@ -141,7 +141,9 @@ export const shareWords = {
   /** @param {string} ballot @param {string} end */
   ballotSlice: (ballot, end) => `ballot ${ballot}${end === "open" ? "" : `: ${end}`}`,
   /** @param {string} status @param {string | null} how */
-  absence: (status, how) => (status === "paused" ? "paused" : (words.endings[how ?? ""] ?? "down")),
+  absence: (status, how) => (status === "paused" ? "paused" : (words.changes[status] ?? words.endings[how ?? ""] ?? "down")),
+  /** @param {string} message */
+  outlastsCut: (message) => `${message}, sent during the partition`,
   traceOrder: "Events with the same timestamp are set one microsecond apart, in log order. No other time is changed.",
 };
 

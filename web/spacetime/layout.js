@@ -253,7 +253,7 @@ export function lineNear(geo, px) {
 
 /**
  * Return a message's path from its sender's lane to its end. The path follows a lane while the
- * message is held or waits for a paused node.
+ * message is held, or waits for a cut link or a paused node.
  * @param {Timeline} timeline @param {Geometry} geo @param {Flight} flight
  * @returns {Way | null} null when a lane is missing
  */
@@ -271,7 +271,11 @@ export function wayOf(timeline, geo, flight) {
     return { points, lost: Infinity, under: points };
   }
   const hold = flight.holds[0];
-  if (hold !== undefined) {
+  const departure = timeline.faults?.departure(flight) ?? flight.sent;
+  if (departure > flight.sent) {
+    const returned = xOf(geo, departure);
+    points.push([Math.min(x0 + 3, returned), y0 + toward * 9], [returned, y0 + toward * 9]);
+  } else if (hold !== undefined) {
     const [from, to] = [xOf(geo, hold.from), xOf(geo, hold.to)];
     const y = hold.node === flight.source ? y0 + toward * 9 : y1 - toward * 9;
     points.push([hold.node === flight.source ? x0 + 3 : from, y], [to, y]);

@@ -45,20 +45,27 @@ export function flightsNow(timeline, state, cursor) {
     const silent = flight.fate !== "received" && cursor - flight.sent > PATIENCE_LINES;
     return silent && held_at === null ? [] : [{ place, flight, held: held_at }];
   });
-  return { flying, lost };
+  const { faults } = timeline;
+  if (faults === null) return { flying, lost };
+  // The reducer counts a message as lost until the repair of its link is verified.
+  const passing = arrivingLate(timeline, cursor).filter(({ place, flight }) => {
+    const isDuplicate = timeline.eventOf(timeline.core.late.get(place) ?? 0).endsWith("_received");
+    return !isDuplicate && (faults.outlastsCut(flight) || !state.cuts.includes(`${flight.source}>${flight.to}`));
+  });
+  return { flying: [...flying, ...passing], lost };
 }
 
 /**
- * Return the messages that `flightsNow` omits because their receiver crashed, but that arrive after
- * the cursor, once it has restarted.
+ * Return the messages that the reducer no longer has in flight, but that arrive after the cursor, for
+ * example once their receiver has restarted.
  * @param {Timeline} timeline @param {number} cursor
  * @returns {Flying[]}
  */
 export function arrivingLate(timeline, cursor) {
-  return [...timeline.core.late].flatMap(([place, at]) => {
-    const flight = timeline.flight(place);
-    return at <= cursor && cursor < flight.ended ? [{ place, flight, held: null }] : [];
-  });
+  const { ended } = timeline.core.tables.flights.columns;
+  return [...timeline.core.late]
+    .filter(([place, at]) => at <= cursor && cursor < ended[place])
+    .map(([place]) => ({ place, flight: timeline.flight(place), held: null }));
 }
 
 /**

@@ -17,6 +17,8 @@ import { FAINT, endX, split, visible } from "./time.js";
 const HATCH_LEAST = 8;
 /** In pixels. A shorter partition is a transient state while links are cut or healed. */
 const PARTITION_LEAST = 24;
+/** The width in pixels that the label of a starting or healing partition needs. */
+const CHANGE_LEAST = 100;
 /** With more cut directions than this, the label gives only their number. */
 const NAMED = 2;
 
@@ -38,15 +40,30 @@ export function partitions(ctx, geo, { timeline, cursor, future }, palette, now)
     split(ctx, geo, from, to, now, future, () => {
       ctx.fillStyle = palette.wall;
       for (const { y, oneWay } of bands) {
-        if (to - from < HATCH_LEAST) ctx.fillRect(from, y - 5, Math.max(to - from, 1.5), 10);
+        if (partition.change !== undefined) dotted(ctx, Math.max(from, 0), Math.min(to, geo.width), y, palette.wall);
+        else if (to - from < HATCH_LEAST) ctx.fillRect(from, y - 5, Math.max(to - from, 1.5), 10);
         else hatch(ctx, from, y - 5, to - from, 10, palette.wall, oneWay);
       }
     });
     if (partition.from > cursor && !future) continue;
+    // The label of a short transition would take the place of the partition's own.
+    if (partition.change !== undefined && to - Math.max(from, free) < CHANGE_LEAST) continue;
     ctx.globalAlpha = partition.from > cursor ? FAINT : 1;
     free = partitionName(ctx, geo, partitionText(timeline.members, partition), Math.max(from, free), to, bands[0].y + (between.length > 0 ? -9 : 4), palette);
     ctx.globalAlpha = 1;
   }
+}
+
+/** @param {CanvasRenderingContext2D} ctx @param {number} from @param {number} to @param {number} y @param {string} colour */
+function dotted(ctx, from, to, y, colour) {
+  ctx.strokeStyle = colour;
+  ctx.lineWidth = 2;
+  ctx.setLineDash([2, 5]);
+  ctx.beginPath();
+  ctx.moveTo(from, y);
+  ctx.lineTo(to, y);
+  ctx.stroke();
+  ctx.setLineDash([]);
 }
 
 /**
@@ -76,7 +93,8 @@ function partitionName(ctx, geo, text, left, to, y, palette) {
 const known = new WeakMap();
 
 /** @param {string[]} members @param {PartitionSpan} partition */
-function partitionText(members, partition) {
+export function partitionText(members, partition) {
+  if (partition.change !== undefined) return words.changes[partition.change];
   const text = known.get(partition) ?? cutText(members, partition.cuts);
   known.set(partition, text);
   return text;

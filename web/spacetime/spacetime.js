@@ -213,6 +213,9 @@ function learnedOf({ core }, instance) {
   return learnedPlaces.places.map((place) => core.learnedOf(place));
 }
 
+/** The width in pixels that the label of a starting or ending fault needs on a lane. */
+const CHANGE_LEAST = 70;
+
 /** @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette @param {number} now */
 function lanes(ctx, geo, { timeline, node: chosen, future }, palette, now) {
   const edge = endX(timeline, geo, timeline.length - 1);
@@ -225,13 +228,15 @@ function lanes(ctx, geo, { timeline, node: chosen, future }, palette, now) {
       split(ctx, geo, from, to, now, future || span.from === 0, () => {
         ctx.strokeStyle = span.status === "unseen" ? palette.line : node === chosen ? palette.cursor : palette.lane;
         ctx.lineWidth = node === chosen ? 2.4 : 1.4;
-        ctx.setLineDash({ down: [1.5, 5], paused: [9, 6], unseen: [2, 6], up: [] }[span.status] ?? []);
+        ctx.setLineDash(span.change ? [3, 2] : { down: [1.5, 5], paused: [9, 6], unseen: [2, 6], up: [] }[span.status] ?? []);
         ctx.beginPath();
         ctx.moveTo(from, y);
         ctx.lineTo(to, y);
         ctx.stroke();
         ctx.setLineDash([]);
-        if (span.status === "down") cross(ctx, from, y, 7, palette.nack, 3);
+        if (span.change) {
+          if (to - from > CHANGE_LEAST) label(ctx, words.changes[span.change], from + 4, y + 16, palette.wall, palette.card, "left");
+        } else if (span.status === "down") cross(ctx, from, y, 7, palette.nack, 3);
         if (span.status === "paused") mark(ctx, "pause", from, y, palette, null);
       });
     }

@@ -163,7 +163,7 @@ function* compareStates(timeline, full, at) {
     const shown = ({ in_reply_to, ...message }) => message;
     if (!equal(part.messages.map(shown), full.messages.map(shown))) yield `line ${at}: other messages are under way`;
   }
-  if (!equal(stateAt(timeline, at), full)) yield `line ${at}: the whole state is another`;
+  if (!equal(stateAt(timeline, at), timeline.faults?.state(full, at) ?? full)) yield `line ${at}: the whole state is another`;
 }
 
 /** How a line must be marked, from the states around it. */

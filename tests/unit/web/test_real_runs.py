@@ -1,0 +1,204 @@
+"""The web UI shows faults on real nodes as starting, in force and ending, and never wrongly."""
+
+import json
+import zipfile
+from dataclasses import replace
+from itertools import groupby
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from paxos.events import Line, line_id
+from tests.support.paths import ROOT
+from tests.support.web.export_rules import trace_faults
+from tests.support.web.tools import ask
+from tests.support.web.view_properties import Playback, play, violations_in, web_violations
+
+RUNS: Final = ROOT / "tests" / "data" / "real_runs"
+PARTITION: Final = RUNS / "docker-partition.jsonl"
+PAUSE: Final = RUNS / "docker-pause.jsonl"
+FAULTS: Final = RUNS / "local-faults.jsonl"
+MULTI: Final = RUNS / "local-multi-partition.jsonl"
+each_log = pytest.mark.parametrize(
+    "log", [PARTITION, PAUSE, FAULTS, MULTI], ids=lambda log: log.stem
+)
+
+
+def events_of(log: Path) -> list[Line]:
+    return [json.loads(row) for row in log.read_bytes().splitlines()]
+
+
+def played(folder: Path, events: list[Line]) -> Playback:
+    log = folder / "events.jsonl"
+    log.write_text("".join(json.dumps(event) + "\n" for event in events))
+    return play(log)
+
+
+def step_of(events: list[Line], name: str, **fields: object) -> int:
+    wanted = {"event": name, **fields}.items()
+    return next(step for step, event in enumerate(events) if wanted <= event.items())
+
+
+def looks(playback: Playback, subject: str, view: str = "ring") -> list[str]:
+    """Return the successive looks of a node or a link, apart from the healthy one."""
+    shown = [picture.get(subject) for picture in playback.views[view] if picture is not None]
+    return [look for look, _ in groupby(shown) if look]
+
+
+def kinds(playback: Playback) -> list[str]:
+    return [caption["kind"] for caption in playback.captions]
+
+
+@each_log
+def test_views_of_a_real_run_have_no_violation(log: Path) -> None:
+    assert web_violations(log) == []
+
+
+@pytest.mark.slow
+def test_views_of_released_runs_have_no_violation_and_keep_their_order(tmp_path: Path) -> None:
+    released = ROOT / "tests" / "released"
+    logs = list(released.glob("**/runs/*/events.jsonl"))
+    for packed in released.glob("**/runs/*.zip"):
+        with zipfile.ZipFile(packed) as archive:
+            if "events.jsonl" in archive.namelist():
+                logs.append(
+                    Path(archive.extract("events.jsonl", tmp_path / packed.relative_to(released)))
+                )
+    seen: dict[bool, set[str]] = {True: set(), False: set()}
+    for log in logs:
+        playback = play(log)
+        assert playback.events == events_of(log), log
+        assert violations_in(playback) == [], log
+        is_simulated = any(event.get("world") == "sim" for event in playback.events)
+        seen[is_simulated].update(*(one.values() for one in playback.views["ring"] if one))
+    assert seen[False] >= {"down", "cut", "healing"}
+    assert {"down"} <= seen[True] <= {"down", "paused", "cut"}
+
+
+@pytest.mark.parametrize(
+    ("log", "subject", "expected"),
+    [
+        (PARTITION, "n5>n3", ["cut", "healing"]),
+        (PAUSE, "n1", ["paused", "resuming"]),
+        (MULTI, "n3", ["down", "restarting"]),
+        # n3 restarts without its message filter, which does not end the partition.
+        (MULTI, "n3>n1", ["cutting", "cut", "cutting", "cut", "healing"]),
+    ],
+)
+def test_fault_passes_through_its_phases(log: Path, subject: str, expected: list[str]) -> None:
+    playback = play(log)
+    assert looks(playback, subject) == looks(playback, subject, "spacetime") == expected
+    assert expected[-1] in kinds(playback)
+
+
+def test_partition_is_in_force_from_its_verification_until_its_repair_begins() -> None:
+    playback = play(PARTITION)
+    cut = [step for step, one in enumerate(playback.views["ring"]) if one and "cut" in one.values()]
+    repair = step_of(playback.events, "step_started", say="The partition heals.")
+    assert cut == list(range(step_of(playback.events, "fault_applied"), repair + 1))
+    assert kinds(playback).index("healing") < kinds(playback).index("yield")
+
+
+def test_message_sent_during_a_partition_is_shown_as_that() -> None:
+    playback = play(PARTITION)
+    (at,) = (one["at"] for one in playback.captions if one["kind"] == "delayed")
+    message = playback.events[at]["cause"]
+    assert line_id(playback.events[playback.outlasting[message]]) == message
+    reply = line_id(playback.events[step_of(playback.events, "promise_sent", node="n3", to="n5")])
+    assert reply not in playback.outlasting
+    assert any(
+        one["event"] == "promise_sent" and line_id(one) in playback.drawn
+        for one in playback.events[at:]
+    )
+
+
+@pytest.mark.slow
+@each_log
+@pytest.mark.parametrize("opened", ["live", "long"])
+def test_live_and_long_runs_look_like_recorded_ones(log: Path, opened: str) -> None:
+    other, recorded = play(log, opened), play(log)
+    assert (other.views, other.captions) == (recorded.views, recorded.captions)
+
+
+@pytest.mark.parametrize(
+    ("log", "fault", "subject", "expected"),
+    [
+        (PARTITION, "partition", "n5>n3", ["cut", "healing"]),
+        (MULTI, "partition", "n3>n1", ["cut", "healing"]),
+        (PAUSE, "pause", "n1", ["paused", "resuming"]),
+    ],
+)
+def test_contradiction_ends_a_fault_whose_repair_is_not_logged_yet(
+    tmp_path: Path, log: Path, fault: str, subject: str, expected: list[str]
+) -> None:
+    events = events_of(log)
+    playback = played(tmp_path, events[: step_of(events, "fault_undone", fault=fault)])
+    assert violations_in(playback) == []
+    assert looks(playback, subject)[-2:] == expected
+    assert playback.outlasting == {}
+
+
+def test_event_that_was_read_late_postpones_a_pause(tmp_path: Path) -> None:
+    events = events_of(PAUSE)
+    paused = step_of(events, "fault_applied", fault="pause")
+    last = max(step for step in range(paused) if events[step]["node"] == "n1")
+    for event in events[last : paused + 1]:
+        event.get("behind", []).clear()
+    events.insert(paused, events.pop(last))
+    playback = played(tmp_path, events)
+    assert violations_in(playback) == []
+    assert looks(playback, "n1") == ["pausing", "paused", "resuming"]
+    (at,) = (one["at"] for one in playback.captions if one["kind"] == "pause")
+    assert playback.views["ring"][at] == {"n1": "paused"}
+
+
+def test_cut_that_a_paused_node_missed_outlasts_its_first_messages(tmp_path: Path) -> None:
+    events = events_of(PAUSE)
+    paused = step_of(events, "fault_applied", fault="pause")
+    cut = {"event": "fault_applied", "fault": "isolate", "mechanism": "gate", "elapsed_ms": 0}
+    assert events[paused + 1]["event"] == "step_started"
+    events[paused + 1] = events[paused] | cut | {"seq": events[paused + 1]["seq"]}
+    filtered = paused + step_of(events[paused:], "gate_changed", node="n1")
+    playback = played(tmp_path, events[: filtered + 1])
+    assert looks(playback, "n5>n1") == ["cut", "cutting", "cut"]
+
+
+@pytest.mark.parametrize(
+    ("log", "kind", "event"),
+    [(FAULTS, "stuck", "prepare_sent"), (MULTI, "prepare", "multi_prepare_sent")],
+)
+def test_retries_of_a_minority_are_one_key_moment(log: Path, kind: str, event: str) -> None:
+    playback = play(log)
+    assert len({one["ballot"] for one in playback.events if one["event"] == event}) > 3
+    assert {len(list(run)) for name, run in groupby(kinds(playback)) if name == kind} == {1}
+
+
+@pytest.mark.parametrize(
+    ("log", "word"), [(PARTITION, "crosses"), (MULTI, "crosses"), (PAUSE, "acts")]
+)
+def test_properties_fail_if_faults_are_shown_as_instant(
+    tmp_path: Path, log: Path, word: str
+) -> None:
+    events = events_of(log)
+    events[step_of(events, "run_started")]["world"] = "sim"
+    found = violations_in(played(tmp_path, events))
+    assert {one.partition(":")[0] for one in found if word in one} == {"ring", "spacetime"}
+
+
+@pytest.mark.parametrize(
+    ("log", "event"), [(PARTITION, "promise_sent"), (MULTI, "multi_accepted_sent")]
+)
+def test_property_fails_if_a_reply_is_drawn_before_its_request(log: Path, event: str) -> None:
+    playback = play(log)
+    reply = line_id(playback.events[step_of(playback.events, event)])
+    (found,) = violations_in(replace(playback, drawn={reply: 0}))
+    assert found.startswith(reply)
+
+
+def test_trace_has_a_span_for_each_phase() -> None:
+    traces = ask("traces", runs=[events_of(PARTITION), events_of(PAUSE)])
+    assert [trace_faults(trace) for trace in traces] == [[], []]
+    begun = [one for trace in traces for one in trace["traceEvents"] if one["ph"] == "b"]
+    names = [one["name"] for one in begun if one["cat"] != "ballot"]
+    assert names == ["partition: n1 n2 n3 | n4 n5", "partition healing", "paused", "resuming"]
