@@ -16,12 +16,14 @@ from orchestrator.backends.docker.engine import connect
 from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.log_files import FileFollower, read_lines
 from orchestrator.backends.rpc import at_once
+from orchestrator.console._event_stream import CauseWait, sentences
+from orchestrator.console._fault_phases import TRANSITIONS, FaultPhases
 from orchestrator.console._multi.upkeep import UpkeepFilter
 from orchestrator.console.narrator import LEVELS
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos.checker import merge
-from paxos.events import Line, bundled, encode, level_of
+from paxos.events import Line, encode, level_of
 from paxos.events._multi.slots import slot_name
 
 _Entry = TypeVar("_Entry")
@@ -46,6 +48,9 @@ class Printer:
         self._raw = raw
         self._lock = threading.Lock()
         self._waiting: list[Line] = []
+        self._causes = CauseWait()
+        self._phases = FaultPhases()
+        self._is_following = False
         self._upkeep = UpkeepFilter()
         self._has_hidden_upkeep = False
 
@@ -59,14 +64,22 @@ class Printer:
         with self._lock:
             lines, self._waiting = self._waiting, []
         lines = merge(lines)
+        count = self._causes.ready_count(lines, time.monotonic())
+        if self._is_following:
+            self.put(lines[count:])
+            del lines[count:]
         if self._raw:
             for line in _last(lines, last_count):
                 print(encode(line).decode("utf-8"), end="", flush=True)
             return
-        shown = [line for line in lines if LEVELS[level_of(line)] <= self._detail]
+        shown = [
+            line
+            for line in self._phases.arrange(lines)
+            if line["event"] in TRANSITIONS or LEVELS[level_of(line)] <= self._detail
+        ]
         if not self._detail:
             shown = self._without_upkeep(shown)
-        for bundle in _last(list(bundled(shown)), last_count):
+        for bundle in _last(list(sentences(shown)), last_count):
             self._print(bundle.lines[0], bundle.text)
 
     def _without_upkeep(self, lines: list[Line]) -> list[Line]:
@@ -103,6 +116,7 @@ def follow(
     # The JSON output has only the nodes' own events.
     read_faults = list if printer._raw else FaultLog(places, found).read
     with contextlib.suppress(KeyboardInterrupt), opened(places, found, printer.put, looked_at):
+        printer._is_following = on
         printer.put(read_faults())
         printer.print_all(last_count)
         while on:

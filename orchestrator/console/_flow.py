@@ -5,13 +5,24 @@ acts only on the replies that reach it. :mod:`._flow_text` shortens and prints t
 """
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, field
-from enum import Enum, auto
 from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
+from orchestrator.console._fault_phases import IS_DELAYED, STARTING, TRANSITIONS
+from orchestrator.console._fault_text import delay_text
+from orchestrator.console._rows import (
+    CRASHES,
+    NEVER_REACHED,
+    REACHED_LATE,
+    Kind,
+    Row,
+    fault_row,
+    must_follow,
+    names,
+)
 from paxos.events import Line, line_id, narrate
+from paxos.events._faults import LINK_FAULTS
 from paxos.events._quorums import phase_sizes
 from paxos.events.fold import empty, fold, quorum
 from paxos.events.lines import NO_BALLOT
@@ -21,8 +32,6 @@ from paxos.lab.world import REFUSED
 _REQUESTS: Final = frozenset({"prepare", "accept", "learn"})
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
 _FATES: Final = {"message_held": "held", "message_dropped": "lost", "message_released": "released"}
-_LOSSES: Final = frozenset({"lost", "never reached"})
-CRASHES: Final = {"kill": "killed with SIGKILL", "stop": "stopped", "power_loss": "lost power"}
 _EFFECTS: Final = frozenset(
     {"state_persisted", "value_learned", "propose_answered", "timer_set", "timer_cancelled"}
     | {"message_held", "message_dropped", "message_delayed", "message_duplicated"}
@@ -36,56 +45,11 @@ _GROUP_KEY: Final = attrgetter("text", "instance", "hub", "fate")
 _LOST_DISKS: Final = {"lose": "disk lost", "corrupt": "disk damaged"}
 
 
-class Kind(Enum):
-    """What a row describes."""
-
-    STEP = auto()
-    FAULT = auto()
-    MESSAGE = auto()
-    NOTE = auto()
-    CHOSEN = auto()
-
-
-@dataclass(eq=False, slots=True)
-class Row:
-    """One row of the flow.
-
-    Attributes:
-        hub: the sender of a request or the receiver of a reply; empty if the row is a sentence.
-        peers: the nodes that ``hub`` sends to or receives from. If the row is a sentence, they are
-            the nodes that the sentence is about.
-        ballot: the ballot that the row belongs to. Shortening keeps every row without a ballot.
-        fate: ``held``, ``lost`` or ``released``, if the row is only about such messages.
-        remarks: what to print beside the row, each with the peers that it concerns.
-        events: the IDs of the log events that the row shows.
-        messages: the IDs of the ``*_sent`` events of the messages that the row shows.
-        is_restart: whether the row is a node's restart, which no other row may be moved across.
-    """
-
-    kind: Kind
-    text: str
-    instance: int | None = None
-    hub: str = ""
-    is_reply: bool = False
-    ballot: str | None = None
-    peers: set[str] = field(default_factory=set)
-    fate: str = ""
-    remarks: dict[str, set[str]] = field(default_factory=dict)
-    events: set[str] = field(default_factory=set)
-    messages: set[str] = field(default_factory=set)
-    is_restart: bool = False
-
-
-def names(nodes: Collection[str]) -> str:
-    """Return node names in order, separated by spaces."""
-    return " ".join(sorted(nodes, key=lambda name: (len(name), name)))
-
-
 class Flow:
     """The rows of a run, and what its acceptors have on disk at the end.
 
     Args:
-        events: the run's events in merged order.
+        events: the run's events, as :class:`._fault_phases.FaultPhases` arranges them.
         instances: the instances to show.
         required: the IDs of events that must have a row, even if their kind is usually hidden.
         is_manual: whether messages are delivered only by steps of the scenario.
@@ -104,6 +68,7 @@ class Flow:
         events = [one for one in events if one.get("instance", 0) in {0, *instances}]
         self._sent = {line_id(one): one for one in events if _kind_of(one, "_sent")}
         self._received = {one.get("cause") for one in events if _kind_of(one, "_received")}
+        self._delayed = {one["cause"] for one in events if IS_DELAYED in one}
         causes = {one.get("cause") for one in events}
         self._unreceived = {
             one["operation"]: one["to"]
@@ -124,7 +89,7 @@ class Flow:
         self._input_section: dict[str, int] = {}
         self._latest_instance: int | None = None
         self._first_stuck_learn: dict[int | None, object] = {}
-        self._step_just_started = False
+        self._down: set[str] = set()
         self._section = self._sections[0]
         for event in events:
             self._add(event)
@@ -159,6 +124,9 @@ class Flow:
         return found
 
     def _add(self, event: Line) -> None:
+        if event["event"] in TRANSITIONS:
+            self._fault(event)
+            return
         self._section = self._sections[self._place(event)]
         row = self._row_for(event)
         if row is None and line_id(event) in self.required:
@@ -167,8 +135,6 @@ class Flow:
             row.events.add(line_id(event))
         if event["event"] in _DISK_EVENTS:
             self._follow_disks(event)
-        if event["node"] == "orchestrator":
-            self._step_just_started = event["event"] == "step_started"
 
     def _place(self, event: Line) -> int:
         """Return the section of an event.
@@ -190,6 +156,7 @@ class Flow:
             self._input_section[node] = section
         if name == "node_started":
             self._last_fault = latest
+            self._down.discard(node)
         self._section_of[own] = self._section_of[line_id(event)] = section
         return section
 
@@ -245,13 +212,15 @@ class Flow:
             moves: whether the merged row moves to the end of the section. Replies move, because
                 the last reply of a group is the one that can complete a quorum.
         """
-        for other in self._section:
+        for other in reversed(self._section):
             if _GROUP_KEY(other) == _GROUP_KEY(row):
                 other.peers |= row.peers
                 if moves:
                     self._section.remove(other)
                     self._section.append(other)
                 return other
+            if not moves and must_follow(row, other):
+                break
         return self._append(row)
 
     def _request(self, sent: Line) -> Row:
@@ -263,7 +232,9 @@ class Flow:
         name = line_id(sent)
         row.messages.add(name)
         if self._may_lose and name not in self._received and name not in self._fated:
-            row.remarks.setdefault("never reached", set()).add(sent["to"])
+            row.remarks.setdefault(NEVER_REACHED, set()).add(sent["to"])
+        elif name in self._delayed:
+            row.remarks.setdefault(REACHED_LATE, set()).add(sent["to"])
         return row
 
     def _receipt(self, event: Line) -> Row | None:
@@ -276,6 +247,8 @@ class Flow:
             new.text += ", ignored"
         row = self._group(new, moves=new.is_reply and not is_ignored)
         row.messages |= {event["cause"]} if "cause" in event else set()
+        if IS_DELAYED in event:
+            row.remarks.setdefault(delay_text(event), set()).update(new.peers)
         if kind in {"promise", "accepted"} and not is_ignored:
             self._count_towards_majority(event, row)
         return row
@@ -336,34 +309,23 @@ class Flow:
     def _fault(self, event: Line) -> Row | None:
         self._may_lose = True
         fault, is_applied = event.get("fault", ""), event["event"] == "fault_applied"
+        is_undone = event["event"] == "fault_undone"
         if is_applied and (lost := _LOST_DISKS.get(event["detail"].get("fault"))):
             self._lost_disks |= dict.fromkeys(event["targets"], lost)
         # Other rows show these: held messages, a restart, or the failpoint that killed a node.
         is_shown_elsewhere = (
             fault == "hold"
-            or (fault in CRASHES and not is_applied)
+            or (fault in CRASHES and is_undone and self._down.isdisjoint(event["targets"]))
             or event.get("mechanism") == "failpoint"
         )
         if is_shown_elsewhere:
             return None
-        if fault in CRASHES:
-            row = Row(Kind.FAULT, CRASHES[fault], peers=set(event["targets"]))
-            last = self._sections[-1]
-            if [one.text for one in last] == [row.text]:
-                last[0].peers |= row.peers
-                return last[0]
-        else:
-            row = Row(Kind.FAULT, narrate(event))
-        if event["event"] == "fault_undone" and self._step_just_started:
-            # A repair is logged only once it is verified, and messages may get through before that.
-            # So put the repair's row right after the last message that the fault still affected.
-            self._last_fault = len(self._sections) - 1
-            section = self._sections[-1]
-            losses = [at for at, one in enumerate(section) if one.remarks.keys() & _LOSSES]
-            section.insert(max(losses, default=0) + 1, row)
-            return row
-        self._last_fault = len(self._sections)
-        return self._start_section(row)
+        if fault in CRASHES and is_applied:
+            self._down.update(event["targets"])
+        # A cut already loses messages while it is starting.
+        if event["event"] != STARTING or fault in LINK_FAULTS:
+            self._last_fault = len(self._sections)
+        return self._start_section(fault_row(Row, event))
 
     def _restart(self, event: Line) -> Row | None:
         node = event["node"]

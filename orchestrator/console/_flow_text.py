@@ -7,8 +7,9 @@ from typing import Final
 
 from rich.text import Text
 
-from orchestrator.console._fault_order import faults_first
-from orchestrator.console._flow import Flow, Kind, Row, names
+from orchestrator.console._fault_phases import FaultPhases
+from orchestrator.console._flow import Flow
+from orchestrator.console._rows import Kind, Row, names, with_brief_faults
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
 from paxos.events import Line, line_id
@@ -68,7 +69,7 @@ def transcript_of(
     named = {_named_instances(events).get(name) for name in scenario.instances}
     # A `measure` step uses many instances of its own. At most one serves as an example.
     instances = used & named or set(sorted(used)[:1])
-    flow = Flow(faults_first(events), instances, required, is_manual=scenario.manual)
+    flow = Flow(FaultPhases().arrange(events), instances, required, is_manual=scenario.manual)
     rows = _shortened(flow, row_limit)
     text = [*_flow_text(flow, rows, width, ascii_only=ascii_only), *_disks_text(flow, width)]
     if others := len(used - instances):
@@ -89,7 +90,7 @@ def _shortened(flow: Flow, row_limit: int) -> list[Row]:
     Three kinds of ballot always stay: each proposer's first ballot, a ballot in which a value was
     chosen, and a ballot with an event that must be shown. So the result may exceed the limit.
     """
-    rows = list(flow.rows())
+    rows = with_brief_faults(flow.rows())
     ballots: dict[_BallotOfInstance, list[Row]] = {}
     for row in rows:
         if row.ballot is not None:
@@ -173,8 +174,8 @@ def message_text(row: Row, members: list[str], width: int, *, ascii_only: bool) 
 
 
 def _remark(row: Row, remark: str, peers: set[str]) -> str:
-    if remark == "never reached":
-        return f"{remark} {names(peers)}"
+    if peers and "{peers}" in remark:
+        return remark.format(peers=names(peers))
     return f"{remark} for {names(peers)}" if peers and peers != row.peers else remark
 
 

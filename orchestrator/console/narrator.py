@@ -18,10 +18,12 @@ from rich.console import Console, ConsoleOptions, RenderableType
 from rich.segment import Segment
 from rich.text import Text
 
+from orchestrator.console._event_stream import CauseWait, sentences
+from orchestrator.console._fault_phases import ENDING, STARTING, TRANSITIONS, FaultPhases
 from orchestrator.utils._terminal import CleanStream, replaced
 from orchestrator.utils.wrapping import MOST_WIDTH, NO_READER, WIDTH, wrapped
 from paxos.checker import merge
-from paxos.events import Line, bundled, level_of
+from paxos.events import Line, bundled, level_of, line_id
 
 _WAIT_S: Final = 0.06
 _TAKEN_S: Final = 0.03
@@ -49,6 +51,8 @@ _STYLES: Final = {
     "message_reordered": "magenta",
     "fault_applied": "bold yellow",
     "fault_undone": "yellow",
+    STARTING: "yellow",
+    ENDING: "yellow",
     "failpoint_hit": "bold yellow",
     "power_lost": "bold yellow",
     "timeout_fired": "magenta",
@@ -116,8 +120,10 @@ class Narrator:
         self._has_own_clock = False
         self._began_ns = 0
         self._latest_ns = 0
-        # Each entry is an arrival time and a copy of the event that carries the time to print.
+        # Each entry is an arrival time and a copy of the event.
         self._waiting: list[tuple[float, Line]] = []
+        self._causes = CauseWait()
+        self._phases = FaultPhases()
         self._changed = threading.Condition()
         self._flushing = 0
         self._printing = False
@@ -132,6 +138,7 @@ class Narrator:
             self._has_own_clock = began_ns is not None
             self._began_ns = time.monotonic_ns() if began_ns is None else began_ns
             self._latest_ns = self._began_ns
+            self._causes, self._phases = CauseWait(), FaultPhases()
 
     def put(self, lines: list[Line]) -> None:
         """Queue events for printing. Any thread may call this."""
@@ -140,14 +147,10 @@ class Narrator:
             for line in lines:
                 if line["event"] == "run_started":
                     self._is_multi = line.get("protocol") == "multi"
-            for line in lines:
-                # A hidden event may be the link between a printed event and its cause.
-                if "cause" in line or self._is_printed(line):
-                    own: Line = {} if self._has_own_clock else {"at_ns": came_ns}
-                    if "rule" in line:
-                        # Blank the rule's name, which differs per link and would split a broadcast.
-                        own["rule"] = ""
-                    self._waiting.append((came_ns / 1e9, {**line, **own}))
+                # Keep hidden events too: they can be a cause, or show that a fault is ending.
+                # Blank a rule's name, which differs per link and would split a broadcast.
+                own = {"rule": ""} if "rule" in line else {}
+                self._waiting.append((came_ns / 1e9, {**line, **own}))
             self._changed.notify_all()
 
     def flush(self) -> None:
@@ -166,6 +169,8 @@ class Narrator:
                 raise self._failure
 
     def _is_printed(self, line: Line) -> bool:
+        if line["event"] in TRANSITIONS:
+            return True
         # These count as details: ignored messages, the orchestrator's own probes, and exits
         # that a fault event already reports.
         minor = (
@@ -199,29 +204,41 @@ class Narrator:
                 if left_s > 0 and not self._flushing:
                     self._changed.wait(left_s)
                     continue
-                ripe = list(self._take())
+                came_s = {line_id(line): at for at, line in self._waiting}
+                ripe = list(self._take(came_s))
+                if self._waiting and not ripe:
+                    self._changed.wait(_TAKEN_S)  # An event may be waiting for its cause.
                 self._printing = True
             # A closed pipe (`| head`) must not keep a run from finishing. Rich would end this
             # thread, and flush() would then wait forever.
             with contextlib.suppress(OSError, SystemExit):
-                for bundle in bundled(ripe):
-                    self._print(bundle.lines[0], bundle.text)
+                for bundle in sentences(ripe):
+                    line = bundle.lines[0]
+                    if not self._has_own_clock:
+                        # A transition did not arrive, so it gets the time of the row above.
+                        at_s = 0 if line["event"] in TRANSITIONS else came_s[line_id(line)]
+                        line = {**line, "at_ns": int(at_s * 1e9)}
+                    self._print(line, bundle.text)
 
-    def _take(self) -> Iterator[Line]:
+    def _take(self, came_s: dict[str, float]) -> Iterator[Line]:
         """Yield the events that have waited long enough, with their causes and broadcasts."""
-        until_s = time.monotonic() - (0 if self._flushing else _TAKEN_S)
-        came_s = {id(line): at for at, line in self._waiting}
+        now_s = time.monotonic()
         merged = merge(line for _, line in self._waiting)
-        old = [at for at, line in enumerate(merged, start=1) if came_s[id(line)] <= until_s]
-        end = old[-1] if old else 0
-        ripe = [line for line in merged[:end] if self._is_printed(line)]
+        end = self._causes.ready_count(merged, now_s)
+        while end and came_s[line_id(merged[end - 1])] > now_s - _TAKEN_S:
+            end -= 1
+        if self._flushing:
+            end = len(merged)
+        ripe = list(filter(self._is_printed, self._phases.arrange(merged[:end])))
         later = merged[end:]
         while ripe:
             line = ripe.pop(0)
             yield line
+            if line["node"] == "orchestrator":
+                continue
             yield from _rest_of_fan_out(line, ripe)
             if not ripe:
-                yield from _rest_of_fan_out(line, later)
+                yield from self._phases.arrange(list(_rest_of_fan_out(line, later)))
         left = {id(line) for line in later}
         self._waiting = [entry for entry in self._waiting if id(entry[1]) in left]
 

@@ -9,9 +9,11 @@ each of its slots.
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import takewhile
 from typing import Final
 
-from orchestrator.console._flow import CRASHES, Kind, Row, names
+from orchestrator.console._fault_phases import ENDING, IS_DELAYED, STARTING, TRANSITIONS
+from orchestrator.console._fault_text import delay_text
 from orchestrator.console._multi import labels
 from orchestrator.console._multi.facts import (
     FATES,
@@ -27,7 +29,18 @@ from orchestrator.console._multi.texts import (
     message_text,
     replacement_text,
 )
+from orchestrator.console._rows import (
+    CRASHES,
+    NEVER_REACHED,
+    REACHED_LATE,
+    Kind,
+    Row,
+    fault_row,
+    must_follow,
+    names,
+)
 from paxos.events import Line, line_id, narrate
+from paxos.events._faults import LINK_FAULTS
 from paxos.events._multi.slots import slot_name
 from paxos.lab.world import REFUSED
 
@@ -40,8 +53,6 @@ _INPUTS: Final = frozenset(
 _FOLDED_KINDS: Final = frozenset({"forward", "entries", "have"})
 _MIN_FOLDED_COUNT: Final = 4
 _NO_VOTE: Final = "this node's disk does not vote"
-_SIDE_EFFECTS: Final = frozenset({"command_completed", "node_exited"})
-"""The orchestrator's events that a fault can cause before the fault itself is logged."""
 
 
 @dataclass(eq=False, slots=True)
@@ -62,11 +73,18 @@ def _is_routine(opened: Line) -> bool:
     return opened["origin"] == "clients" and all(c["op"] != "admit" for c in opened["commands"])
 
 
+def _add_arrival(row: SlotRow, event: Line) -> None:
+    row.messages |= {event["cause"]} if "cause" in event else set()
+    if IS_DELAYED in event:
+        peer = event["source"] if row.is_reply else event["node"]
+        row.remarks.setdefault(delay_text(event), set()).add(peer)
+
+
 class MultiFlow:
     """The rows of a run.
 
     Args:
-        events: the run's events in merged order.
+        events: the run's events, as :class:`.._fault_phases.FaultPhases` arranges them.
         required: the IDs of events that must have a row, even if their kind is usually hidden.
     """
 
@@ -78,13 +96,14 @@ class MultiFlow:
         self._section = self._sections[0]
         self._section_of: dict[object, int] = {}
         self._groups: dict[tuple[int, str, str, str], SlotRow] = {}
-        self._has_step_just_started = False
+        # No row may be moved above a repair or the start of a cut, whose effect it could be.
+        self._first_open_section = 0
+        self._delayed = {one["cause"] for one in events if IS_DELAYED in one}
+        self._is_fault_starting = False
         self._fault_count = 0
         self._down: set[str] = set()
         self._with_unused_disk: set[str] = set()
-        # The latest crash, and the calls that have failed since the scenario last did something.
-        self._crash: SlotRow | None = None
-        self._failures: list[SlotRow] = []
+        self._failed_at: dict[SlotRow, str] = {}
         self._unreached: dict[SlotRow, dict[str, str]] = {}
         self._first_sends: dict[tuple[str, str, str], str] = {}
         self._last_replies: dict[str, SlotRow] = {}
@@ -126,21 +145,20 @@ class MultiFlow:
         return [row for row in section if row not in left_out]
 
     def _add(self, event: Line) -> None:
+        if event["event"] in TRANSITIONS:
+            self._fault(event)
+            return
         self._section = self._sections[self._place(event)]
         row = self._message(event) or self._client(event) or self._change(event)
         if row is None and line_id(event) in self._required:
             row = self._note(narrate(event))
         if row is not None:
             row.events.add(line_id(event))
-        if event["node"] == "orchestrator" and event["event"] not in _SIDE_EFFECTS:
-            self._has_step_just_started = event["event"] == "step_started"
-            self._crash = row if row is not None and row.text in CRASHES.values() else None
-            self._failures = []
 
     def _place(self, event: Line) -> int:
         """Return an event's section. A message stays with the step that caused it."""
         name, node, latest = event["event"], event["node"], len(self._sections) - 1
-        section = self._section_of.get(node, 0)
+        section = max(self._section_of.get(node, 0), self._first_open_section)
         if name == "message_released":
             self._section_of[event["message"]] = latest
         elif node == "orchestrator" or name in _INPUTS:
@@ -159,7 +177,12 @@ class MultiFlow:
 
     def _group(self, row: SlotRow, *, moves: bool = False) -> SlotRow:
         """Merge a row into an equal row of this section. With ``moves``, put the result last."""
-        kept = self._groups.setdefault((id(self._section), row.hub, row.text, row.fate), row)
+        key = id(self._section), row.hub, row.text, row.fate
+        kept = self._groups.setdefault(key, row)
+        if kept is not row and not moves:
+            between = takewhile(lambda one: one is not kept, reversed(self._section))
+            if any(must_follow(row, one) for one in between):
+                kept = self._groups[key] = row
         kept.peers |= row.peers
         if kept is not row and moves:
             self._section.remove(kept)
@@ -203,10 +226,11 @@ class MultiFlow:
         row = self._group(row)
         row.messages.add(name)
         fate = facts.fates.get(name, "")
-        if not fate and self._fault_count and name not in facts.received and peer not in self._down:
-            fate = "never reached"
+        may_lose = self._fault_count or self._is_fault_starting
+        if not fate and may_lose and name not in facts.received and peer not in self._down:
+            fate = NEVER_REACHED
         fates = self._unreached.setdefault(row, {})
-        fates[peer] = fate and fates.get(peer, fate)
+        fates[peer] = REACHED_LATE if name in self._delayed else fate and fates.get(peer, fate)
         return row
 
     def _is_new_forward(self, sent: Line) -> bool:
@@ -218,7 +242,7 @@ class MultiFlow:
         request = self._requests.get(reply["node"])
         if request is not None and request["source"] == reply["to"] and request.get("lacks"):
             row = self._group(self._row(request, "have", reply["to"], reply["node"]))
-            row.messages |= {request["cause"]} if "cause" in request else set()
+            _add_arrival(row, request)
 
     def _received(self, event: Line, kind: str) -> SlotRow | None:
         self._requests[event["node"]] = event
@@ -237,7 +261,7 @@ class MultiFlow:
         row = self._last_replies[event["node"]] = self._group(
             row, moves=kind in {"promise", "accepted"}
         )
-        row.messages |= {event["cause"]} if "cause" in event else set()
+        _add_arrival(row, event)
         return row
 
     def _is_hidden(self, event: Line, kind: str) -> bool:
@@ -253,7 +277,7 @@ class MultiFlow:
         hub, peer = (to, source) if is_reply else (source, to)
         row = SlotRow(Kind.MESSAGE, message_text(event, kind, self._facts), None, hub, is_reply)
         row.peers.add(peer)
-        row.message_kind = kind
+        row.message_kind, row.ballot = kind, event.get("ballot")
         opened = self._opened.get((event["slot"], event.get("ballot", "")))
         if kind in _PHASE_2 and opened is not None and _is_routine(opened):
             row.slot = event["slot"]
@@ -283,8 +307,9 @@ class MultiFlow:
             case "command_completed" if event["operation"] in self._open_calls:
                 self._open_calls.remove(event["operation"])
                 if event["outcome"] != "ok":
-                    self._failures.append(self._note(failure_text(event, self._facts)))
-                    return self._failures[-1]
+                    row = self._note(failure_text(event, self._facts))
+                    self._failed_at[row] = self._facts.calls[event["operation"]]["to"]
+                    return row
             case "command_completed" if event["operation"] in self._facts.calls:
                 return self._workload_call_ended(self._facts.calls[event["operation"]])
             case _:
@@ -451,44 +476,35 @@ class MultiFlow:
             if node in self._with_unused_disk:
                 self._with_unused_disk.remove(node)
                 text = "started on the new disk, with no record of earlier promises or votes"
-        return self._group(SlotRow(Kind.NOTE, text, peers={node}))
+        is_restart = event["event"] == "multi_recovered"
+        return self._group(SlotRow(Kind.NOTE, text, peers={node}, is_restart=is_restart))
 
     def _fault(self, event: Line) -> SlotRow | None:
-        fault, is_undone = event.get("fault", ""), event["event"] == "fault_undone"
+        name, fault = event["event"], event.get("fault", "")
+        is_undone, is_repair = name == "fault_undone", name in {"fault_undone", ENDING}
         if event.get("mechanism") == "failpoint":
             return None
-        self._fault_count += -1 if is_undone else 1
+        self._is_fault_starting = name == STARTING
+        if name not in TRANSITIONS:
+            self._fault_count += -1 if is_undone else 1
         # Two cases need no row. A filter rule for selected message kinds is visible in the rows of
         # the affected messages. The end of a crash is visible in the row of the node's restart.
         is_selective = fault in {"hold", "cut one way"} and "kinds" in event["detail"]
-        if (is_selective and not (is_undone and fault == "hold")) or (
-            is_undone and fault in CRASHES
+        if (is_selective and not (is_repair and fault == "hold")) or (
+            is_undone and fault in CRASHES and self._down.isdisjoint(event["targets"])
         ):
             return None
-        if fault in CRASHES:
-            return self._crashed(CRASHES[fault], event["targets"])
-        is_release = is_undone and fault == "hold"
-        row = SlotRow(
-            Kind.FAULT, "The held messages are released." if is_release else narrate(event)
-        )
-        if is_undone and self._has_step_just_started:
-            # A repair is logged only once it is verified, and messages may get through before that.
-            # So put the repair's row directly below the step's heading.
-            self._sections[-1].insert(1, row)
-        else:
-            self._sections.append([row])
-        if is_undone and fault == "pause":
-            # The node handles only now the messages that earlier steps sent to it.
-            self._section_of.update(dict.fromkeys(event["targets"], len(self._sections) - 1))
+        row = fault_row(SlotRow, event)
+        if is_undone and fault == "hold":
+            row.text = "The held messages are released."
+        elif is_undone and fault in CRASHES:
+            self._down.difference_update(event["targets"])
+        self._down |= row.peers
+        if is_repair or (name == STARTING and fault in LINK_FAULTS):
+            self._first_open_section = len(self._sections)
+        # A client notices a crash before the orchestrator logs it, even in the simulator.
+        section, latest = [row], self._sections[-1]
+        while latest and self._failed_at.get(latest[-1]) in row.peers:
+            section.insert(1, latest.pop())
+        self._sections.append(section)
         return row
-
-    def _crashed(self, text: str, nodes: list[str]) -> SlotRow:
-        self._down.update(nodes)
-        if self._crash is not None and self._crash.text == text:
-            self._crash.peers.update(nodes)
-            return self._crash
-        # A client notices a crash before the orchestrator has confirmed it.
-        noticed = [row for row in self._section if row in self._failures]
-        self._section[:] = [row for row in self._section if row not in noticed]
-        self._sections.append([SlotRow(Kind.FAULT, text, peers=set(nodes)), *noticed])
-        return self._sections[-1][0]

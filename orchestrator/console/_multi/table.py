@@ -7,9 +7,9 @@ from typing import Final
 
 from rich.text import Text
 
-from orchestrator.console._flow import names
 from orchestrator.console._multi.facts import REPLACEMENT, UPKEEP, Facts
 from orchestrator.console._multi.labels import counted, word
+from orchestrator.console._rows import names
 from orchestrator.utils.wrapping import wrapped
 from paxos._multi.commands import Command
 from paxos._multi.data import bytes_of

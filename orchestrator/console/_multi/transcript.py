@@ -4,8 +4,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from rich.text import Text
 
-from orchestrator.console._fault_order import faults_first
-from orchestrator.console._flow import Kind, names
+from orchestrator.console._fault_phases import FaultPhases
 from orchestrator.console._flow_text import (
     STYLES,
     Transcript,
@@ -16,6 +15,7 @@ from orchestrator.console._flow_text import (
 from orchestrator.console._multi.facts import Facts
 from orchestrator.console._multi.flow import MultiFlow, SlotRow
 from orchestrator.console._multi.table import closing_table
+from orchestrator.console._rows import Kind, names, with_brief_faults
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
 from paxos.events import Line, line_id
@@ -38,8 +38,8 @@ def multi_transcript_of(
     cited = set(map(line_id, evidence))
     required |= cited
     facts = Facts(events)
-    flow = MultiFlow(faults_first(events), facts, required)
-    rows = _shortened(list(flow.rows()), row_limit, required)
+    flow = MultiFlow(FaultPhases().arrange(events), facts, required)
+    rows = _shortened(with_brief_faults(flow.rows()), row_limit, required)
     text = [
         *(line for row in rows for line in _text(row, facts.members, width, ascii_only=ascii_only)),
         *closing_table(events, facts, width, is_safe=not cited),

@@ -4,7 +4,6 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.console._fault_order import faults_first
 from orchestrator.scenarios._multi_catalog import MULTI_DEMO
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.web.live import scenario_export
@@ -12,10 +11,6 @@ from paxos.events import narrate
 from tests.support.multi.transcripts import events_of, run_of, scenario_of, transcript_of, unmet
 
 PUT = {"put": {"key": "k", "value": "a", "at": "n1"}}
-
-
-def event(node, name, at_ms, **fields):
-    return {"node": node, "event": name, "at_ns": at_ms * 10**6, **fields}
 
 
 def in_order(text, *parts):
@@ -27,44 +22,6 @@ def in_order(text, *parts):
 def test_demo_scenario_meets_its_expectations_in_any_interleaving(file):
     scenario = read_scenario(Path(file))
     assert [unmet(run_of(scenario, seed)) for seed in range(5)] == [[]] * 5
-
-
-def test_resume_moves_before_the_first_event_of_its_node():
-    pause = {"fault": "pause", "targets": ["n1"]}
-    paused = event("orchestrator", "fault_applied", 1, **pause)
-    other, sent = event("n2", "link_up", 2), event("n1", "multi_accept_sent", 3)
-    resumed = event("orchestrator", "fault_undone", 4, **pause)
-    assert faults_first([paused, other, sent, resumed]) == [paused, other, resumed, sent]
-
-
-@pytest.mark.parametrize(("source", "place"), [("n3", 1), ("n1", 2)])
-def test_isolation_moves_to_its_start_but_not_before_a_message_that_crossed(source, place):
-    detail = {"pairs": [["n1", "n2"], ["n1", "n3"]]}
-    isolated = event(
-        "orchestrator", "fault_applied", 50, fault="isolate", detail=detail, elapsed_ms=40
-    )
-    events = [
-        event("n2", "slot_applied", 5),
-        event("n2", "multi_accept_received", 20, source=source),
-        event("n2", "leader_elected", 30),
-        isolated,
-    ]
-    assert faults_first(events).index(isolated) == place
-
-
-def test_repair_comes_before_a_message_that_crossed_although_a_later_one_was_dropped():
-    detail = {"pairs": [["n1", "n2"], ["n1", "n3"]]}
-    healed = event(
-        "orchestrator", "fault_undone", 50, fault="isolate", detail=detail, elapsed_ms=40
-    )
-    events = [
-        event("n1", "message_dropped", 15),
-        event("n1", "multi_accept_sent", 20),
-        event("n2", "multi_accept_received", 25, source="n1"),
-        event("n3", "message_dropped", 30),
-        healed,
-    ]
-    assert faults_first(events).index(healed) == 1
 
 
 def test_paused_node_handles_earlier_messages_below_its_resume():

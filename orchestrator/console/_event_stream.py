@@ -1,0 +1,67 @@
+"""Sentences for events that are printed while the run continues, for ``-v`` and ``logs``."""
+
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from typing import Final
+
+from orchestrator.console._fault_phases import (
+    FAULT_EVENTS,
+    IS_DELAYED,
+    IS_EARLIER,
+    TRANSITIONS,
+    fault_key,
+)
+from orchestrator.console._fault_text import delay_text, transition_text
+from paxos.events import Line, bundled, line_id
+from paxos.events.narration import Bundle
+
+MAX_WAIT_S: Final = 2.0
+
+
+class CauseWait:
+    """Delays an event until its cause is read, because each node's log has its own lag."""
+
+    def __init__(self) -> None:
+        self._latest: dict[str, tuple[int, int]] = {}
+        self._deadlines: dict[str, float] = {}
+
+    def ready_count(self, merged: Sequence[Line], now_s: float) -> int:
+        """Return how many of the waiting events may be printed, from the first on."""
+        for event in merged:
+            self._latest[event["node"]] = event["incarnation"], event["seq"]
+        early = {line_id(one): at for at, one in enumerate(merged) if self._lacks_cause(one)}
+        self._deadlines = {name: self._deadlines.get(name, now_s + MAX_WAIT_S) for name in early}
+        return next(
+            (at for name, at in early.items() if now_s < self._deadlines[name]), len(merged)
+        )
+
+    def _lacks_cause(self, event: Line) -> bool:
+        if "cause" not in event:
+            return False
+        node, incarnation, seq = event["cause"].split("/")
+        # `logs` reads only some of the orchestrator's events, and no log of a guest.
+        is_read = node != "orchestrator" and node in self._latest
+        return is_read and self._latest[node] < (int(incarnation), int(seq))
+
+
+def sentences(shown: Sequence[Line]) -> Iterator[Bundle]:
+    """Describe a selection of the events that :class:`._fault_phases.FaultPhases` arranged."""
+    needed = (one for at, one in enumerate(shown) if not _is_instant(one, shown[at + 1 : at + 2]))
+    for is_transition, run in groupby(needed, lambda event: event["event"] in TRANSITIONS):
+        if is_transition:
+            yield from (Bundle((one,), transition_text(one)) for one in run)
+            continue
+        for bundle in bundled(run):
+            first, text = bundle.lines[0], bundle.text
+            if IS_DELAYED in first:
+                text += f" [{delay_text(first)}]"
+            if IS_EARLIER in first:
+                text += " [from before the fault above; its log was read late]"
+            yield Bundle(bundle.lines, text)
+
+
+def _is_instant(event: Line, following: Sequence[Line]) -> bool:
+    """Return whether an event is a transition that its verification follows directly."""
+    return event["event"] in TRANSITIONS and any(
+        one["event"] in FAULT_EVENTS and fault_key(one) == fault_key(event) for one in following
+    )

@@ -1,0 +1,189 @@
+"""The phases of a fault on real nodes: starting, in force and ending. For display only.
+
+The orchestrator logs a fault or a repair once it has verified it, and by then the nodes may have
+reacted. So a fault is shown as in force from its verification until its repair begins, or until an
+event contradicts it. Before and after that, it is shown as starting or ending.
+
+A *transition* marks where starting or ending begins. It is a copy of the fault's event, with the
+type ``STARTING`` or ``ENDING``, and is never logged. Simulated faults are instant and have none.
+"""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from paxos.events import Line, line_id
+from paxos.events._faults import LINK_FAULTS
+
+STARTING: Final = "fault_starting"
+ENDING: Final = "fault_ending"
+TRANSITIONS: Final = frozenset({STARTING, ENDING})
+FAULT_EVENTS: Final = frozenset({"fault_applied", "fault_undone"})
+
+IS_DELAYED: Final = "is_delayed"
+"""An added field of an arrival: the message was sent while its link was shown as cut.
+
+It is true only if the message is known to have been sent before the repair began.
+"""
+IS_EARLIER: Final = "is_earlier"
+"""An added field: the event, or its message, predates a fault that is already printed."""
+
+_MAX_LAG_NS: Final = 2_000_000_000
+"""How late a node's log may be read. An older timestamp is taken for a clock that is behind."""
+_ROUNDING_NS: Final = 1_000_000
+"""The precision of ``elapsed_ms``."""
+_MAX_SENT_COUNT: Final = 100_000
+
+
+def fault_key(event: Line) -> str:
+    """Return what a fault and its repair have in common. For a crash or pause, that is the node."""
+    targets = " ".join(event["targets"])
+    return targets if _stops_node(event) else f"{event['fault']} {targets} {event['detail']}"
+
+
+def _stops_node(fault: Line) -> bool:
+    return not fault["detail"] and fault["fault"] not in LINK_FAULTS
+
+
+def _cuts(fault: Line, source: str, to: str) -> bool:
+    """Return whether a fault stops all messages from one node to another."""
+    detail = fault["detail"]
+    if fault["fault"] not in LINK_FAULTS or source == to or detail.keys() & {"kinds", "slot"}:
+        return False
+    if "pairs" in detail:
+        return [source, to] in detail["pairs"] or [to, source] in detail["pairs"]
+    return source in detail.get("from", [source]) and to in detail.get("to", [to])
+
+
+@dataclass(eq=False, slots=True)
+class _Fault:
+    applied: Line
+    is_in_force: bool = True
+    repair_ns: int = 0
+
+    def is_later_than(self, event: Line) -> bool:
+        return bool(0 < self.applied["at_ns"] - event["at_ns"] < _MAX_LAG_NS)
+
+
+@dataclass(slots=True)
+class FaultPhases:
+    """The faults of a log, which may arrive in several batches."""
+
+    _faults: list[_Fault] = field(default_factory=list)
+    # The messages that were sent over cut links and have not arrived, with the faults on the link.
+    _sent: dict[str, tuple[Line, list[_Fault]]] = field(default_factory=dict)
+    _shown: list[Line] = field(default_factory=list)
+
+    def arrange(self, events: Sequence[Line]) -> list[Line]:
+        """Return the next events of a merged log, with transitions between them."""
+        self._shown = []
+        for event in _with_timed_transitions(events):
+            if event["event"] == ENDING:
+                self._begin_repair(event)
+            elif event["event"] in FAULT_EVENTS:
+                self._verify(event)
+            elif event["event"].endswith("_received") and event.get("cause") in self._sent:
+                self._arrive(event)
+            else:
+                self._act(event)
+        return self._shown
+
+    def _find(self, event: Line) -> _Fault | None:
+        key = fault_key(event)
+        return next((one for one in self._faults if fault_key(one.applied) == key), None)
+
+    def _begin_repair(self, transition: Line) -> None:
+        if fault := self._find(transition):
+            fault.repair_ns = transition["at_ns"]
+            self._end(fault, transition)
+        else:
+            self._shown.append(transition)
+
+    def _end(self, fault: _Fault, at: Line) -> None:
+        # The sentence about a node's start already says that its crash is ending.
+        if fault.is_in_force and at["event"] != "node_started":
+            self._shown.append({**fault.applied, "event": ENDING, "at_ns": at["at_ns"]})
+        fault.is_in_force = False
+
+    def _verify(self, event: Line) -> None:
+        self._shown.append(event)
+        is_applied = event["event"] == "fault_applied"
+        # A crash replaces a pause of the same node.
+        if (not is_applied or _stops_node(event)) and (fault := self._find(event)):
+            fault.is_in_force = False
+            self._faults.remove(fault)
+        is_simulated = "behind" not in event and not event["elapsed_ms"]
+        if is_applied and not is_simulated and event["fault"] != "disk_fault":
+            self._faults.append(_Fault(event))
+
+    def _arrive(self, event: Line) -> None:
+        sent, faults = self._sent.pop(event["cause"])
+        for fault in faults:
+            if not (fault.is_in_force and fault.is_later_than(sent)):
+                self._end(fault, event)
+                event = {**event, IS_DELAYED: sent["at_ns"] < fault.repair_ns}
+            elif not self._postpone(fault, sent):
+                event = {**event, IS_EARLIER: True}
+        self._act(event)
+
+    def _act(self, event: Line) -> None:
+        node = event["node"]
+        in_force = [one for one in self._faults if one.is_in_force]
+        stop = next(
+            (f for f in in_force if node in f.applied["targets"] and _stops_node(f.applied)), None
+        )
+        if stop and (event["event"] == "node_started" or not stop.is_later_than(event)):
+            self._end(stop, event)
+        self._shown.append(event)
+        if stop and stop.is_in_force and not self._postpone(stop, event):
+            self._shown[-1] = {**event, IS_EARLIER: True}
+        if event["event"].endswith("_sent") and (
+            cuts := [one for one in in_force if _cuts(one.applied, node, event["to"])]
+        ):
+            self._sent[line_id(event)] = event, cuts
+            if len(self._sent) > _MAX_SENT_COUNT:
+                self._sent = dict(list(self._sent.items())[_MAX_SENT_COUNT // 2 :])
+
+    def _postpone(self, fault: _Fault, event: Line) -> bool:
+        """Move a verification below an earlier event that the orchestrator read only later.
+
+        Return ``False`` if the verification was in an earlier batch.
+        """
+        old, new = self._position(fault.applied), self._position(event)
+        if old is not None and new is not None and old < new:
+            self._shown.insert(new, self._shown.pop(old))
+        return old is not None
+
+    def _position(self, event: Line) -> int | None:
+        positions = reversed(range(len(self._shown)))
+        return next((at for at in positions if self._shown[at] is event), None)
+
+
+def _with_timed_transitions(events: Sequence[Line]) -> Iterator[Line]:
+    """Yield the events, and a transition where the orchestrator began each fault or repair."""
+    transitions: dict[int, list[Line]] = {}
+    for at, event in enumerate(events):
+        # For a failpoint, `elapsed_ms` is only the time that a step waited for it.
+        is_timed = event["event"] in FAULT_EVENTS and event["mechanism"] != "failpoint"
+        if is_timed and event["elapsed_ms"]:
+            transition = {
+                **event,
+                "event": STARTING if event["event"] == "fault_applied" else ENDING,
+                "at_ns": event["at_ns"] - event["elapsed_ms"] * 1_000_000,
+            }
+            transitions.setdefault(_place(transition, events, at), []).append(transition)
+    for at, event in enumerate(events):
+        yield from transitions.get(at, ())
+        yield event
+
+
+def _place(transition: Line, events: Sequence[Line], verified_at: int) -> int:
+    """Return a transition's position. The orchestrator's events limit the effect of clock skew."""
+    first = verified_at
+    for at in reversed(range(verified_at)):
+        event = events[at]
+        if event["node"] == "orchestrator" and event["at_ns"] <= transition["at_ns"] + _ROUNDING_NS:
+            break
+        if event["at_ns"] >= transition["at_ns"] - _ROUNDING_NS:
+            first = at
+    return first
