@@ -56,7 +56,9 @@ show:
   - {event: fault_applied, fault: kill, count: 4}
 notice: >-
   n1 is the only proposer and the network works, so every proposal succeeds
-  while a majority is up, and latency barely changes. Without a majority, no
-  proposal succeeds. Uptime is the percentage of 100 ms windows in which some
-  value was decided.
+  while a majority is up. Its ballot takes two round trips with five nodes or three.
+  The measured latency also depends on the machine: a request starts every 50
+  ms, so on a busy machine they queue up, and fewer nodes can even be faster.
+  Without a majority, no proposal succeeds. Uptime is the percentage of 100 ms
+  windows in which some value was decided.
 broken_by: [small-quorum]

@@ -24,7 +24,9 @@ must_happen:
 show:
   - {event: propose_answered, node: n1}
 notice: >-
-  With N nodes, a decision costs 2N + 1 syncs and about 6N messages, including
-  those that a node sends to itself. The proposer waits for only a majority.
-  Every two more nodes tolerate one more failure.
+  With N nodes, a decision in one ballot costs up to 2N + 1 syncs and about 6N
+  messages, including those that a node sends to itself. On a busy machine, a
+  node that lags syncs several records at once, and Learn messages are resent.
+  The proposer waits for only a majority. Every two more nodes tolerate one more
+  failure.
 broken_by: [small-quorum]
