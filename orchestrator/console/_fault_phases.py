@@ -25,6 +25,8 @@ IS_DELAYED: Final = "is_delayed"
 
 It is true only if the message is known to have been sent before the repair began.
 """
+IS_OBSERVED: Final = "is_observed"
+"""An added field of a transition: an event contradicts the fault, and no repair is known yet."""
 IS_EARLIER: Final = "is_earlier"
 """An added field: the event, or its message, predates a fault that is already printed."""
 
@@ -95,14 +97,15 @@ class FaultPhases:
     def _begin_repair(self, transition: Line) -> None:
         if fault := self._find(transition):
             fault.repair_ns = transition["at_ns"]
-            self._end(fault, transition)
-        else:
-            self._shown.append(transition)
+            fault.is_in_force = False
+        self._shown.append(transition)
 
-    def _end(self, fault: _Fault, at: Line) -> None:
+    def _contradict(self, fault: _Fault, at: Line) -> None:
         # The sentence about a node's start already says that its crash is ending.
         if fault.is_in_force and at["event"] != "node_started":
-            self._shown.append({**fault.applied, "event": ENDING, "at_ns": at["at_ns"]})
+            self._shown.append(
+                {**fault.applied, "event": ENDING, "at_ns": at["at_ns"], IS_OBSERVED: True}
+            )
         fault.is_in_force = False
 
     def _verify(self, event: Line) -> None:
@@ -120,7 +123,7 @@ class FaultPhases:
         sent, faults = self._sent.pop(event["cause"])
         for fault in faults:
             if not (fault.is_in_force and fault.is_later_than(sent)):
-                self._end(fault, event)
+                self._contradict(fault, event)
                 event = {**event, IS_DELAYED: sent["at_ns"] < fault.repair_ns}
             elif not self._postpone(fault, sent):
                 event = {**event, IS_EARLIER: True}
@@ -133,7 +136,7 @@ class FaultPhases:
             (f for f in in_force if node in f.applied["targets"] and _stops_node(f.applied)), None
         )
         if stop and (event["event"] == "node_started" or not stop.is_later_than(event)):
-            self._end(stop, event)
+            self._contradict(stop, event)
         self._shown.append(event)
         if stop and stop.is_in_force and not self._postpone(stop, event):
             self._shown[-1] = {**event, IS_EARLIER: True}

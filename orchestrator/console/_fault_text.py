@@ -2,8 +2,9 @@
 
 from typing import Final
 
-from orchestrator.console._fault_phases import ENDING, IS_DELAYED
+from orchestrator.console._fault_phases import ENDING, IS_DELAYED, IS_OBSERVED
 from paxos.events import Line
+from paxos.events._faults import LINK_FAULTS
 from paxos.events.narration import show
 
 _RESTARTING: Final = "{targets} is restarting."
@@ -36,11 +37,14 @@ def delay_text(arrival: Line) -> str:
     return (
         "sent while the link was cut"
         if arrival[IS_DELAYED]
-        else "sent before the repair was noticed"
+        else "sent before the link was known to work"
     )
 
 
 def transition_text(transition: Line) -> str:
     """Describe a transition of :mod:`._fault_phases`."""
+    if IS_OBSERVED in transition and transition["fault"] in LINK_FAULTS:
+        # This need not be a repair: a restarted node lacks its message filter for a moment.
+        return "A message gets through: at least one of the cut links works again."
     text = _SENTENCES.get(transition["fault"], _OTHER)[transition["event"] == ENDING]
     return text.format(**{name: show(name, transition[name]) for name in ("fault", "targets")})

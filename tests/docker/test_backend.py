@@ -32,6 +32,7 @@ from paxos.events import Line
 from paxos.scenario.model import Cut
 from tests.support.docker_lab import Lab, lab_of
 from tests.support.thorough import THOROUGH
+from tests.support.views import assert_views_are_true
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -434,3 +435,4 @@ def test_scenario_meets_its_expectations_on_containers(session: Session, name: s
     # Message by message, it was the core that ran in the containers.
     told = result.verdict.as_json()["conformance"]
     assert told["verdict"] == "ok", result.verdict.as_text()
+    assert_views_are_true(result.folder)

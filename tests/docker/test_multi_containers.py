@@ -14,6 +14,7 @@ from tests.support.multi.full_store import FULL_KEY_COUNT, fill_and_list
 from tests.support.multi.locks import Etcdctl, show_locks_under_faults
 from tests.support.terminal import latest_verdict
 from tests.support.thorough import THOROUGH
+from tests.support.views import assert_views_are_true
 
 pytestmark = [pytest.mark.timeout(900), pytest.mark.slow]
 
@@ -117,5 +118,6 @@ def test_scenario_passes_on_temporary_containers(tmp_path, name):
     with lab_of(read_scenario(multi_paths()[name]).node_counts[0], tmp_path) as lab:
         (result,) = lab.json("scenario", name)
         assert (result["verdict"], result["exit_code"]) == ("ok", 0)
+        assert_views_are_true(lab.home / "logs/latest")
         layouts = layouts_of(lab.layout.node_count)
         assert [volumes_of(lab.api, layout) for layout in layouts] == [[], []]

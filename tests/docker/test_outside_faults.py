@@ -18,6 +18,7 @@ from paxos.scenario import model as do
 from tests.support.docker_commands import User
 from tests.support.docker_lab import lab_of, lab_that_is_up
 from tests.support.thorough import THOROUGH
+from tests.support.views import assert_views_are_true
 
 pytestmark = [pytest.mark.timeout(3_000 if THOROUGH else 600), pytest.mark.slow]
 
@@ -115,6 +116,7 @@ def mix_commands(user, request):
     is_lost = any(line["event"] == "log_lost" for line in user.events(run))
     assert verdict["verdict"] == ("unknown" if is_lost else "ok"), verdict
     assert outside(user, run)
+    assert_views_are_true(user.home / "logs" / run)
     user.lab(f"scenario {user.home / 'logs' / run / 'scenario.yaml'} --world sim")
 
 

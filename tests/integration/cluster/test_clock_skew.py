@@ -20,6 +20,7 @@ from orchestrator.utils.paths import Places
 from paxos.checker import check_path, merge
 from paxos.events import Line, decode, line_id
 from tests.support.shifted_clock import nodes_shifted
+from tests.support.views import assert_views_are_true
 
 SECOND_NS = 10**9
 
@@ -182,6 +183,7 @@ def test_scenario_meets_its_expectations_despite_clock_skew(
     for path in (result.folder, result.folder / "events.jsonl"):
         assert check_path(path).verdict == "ok"
     merged = [decode(row) for row in (result.folder / "events.jsonl").read_bytes().splitlines()]
+    assert_views_are_true(result.folder)
     later = [
         one if one["node"] == LAB else {**one, "at_ns": one["at_ns"] + 3600 * SECOND_NS}
         for one in merged

@@ -9,6 +9,7 @@ from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.paths import Places
 from paxos.variants._multi import VARIANTS
 from tests.support.thorough import THOROUGH
+from tests.support.views import assert_views_are_true
 
 SAMPLE = ("leader-reads-alone", "commit-any-ballot", "checkpoint-drops-tail", "new-disk-votes")
 """These cover clients, messages, checkpoints and replacement. The simulator always runs all."""
@@ -21,3 +22,4 @@ def test_the_checker_catches_the_variant_on_local_processes(tmp_path, name):
     with contextlib.closing(Session(Places(tmp_path), silent=True)) as session:
         result = session.play(scenario, "local", scenario.node_counts[0])
     assert result.caught, (result.verdict.as_text(), result.unmet)
+    assert_views_are_true(result.folder)

@@ -20,6 +20,7 @@ from paxos.checker import OK, VIOLATED
 from paxos.judging import judge_path
 from paxos.variants import GROUPS
 from tests.support.thorough import THOROUGH
+from tests.support.views import assert_views_are_true
 
 pytestmark = pytest.mark.slow
 
@@ -98,6 +99,7 @@ def test_scenario_meets_its_expectations_on_local_processes(
         conformance = result.verdict.as_json()["conformance"]
         assert conformance["verdict"] == "ok", told(result)
         assert conformance["steps"] > 20
+        assert_views_are_true(result.folder)
 
 
 @pytest.mark.parametrize("name", on_processes())

@@ -24,6 +24,7 @@ from orchestrator.web.files import list_runs
 from paxos.judging import judge_path
 from tests.support.terminal import terminal_in
 from tests.support.thorough import if_thorough
+from tests.support.views import assert_views_are_true
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(400)]
 
@@ -74,6 +75,7 @@ def test_correct_nodes_pass_on_their_own_disks_and_the_run_opens(tmp_path):
     assert [one["met"] for one in summary["expectations"]] == [True, True]
     alone = judge_path(folder / "events.jsonl")
     assert alone.ok
+    assert_views_are_true(folder)
     assert sum(chosen is not None for chosen in alone.chosen.values()) == summary["instances"]
     *rows, _again = (folder / "summary.txt").read_text().splitlines()
     assert max(map(len, rows)) <= 80

@@ -12,7 +12,8 @@ from orchestrator.console._event_stream import MAX_WAIT_S, CauseWait
 from orchestrator.console._fault_phases import IS_DELAYED, IS_EARLIER, FaultPhases
 from orchestrator.console._rows import NEVER_REACHED, REACHED_LATE
 from orchestrator.console.narrator import Narrator
-from paxos.events import line_id
+from paxos.events import decode, line_id
+from tests.support.paths import ROOT
 from tests.support.terminal_properties import flow_rows, read_stream, read_transcript, stream_rows
 
 SEQ = count(1)
@@ -132,6 +133,18 @@ def test_properties_fail_if_a_fault_is_shown_until_its_repair_is_logged(name):
     assert set(kinds(read_transcript(events, flow_rows(events, arrange=list)))) == {name}
     logged = [row for row in stream if row.lines[0]["event"] != "fault_ending"]
     assert set(kinds(read_stream(events, logged))) == {name}
+
+
+def test_properties_hold_on_stored_runs_of_real_nodes_and_each_has_cases():
+    in_transcripts, in_streams = Counter(), Counter()
+    for path in sorted((ROOT / "tests/data/real_runs").glob("*.jsonl")):
+        events = [decode(row) for row in path.read_bytes().splitlines()]
+        transcript = read_transcript(events, flow_rows(events))
+        stream = read_stream(events, stream_rows(events))
+        assert transcript.violations + stream.violations == [], path.name
+        in_transcripts += transcript.seen
+        in_streams += stream.seen
+    assert set(in_transcripts) == set(in_streams) == {"link", "node", "reply"}
 
 
 @pytest.mark.parametrize("command", ["logs", "scenario -vv"])
