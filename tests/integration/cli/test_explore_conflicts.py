@@ -16,6 +16,7 @@ from paxos import explorer
 from paxos.explorer import ALWAYS, Model
 from paxos.explorer._coverage import untested
 from paxos.protocol import Acceptor, Learner, Proposer
+from tests.support.thorough import THOROUGH
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -108,7 +109,10 @@ def test_agreement_counts_as_tested_exactly_if_disjoint_quorums_can_violate_it(b
     assert ("agreement" in found.traces) == ("agreement" not in untested(model))
 
 
-@pytest.mark.parametrize(("promises", "accepts"), list(itertools.product((1, 2, 3), repeat=2)))
+@pytest.mark.parametrize(
+    ("promises", "accepts"),
+    [pair for pair in itertools.product((1, 2, 3), repeat=2) if THOROUGH or sum(pair) in {3, 4}],
+)
 def test_three_nodes_are_safe_exactly_if_the_quorums_overlap(promises, accepts):
     result = explore("--nodes", "3", "--quorums", f"{promises},{accepts}", "--json")
     found = json.loads(result.stdout)

@@ -68,12 +68,14 @@ def test_correct_acceptor_passes(part, name):
     ("part", "name", "rule", "row_count"),
     [
         (checks.short_sequences, "log keeps-nothing", "R2", 3),
-        (checks.short_sequences, "log omits-pair", "R2", 2),
-        (checks.short_sequences, "log greater", "useless", 2),
+        *if_thorough(
+            (checks.short_sequences, "log omits-pair", "R2", 2),
+            (checks.short_sequences, "log greater", "useless", 2),
+        ),
         (checks.short_sequences, "nonsense", "contract", 1),
         (checks.short_sequences, "raises", "contract", 1),
         (checks.longer_sequences, "log third-spoils", "R2", None),
-        (checks.short_sequences, "lab accept-below-promise", "R1", 2),
+        *if_thorough((checks.short_sequences, "lab accept-below-promise", "R1", 2)),
         *if_thorough(
             (checks.short_sequences, "lab promise-not-raised", "R2", 3),
             (checks.short_sequences, "lab promise-omits-accepted", "R2", 2),

@@ -20,8 +20,8 @@ ROWS = re.findall(
     (FOLDER / "README.md").read_text("utf-8"),
     re.MULTILINE,
 )
-REPEATS = {"group_commit.py", "directory_per_version.py", "two_slots.py", "strips_on_load.py"}
-"""The short list leaves these out, because it has similar programs for the same part."""
+SAMPLE = list({(kind, part): (name, kind, part) for name, kind, part in reversed(ROWS)}.values())
+"""The first safe program and the first wrong one of each part."""
 
 
 def test_table_lists_every_program():
@@ -29,9 +29,7 @@ def test_table_lists_every_program():
     assert sorted(row[0] for row in ROWS) == sorted(file.name for file in FOLDER.glob("[a-z]*.py"))
 
 
-@pytest.mark.parametrize(
-    ("name", "kind", "part"), [row for row in ROWS if THOROUGH or row[0] not in REPEATS]
-)
+@pytest.mark.parametrize(("name", "kind", "part"), ROWS if THOROUGH else SAMPLE)
 def test_program_gets_the_grade_in_the_table(name, kind, part, tmp_path, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     command = [] if name.startswith("class_") else ["--", sys.executable]

@@ -61,8 +61,10 @@ def test_a_proposer_needs_no_acceptor_of_its_own(tried):
     ("name", "fits", "rule"),
     [
         ("takes the lowest report", two_answer, "R4"),
-        ("lab lowest-report", two_answer, "R4"),
-        ("small quorum", lambda case: case.reached == (("n3", "n3"),), "R4"),
+        *if_thorough(
+            ("lab lowest-report", two_answer, "R4"),
+            ("small quorum", lambda case: case.reached == (("n3", "n3"),), "R4"),
+        ),
         ("reuses numbers", lambda case: case.is_killed, "R3"),
         ("tells its own value", two_answer, "R7"),
     ],

@@ -62,10 +62,12 @@ def test_correct_acceptor_passes(as_acceptor, trait):
     ("trait", "rule", "value"),
     [
         ("empty is nothing", "R2", "''"),
-        ("first word", "R2", "' two  words '"),
-        ("raw lines", "restart", r"'one\ntwo\r\n\n'"),
-        ("ascii", "R2", "'Größe 日本語 🍐'"),
-        ("short buffer", "R2", "'long------'… (65,536 bytes)"),
+        *if_thorough(
+            ("first word", "R2", "' two  words '"),
+            ("raw lines", "restart", r"'one\ntwo\r\n\n'"),
+            ("ascii", "R2", "'Größe 日本語 🍐'"),
+            ("short buffer", "R2", "'long------'… (65,536 bytes)"),
+        ),
     ],
 )
 def test_acceptor_that_damages_a_value_fails(as_acceptor, trait, rule, value):
@@ -76,7 +78,7 @@ def test_acceptor_that_damages_a_value_fails(as_acceptor, trait, rule, value):
 
 
 @pytest.mark.parametrize(
-    "trait", ["no lock in Prepare", "saves after the lock", *if_thorough("no lock")]
+    "trait", ["no lock in Prepare", *if_thorough("saves after the lock", "no lock")]
 )
 def test_acceptor_with_a_race_fails(as_acceptor, trait):
     result = as_acceptor(trait)
@@ -95,8 +97,10 @@ def test_mistake_on_disk_is_not_tested_without_restarts(as_acceptor, trait):
     ("trait", "words"),
     [
         ("repeats the accepted ballot", "the Promise names the ballot 1.g1, not 3.g1"),
-        ("repeats its own ID", "the Accepted names the ballot 1.n1, not 1.g1"),
-        ("repeats the old value", "the Accepted names the value 'apple', not 'pear'"),
+        *if_thorough(
+            ("repeats its own ID", "the Accepted names the ballot 1.n1, not 1.g1"),
+            ("repeats the old value", "the Accepted names the value 'apple', not 'pear'"),
+        ),
     ],
 )
 def test_reply_that_names_another_ballot_or_value_fails(as_acceptor, trait, words):
@@ -115,10 +119,12 @@ def _three_reports(case):
     [
         ("takes the most frequent report", _three_reports, "R4"),
         *if_thorough(("takes the rarest report", _three_reports, "R4")),
-        ("two are a quorum", lambda case: len(case.members) == 5 and not case.high, "R4"),
-        ("takes the greatest value", lambda case: case.values[0] == "banana", "R4"),
-        ("ignores an empty report", lambda case: case.values[0] == "", "R4"),
-        ("strips the value", lambda case: case.wanted is not None, "R4"),
+        *if_thorough(
+            ("two are a quorum", lambda case: len(case.members) == 5 and not case.high, "R4"),
+            ("takes the greatest value", lambda case: case.values[0] == "banana", "R4"),
+            ("ignores an empty report", lambda case: case.values[0] == "", "R4"),
+            ("strips the value", lambda case: case.wanted is not None, "R4"),
+        ),
     ],
 )
 def test_faulty_proposer_fails(as_proposer, name, fits, rule):

@@ -126,19 +126,7 @@ def test_proposer_cases_catch_variant(variant):
     assert_broken(proposer.play(trial(lab_node(variant), SERVES), cases), BY_CASES[variant])
 
 
-# The short list leaves out the traps that another variant here or test_cluster.py runs.
-@pytest.mark.parametrize(
-    "variant",
-    sample(
-        BY_TRAPS,
-        "across-ballots",
-        "answer-when-promised",
-        "late-promise",
-        "small-quorum",
-        "stale-promises",
-        "unknown-as-failed",
-    ),
-)
+@pytest.mark.parametrize("variant", sample(BY_TRAPS, "stale-promises"))
 def test_cluster_traps_catch_variant(variant):
     name, rules = BY_TRAPS[variant]
     assert_broken(trap(patient(variant), name), rules)

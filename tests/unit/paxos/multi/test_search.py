@@ -25,6 +25,7 @@ from paxos.protocol import Ballot
 from paxos.scenario import parse
 from paxos.simulator.player import play
 from paxos.variants._multi import VARIANTS
+from tests.support.thorough import THOROUGH
 
 STATE_COUNTS = {
     "election": 20_905,
@@ -44,6 +45,7 @@ STATE_COUNTS = {
     "duel": 787_093,
 }
 QUICK_MODELS = {"election", "two-slots", "checkpoint"}
+LARGEST_MODELS = {"forward", "duel"}
 VIOLATED = {
     "leader-reads-alone": "reads",
     "no-sessions": "writes",
@@ -67,7 +69,11 @@ def successors(search, nodes, facts):
 
 @pytest.mark.parametrize(
     "name",
-    [pytest.param(one, marks=() if one in QUICK_MODELS else pytest.mark.slow) for one in MODELS],
+    [
+        pytest.param(one, marks=() if one in QUICK_MODELS else pytest.mark.slow)
+        for one in MODELS
+        if THOROUGH or one not in LARGEST_MODELS
+    ],
 )
 def test_correct_core_has_every_property_and_the_pinned_state_count(name):
     found = Search(MODELS[name]).run()
