@@ -2,6 +2,7 @@
 
 import contextlib
 import io
+import itertools
 import shutil
 import subprocess
 import sys
@@ -24,7 +25,8 @@ from tests.support.thorough import THOROUGH
 
 pytestmark = [pytest.mark.timeout(600), pytest.mark.slow]
 
-RELEASES = {"0.1.0": "c0fd5dd", "0.2.0": "46acfed"}
+RELEASES = {"0.1.0": "c0fd5dd", "0.2.0": "46acfed", "0.5.0": "7783231a"}
+OLDEST, *_, LATEST = RELEASES
 UP = ("up", "--nodes", "3")
 
 
@@ -151,8 +153,9 @@ def test_make_up_keeps_the_containers_and_the_image_of_compose(lab):
 
 @pytest.mark.parametrize(
     ("release", "way"),
-    [("0.1.0", "compose"), ("0.2.0", "make")]
-    + ([("0.1.0", "make"), ("0.2.0", "compose")] if THOROUGH else []),
+    list(itertools.product(RELEASES, ("compose", "make")))
+    if THOROUGH
+    else [(OLDEST, "compose"), (LATEST, "make")],
 )
 def test_running_cluster_of_a_release_is_taken_over_with_its_values(lab, tmp_path, release, way):
     """Plain `docker compose up` finds the release's image, and uses it until `--build`."""
