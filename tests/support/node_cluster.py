@@ -2,13 +2,12 @@
 
 import json
 import os
-import socket
 import subprocess
 import sys
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any, Final, Self
 
@@ -16,6 +15,7 @@ import grpc
 
 from node.state.formatting import format_all
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
+from orchestrator.backends.local.cluster import free_ports
 from orchestrator.backends.local.fork_server import TETHER, Process
 from paxos.events import Line, problems
 
@@ -277,14 +277,15 @@ class Node:
 class Cluster:
     """Nodes on loopback, formatted but not started."""
 
-    def __init__(self, root: Path, count: int, settings: dict[str, str]) -> None:
+    def __init__(
+        self, root: Path, count: int, settings: dict[str, str], ports: Iterator[int]
+    ) -> None:
         self.root = root
         self.settings = settings
         self.nodes: dict[str, Node] = {}
-        ports = free_ports(2 * count)
         for number in range(1, count + 1):
             name = f"n{number}"
-            self.nodes[name] = Node(name, self, (ports[2 * number - 2], ports[2 * number - 1]))
+            self.nodes[name] = Node(name, self, (next(ports), next(ports)))
         protocol = settings.get("PAXOS_PROTOCOL", "single")
         format_all(root, "test", tuple(range(1, count + 1)), protocol=protocol)
 
@@ -305,24 +306,11 @@ class Cluster:
 @contextmanager
 def cluster(root: Path, count: int = 3, **settings: str) -> Iterator[Cluster]:
     """Provide a cluster, then stop its nodes and validate their logs."""
-    made = Cluster(root, count, settings)
-    try:
+    with ExitStack() as stack:
+        made = Cluster(root, count, settings, free_ports(stack))
+        for node in reversed(made.nodes.values()):
+            stack.callback(node.close)
         yield made
-    finally:
-        for node in made.nodes.values():
-            node.close()
-
-
-def free_ports(count: int) -> list[int]:
-    """Return unused TCP ports."""
-    sockets = [socket.socket() for _ in range(count)]
-    try:
-        for one in sockets:
-            one.bind(("127.0.0.1", 0))
-        return [one.getsockname()[1] for one in sockets]
-    finally:
-        for one in sockets:
-            one.close()
 
 
 def run_node(*arguments: str, check: bool = True) -> subprocess.CompletedProcess[str]:

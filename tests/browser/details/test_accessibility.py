@@ -81,7 +81,7 @@ class TestAccess:
         page.set_viewport_size(VIEWPORT)
 
     def test_the_theme_follows_the_system_until_one_is_chosen(self, visit: Visit) -> None:
-        page = visit(run(PARTITION), color_scheme="dark")
+        page = visit(run(PARTITION), color_scheme="dark", fresh=True)
         theme = "document.documentElement.dataset.theme"
         assert page.evaluate(theme) == "dark"
         dark = picture(page)

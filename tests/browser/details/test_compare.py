@@ -45,7 +45,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 def opened(browser: Browser, address: str) -> Iterator[Page]:
     """A shared page. A test that changes its size must restore it."""
     with visiting(browser, address) as open_page:
-        yield open_page(f"#run={ONE}", reduced_motion="reduce")
+        yield open_page(f"#run={ONE}", fresh=True, reduced_motion="reduce")
 
 
 def follow(page: Page, hash_: str) -> Page:

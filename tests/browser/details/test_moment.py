@@ -81,8 +81,8 @@ class TestViews:
         page.locator(".reasons li button").first.click()
         expect(page.locator(".sentence")).to_contain_text("Prepare")
 
-    def test_hiding_later_events_removes_them_from_the_drawing(self, shared: Page) -> None:
-        page = reopened(shared, run(PARTITION))
+    def test_hiding_later_events_removes_them_from_the_drawing(self, visit) -> None:
+        page = visit(run(PARTITION), fresh=True)
         # The first event asks for a prediction, which already hides later events.
         page.keyboard.press("ArrowRight")
         expect(page.locator("#now-title")).not_to_contain_text("event 1 of ")
@@ -94,8 +94,8 @@ class TestViews:
         assert ink(page) < with_future * 0.7
         page.keyboard.press("h")
 
-    def test_the_axis_changes_what_is_drawn(self, shared: Page) -> None:
-        page = reopened(shared, run(CRASH))
+    def test_the_axis_changes_what_is_drawn(self, visit) -> None:
+        page = visit(run(CRASH), fresh=True)
         pictures = []
         for key in ("0", "t", "t"):
             page.keyboard.press(key)

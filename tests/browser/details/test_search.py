@@ -35,7 +35,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 def opened(browser: Browser, address: str) -> Iterator[Page]:
     """A shared page. A test that changes its size must restore it."""
     with visiting(browser, address) as open_page:
-        page = open_page(f"#run={LATE}", reduced_motion="reduce")
+        page = open_page(f"#run={LATE}", fresh=True, reduced_motion="reduce")
         page.get_by_role("tab", name="Find").click()
         yield page
 

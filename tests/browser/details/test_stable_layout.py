@@ -98,8 +98,8 @@ def test_the_ring_does_not_move_when_the_welcome_card_closes(shared: Page) -> No
     expect(ring).to_be_in_viewport()
 
 
-def test_a_wide_table_has_a_shadow_until_it_is_scrolled_to_its_end(shared: Page) -> None:
-    page = opened(shared, "#story=partition&at=n1/1/42", PHONE)
+def test_a_wide_table_has_a_shadow_until_it_is_scrolled_to_its_end(visit) -> None:
+    page = visit("#story=partition&at=n1/1/42", viewport=PHONE, fresh=True)
     settled(page)
     table = page.locator(".scroll-x")
     assert (

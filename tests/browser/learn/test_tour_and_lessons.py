@@ -51,7 +51,7 @@ PHONE = {"width": 390, "height": 844}
 def wide(browser: Browser, address: str) -> Iterator[Page]:
     """A shared page. It remembers answers, so only one test may answer each question."""
     with visiting(browser, address) as open_page:
-        yield open_page("#intro=5", **VISIT)
+        yield open_page("#intro=5", fresh=True, **VISIT)
 
 
 @pytest.fixture(scope="module")

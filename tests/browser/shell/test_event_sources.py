@@ -102,7 +102,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 def tab(browser: Browser, address: str) -> Iterator[Page]:
     """A shared page for all sources except the sandbox."""
     with visiting(browser, address) as visit:
-        yield visit(f"#run={PARTITION}")
+        yield visit(f"#run={PARTITION}", fresh=True)
 
 
 def go(page: Page, hash_: str) -> None:

@@ -177,8 +177,8 @@ class TestManyInstances:
 
 
 class TestStrip:
-    def test_dragging_on_the_overview_pans_the_view(self, shared: Page) -> None:
-        page = reopened(shared, "#story=partition")
+    def test_dragging_on_the_overview_pans_the_view(self, visit) -> None:
+        page = visit("#story=partition", fresh=True)
         page.locator("h1").click()
         # The first event asks for a prediction, which hides later events.
         page.keyboard.press("ArrowRight")

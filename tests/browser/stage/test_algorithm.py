@@ -213,7 +213,7 @@ def exported(page: Page, button: str) -> bytes:
 def test_the_exported_ring_looks_like_the_screen(
     visit: Visit, theme: Literal["light", "dark"]
 ) -> None:
-    page = visit("#story=late-proposer", color_scheme=theme, **CALM)
+    page = visit("#story=late-proposer", color_scheme=theme, fresh=True, **CALM)
     for _ in range(3):
         page.keyboard.press("ArrowRight")
     ready(page)

@@ -3,6 +3,7 @@
 import itertools
 import signal
 import time
+from subprocess import STDOUT
 
 import grpc
 import psutil
@@ -86,7 +87,7 @@ def wait_until_connected(etcdctl, clients, node):
 @needs_etcdctl
 @pytest.mark.timeout(120 + 20 * ROUND_COUNT)
 @pytest.mark.parametrize("version", list(ETCDCTLS)[: None if THOROUGH else 1])
-def test_no_etcdctl_exits(tmp_path, version):
+def test_etcdctl_outlasts_restarts_unless_grpc_cancels_its_new_call(tmp_path, version):
     """The settings are the defaults, with which each node writes a checkpoint at another slot."""
     settings = {
         "PAXOS_CHECKPOINT_SLOT_COUNT": "500",
@@ -98,17 +99,17 @@ def test_no_etcdctl_exits(tmp_path, version):
         made.start()
         ports = [node.address.rpartition(":")[2] for node in made.nodes.values()]
         with Etcdctl(ETCDCTLS[version], ports, tmp_path) as etcdctl:
-            watches = [etcdctl.start("watch", "--prefix", "idle/") for _ in range(6)]
+            watches = [etcdctl.start("watch", "--prefix", "idle/", stderr=STDOUT) for _ in range(6)]
             holder = etcdctl.start("lock", "--ttl=600", "door")
             assert holder.wait_until(lambda: holder.lines)
             words = "lock", "--ttl=600", "door", "echo", "in"
-            waiters = [etcdctl.start(*words) for _ in range(LOCK_COUNT - 1)]
+            waiters = [etcdctl.start(*words, stderr=STDOUT) for _ in range(LOCK_COUNT - 1)]
             etcdctl.wait_for_keys("door/", LOCK_COUNT)
             deadline_s = time.monotonic() + PATIENCE_S
             while pulse_count(made) < len(watches) + len(waiters):
                 assert time.monotonic() < deadline_s
                 etcdctl.run("get", "other")
-            clients = holder, *waiters, *watches
+            clients, race_count = {holder, *waiters, *watches}, 0
             for number, name in itertools.product(range(ROUND_COUNT), made.nodes):
                 assert made[name].terminate() == 0
                 assert made[name].errors == ""
@@ -118,9 +119,17 @@ def test_no_etcdctl_exits(tmp_path, version):
                     request = kv.PutRequest if number % 2 else kv.RangeRequest
                     client.start(request(key=b"other")).result()
                 wait_until_connected(etcdctl, clients, made[name])
-                codes = [one.process.poll() for one in clients]
-                assert set(codes) == {None}, (number, name, codes)
-            assert not any(one.lines for one in waiters)
+                # The manual allows one rare race: a call that arrives just as the port closes.
+                exited = {one for one in clients if one.process.poll() is not None}
+                for one in exited:
+                    assert "code = Canceled" in one.output_at_exit(), (number, name)
+                clients -= exited
+                race_count += bool(exited)
+            watches, waiters = clients.intersection(watches), clients.intersection(waiters)
+            assert race_count <= 1 + ROUND_COUNT // 25
+            assert watches
+            assert waiters
+            assert not any(line == "in" for one in waiters for _, line in one.lines)
             etcdctl.run("put", "idle/key", "changed")
             holder.process.send_signal(signal.SIGINT)
             for one in watches:

@@ -22,10 +22,15 @@ FAULTS = {"kill": "start {}", "isolate": "heal", "replace": None}
 class Running:
     """An ``etcdctl`` in the background. ``lines`` holds its output with the times of arrival."""
 
-    def __init__(self, command, environment):
+    def __init__(self, command, environment, stderr=None):
         self.lines = []
         self.process = subprocess.Popen(
-            command, env=environment, stdout=subprocess.PIPE, text=True, start_new_session=True
+            command,
+            env=environment,
+            stdout=subprocess.PIPE,
+            stderr=stderr,
+            text=True,
+            start_new_session=True,
         )
         self._news = threading.Condition()
         self._reader = threading.Thread(target=self._read)
@@ -46,6 +51,11 @@ class Running:
     def wait_for(self, text):
         """Wait for a line."""
         assert self.wait_until(lambda: text in [line for _, line in self.lines]), self.lines
+
+    def output_at_exit(self):
+        """Wait until the process has closed its output, and return all of it."""
+        self._reader.join(PATIENCE_S)
+        return "\n".join(line for _, line in self.lines)
 
     def changes(self):
         """Return the key, revision, version and arrival time of each event of ``watch -w json``."""
@@ -92,9 +102,9 @@ class Etcdctl(contextlib.ExitStack):
         assert done.returncode == 0, done.stderr
         return done.stdout.split()
 
-    def start(self, *words):
+    def start(self, *words, stderr=None):
         """Run a command in the background."""
-        running = Running([self._program, *words], self._environment)
+        running = Running([self._program, *words], self._environment, stderr)
         self.callback(running.close)
         return running
 

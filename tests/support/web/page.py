@@ -126,7 +126,7 @@ def visiting(browser: Browser, address: str, *, complains: bool = True) -> Itera
     """Yield a function that loads the web UI at a URL fragment, as for a new user.
 
     The function's ``prepare`` is called with the tab before it loads. Add init scripts and event
-    listeners only there: a tab without ``prepare`` is used again by later tests.
+    listeners only there: a tab without ``prepare`` or ``fresh`` is used again by later tests.
 
     Args:
         browser: the browser to use.
@@ -142,12 +142,13 @@ def visiting(browser: Browser, address: str, *, complains: bool = True) -> Itera
         *,
         prepare: Callable[[Page], None] | None = None,
         details: bool = True,
+        fresh: bool = False,
         **settings: Any,
     ) -> Page:
         own = {name: settings.pop(name, default) for name, default in _PAGE_SETTINGS.items()}
         profile = _Profile.take(browser, settings)
         profiles.append(profile)
-        page = profile.tab(details=details, reusable=prepare is None)
+        page = profile.tab(details=details, reusable=prepare is None and not fresh)
         page.set_viewport_size(own.pop("viewport"))
         page.emulate_media(**own)
         if prepare is not None:

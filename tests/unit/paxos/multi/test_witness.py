@@ -1,6 +1,7 @@
 """The verdict on what clients saw: real time, the nodes' names, and the explanations."""
 
 import copy
+import lzma
 
 import pytest
 
@@ -9,10 +10,9 @@ from paxos._multi.messages import Commit
 from paxos.checker import check_lines
 from paxos.checker._multi import history_rule
 from paxos.checker._multi.model import Model
-from paxos.events import line_id
+from paxos.events import decode, line_id
 from paxos.variants._multi import VARIANTS
 from tests.support.multi.cluster import Cluster, random_run
-from tests.support.multi.fuzzing import first_outcome
 from tests.support.multi.logs import (
     edited,
     first,
@@ -188,10 +188,13 @@ class TestExplanations:
             ("new-disk-votes", "two values chosen"),
         ],
     )
-    def test_headline_names_the_cause(self, variant, name):
-        verdict = first_outcome(
-            variant, lambda one: one.violations and anomaly(one) == name
-        ).verdict
+    def test_headline_names_the_cause(self, root, variant, name):
+        """Each log is the start of a fuzzer's run. It is stored, because a seed's run can change."""
+        log = lzma.decompress(
+            (root / f"tests/data/multi_violations/{variant}.jsonl.xz").read_bytes()
+        )
+        verdict = check_lines([decode(row) for row in log.splitlines()])
+        assert anomaly(verdict) == name
         assert_transcript(f"multi-check/headline-{variant}", f"{verdict.headline}\n")
 
     def test_wrong_learning_cites_the_message_that_caused_it(self):
