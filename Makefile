@@ -168,6 +168,14 @@ test-slow: setup-dev ## Run the tests that `make test` leaves out
 	@$(update_pyodide)
 	@$(paced) $(call tier,slow) $(PYTEST_ARGS)
 
+# pytest exits with 5 if the selected files have no slow test.
+.PHONY: test-changed
+test-changed: setup-dev ## Run the slow tests of changed packages (SINCE=HEAD)
+	@$(update_pyodide)
+	@paths=$$($(PY) -m tests.support.changed '$(or $(SINCE),HEAD)') || exit 2; \
+		echo "Slow tests in: $${paths:-none, because no package has changed}"; \
+		[ -z "$$paths" ] || $(paced) $(call tier,slow) $$paths $(PYTEST_ARGS) || [ $$? = 5 ]
+
 .PHONY: test-all
 test-all: setup-dev ## Run all tests, with their full lists of cases
 	@$(update_pyodide)

@@ -2,10 +2,9 @@
 
 import shutil
 
-from tests.support.web.view_properties import web_violations
-
 from paxos.events import decode
 from tests.support.terminal_properties import terminal_violations
+from tests.support.web.view_properties import web_violations
 
 
 def assert_views_are_true(folder):
