@@ -47,6 +47,8 @@ TWICE: Final = "write applied twice"
 
 _Results = dict[Name, list[tuple[Line, Line]]]
 """The commands of a slot by name, each with the model's result."""
+_Allowed = list[tuple[Content | None, Line]]
+"""Correct answers, each with the command that it is for. ``None`` is any command."""
 
 
 class StoreRules:
@@ -80,7 +82,7 @@ class StoreRules:
                 saved if saved.last == revision else SavedChanges(revision, revision)
             )
         self._model.replaced_since = self.changes.replaced_since
-        self._first = slot, store, self._model.revision
+        self._base_slot, self._base_store, self._base_revision = slot, store, revision
         self.__dict__.pop("_first_model", None)
         self._reruns = Reruns(slot, store, self._log_facts.limits)
         # Each write that the model has run: its content, its revision if it changed the store,
@@ -108,16 +110,16 @@ class StoreRules:
     @property
     def first_slot(self) -> int:
         """The first slot that the model ran, or 0 if it began with an empty store."""
-        return self._first[0] and self._first[0] + 1
+        return self._base_slot and self._base_slot + 1
 
     @property
     def has_run_all(self) -> bool:
         """Whether the model began with an empty store, and has run every applied slot."""
-        return not (self._first[0] or self.has_lost_track or self._log_facts.has_past)
+        return not (self._base_slot or self.has_lost_track or self._log_facts.has_past)
 
     @cached_property
     def _first_model(self) -> Model:
-        return Model.load(self._first[1], self._log_facts.limits)
+        return Model.load(self._base_store, self._log_facts.limits)
 
     def first_value(self, key: str) -> Hashable:
         """Return a key's value before :attr:`first_slot`, or ``None`` if it had none."""
@@ -126,7 +128,7 @@ class StoreRules:
 
     def value_at(self, key: str, revision: int) -> Hashable:
         """Return a key's value at a revision, ``None`` if it had none, or else ``ANYTHING``."""
-        if not self._first[2] <= revision <= self._model.revision:
+        if not self._base_revision <= revision <= self._model.revision:
             return ANYTHING
         if self._calls.has_unnamed_keys:
             rows = list(self.changes.rows(Range({"key": key}), 0, revision))
@@ -148,7 +150,7 @@ class StoreRules:
     def may_be_old(self, command: Line) -> bool:
         """Return whether a command may have run before the model's first slot."""
         # The model is behind if it could not follow an earlier part.
-        if command["op"] not in WRITES or self._first[0] < self._start.first_slot - 1:
+        if command["op"] not in WRITES or self._base_slot < self._start.first_slot - 1:
             return True
         # A write whose session was refused has left no trace in the store.
         if self._first_model.refuses_session(command["session"]):
@@ -310,54 +312,24 @@ class StoreRules:
         self, placed: Placed, answer: Line, opened: Line | None, results: _Results | None
     ) -> None:
         """Check L3: an answer is the result of the command that arrived, in this slot or earlier."""
-        line, tally, name = placed[1], self._tally, name_of(answer)
-        given = {key: one for key, one in answer.items() if key not in {"session", "number"}}
-        calls = list(self._calls.answered_at(placed[0], answer))
-        # What the model would answer to each command with this name. ``None`` is any command.
-        allowed: list[tuple[Content | None, Line]] = [
-            (
-                self._writes.get(name, (None,))[0] if _is_saved(result) else content_of(command),
-                result,
-            )
-            for command, result in (results or {}).get(name, ())
-        ]
-        # An ``expire`` has no arrival, and no session that could answer it.
-        is_expiry = any(one["op"] == "expire" for one, _ in (results or {}).get(name, ()))
-        if (
-            not is_expiry
-            and line["slot"] == self._at
-            and (saved := self._model.repeated_result(*name)) is not None
-        ):
-            allowed.append((self._writes.get(name, (None,))[0], saved))
-        # The nodes' histories differ in length, so each node may refuse to read an old revision.
+        slot, tally, name = placed[1]["slot"], self._tally, name_of(answer)
+        ran = (results or {}).get(name, [])
+        allowed = self._model_answers(slot, name, ran)
+        # The nodes' histories differ in length, so a node may serve a revision that the model has
+        # dropped, or refuse one that the model still has.
         is_too_old = any(result["status"] == "compacted" for _, result in allowed)
-        allowed += [
-            (
-                content_of(one),
-                {"status": "compacted", "revision": result["revision"], "found": False},
-            )
-            for one, result in (results or {}).get(name, ())
-            if answer["status"] == "compacted" and _reads_old_revision(one, result)
-        ]
-        matching = [content for content, result in allowed if result == given]
-        for call in calls:
-            call.fits = call.content in matching or (None in matching and not self._is_new(call))
-            # In a client's own session, every call with a number gets the result of the one write
-            # that ran with it, whatever the call requests. L4 checks that a client sent that write.
-            call.fits |= call.may_be_retry and any(one and one.op in WRITES for one in matching)
-        wrong = [call for call in calls if not call.fits]
+        if answer["status"] == "compacted":
+            allowed += _refusals_of_old_reads(ran)
+        matching = _commands_with_answer(allowed, answer)
+        wrong = self._mark_calls(self._calls.answered_at(placed[0], answer), matching)
         if matching and not wrong:
             tally.checked["L3"] += 1
             return
-        # The model cannot judge a slot whose result it only took from a node's store.
-        has_model = line["slot"] == self._at and (
-            results is not None or not self._at == self._first[0] > 0
-        )
-        commands = [] if opened is None else opened["commands"]
-        listed = next((one for one in commands if name_of(one) == name), None)
+        can_compare = self._knows_answers(slot, results) and not is_too_old
+        listed = _command_named(name, opened)
         # Even without the model, a first answer must be for a command of the slot.
         may_be_right = opened is None or listed is not None or _is_saved(answer)
-        if (is_too_old or not has_model) and not matching and may_be_right:
+        if not can_compare and not matching and may_be_right:
             tally.skipped["L3", ANSWERS] += 1
             for call in wrong:
                 call.fits = None
@@ -366,12 +338,43 @@ class StoreRules:
         expected = None if matching or not allowed else allowed[0][1]
         self._explain_answer(placed, answer, opened, wrong, listed, expected)
 
+    def _model_answers(self, slot: int, name: Name, ran: list[tuple[Line, Line]]) -> _Allowed:
+        """Return the model's results for a name: those from this slot, then the session's."""
+        write = self._writes[name][0] if name in self._writes else None
+        allowed = [(write if _is_saved(result) else content_of(one), result) for one, result in ran]
+        # An ``expire`` has no arrival, and no session that could answer it.
+        if slot != self._at or any(one["op"] == "expire" for one, _ in ran):
+            return allowed
+        saved = self._model.repeated_result(*name)
+        return allowed if saved is None else [*allowed, (write, saved)]
+
+    def _mark_calls(self, calls: Iterable[Call], matching: list[Content | None]) -> list[Call]:
+        """Record in each call whether its answer is correct, and return the wrongly answered ones.
+
+        Args:
+            matching: the commands for which the answer is correct.
+        """
+        wrong = []
+        for call in calls:
+            call.fits = call.content in matching or (None in matching and not self._is_new(call))
+            # In a client's own session, every call with a number gets the result of the one write
+            # that ran with it, whatever the call requests. L4 checks that a client sent that write.
+            call.fits |= call.may_be_retry and any(one and one.op in WRITES for one in matching)
+            if not call.fits:
+                wrong.append(call)
+        return wrong
+
+    def _knows_answers(self, slot: int, results: _Results | None) -> bool:
+        """Return whether the model is at a slot, and did not just load it from a node's store."""
+        is_loaded = results is None and slot > 0 and slot == self._base_slot
+        return slot == self._at and not is_loaded
+
     def _is_new(self, call: Call) -> bool:
         """Return whether a write that was answered as a repeat cannot have run before the model."""
         if call.may_be_retry or call.arrival.place < 0 or not (call.result or {}).get("repeated"):
             return False
         slots = self._calls.proposed.get(call.content, ())
-        return self._tally.is_whole and all(slot > self._first[0] for slot in slots)
+        return self._tally.is_whole and all(slot > self._base_slot for slot in slots)
 
     def _explain_answer(
         self,
@@ -417,6 +420,24 @@ class StoreRules:
 def _is_saved(result: Line) -> bool:
     """Return whether a result comes from a session, and not from running the command."""
     return bool(result.get("repeated")) or result["status"] == "superseded"
+
+
+def _commands_with_answer(allowed: _Allowed, answer: Line) -> list[Content | None]:
+    given = {key: one for key, one in answer.items() if key not in {"session", "number"}}
+    return [content for content, result in allowed if result == given]
+
+
+def _command_named(name: Name, opened: Line | None) -> Line | None:
+    commands = [] if opened is None else opened["commands"]
+    return next((one for one in commands if name_of(one) == name), None)
+
+
+def _refusals_of_old_reads(ran: list[tuple[Line, Line]]) -> _Allowed:
+    return [
+        (content_of(one), {"status": "compacted", "revision": result["revision"], "found": False})
+        for one, result in ran
+        if _reads_old_revision(one, result)
+    ]
 
 
 def _reads_old_revision(command: Line, result: Line) -> bool:
