@@ -8,8 +8,7 @@ The state is a global view, not what any one node knows. As in
 ``docs/reference/log-format.md``, a value is *chosen* when a quorum has accepted it at one
 ballot. An acceptance counts once it is on disk or its Accepted is sent, whichever is first.
 
-Only those tests and users' programs use this module. Paxos Lab itself needs only the node and link
-state of :mod:`paxos.events.cluster`. This module adds messages and instances to that state.
+This module adds messages and instances to the node and link state of :mod:`paxos.events.cluster`.
 """
 
 from collections.abc import Callable, Iterable
