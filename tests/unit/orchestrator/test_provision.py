@@ -169,9 +169,10 @@ def test_hung_engine_times_out_quickly(
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(silent.removeprefix("unix://"))
         listener.listen()
-        began = time.monotonic()
         assert f"no Docker engine answers at {silent}" in refusal(tmp_path)
-        assert time.monotonic() - began < 5
+        with pytest.raises(LabError) as refused:
+            connect()
+        assert "timeout=0.2" in str(refused.value.__cause__)
     assert silent in str(_Progress()._status.status)
 
 
