@@ -19,12 +19,12 @@ from paxos.checker import OK, RULES, VIOLATED, Verdict, merge
 from paxos.checker._multi.start import Start
 from paxos.events import Line, encode
 from paxos.events._multi.rules import LOG_RULES
-from paxos.events._quorums import sizes_field
+from paxos.lab import _run_table
 from paxos.lab.run import RunRecord
 from paxos.scenario import Finding, Lines, Run, judge
 
 _ALL_STEPS: Final = "every step came to its end"
-SCHEMA_VERSION: Final = 1
+SCHEMA_VERSION: Final = _run_table.SCHEMA_VERSION
 _HUGE_COUNT: Final = 500_000
 """To save memory, a run with this many events is indexed only when the web UI opens it."""
 
@@ -126,7 +126,7 @@ def collect(
     tell(f"Merging and writing {events}.")
     with new_folder(places, played.run) as part:
         _write_lines(part, {node: [] for node in played.pieces} | played.world.logs())
-        tell(f"Checking {events} against the rules and the protocol core.")
+        tell(f"Checking {events}.")
         verdict = _write_folder(part, place, played, findings, rows, len(lines))
     return Result(
         scenario=played.scenario.name,
@@ -151,11 +151,7 @@ def keep_log(
     """
     clear_leftovers(places.logs)
     first, last = logs[LAB][0], logs[LAB][-1]
-    names = ("v", "run", "scenario", "title", "world", "members", "instances", "settings")
-    table = {name: first[name] for name in names}
-    table |= {"guests": [], "pieces": last["pieces"], "variant": None}
-    if "protocol" in first:
-        table |= {"protocol": first["protocol"], "variant": first.get("variant")}
+    table = _run_table.table_from_event(first, last["pieces"])
     with new_folder(places, first["run"]) as part:
         _write_lines(part, logs)
         _write_json(part / "run.json", table)
@@ -229,21 +225,20 @@ def _write_lines(folder: Path, logs: dict[str, list[Line]]) -> None:
 
 
 def _table(place: Place, record: RunRecord) -> dict[str, Any]:
-    nodes = [node for node in record.world.logs() if node != LAB]
-    return {
-        "v": SCHEMA_VERSION,
-        "run": record.run,
-        "scenario": record.scenario.name,
-        "title": record.scenario.title,
-        "world": place.world,
-        "members": list(place.members),
-        "guests": [node for node in nodes if node.startswith("g")],
-        "instances": record.instances,
-        "pieces": record.pieces,
-        "settings": record.settings,
-        "variant": record.scenario.variant,
-        **sizes_field(record.scenario.quorums),
-    }
+    return _run_table.run_table(
+        run=record.run,
+        scenario=record.scenario.name,
+        title=record.scenario.title,
+        world=place.world,
+        members=place.members,
+        guests=[node for node in record.world.logs() if node.startswith("g")],
+        instances=record.instances,
+        pieces=record.pieces,
+        settings=record.settings,
+        variant=record.scenario.variant,
+        quorums=record.scenario.quorums,
+        protocol=record.scenario.protocol,
+    )
 
 
 def _write_bytes(path: Path, pieces: Iterable[bytes]) -> None:

@@ -5,17 +5,15 @@ from collections.abc import Mapping
 from typing import Any
 
 from paxos import _limits
-from paxos._protocols import protocol_info
 from paxos.checker import merge
 from paxos.events import Line, LogFormatError, decode, encode
-from paxos.events._quorums import sizes_field
 from paxos.judging import verdict_and_why
+from paxos.lab._run_table import run_table
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import SandboxError
 from paxos.simulator.player import WORLD
 
 _ORCHESTRATOR = "orchestrator"
-_SCHEMA_VERSION = 1
 
 
 def table_of(play: Play) -> dict[str, Any]:
@@ -32,21 +30,19 @@ def table_of(play: Play) -> dict[str, Any]:
     for node in play.world.nodes.values():
         if node.up:
             pieces[node.name][-1]["last"] = node.seq
-    return {
-        "v": _SCHEMA_VERSION,
-        "run": play.run_name,
-        "scenario": play.name,
-        "title": play.title,
-        "world": WORLD,
-        "members": list(play.recipe.members),
-        "guests": [],
-        "instances": play.instances,
-        "pieces": pieces,
-        "settings": play.settings,
-        "variant": play.recipe.parts.name,
-        **sizes_field(play.recipe.parts.roles.quorums),
-        **protocol_info(play.recipe.protocol).json_fields,
-    }
+    return run_table(
+        run=play.run_name,
+        scenario=play.name,
+        title=play.title,
+        world=WORLD,
+        members=play.recipe.members,
+        instances=play.instances,
+        pieces=pieces,
+        settings=play.settings,
+        variant=play.recipe.parts.name,
+        quorums=play.recipe.parts.roles.quorums,
+        protocol=play.recipe.protocol,
+    )
 
 
 def judge(jsonl: str, table: Mapping[str, Any] | None = None) -> dict[str, Any]:

@@ -9,11 +9,10 @@ from pathlib import Path
 from typing import IO, Any, Final
 
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.results.writer import SCHEMA_VERSION
 from orchestrator.utils.json_io import compact, indented
 from paxos.events import Line, closing_fields, encode, line_id
+from paxos.lab._run_table import table_from_event
 
-_FROM_RUN_STARTED: Final = ("run", "scenario", "title", "world", "members", "settings")
 _OF_REQUEST: Final = ("to", "op", "key", "value", "compare", "expected", "session", "number")
 _OF_REPLY: Final = ("status", "revision", "found", "value", "reason")
 
@@ -91,21 +90,13 @@ class StreamedLog:
         with self._lock:
             lasts = [line for own in self._lasts.values() for line in own.values()]
             closed = closing_fields(lasts, self._starts, instances)
-        table = {
-            "v": SCHEMA_VERSION,
-            **{name: self._started[name] for name in _FROM_RUN_STARTED},
-            "guests": [],
-            "instances": instances,
-            # No incarnation is still running, so leave ``last`` empty: the checker must find each
-            # incarnation's last event itself.
-            "pieces": {
-                node: [piece | {"last": None} for piece in pieces]
-                for node, pieces in closed["pieces"].items()
-            },
-            "variant": self._started.get("variant"),
+        # No incarnation is still running, so leave ``last`` empty: the checker must find each
+        # incarnation's last event itself.
+        pieces = {
+            node: [piece | {"last": None} for piece in own]
+            for node, own in closed["pieces"].items()
         }
-        if "protocol" in self._started:
-            table["protocol"] = self._started["protocol"]
+        table = table_from_event(self._started | {"instances": instances}, pieces)
         (self._folder / "run.json").write_text(indented(table) + "\n", encoding="utf-8")
         return closed
 

@@ -1,6 +1,7 @@
 """Tests of writing a run directory: staging, clean-up and parallel checking of long runs."""
 
 import fcntl
+import json
 import os
 import re
 import subprocess
@@ -38,6 +39,14 @@ def collected(home: Path, told: Callable[[str], None] = lambda _: None) -> Resul
     return collect(Places(home), place, played, told)
 
 
+@pytest.mark.parametrize(("name", "protocol"), [("basic", None), ("multi-leader-crash", "multi")])
+def test_run_json_names_the_protocol_only_for_multi_paxos(tmp_path, name, protocol):
+    scenario = read_scenario(find_scenario(name))
+    result = collect(Places(tmp_path), *play_sim(scenario, scenario.node_counts[0], 1, RUN))
+    assert json.loads((result.folder / "run.json").read_bytes()).get("protocol") == protocol
+    assert result.exit_code == 0
+
+
 class TestLongRun:
     def test_parallel_and_serial_writing_give_the_same_files(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -52,7 +61,7 @@ class TestLongRun:
             assert (long / name).read_bytes() == (short / name).read_bytes(), name
         assert [re.sub(r"\d+", "N", sentence) for sentence in told] == [
             "Merging and writing N events.",
-            "Checking N events against the rules and the protocol core.",
+            "Checking N events.",
         ]
 
     def test_huge_run_has_the_same_files_and_no_index(self, tmp_path, monkeypatch) -> None:

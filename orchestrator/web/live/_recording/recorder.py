@@ -20,9 +20,10 @@ from orchestrator.web.live._recording.watch import LiveWatch
 from orchestrator.web.live.commands import Situation
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.live.scenario_export import Notes
-from paxos._protocols import MULTI, protocol_info
+from paxos._protocols import MULTI
 from paxos.checker._multi.start import Start as InitialState
 from paxos.lab._multi.kv_operations import KvOperation
+from paxos.lab._run_table import run_table
 from paxos.lab.operations import Operation
 
 _ARRIVAL_LIMIT_S: Final = 60.0
@@ -326,18 +327,15 @@ class Recorder:
 
     def _table(self, part: Part) -> dict[str, Any]:
         record = self.record
-        return {
-            "v": 1,
-            "run": part.live.run,
-            "scenario": record.scenario.name,
-            "title": record.scenario.title,
-            "world": record.world.name,
-            "members": list(self._situation.members),
-            "guests": [],
-            # Copy, because the live checker reads these while the controller writes them.
-            "instances": dict(part.instances),
-            "pieces": {node: list(own) for node, own in dict(part.pieces).items()},
-            "settings": record.settings,
-            "variant": record.scenario.variant,
-            **protocol_info(self._situation.protocol).json_fields,
-        }
+        return run_table(
+            run=part.live.run,
+            scenario=record.scenario.name,
+            title=record.scenario.title,
+            world=record.world.name,
+            members=self._situation.members,
+            instances=part.instances,
+            pieces=part.pieces,
+            settings=record.settings,
+            variant=record.scenario.variant,
+            protocol=self._situation.protocol,
+        )
