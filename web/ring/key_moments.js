@@ -152,7 +152,10 @@ function joined(timeline, settled, found) {
     if (timeline.faults !== null && isRepeated(timeline, turns, turn)) continue;
     const last = turns[turns.length - 1];
     const sameNode = last.at >= 0 && timeline.nodeOf(last.at) === timeline.nodeOf(turn.at);
-    if (last.kind === "step" && OPENS.has(turn.kind) && stepsAnnounce)
+    // A real node may receive a background request only after the next step has begun.
+    const asked = turn.kind === "propose" ? timeline.core.tables.lines.columns.cause[turn.at] : -1;
+    const isOfEarlierStep = timeline.faults !== null && asked >= 0 && asked < last.at;
+    if (last.kind === "step" && OPENS.has(turn.kind) && stepsAnnounce && !isOfEarlierStep)
       turns[turns.length - 1] = { ...turn, say: last.say };
     else if (last.at === turn.at)
       turns[turns.length - 1] = weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say } : last;

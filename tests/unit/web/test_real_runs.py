@@ -196,6 +196,14 @@ def test_property_fails_if_a_reply_is_drawn_before_its_request(log: Path, event:
     assert found.startswith(reply)
 
 
+def test_request_of_an_earlier_step_does_not_take_the_next_steps_caption(tmp_path: Path) -> None:
+    events = events_of(PARTITION)
+    first, second = (step_of(events, "propose_received", node=node) for node in ("n1", "n5"))
+    events.insert(first, events.pop(second))
+    captions = {one["at"]: one["text"] for one in played(tmp_path, events).captions}
+    assert "pear" in captions[first]
+
+
 def test_trace_has_a_span_for_each_phase() -> None:
     traces = ask("traces", runs=[events_of(PARTITION), events_of(PAUSE)])
     assert [trace_faults(trace) for trace in traces] == [[], []]
