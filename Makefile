@@ -49,7 +49,6 @@ scenarios: setup ## Run all scenarios (WORLD=docker|local|sim SEED=)
 
 .PHONY: web
 web: setup ## Web UI (PORT= WORLD= NODES= PROTOCOL= DISK_FAULTS=1)
-	@[ -d web/pyodide/node_modules ] || ! command -v npm >/dev/null || $(PY) -m orchestrator.web.assets.pyodide || true
 	@$(LAB) web $(port) $(world) $(nodes) $(disk_faults)$(cluster_protocol)
 
 .PHONY: pyodide

@@ -1,5 +1,6 @@
 """The implementation of the ``web`` command: start the server and print its status."""
 
+import contextlib
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
@@ -12,9 +13,8 @@ from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.utils.resources import IS_INSTALLED
 from orchestrator.utils.wrapping import text_width, wrapped
-from orchestrator.web.assets.pyodide import fetch
+from orchestrator.web.assets._background_download import ANNOUNCEMENT, BackgroundDownload
 from orchestrator.web.files import list_runs
 from orchestrator.web.generated import sandbox_state
 from orchestrator.web.live.backend import LabWorld
@@ -54,9 +54,7 @@ def run_web(
         # Print the URL after the nodes' first log events, which would push it off the screen.
         lab_service.await_nodes()
     clear_leftovers(places.logs)
-    if IS_INSTALLED:
-        # In a clone, `make web` fetches Pyodide. A failure shows in the "Sandbox" line below.
-        fetch()
+    download = BackgroundDownload(lambda outcome: click.echo(_row("Sandbox", outcome)))
     source = LabWorld(
         places,
         world,
@@ -77,21 +75,23 @@ def run_web(
         for head, sentence in (
             ("Runs", _runs(places.logs)),
             ("Live", _live(daemon or controller)),
-            ("Sandbox", str(sandbox_state()["why"])),
+            ("Sandbox", ANNOUNCEMENT if download.is_needed else str(sandbox_state()["why"])),
             ("", "Ctrl-C stops the server and the nodes." if IN_CONTAINER else stops),
         ):
             click.echo(_row(head, sentence))
+        download.start()
 
-    serve(
-        places.logs,
-        port,
-        controller,
-        print_status,
-        names,
-        shared=shared,
-        relay=relay,
-        _published=published,
-    )
+    with contextlib.closing(download):
+        serve(
+            places.logs,
+            port,
+            controller,
+            print_status,
+            names,
+            shared=shared,
+            relay=relay,
+            _published=published,
+        )
     if relay.last_words:
         click.echo(_row("", relay.last_words))
     ended = controller.live

@@ -7,17 +7,19 @@
 import hashlib
 import json
 import shutil
-import subprocess
 import sys
+import threading
 from functools import lru_cache
 from pathlib import Path
 from typing import Any, Final
 
 import click
 
+from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT
 from orchestrator.utils.wrapping import print_error
 from orchestrator.web.assets import pyodide_snapshot
+from orchestrator.web.assets._npm import LIMIT_S, staged_packages
 from orchestrator.web.assets._pyodide_hints import HOW_TO_FETCH, PACKAGE
 
 FOLDER: Final = PROJECT / "web" / "pyodide"
@@ -70,7 +72,7 @@ def sandbox_json(folder: Path = FOLDER) -> dict[str, Any]:
     return {"available": True, "why": why, "pyodide": version(folder)}
 
 
-def fetch(folder: Path = FOLDER) -> str | None:
+def fetch(folder: Path = FOLDER, *, _cancelled: threading.Event | None = None) -> str | None:
     """Fetch the pinned files with npm unless they are present; return an error or ``None``."""
     found = pyodide_files(folder)
     if not isinstance(found, str):
@@ -78,20 +80,18 @@ def fetch(folder: Path = FOLDER) -> str | None:
     npm = shutil.which("npm")
     if npm is None:
         return f"npm is not installed, so Pyodide cannot be fetched; {_NEEDED_FOR}"
-    # npm trusts its own metadata and would not replace a modified file.
-    shutil.rmtree(folder / "node_modules", ignore_errors=True)
-    options = (
-        "--no-audit",
-        "--no-fund",
-        "--no-update-notifier",
-        "--ignore-scripts",
-        "--loglevel=error",
-    )
-    done = subprocess.run([npm, "ci", *options], cwd=folder, check=False)
-    if done.returncode != 0:
-        return f"npm could not fetch Pyodide {version(folder)}; {_NEEDED_FOR}"
-    found = pyodide_files(folder)
-    return found if isinstance(found, str) else None
+    try:
+        with staged_packages(npm, folder, _cancelled or threading.Event()) as staging:
+            _verify_download(folder, staging)
+    except (LabError, OSError) as error:
+        return f"npm could not fetch Pyodide {version(folder)} ({error}); {_NEEDED_FOR}"
+    return None
+
+
+def _verify_download(folder: Path, staging: Path) -> None:
+    shutil.copy(folder / _SUMS, staging)
+    if isinstance(pyodide_files(staging), str):
+        raise LabError("the download does not match its pinned SHA-256")
 
 
 def start_ahead(folder: Path = FOLDER) -> None:
@@ -115,6 +115,8 @@ def pyodide_command() -> None:
 
 def main() -> None:
     """Fetch and verify Pyodide, and print the result. This is ``make pyodide``."""
+    if isinstance(pyodide_files(), str) and shutil.which("npm"):
+        click.echo(f"Downloading Pyodide {version()} with npm (for at most {LIMIT_S} s) ...")
     trouble = fetch()
     if trouble is not None:
         print_error(trouble)

@@ -4,6 +4,7 @@ import hashlib
 import io
 import json
 import os
+import queue
 import re
 import subprocess
 import sys
@@ -16,7 +17,8 @@ from click.testing import CliRunner
 from orchestrator.__main__ import app
 from orchestrator.utils.errors import LabError
 from orchestrator.web import static_site
-from orchestrator.web.assets import pyodide, pyodide_snapshot
+from orchestrator.web.assets import _npm, pyodide, pyodide_snapshot
+from orchestrator.web.assets._background_download import BackgroundDownload
 from orchestrator.web.assets.core_archive import core_zip, scenario_data
 from paxos.sandbox import run
 from tests.support.core.sandbox_recipes import MANY
@@ -243,7 +245,7 @@ class TestPin:
     def test_modified_file_is_fetched_again(
         self, folder: Path, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
     ) -> None:
-        """The old files are removed first, because npm trusts its own metadata."""
+        """Npm must not see the old files, because it trusts its own metadata."""
         path = folder / "node_modules" / "pyodide" / "pyodide.mjs"
         right = path.read_bytes()
         path.write_bytes(b"wrong")
@@ -258,6 +260,32 @@ class TestPin:
         tool.chmod(0o755)
         monkeypatch.setenv("PATH", str(tmp_path))
         assert pyodide.fetch(folder) is None
+        assert path.read_bytes() == right
+
+    @pytest.mark.parametrize(
+        ("ending", "reason"),
+        [
+            ("echo ENOTFOUND >&2; echo details >&2; exit 1", "ENOTFOUND"),
+            ("exit 0", "SHA-256"),
+            ("/bin/sleep 600", "timed out"),
+        ],
+    )
+    def test_failed_download_is_reported_in_one_line_and_changes_nothing(
+        self, folder, monkeypatch, tmp_path, ending, reason
+    ) -> None:
+        (folder / "node_modules/pyodide/pyodide.mjs").unlink()
+        before = set(folder.rglob("*"))
+        partial = "/bin/mkdir -p node_modules/pyodide; echo > node_modules/pyodide/pyodide.mjs"
+        (tmp_path / "npm").write_text(f"#!/bin/sh\n{partial}\n{ending}\n", "utf-8")
+        (tmp_path / "npm").chmod(0o755)
+        monkeypatch.setenv("PATH", str(tmp_path))
+        if reason == "timed out":
+            monkeypatch.setattr(_npm, "LIMIT_S", 0)
+        reports = queue.SimpleQueue()
+        BackgroundDownload(reports.put, folder).start()
+        (line,) = reports.get(timeout=60).splitlines()
+        assert reason in line
+        assert set(folder.rglob("*")) == before
 
     def test_the_pin_is_exact_and_names_no_registry(self) -> None:
         """The user's npm configuration decides where packages come from."""

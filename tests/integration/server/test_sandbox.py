@@ -288,7 +288,7 @@ class TestEngineChoice:
         assert state["engine"] == "server"
         assert "A checksum is wrong." in state["why"]
 
-    def test_make_web_does_not_try_to_fetch_pyodide_without_npm(self, tmp_path):
+    def test_make_web_runs_no_download_before_the_server(self, tmp_path):
         """``echo`` replaces both programs, so the output shows which of them make runs."""
         (tmp_path / "echo").symlink_to(shutil.which("echo"))
         make = [shutil.which("make"), "-s", "-f", ROOT / "Makefile", "-o", "setup", "web"]
@@ -306,4 +306,4 @@ class TestEngineChoice:
 
         assert printed() == "paxos-lab web\n"
         (tmp_path / "npm").symlink_to(shutil.which("echo"))
-        assert printed() == "python -m orchestrator.web.assets.pyodide\npaxos-lab web\n"
+        assert printed() == "paxos-lab web\n"
