@@ -7,6 +7,7 @@ from typing import Any, Final
 
 import click
 
+from orchestrator.cli._help_context import HelpContext
 from orchestrator.cli.lazy import LazyCommand
 from orchestrator.utils.wrapping import NO_READER
 
@@ -83,6 +84,8 @@ class RootGroup(click.Group):
     exits with 141 instead.
     """
 
+    context_class: type[click.Context] = HelpContext
+
     def invoke(self, ctx: click.Context) -> Any:
         """Run the command and flush its output."""
         try:
@@ -104,7 +107,9 @@ class RootGroup(click.Group):
         found = super().get_command(ctx, cmd_name) or step_commands().get(
             cmd_name.replace("_", "-")
         )
-        if found is None and not ctx.resilient_parsing:
+        if found is not None:
+            found.context_class = HelpContext
+        elif not ctx.resilient_parsing:
             from difflib import get_close_matches
 
             if cmd_name == "help":

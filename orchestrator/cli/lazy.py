@@ -5,6 +5,7 @@ from typing import Any, cast
 
 import click
 
+from orchestrator.cli._help_context import HelpContext
 from orchestrator.utils.startup import Loading
 
 
@@ -31,4 +32,5 @@ class LazyCommand(click.Command):
         module, _, attribute = self._place.partition(":")
         with Loading():
             command = cast("click.Command", getattr(import_module(module), attribute))
+        command.context_class = HelpContext
         return command.make_context(info_name, args, parent, **extra)

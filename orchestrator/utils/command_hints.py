@@ -9,6 +9,7 @@ import re
 from typing import Final
 
 from orchestrator.utils import _container
+from orchestrator.utils._manual import with_manual_paths
 from orchestrator.utils.resources import IS_INSTALLED
 
 _VALUE: Final = r"(?:'[^']*'|[^` ')])+"
@@ -34,7 +35,7 @@ _DEFAULT_SETTINGS: Final = re.compile(
 
 
 def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
-    """Rewrite the commands in a text so that they work in this installation.
+    """Rewrite the commands and manual pages in a text so that they work in this installation.
 
     Args:
         text: a message with commands in backquotes, written for a clone.
@@ -43,7 +44,7 @@ def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
     if _container.IN_CONTAINER:
         return _for_container(text)
     if installed:
-        return _ALONE.sub(_flag, _MAKE.sub(_of_package, text))
+        return with_manual_paths(_ALONE.sub(_flag, _MAKE.sub(_of_package, text)))
     # In a clone, paxos-lab is usually not on PATH.
     return text.replace("`paxos-lab ", "`.venv/bin/paxos-lab ")
 

@@ -2,10 +2,13 @@
 
 import json
 import os
+import re
 import shlex
+import signal
 import subprocess
 import sys
 import sysconfig
+import urllib.request
 import zipfile
 from importlib.metadata import entry_points
 from pathlib import Path
@@ -75,6 +78,56 @@ def test_a_new_scenario_names_the_schema_of_the_package(python: Path, tmp_path: 
     schema = schema_of(next(tmp_path.rglob("mine.yaml")))
     assert schema.is_file()
     assert "carried" in schema.parts
+
+
+def test_the_package_has_the_whole_manual(python: Path) -> None:
+    (carried,) = python.parents[1].glob("lib/python*/site-packages/orchestrator/carried")
+    for path in (*CODE.glob("docs/**/*.md"), *CODE.glob("docs/pictures/*.*")):
+        assert (carried / path.relative_to(CODE)).read_bytes() == path.read_bytes()
+
+
+@pytest.mark.parametrize(
+    "words",
+    ["--help-all", "try -h", "explore -h", "put -h", "new mine", "try empty.py"],
+)
+def test_named_pages_of_the_manual_exist(python: Path, tmp_path: Path, words: str) -> None:
+    (tmp_path / "empty.py").write_text("import paxos\n", "utf-8")
+    done = lab(python, tmp_path, *words.split())
+    written = [path.read_text("utf-8") for path in tmp_path.glob("*.yaml")]
+    text = "\n".join([done.stdout, done.stderr, *written])
+    pages = re.findall(r"\S+\.md\b", text)
+    assert pages, text
+    for page in pages:
+        assert Path(page).is_relative_to(python.parents[1])
+        assert Path(page).is_file()
+
+
+def test_web_ui_is_served_while_npm_hangs(python: Path, tmp_path: Path) -> None:
+    """Stopping the server also stops npm and removes the unfinished download."""
+    os.mkfifo(tmp_path / "pid")
+    (tmp_path / "npm").write_text(
+        '#!/bin/sh\necho $$ > "$HOME/pid"\nexec /bin/sleep 600\n', "utf-8"
+    )
+    (tmp_path / "npm").chmod(0o755)
+    with subprocess.Popen(
+        [python, "-m", "orchestrator", "web", "--port", "0", "--world", "local"],
+        cwd=tmp_path,
+        env={"PATH": str(tmp_path), "HOME": str(tmp_path)},
+        stdout=subprocess.PIPE,
+        text=True,
+    ) as server:
+        try:
+            url = server.stdout.readline().split()[-1]
+            npm = int((tmp_path / "pid").read_text("utf-8"))
+            with urllib.request.urlopen(url, timeout=LIMIT_S) as page:  # noqa: S310 - our own server
+                assert b"Paxos" in page.read()
+            assert list(tmp_path.rglob("node_modules/*"))
+        finally:
+            server.send_signal(signal.SIGTERM)
+            server.communicate(timeout=LIMIT_S)
+    assert not list(tmp_path.rglob("node_modules/*"))
+    with pytest.raises(ProcessLookupError):
+        os.kill(npm, 0)
 
 
 def test_a_skeleton_comes_from_the_package(python: Path, tmp_path: Path) -> None:

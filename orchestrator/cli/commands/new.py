@@ -8,6 +8,7 @@ import click
 
 from orchestrator.cli._protocol_option import protocol_option
 from orchestrator.scenarios.files import has_yaml_suffix, schema_comment
+from orchestrator.utils._manual import with_manual_paths
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 
@@ -35,7 +36,7 @@ def new_command(name: str, *, protocol: str = "single") -> None:
             f"the directory {path.parent} does not exist; create it, or give only a name"
         )
     template = _MULTI_TEMPLATE if protocol == "multi" else TEMPLATE
-    text = schema_comment(path) + _GUIDE + template.read_text(encoding="utf-8")
+    text = schema_comment(path) + with_manual_paths(_GUIDE) + template.read_text(encoding="utf-8")
     try:
         path.touch(exist_ok=False)
     except FileExistsError as error:

@@ -17,6 +17,7 @@ from orchestrator.trial.classes import launcher
 from orchestrator.trial.classes.checks import Judges
 from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.report import Outcome, Result
+from orchestrator.utils._manual import with_manual_paths
 from orchestrator.utils.errors import LabError
 
 _HANG_SHARE: Final = 1 / 6
@@ -39,7 +40,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         classes = guard.load()
     except BadClass as error:
         publish(launcher.HEADING, "")
-        publish(parts[0], vars(Result(Outcome.UNUSABLE, sentence=str(error))))
+        publish(parts[0], vars(Result(Outcome.UNUSABLE, sentence=with_manual_paths(str(error)))))
         return
     names = ", ".join(f"{one.__name__} as {role}" for role, one in classes.items())
     publish(launcher.HEADING, f"Testing {names}, inside Paxos Lab's nodes.\n")

@@ -1,0 +1,21 @@
+"""Paths of the manual's pages in messages. The source writes them relative to a clone."""
+
+import re
+from typing import Final
+
+from orchestrator.utils.resources import IS_INSTALLED, SCHEMA
+
+_ROOT: Final = SCHEMA.parents[1]
+"""The parent of ``docs``. It is not the cached copy, which an upgrade removes."""
+# In a help text, click may have wrapped the path after a hyphen.
+_PAGE: Final = re.compile(r"(?<!\S)docs/(?:[a-z/]|-(?:\n *)?){1,80}\.md\b")
+
+
+def with_manual_paths(text: str) -> str:
+    """Replace each page that a text names with its absolute path, in an installed package."""
+    return _PAGE.sub(_installed_path, text) if IS_INSTALLED else text
+
+
+def _installed_path(found: re.Match[str]) -> str:
+    path = _ROOT / "".join(found[0].split())
+    return str(path) if path.is_file() else found[0]
