@@ -58,7 +58,7 @@ export function messagesOf(timeline, cursor, state, instance, { ms, now }, isMan
       heldKeys.add(key);
     }
     // A log recorded from the wire does not show what a proposer is still waiting for.
-    const obsolete = !timeline.witnessed && isObsolete(flight, known);
+    const obsolete = !timeline.witnessed && (timeline.multi ? isObsoleteInSlot : isObsolete)(flight, known);
     const isRequest = flight.kind === "prepare" || flight.kind === "accept";
     if (
       held === null &&
@@ -105,6 +105,15 @@ function eased(fraction) {
 
 /** @param {Flight} flight */
 const lostAtFraction = ({ fate }) => (fate === "walled" ? LOST_AT.walled : LOST_AT.others);
+
+/**
+ * A Multi-Paxos log has no proposer state, so judge a reply by what its receiver has accepted and learned.
+ * @param {Flight} flight @param {InstanceView} view
+ */
+function isObsoleteInSlot({ kind, to, ballot }, view) {
+  if (kind === "promise" && view.acceptors[to]?.memory?.accepted?.ballot === ballot) return true;
+  return ["promise", "accepted", "learn"].includes(kind) && view.learned[to] !== undefined;
+}
 
 /** @param {Flight} flight @param {InstanceView} view */
 function isObsolete({ kind, source, to, ballot }, view) {

@@ -210,3 +210,9 @@ def test_trace_has_a_span_for_each_phase() -> None:
     begun = [one for trace in traces for one in trace["traceEvents"] if one["ph"] == "b"]
     names = [one["name"] for one in begun if one["cat"] != "ballot"]
     assert names == ["partition: n1 n2 n3 | n4 n5", "partition healing", "paused", "resuming"]
+
+
+def test_ring_draws_the_replies_of_multi_paxos() -> None:
+    playback = play(MULTI)
+    drawn = {event["event"] for event in playback.events if line_id(event) in playback.drawn}
+    assert {"multi_promise_sent", "multi_accepted_sent"} <= drawn
