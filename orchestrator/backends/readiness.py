@@ -85,8 +85,10 @@ def await_serving(cluster: Cluster, clients: Clients, nodes: Iterable[str], limi
                 clients.info(node, _call_limit_s(began))
                 clients.connect(node, max(CALL_TIMEOUT_S, _call_limit_s(began)))
             except NodeSilent as silent:
-                if cluster.condition(node) is Condition.EXITED:
+                if (condition := cluster.condition(node)) is Condition.EXITED:
                     raise _ended(cluster, node) from silent
+                if condition is Condition.PAUSED:
+                    raise LabError(f"{node} was paused while it was starting") from silent
                 if time.monotonic() > began + limit_s:
                     raise LabTimeout(
                         f"{node} did not start answering requests within {limit_s:g} s: {silent}"

@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
+from orchestrator.backends._connectivity import disconnected_links
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cluster, Pair
 from orchestrator.backends.readiness import await_links, pair_of, running
@@ -106,6 +107,11 @@ class Network:
         while left:
             replies = at_once(partial(self._probe_once, timeout_ms), left)
             left = [way for way, reply in zip(left, replies, strict=True) if reply is not answered]
+            if left and answered:
+                # Do not wait for a node or a link that a Docker command has taken away meanwhile.
+                up, cut = set(running(self._cluster)), disconnected_links(self._cluster)
+                ways = [way for way in ways if up.issuperset(way) and pair_of(*way) not in cut]
+                left = [way for way in left if way in ways]
             if left and time.monotonic() > deadline:
                 named = ", ".join(f"{source} to {to}" for source, to in left)
                 state = "is still lost" if answered else "still gets through"

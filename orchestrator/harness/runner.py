@@ -12,7 +12,7 @@ from orchestrator.backends._connectivity import is_reachable
 from orchestrator.backends._multi.client import current_stores
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends._timeouts import WAIT_LIMIT_S
-from orchestrator.backends.base import Cluster, Condition, Sink
+from orchestrator.backends.base import Cluster, Condition, Follower, Sink
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.harness._errors import RunAborted
@@ -42,6 +42,7 @@ class RealRun(RunRecord):
 
     Attributes:
         timed_out: the run failed only because something did not happen in time.
+        is_disturbed: a container changed, and no step caused the change.
     """
 
     def __init__(
@@ -50,6 +51,7 @@ class RealRun(RunRecord):
         super().__init__(scenario, run, instances, Player(world, rows_of(scenario)))
         self.watch, self.journal = world.watch, world.journal
         self.timed_out = False
+        self.is_disturbed = False
 
 
 def _was_read(record: RealRun, node: str) -> bool:
@@ -124,7 +126,7 @@ class Runner:
         # These instance numbers are placeholders, which are replaced when the run starts.
         instances = number_instances(scenario, 1)
         watch = Watch(instances, self._tell)
-        world = RealWorld(self._cluster, self._clients, watch, manual=scenario.manual)
+        world = self._new_world(watch, scenario)
         record = RealRun(scenario, run, instances, world)
         follower = self._cluster.follow(watch.put)
 
@@ -135,6 +137,7 @@ class Runner:
 
         started = time.monotonic()
         try:
+            self._prepare(record, follower)
             self._begin(record, on_begin)
             error: Exception | None = self._perform(record, brake)
             record.elapsed_s = time.monotonic() - started
@@ -154,6 +157,16 @@ class Runner:
         if error is not None:
             raise RunAborted(record) from error
         return record
+
+    def _new_world(self, watch: Watch, scenario: Scenario) -> RealWorld:
+        return RealWorld(self._cluster, self._clients, watch, manual=scenario.manual)
+
+    def _prepare(self, record: RealRun, follower: Follower) -> None:
+        """Let a subclass set up a run that is about to start."""
+
+    def _undoing(self, record: RealRun) -> contextlib.AbstractContextManager[object]:
+        """Return the context of the steps, whose end undoes all faults."""
+        return record.player.stage.faults
 
     def _note_failure(self, record: RealRun, error: Exception) -> None:
         """Add an error to the run's failure. Only the first error can mark the run as timed out."""
@@ -234,7 +247,7 @@ class Runner:
         error = None
         steps = steps_for_real_nodes(record.scenario)
         try:
-            with brake.steps(), record.player.stage.faults:
+            with brake.steps(), self._undoing(record):
                 if failed := record.player.play_steps(steps):
                     self._note_failure(record, failed)
         except LabError as not_undone:

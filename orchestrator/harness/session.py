@@ -28,6 +28,7 @@ from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import UNDONE, braked
 from paxos._protocols import MULTI
 from paxos.events import Line, narrate
+from paxos.events._faults import OUTSIDE
 from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import RunRecord
 from paxos.scenario import Scenario
@@ -189,7 +190,7 @@ class Session:
         unsafe = Unsafe.of(scenario)
         cluster, clients = self._open(world, node_count, unsafe)
         scenario = cast(scenario, cluster.roster)
-        runner = Runner(cluster, clients, self._on_events)
+        runner = _runner_class(world)(cluster, clients, self._on_events)
         with braked() as brake:
             try:
                 record, aborted = runner.play(scenario, run, self._begin, brake), None
@@ -198,12 +199,12 @@ class Session:
             finally:
                 self._is_interrupted = brake.is_on
             result = collect(self.places, cluster, record)
-        if aborted or record.timed_out:
+        if aborted or record.timed_out or (record.is_disturbed and record.failure):
             result = StoppedResult.of(result, timed_out=record.timed_out, aborted=bool(aborted))
-        if aborted:
+        if aborted or record.is_disturbed:
             # The next run gets new processes, or new connections to the containers.
             self.close()
-            if self._is_interrupted:
+            if aborted and self._is_interrupted:
                 # Do not claim below that every fault was undone.
                 raise aborted
         if record.is_interrupted or brake.is_on:
@@ -280,6 +281,8 @@ class Session:
             for line in lines:
                 if line["event"] == "step_started":
                     self._status.update(Text(narrate(line)))
+                elif line.get("mechanism") == OUTSIDE:
+                    self.say(narrate(line), "yellow")
 
     def _begin(self, instances: Sequence[int]) -> None:
         if self._narrator is not None:
@@ -319,19 +322,38 @@ class Session:
             self._cluster = cluster
             cluster.open()
             return cluster
-        if unsafe:
-            from orchestrator.backends.docker.provision import UnsafeDockerCluster  # noqa: PLC0415
+        return self._make_containers(node_count, unsafe)
 
+    def _make_containers(self, node_count: int, unsafe: Unsafe) -> Cluster:
+        from orchestrator.backends.docker import _tracked_cluster as tracked  # noqa: PLC0415
+
+        cluster: tracked.TrackedCluster
+        if unsafe:
             kind = "new disks" if unsafe.protocol == MULTI.name else "unsafe settings"
             self.say(f"Starting {node_count} temporary containers with {kind}, for this run only.")
-            return UnsafeDockerCluster(self.places, node_count, unsafe, lambda _sentence: None)
-        from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415
+            cluster = tracked.TrackedUnsafeCluster(self.places, node_count, unsafe, self._show)
+        else:
+            if containers_protocol(node_count) == MULTI.name:
+                need_single(
+                    "a single-decree scenario",
+                    MULTI.name,
+                    "run it on local processes (WORLD=local)",
+                )
+            cluster = tracked.TrackedCluster(self.places, node_count)
+        cluster.track()
+        return cluster
 
-        if containers_protocol(node_count) == MULTI.name:
-            need_single(
-                "a single-decree scenario", MULTI.name, "run it on local processes (WORLD=local)"
-            )
-        return DockerCluster(self.places, node_count)
+    def _show(self, progress: str) -> None:
+        if self._status is not None:
+            self._status.update(Text(progress))
+
+
+def _runner_class(world: str) -> type[Runner]:
+    if world != "docker":
+        return Runner
+    from orchestrator.harness._outside.runner import ReconcilingRunner  # noqa: PLC0415 - slow to load
+
+    return ReconcilingRunner
 
 
 def _reading(world: str, node_count: int, unsafe: Unsafe) -> str:

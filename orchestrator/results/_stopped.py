@@ -1,4 +1,4 @@
-"""The result of a run on real nodes that a timeout or a failed control call stopped early."""
+"""The result of a run on real nodes that a timeout, a failed call or a Docker command stopped."""
 
 from dataclasses import dataclass, fields
 from typing import Self

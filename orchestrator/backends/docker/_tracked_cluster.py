@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from orchestrator.backends.docker._tracker import Tracker
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.networks import DockerCables
+from orchestrator.backends.docker.provision import UnsafeDockerCluster
 from orchestrator.backends.rpc import at_once
 
 
@@ -36,3 +37,7 @@ class TrackedCluster(DockerCluster):
         # Clean-up finds the remaining objects by name and label.
         self._layout = self._named
         super().close()
+
+
+class TrackedUnsafeCluster(TrackedCluster, UnsafeDockerCluster):
+    """A tracked cluster that is created for one run."""

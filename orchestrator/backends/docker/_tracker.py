@@ -1,4 +1,4 @@
-"""The identity of each node's container during a live run.
+"""The identity of each node's container during a run.
 
 A live run can last for hours. Meanwhile its containers may be removed, and unrelated ones may
 take their names. So the run uses only IDs, which Docker never reuses. It follows a new container
@@ -72,7 +72,7 @@ class Tracker:
             layout.node_count, layout.settings, layout.unsafe, self._ids, protocol=layout.protocol
         )
         self.wiring = Wiring(api, self.layout, removed)
-        self.processes = {node: process_of(one) for node, one in self.inspect().items()}
+        self.note_processes()
         self.identity: str | None = None
         self.is_replaced = False
         self.events = EngineEvents(api, layout.project)
@@ -82,6 +82,10 @@ class Tracker:
         found = self.wiring.containers()
         self._removed[:] = [node for node in self.layout.members if node not in found]
         return found
+
+    def note_processes(self) -> None:
+        """Record each node's current process, before a run starts."""
+        self.processes = {node: process_of(one) for node, one in self.inspect().items()}
 
     def note_start(self, node: str) -> None:
         """Record the process that the lab has just started."""

@@ -27,7 +27,7 @@ from orchestrator.web.live._undo import Conditions, faults_left, undo_faults
 from orchestrator.web.live.commands import Situation
 
 if TYPE_CHECKING:
-    from orchestrator.web.live._outside.reconciler import Reconciler
+    from orchestrator.harness._outside.reconciler import Reconciler
 
 _STILL_SERVING: Final = (
     "Nodes were still running when the log was closed, so the verdict does not cover their "

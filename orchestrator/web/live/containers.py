@@ -1,8 +1,7 @@
 """The containers of a live run."""
 
 from orchestrator.backends.base import Unsafe
-from orchestrator.backends.docker._tracked_cluster import TrackedCluster
-from orchestrator.backends.docker.provision import UnsafeDockerCluster
+from orchestrator.backends.docker._tracked_cluster import TrackedCluster, TrackedUnsafeCluster
 from orchestrator.utils.paths import Places
 
 
@@ -18,7 +17,7 @@ class OwnContainers(TrackedCluster):
         self.track()
 
 
-class MadeContainers(TrackedCluster, UnsafeDockerCluster):
+class MadeContainers(TrackedUnsafeCluster):
     """Containers that allow disk faults, created for one live run and removed with their disks.
 
     Raises:

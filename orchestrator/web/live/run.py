@@ -61,8 +61,8 @@ from paxos.scenario import model as do
 from paxos.scenario._multi.actions import Applied, NewDisk, Replace, Request, Retry, Workload
 
 if TYPE_CHECKING:
+    from orchestrator.harness._outside.reconciler import Reconciler
     from orchestrator.web.live._outside.earlier import EarlierFaults
-    from orchestrator.web.live._outside.reconciler import Reconciler
 
 FIRST: Final = "live-1"
 _DRAIN_LIMIT_S: Final = 5.0
@@ -162,12 +162,15 @@ class LiveRun(Runner):
     def _follow_engine(self, earlier: "EarlierFaults") -> None:
         """Start recording what Docker's own commands do to the containers."""
         from orchestrator.backends.docker.logs import ContainerFollower  # noqa: PLC0415
-        from orchestrator.web.live._outside import reconciler, record  # noqa: PLC0415
+        from orchestrator.harness._outside import reconciler  # noqa: PLC0415
+        from orchestrator.web.live._outside.record import LiveRecord  # noqa: PLC0415
 
         assert isinstance(self._follower, ContainerFollower), "containers have their own follower"
-        run = self._clients, self._follower, self._world, self._faults, self._situation
+        run = self._clients, self._follower, self._world, self._faults, self._log_exit
         self._reconciler = reconciler.Reconciler(
-            record.Record(earlier.cluster, *run, self._add_observed, self._log_exit)
+            LiveRecord(
+                earlier.cluster, *run, situation=self._situation, add_order=self._add_observed
+            )
         )
         earlier.restore(self._reconciler)
 

@@ -8,9 +8,9 @@ import contextlib
 
 from orchestrator.backends.docker._tracked_cluster import TrackedCluster
 from orchestrator.backends.docker._wiring import broken
+from orchestrator.harness._outside.processes import STOP_CODES
+from orchestrator.harness._outside.reconciler import Reconciler
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live._outside.processes import STOP_CODES
-from orchestrator.web.live._outside.reconciler import Reconciler
 from paxos.events._faults import DONE_OUTSIDE
 from paxos.lab.world import KILLED
 

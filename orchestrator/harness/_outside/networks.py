@@ -1,14 +1,11 @@
 """The comparison of the containers' networks with the recorded network faults."""
 
 from collections.abc import Collection, Mapping
-from dataclasses import replace
 from typing import Final
 
 from orchestrator.backends.base import Pair
 from orchestrator.backends.docker._wiring import Container
-from orchestrator.web.live._outside.record import Record
-from orchestrator.web.live.commands import Order, read_orders
-from orchestrator.web.security import Refusal
+from orchestrator.harness._outside.record import Record
 from paxos.scenario import model as do
 
 _DISCONNECT: Final = "disconnect"
@@ -48,8 +45,7 @@ class Networks:
         for cut in ended:
             self._record.world.links.observe_cut(cut.name, ())
             self._record.faults.observe_cut(cut, self._record.origin, is_active=False)
-            names = list(self._record.situation.in_force[cut.name].file_names)
-            self._record.add(do.Heal((cut.name,)), *([{"heal": names}] if names else []))
+            self._record.add_heal(cut.name)
 
     def reconnect(self, nodes: Collection[str]) -> None:
         """Give these nodes their addresses on the control network again."""
@@ -62,16 +58,10 @@ class Networks:
     def _note_cut(self, pair: Pair, rest_of: str) -> None:
         record = self._record
         cut = do.Cut.link(f"cut {'-'.join(pair)}", *pair, self._members)
-        try:
-            (order,) = read_orders({"cut": list(pair)}, record.situation, {})
-        except Refusal:
-            # A scenario with manual delivery has no such step.
-            order = Order(do.Step(cut), ())
         origin = f"left over from {rest_of!r}" if rest_of else record.origin
         record.world.links.observe_cut(cut.name, [pair])
         record.faults.observe_cut(cut, origin, is_active=True)
-        record.add_order(order)
-        self._mark(cut.name)
+        record.add_cut(cut, pair)
 
     def _note_control(self, node: str, *, works: bool, by_lab: str = "") -> None:
         if works != (node in self.off_control):
@@ -79,15 +69,10 @@ class Networks:
         self.off_control ^= {node}
         self._record.log(_DISCONNECT, node, is_active=not works, by_lab=by_lab)
         if works:
-            self._record.add(do.Heal((control_fault(node),)))
+            self._record.add_heal(control_fault(node))
         else:
             # This cut has no link between two nodes, and no step repeats it.
-            self._record.add(do.Cut(_DISCONNECT, control_fault(node), ((node,), self._members)))
-            self._mark(control_fault(node))
-
-    def _mark(self, name: str) -> None:
-        in_force = self._record.situation.in_force
-        in_force[name] = replace(in_force[name], is_outside=True)
+            self._record.add_cut(do.Cut(_DISCONNECT, control_fault(node), ((node,), self._members)))
 
 
 def control_fault(node: str) -> str:

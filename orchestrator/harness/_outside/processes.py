@@ -7,7 +7,7 @@ from typing import Final
 from orchestrator.backends.docker._tracker import Process, process_of
 from orchestrator.backends.docker._wiring import Container
 from orchestrator.harness._lost_log import write_log_lost
-from orchestrator.web.live._outside.record import Record
+from orchestrator.harness._outside.record import Record
 from paxos.events import Line, narrate
 from paxos.lab.world import KILLED, SECOND, Exit
 from paxos.scenario import model as do

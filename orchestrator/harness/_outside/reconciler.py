@@ -1,4 +1,4 @@
-"""The reconciler, which keeps a live run's record of faults in step with the Docker engine."""
+"""The reconciler, which keeps a run's record of faults in step with the Docker engine."""
 
 import contextlib
 import time
@@ -8,11 +8,11 @@ from typing import Final
 from orchestrator.backends.base import Condition
 from orchestrator.backends.docker.engine import condition_of
 from orchestrator.backends.rpc import NodeSilent, at_once
+from orchestrator.harness._outside.networks import Networks, control_fault
+from orchestrator.harness._outside.processes import Processes
+from orchestrator.harness._outside.record import Record
 from orchestrator.harness.preflight import commanded
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live._outside.networks import Networks, control_fault
-from orchestrator.web.live._outside.processes import Processes
-from orchestrator.web.live._outside.record import Record
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import NewDisk, Replace, RestoreDisk
 
@@ -39,7 +39,7 @@ class Reconciler:
             LabError: the engine does not answer.
         """
         # Keep comparing while nodes start, so that other changes are logged without delay.
-        while back := self._compare().intersection(self._outdated):
+        while back := self.compare().intersection(self._outdated):
             at_once(self._update, back)
             if all(self._outdated.get(node, 0) < time.monotonic() for node in back):
                 return
@@ -82,12 +82,12 @@ class Reconciler:
     def close_logs(self) -> None:
         """Record the last changes. Without the engine, the nodes' last events cannot be read."""
         try:
-            self._compare()
+            self.compare()
         except LabError:
             for node in self.record.cluster.roster.present:
                 self.processes.note_loss(node, "the Docker engine stopped responding")
 
-    def _compare(self) -> set[str]:
+    def compare(self) -> set[str]:
         """Record all differences, and return the nodes that the lab can reach."""
         containers, present = self._tracker.inspect(), self.record.cluster.roster.present
         before = dict(self._tracker.processes)

@@ -1,0 +1,53 @@
+"""The runner of scenarios on containers."""
+
+import contextlib
+from collections.abc import Callable, Iterator
+
+from orchestrator.backends.base import Follower
+from orchestrator.backends.docker._tracked_cluster import TrackedCluster
+from orchestrator.backends.docker.logs import ContainerFollower
+from orchestrator.harness._outside.player import ReconcilingPlayer
+from orchestrator.harness._outside.polled_world import PolledWorld
+from orchestrator.harness.log_watcher import Watch
+from orchestrator.harness.runner import RealRun, Runner
+from paxos._limits import shortened
+from paxos.events._faults import DONE_OUTSIDE
+from paxos.scenario import Scenario
+
+
+class ReconcilingRunner(Runner):
+    """A runner that logs and undoes what Docker's own commands do during a scenario."""
+
+    _cluster: TrackedCluster
+
+    def _new_world(self, watch: Watch, scenario: Scenario) -> PolledWorld:
+        self._world = PolledWorld(self._cluster, self._clients, watch, manual=scenario.manual)
+        return self._world
+
+    def _prepare(self, record: RealRun, follower: Follower) -> None:
+        assert isinstance(follower, ContainerFollower), "containers have their own follower"
+        self._cluster.tracker.identity = self._clients.greet(self._present[0]).identity
+        record.player = self._player = ReconcilingPlayer(
+            record.scenario, self._cluster, self._clients, follower, self._world
+        )
+
+    @contextlib.contextmanager
+    def _undoing(self, record: RealRun) -> Iterator[None]:
+        try:
+            with self._player.undoing():
+                yield
+        finally:
+            causes = list(self._player.crashes)
+            if changes := self._player.changes:
+                causes.append(f"{DONE_OUTSIDE}: {shortened(', '.join(changes))}")
+            record.is_disturbed = bool(causes)
+            if causes and record.failure is not None:
+                record.failure = "; ".join([record.failure, *causes])
+                record.timed_out = False
+
+    def _last_seq(
+        self, record: RealRun, node: str, drain: Callable[[str, float], bool]
+    ) -> int | None:
+        # The reconciler has already logged whether a removed container's log is complete.
+        is_removed = node in self._player.reconciler.processes.removed
+        return None if is_removed else super()._last_seq(record, node, drain)
