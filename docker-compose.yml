@@ -4,6 +4,16 @@
 # `make up` and `docker compose up --detach` start the same cluster, and either
 # works on a cluster that the other started. Compose reads the project name from
 # .env. After a change to the code, add --build; `make up` rebuilds by itself.
+# Both apply docker-compose.override.yml, if you create one.
+#
+# Each pair of nodes has its own network, such as cable-n1-n2, so that any link
+# can be cut with `docker network disconnect`. On one shared network, that command
+# could only isolate a node, and could not split the nodes into two groups.
+#
+# All nodes are also on the network `control`, which partitions leave alone.
+# Through it, each node publishes two gRPC ports on the host's 127.0.0.1:
+#   container port 7100  clients' requests (peers use it over their own link)
+#   container port 7000  the Control service, for inspection and fault injection
 
 x-common: &common
   image: paxos-lab/node:latest

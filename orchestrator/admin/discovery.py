@@ -11,7 +11,10 @@ from docker.errors import APIError
 from orchestrator.admin.live_client import LiveClient, daemon_of
 from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.docker import engine
-from orchestrator.backends.docker._containers import protocol_of
+from orchestrator.backends.docker._containers import (
+    as_named,
+    protocol_of,
+)
 from orchestrator.backends.docker.images import NODE_IMAGE
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
@@ -213,6 +216,7 @@ def inside(
         if protocol_of(layout, there) != layout.protocol:
             # Containers of the other protocol have the same names, but other volumes.
             there = {}
+        layout = as_named(layout, there)
         found = ClusterInspector(api, layout, layout.members)
         for node in layout.members:
             name = layout.container_name(node_key(node))

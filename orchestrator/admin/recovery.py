@@ -11,6 +11,7 @@ from node.state.inspection import Survey, survey
 from node.state.recovery import need_replacement, replace_disk
 from orchestrator.admin.discovery import FoundCluster
 from orchestrator.backends._multi.directory_swapper import DirectorySwapper
+from orchestrator.backends.docker._containers import as_named
 from orchestrator.backends.docker._disk_commands import survey_with
 from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker.cluster import DockerCluster, disk_folder
@@ -123,7 +124,8 @@ def _known_of_container(
     copy = disk_folder(places, layout) / node
     if copy.is_dir():
         yield starts_of(RealFiles(copy))
-    names = containers_of(api, layout).keys() & map(layout.container_name, layout.node_ids)
+    there = containers_of(api, layout)
+    names = there.keys() & map(as_named(layout, there).container_name, layout.node_ids)
     for name in names:
         with doing(f"reading the log of {name}"):
             yield highest_in(node, api.logs(name, stderr=False, stream=True, follow=False))

@@ -6,6 +6,7 @@ from dataclasses import replace
 from orchestrator.admin import live_session
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon
 from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._containers import as_named
 from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker.compose_cli import compose_up, find_compose
 from orchestrator.backends.docker.provision import make_disks_ready
@@ -31,7 +32,8 @@ def with_container(places: Places, client: LiveClient, node: str) -> LiveClient:
     if node not in layout.members:
         return client
     with engine.connect() as api:
-        exists = layout.container_name(node_key(node)) in engine.containers_of(api, layout)
+        there = engine.containers_of(api, layout)
+    exists = as_named(layout, there).container_name(node_key(node)) in there
     if exists and _controls(client, node):
         return client
     if not exists:

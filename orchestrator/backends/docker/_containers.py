@@ -1,14 +1,59 @@
-"""The protocol and the published ports of node containers. The Docker SDK is loaded on demand."""
+"""The names, protocol and ports of node containers. The Docker SDK is loaded on demand."""
 
 import contextlib
 from collections.abc import Mapping
+from dataclasses import dataclass, field
 from typing import Any
 
 from orchestrator.backends.base import Endpoints
+from orchestrator.backends.docker._names import BEING_REPLACED
 from orchestrator.backends.topology import CONTROL_PORT, PAXOS_PORT, Layout
 from orchestrator.utils.errors import LabError
 from paxos._protocols import PROTOCOL_LABEL, SINGLE
 from paxos.events import node_key
+
+
+@dataclass(frozen=True)
+class _Aliased(Layout):
+    """A layout that refers to containers by their IDs, or by names that a user gave them."""
+
+    aliases: Mapping[int, str] = field(default_factory=dict)
+
+    def container_name(self, node_id: int) -> str:
+        """Return a name or an ID that Docker accepts for a node's container."""
+        return self.aliases[node_id]
+
+
+def with_aliases(layout: Layout, aliases: Mapping[int, str]) -> Layout:
+    """Return a layout that looks up each node's container in ``aliases``."""
+    return _Aliased(
+        layout.node_count, layout.settings, layout.unsafe, aliases, protocol=layout.protocol
+    )
+
+
+def without_aliases(layout: Layout) -> Layout:
+    """Return a layout with the container names of the Compose file."""
+    return Layout(layout.node_count, layout.settings, layout.unsafe, protocol=layout.protocol)
+
+
+def as_named(layout: Layout, containers: Mapping[str, Mapping[str, Any]]) -> Layout:
+    """Return a layout with the containers' current names, which `docker rename` may have changed.
+
+    Args:
+        containers: the result of ``engine.containers_of``.
+    """
+    layout = without_aliases(layout)
+    names = {number: layout.container_name(number) for number in layout.node_ids}
+    renamed = {
+        number: name
+        for number, usual in names.items()
+        for name, one in containers.items()
+        if usual not in containers
+        and one["Labels"].get("lab.paxos.node") == f"n{number}"
+        and one["Labels"].get("com.docker.compose.oneoff") != "True"
+        and not BEING_REPLACED.match(name)
+    }
+    return with_aliases(layout, names | renamed) if renamed else layout
 
 
 def protocol_of(layout: Layout, containers: Mapping[str, Mapping[str, Any]]) -> str | None:
@@ -17,7 +62,7 @@ def protocol_of(layout: Layout, containers: Mapping[str, Mapping[str, Any]]) -> 
     Args:
         containers: the result of ``engine.containers_of``.
     """
-    for name in map(layout.container_name, layout.node_ids):
+    for name in map(as_named(layout, containers).container_name, layout.node_ids):
         if name in containers:
             return str(containers[name]["Labels"].get(PROTOCOL_LABEL, SINGLE.name))
     return None

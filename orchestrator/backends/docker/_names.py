@@ -1,5 +1,6 @@
 """The names and addresses of Docker objects that :class:`Layout` does not give."""
 
+import re
 from ipaddress import IPv4Network
 from typing import Final
 
@@ -9,6 +10,9 @@ LAB_IMAGE: Final = "paxos-lab/lab:latest"
 
 LAB_LABEL: Final = "lab.paxos.lab"
 """The label of the ``lab`` service's containers and network. Its value is the project name."""
+
+BEING_REPLACED: Final = re.compile("[0-9a-f]{12}_")
+"""The prefix that Compose adds to a container's name while it replaces the container."""
 
 
 def lab_network_name(layout: Layout) -> str:

@@ -7,13 +7,13 @@ only if the container's labels and its disk both show that it is a node of this 
 
 import tempfile
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
 import docker
 
 from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._containers import with_aliases, without_aliases
 from orchestrator.backends.docker._engine_events import EngineEvents
 from orchestrator.backends.docker._wiring import Container, Wiring, inspect_if_exists
 from orchestrator.backends.docker.cluster import STATE_FOLDER, copy_steadily
@@ -28,17 +28,6 @@ _NEVER_STARTED: Final = "created"
 
 Process = tuple[str, str]
 """One start of a container: its ID and the time."""
-
-
-@dataclass(frozen=True)
-class _Pinned(Layout):
-    """A layout that refers to its containers by ID."""
-
-    ids: Mapping[int, str] = field(default_factory=dict)
-
-    def container_name(self, node_id: int) -> str:
-        """Return the ID of a node's container, which Docker accepts in place of a name."""
-        return self.ids[node_id]
 
 
 def process_of(container: Container) -> Process:
@@ -61,16 +50,14 @@ class Tracker:
 
     def __init__(self, api: docker.APIClient, layout: Layout, removed: list[str]) -> None:
         self._api = api
-        self._named = layout
+        self._named = without_aliases(layout)
         self._removed = removed
         self._rejected: dict[str, Process] = {}
         found = engine.containers_of(api, layout)
         names = {number: layout.container_name(number) for number in layout.node_ids}
         self._ids = {number: found[name]["Id"] for number, name in names.items() if name in found}
         removed[:] = [node for node in layout.members if node_key(node) not in self._ids]
-        self.layout: Layout = _Pinned(
-            layout.node_count, layout.settings, layout.unsafe, self._ids, protocol=layout.protocol
-        )
+        self.layout = with_aliases(layout, self._ids)
         self.wiring = Wiring(api, self.layout, removed)
         self.note_processes()
         self.identity: str | None = None

@@ -24,7 +24,11 @@ from orchestrator.backends._multi.volume_swapper import VolumeSwapper
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
 from orchestrator.backends.docker import _lock, engine
-from orchestrator.backends.docker._containers import protocol_of, published_endpoints
+from orchestrator.backends.docker._containers import (
+    as_named,
+    protocol_of,
+    published_endpoints,
+)
 from orchestrator.backends.docker._disk_commands import STATE_FOLDER as STATE_FOLDER
 from orchestrator.backends.docker._disk_commands import copy_state as copy_state
 from orchestrator.backends.docker._disk_commands import image_for, membership_by_disks
@@ -80,7 +84,7 @@ def _is_up(api: docker.APIClient, layout: Layout) -> bool:
 def _states(api: docker.APIClient, layout: Layout) -> set[str]:
     """Return the set of states of the nodes' containers."""
     found = engine.containers_of(api, layout)
-    names = [layout.container_name(number) for number in layout.node_ids]
+    names = map(as_named(layout, found).container_name, layout.node_ids)
     return {found[name]["State"] for name in names if name in found}
 
 
@@ -116,6 +120,7 @@ class DockerCluster:
         try:
             self._api = engine.connect()
             there = engine.containers_of(self._api, self._layout)
+            self._layout = as_named(self._layout, there)
             self._removed = self._find_removed(there)
             protocol = protocol_of(self._layout, there) or self._layout.protocol
             self._layout = replace(self._layout, protocol=protocol)

@@ -10,6 +10,8 @@ from typing import Final
 import docker
 
 from orchestrator.backends._timeouts import LabTimeout
+from orchestrator.backends.docker._names import BEING_REPLACED
+from orchestrator.backends.docker._override import override_in
 from orchestrator.backends.docker.compose_file import compose_file
 from orchestrator.backends.docker.engine import containers_of, missing_limits
 from orchestrator.backends.docker.teardown import remove_container
@@ -29,8 +31,6 @@ _COMPOSE_SINCE: Final = (1, 29)
 _REPLACES_SINCE: Final = (2, 0)
 _HASH: Final = "com.docker.compose.config-hash"
 """The label in which Compose stores the hash of a container's configuration."""
-_BEING_REPLACED: Final = re.compile("[0-9a-f]{12}_")
-"""The prefix that Compose adds to a container's name while it replaces the container."""
 _PLUGIN: Final = "install Docker's plugin `docker compose`"
 OTHER_PORTS: Final = f"choose other ports: set {PORT_BASE_VARIABLE}=9000 for `make up`"
 # Fragments of Docker's errors, with advice for each. The first match wins.
@@ -91,6 +91,8 @@ def compose_up(
     program, version = compose
     file = compose_file(PROJECT, layout, missing_limits(api))
     command = [*program, "-p", layout.project, "-f", str(file)]
+    if file.parent == PROJECT and (override := override_in(PROJECT)):
+        command += ["-f", str(override)]
     variables = {**os.environ, IDENTITY_VARIABLE: identity}
     wanted = {}
     there = containers_of(api, layout)
@@ -120,7 +122,7 @@ def _remove_old(api: docker.APIClient, layout: Layout, wanted: Mapping[str, str]
             Compose 1, which cannot replace a container on newer engines.
     """
     there = containers_of(api, layout)
-    old = [name for name in there if _BEING_REPLACED.match(name)]
+    old = [name for name in there if BEING_REPLACED.match(name)]
     old += [
         name
         for name in wanted

@@ -29,12 +29,22 @@ _HEAD: Final = """\
 # orchestrator/backends/docker/compose_file.py or compose_frame.yml instead.
 #
 {usage}
+#
+# Each pair of nodes has its own network, such as cable-n1-n2, so that any link
+# can be cut with `docker network disconnect`. On one shared network, that command
+# could only isolate a node, and could not split the nodes into two groups.
+#
+# All nodes are also on the network `control`, which partitions leave alone.
+# Through it, each node publishes two gRPC ports on the host's 127.0.0.1:
+#   container port {paxos}  clients' requests (peers use it over their own link)
+#   container port {control}  the Control service, for inspection and fault injection
 
 """
 _COMMITTED_USAGE: Final = """\
 # `make up` and `docker compose up --detach` start the same cluster, and either
 # works on a cluster that the other started. Compose reads the project name from
-# .env. After a change to the code, add --build; `make up` rebuilds by itself."""
+# .env. After a change to the code, add --build; `make up` rebuilds by itself.
+# Both apply docker-compose.override.yml, if you create one."""
 _GENERATED_USAGE: Final = """\
 # `make up NODES={count}` builds the image and starts the cluster. To use Compose
 # directly, name the project: `docker compose -p {project} -f THIS_FILE ps`."""
@@ -78,7 +88,8 @@ def document_of(layout: Layout, context: str = ".", without: Collection[str] = (
     yaml.dump(document, text)
     usage = _COMMITTED_USAGE if context == "." else _GENERATED_USAGE
     usage = usage.format(count=layout.node_count, project=layout.project)
-    return _HEAD.format(count=layout.node_count, usage=usage) + text.getvalue()
+    ports = {"paxos": names.PAXOS_PORT, "control": names.CONTROL_PORT}
+    return _HEAD.format(count=layout.node_count, usage=usage, **ports) + text.getvalue()
 
 
 def compose_path(root: Path, node_count: int, settings: ComposeSettings) -> Path:

@@ -25,6 +25,7 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.backends.docker._names import LAB_IMAGE
+from orchestrator.backends.docker._progress import communicate
 from orchestrator.backends.docker._sources import (
     CHECKSUMS_FILE,
     SOURCES_LABEL,
@@ -145,7 +146,7 @@ def base_image(say: Say) -> str:
         if has_image(image):
             return image
     say(f"pulling {OFFICIAL_IMAGE}")
-    refusal = pull(OFFICIAL_IMAGE)
+    refusal = pull(OFFICIAL_IMAGE, say)
     if refusal is None:
         return OFFICIAL_IMAGE
     if shutil.which("mmdebstrap") is None:
@@ -177,7 +178,7 @@ def image_id(image: str) -> str | None:
     return done.stdout.strip() if done.returncode == 0 else None
 
 
-def pull(image: str) -> str | None:
+def pull(image: str, say: Say | None = None) -> str | None:
     """Pull ``image``; give up early on a registry that does not answer.
 
     Returns:
@@ -197,7 +198,7 @@ def pull(image: str) -> str | None:
                 selector.register(process.stdout, selectors.EVENT_READ)
                 if not selector.select(REGISTRY_ANSWER_LIMIT_S):
                     return f"no registry answered within {REGISTRY_ANSWER_LIMIT_S:g} s"
-            process.communicate(timeout=PULL_LIMIT_S)
+            communicate(process, PULL_LIMIT_S, say)
         except subprocess.TimeoutExpired:
             return f"the pull did not finish within {PULL_LIMIT_S:g} s"
         finally:
@@ -246,6 +247,7 @@ def make_base_image(say: Say) -> None:
                 *mirrors,
             ],
             limit_s=MAKE_LIMIT_S,
+            say=say,
         )
         _run(
             [
@@ -318,7 +320,6 @@ def fill_wheelhouse(root: Path, say: Say) -> None:
             [
                 *pip,
                 "download",
-                "--quiet",
                 "--disable-pip-version-check",
                 "--require-hashes",
                 "--only-binary=:all:",
@@ -330,6 +331,7 @@ def fill_wheelhouse(root: Path, say: Say) -> None:
                 f"--requirement={lock}",
             ],
             limit_s=DOWNLOAD_LIMIT_S,
+            say=say,
         )
     (wheelhouse / _STAMP).write_text(_key(root, machine), encoding="utf-8")
 
@@ -408,7 +410,7 @@ def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> No
         image = IMAGE_OF_TARGET[target]
         before = image_id(image)
         say(f"building {image} on {base}")
-        command = ["docker", "build", "--quiet", "--force-rm", f"--target={target}", *flags]
+        command = ["docker", "build", "--force-rm", f"--target={target}", *flags]
         command += [f"--label={SOURCES_LABEL}={digest}"]
         command += [f"--build-arg=BASE_IMAGE={base}", f"--tag={image}", str(root)]
         _build(root, command, variables, say)
@@ -449,7 +451,7 @@ def _builder_options() -> tuple[list[str], dict[str, str]]:
 def _build(root: Path, command: Sequence[str], variables: Mapping[str, str], say: Say) -> None:
     """Run the build. If pip fails inside it, download the wheels on the host and retry."""
     try:
-        _run(command, limit_s=BUILD_LIMIT_S, variables=variables)
+        _run(command, limit_s=BUILD_LIMIT_S, variables=variables, say=say)
     except ImageError as error:
         if "pip install" not in str(error) or _is_filled(root, _engine_machine()):
             raise
@@ -458,7 +460,7 @@ def _build(root: Path, command: Sequence[str], variables: Mapping[str, str], say
             fill_wheelhouse(root, say)
         except ImageError as second:
             raise ImageError(f"{error}\nFetching them on the host failed too: {second}") from second
-        _run(command, limit_s=BUILD_LIMIT_S, variables=variables)
+        _run(command, limit_s=BUILD_LIMIT_S, variables=variables, say=say)
 
 
 def remove_images() -> None:
@@ -507,8 +509,9 @@ def _run(
     limit_s: float = QUERY_LIMIT_S,
     check: bool = True,
     variables: Mapping[str, str] | None = None,
+    say: Say | None = None,
 ) -> subprocess.CompletedProcess[str]:
-    """Run a command without input, and capture its output.
+    """Run a command without input, and capture its output. ``say`` gets its progress.
 
     Raises:
         ImageError: The program is missing, takes longer than ``limit_s``, or exits with a
@@ -516,18 +519,22 @@ def _run(
     """
     shown = " ".join(command[:2])
     try:
-        done = subprocess.run(
+        with subprocess.Popen(
             command,
             env={**os.environ, **(variables or {})},
             stdin=subprocess.DEVNULL,
             # Keep the streams apart: docker warns on stderr, and callers parse stdout.
-            capture_output=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
             text=True,
             errors="replace",
-            timeout=limit_s,
-            check=False,
             umask=READABLE_UMASK,
-        )
+        ) as process:
+            try:
+                output = communicate(process, limit_s, say)
+            finally:
+                process.kill()
+        done = subprocess.CompletedProcess(command, process.returncode, *output)
     except FileNotFoundError as exc:
         raise ImageError(
             f"'{command[0]}' is not installed, and '{shown}' is needed for the images: install "

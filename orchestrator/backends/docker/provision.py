@@ -12,7 +12,11 @@ from node.state.inspection import Health, Survey
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import engine, teardown
-from orchestrator.backends.docker._containers import protocol_of
+from orchestrator.backends.docker._containers import (
+    as_named,
+    protocol_of,
+)
+from orchestrator.backends.docker._override import override_notice
 from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker.cluster import DockerCluster, need_answer
 from orchestrator.backends.docker.compose_cli import OTHER_PORTS, Compose, compose_up, find_compose
@@ -75,6 +79,7 @@ def _need_same_protocol(api: docker.APIClient, layout: Layout) -> None:
 
 def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> Membership:
     """Do the work of :func:`start_majority`, once the lock is held and the image is built."""
+    _restore_names(api, layout, say)
     # Compose can start an exited container, but not a paused one.
     for name, container in engine.containers_of(api, layout).items():
         if container["State"] == "paused":
@@ -100,9 +105,39 @@ def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Sa
     return cluster.roster
 
 
+def _restore_names(api: docker.APIClient, layout: Layout, say: Say) -> None:
+    current = as_named(layout, engine.containers_of(api, layout))
+    for number in layout.node_ids:
+        name, usual = current.container_name(number), layout.container_name(number)
+        if name != usual:
+            say(f"renaming {name} back to {usual}")
+            with engine.doing(f"renaming {name} back to {usual}"):
+                api.rename(name, usual)
+
+
+def _remove_stranded(api: docker.APIClient, layout: Layout) -> None:
+    """Remove the containers that cannot start, because one of their networks was removed.
+
+    A container refers to a network by its ID, so a new network of the same name does not help.
+    """
+    networks = engine.networks_of(api, layout)
+    needed = {layout.control_network_name, *map(layout.network_name, layout.cables)}
+    for name, container in engine.containers_of(api, layout).items():
+        joined = (container.get("NetworkSettings") or {}).get("Networks") or {}
+        # The ID is empty before the first start, and Podman reports the name instead.
+        is_stranded = not needed <= networks.keys() or any(
+            joined[one].get("NetworkID", "") not in {"", one, networks[one]["Id"]}
+            for one in needed.intersection(joined)
+        )
+        if is_stranded and container["State"] in {"exited", "created"}:
+            teardown.remove_container(api, name)
+
+
 def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> None:
     _need_ports(api, layout)
     compose = find_compose()
+    if notice := override_notice(PROJECT, layout, engine.missing_limits(api)):
+        say(notice)
     is_new = not engine.containers_of(api, layout) and not engine.volumes_of(api, layout)
     claim(api, places, layout)
     try:
@@ -136,12 +171,9 @@ def make_disks_ready(
         LabError: fewer than a majority of the disks are usable, or they cannot be written.
     """
     maker = f"{layout.project}_format"
-    # An exited container cannot start again on a network that has been recreated.
-    needed = {layout.control_network_name, *map(layout.network_name, layout.cables)}
-    is_pruned = not needed <= engine.networks_of(api, layout).keys()
-    for name, container in engine.containers_of(api, layout).items():
-        if name == maker or (is_pruned and container["State"] == "exited"):
-            teardown.remove_container(api, name)
+    _remove_stranded(api, layout)
+    if maker in engine.containers_of(api, layout):
+        teardown.remove_container(api, maker)
     compose_up(api, layout, compose or find_compose(), [])
     try:
         return Survey.from_json(answer_of(api, maker))

@@ -4,6 +4,7 @@ import contextlib
 import shutil
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
+from itertools import compress
 from pathlib import Path
 from typing import Any, Final
 
@@ -11,6 +12,8 @@ import docker
 from docker.errors import APIError, NotFound
 
 from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._containers import as_named
+from orchestrator.backends.docker._in_use import remove_unused_network, volume_users
 from orchestrator.backends.docker._lab import lab_service
 from orchestrator.backends.docker._lock import GONE_OR_BUSY, need_unlocked
 from orchestrator.backends.docker._names import LAB_IMAGE, LAB_LABEL
@@ -135,17 +138,17 @@ def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[st
     if found:
         say(f"{layout.project}: stopping and removing {len(found)} containers")
     at_once(lambda name: remove_container(api, name), found)
-    lab_service.release_networks(api, layout)
+    lab_service.release_networks(api, layout, say)
     cables = engine.networks_of(api, layout)
     if cables:
         say(f"{layout.project}: removing {len(cables)} networks")
-    at_once(lambda name: _remove_network(api, name), cables)
+    are_removed = at_once(lambda name: remove_unused_network(api, name, say), cables)
     # Each `up` writes this volume again.
     identity = f"{layout.project}_identity"
-    if _has_volume(api, identity):
+    if _has_volume(api, identity) and not volume_users(api, [identity]):
         with engine.doing(f"removing the volume {identity}"):
             api.remove_volume(identity)
-    return list(found), list(cables)
+    return list(found), list(compress(cables, are_removed))
 
 
 def _lab_containers(api: docker.APIClient, layout: Layout) -> list[str]:
@@ -195,7 +198,8 @@ def stop_nodes(api: docker.APIClient, layout: Layout, numbers: Sequence[int]) ->
     Raises:
         LabError: the engine refused.
     """
-    for name in engine.containers_of(api, layout).keys() & map(layout.container_name, numbers):
+    there = engine.containers_of(api, layout)
+    for name in there.keys() & map(as_named(layout, there).container_name, numbers):
         with engine.doing(f"stopping {name}"):
             _stop_container(api, name)
 
@@ -214,11 +218,6 @@ def _stop_container(api: docker.APIClient, name: str) -> None:
         api.unpause(name)
     if state["Running"]:
         api.stop(name, timeout=_STOP_LIMIT_S)
-
-
-def _remove_network(api: docker.APIClient, name: str) -> None:
-    with engine.doing(f"removing the network {name}"):
-        api.remove_network(name)
 
 
 def everything(
@@ -293,6 +292,12 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
         with engine.connect() as api:
             left = abandoned(api)
             left.remove(api)
+            # Remove all disks or none, because a cluster cannot start with a few old disks.
+            if users := " ".join(volume_users(api, found.volumes)):
+                raise LabError(
+                    "the nodes' volumes were kept, because other containers mount them: "
+                    f"remove those with `docker rm -f {users}`, and repeat this command"
+                )
             for name in sorted({*found.volumes} - {*left.volumes}):
                 with engine.doing(f"removing the volume {name}"):
                     api.remove_volume(name)

@@ -71,8 +71,11 @@ class _Progress:
 
     def say(self, sentence: str) -> None:
         """Print that a step has started."""
-        self.console.print(f"{self.elapsed_s:6.1f} s  {sentence}", soft_wrap=True)
-        self._status.update(sentence)
+        from rich.text import Text
+
+        # Not as markup, because the output of a build contains brackets.
+        self.console.print(Text(f"{self.elapsed_s:6.1f} s  {sentence}"), soft_wrap=True)
+        self._status.update(Text(sentence))
 
 
 @click.command()

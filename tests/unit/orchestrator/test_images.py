@@ -38,7 +38,7 @@ def tree(tmp_path: Path) -> Path:
 
 def builds(programs: Programs) -> list[str]:
     """Return the commands that built an image."""
-    return [call for call in programs.calls if call.startswith("docker build --quiet")]
+    return [call for call in programs.calls if call.startswith("docker build --force-rm")]
 
 
 @pytest.mark.parametrize(

@@ -10,6 +10,7 @@ serves the web UI never calls a node, so it stays off every network that a node 
 import contextlib
 import socket
 import time
+from collections.abc import Callable
 from ipaddress import IPv4Network
 from pathlib import PurePosixPath
 from typing import Any, Final
@@ -18,6 +19,7 @@ import docker
 from docker.errors import APIError, NotFound
 
 from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._in_use import remove_unused_network
 from orchestrator.backends.docker._names import LAB_LABEL, lab_network_name
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import START_WEB
@@ -96,7 +98,7 @@ def _is_on(api: docker.APIClient, network: str) -> bool:
     return bool(networks.get(network, {}).get("IPAddress"))
 
 
-def release_networks(api: docker.APIClient, layout: Layout) -> None:
+def release_networks(api: docker.APIClient, layout: Layout, say: Callable[[str], None]) -> None:
     """Free the control network for removal, and remove the service's own network if it is unused.
 
     The service's containers are left running.
@@ -108,7 +110,7 @@ def release_networks(api: docker.APIClient, layout: Layout) -> None:
         name = lab_network_name(layout)
         with engine.doing(f"removing the network {name}"), contextlib.suppress(NotFound):
             if LAB_LABEL in (api.inspect_network(name)["Labels"] or {}):
-                api.remove_network(name)
+                remove_unused_network(api, name, say)
 
 
 def web_address(port: int) -> tuple[str, int]:
