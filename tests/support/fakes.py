@@ -91,9 +91,9 @@ class Engine:
 
     def add(self, kind: str, name: str, labels: dict[str, str], state: str = "running") -> None:
         """Add a container, network or volume."""
-        entry: dict[str, Any] = {"Name": name, "Labels": labels}
+        entry: dict[str, Any] = {"Name": name, "Labels": labels, "Id": f"id-of-{name}"}
         if kind == "containers":
-            entry |= {"Id": f"id-of-{name}", "Names": [f"/{name}"], "State": state}
+            entry |= {"ImageID": "image", "Names": [f"/{name}"], "State": state}
         self.things[kind][name] = entry
 
     def answer(self, method: str, path: str, body: dict[str, Any]) -> Any:

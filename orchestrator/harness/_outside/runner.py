@@ -18,13 +18,12 @@ from paxos.scenario import Scenario
 class ReconcilingRunner(Runner):
     """A runner that logs and undoes what Docker's own commands do during a scenario."""
 
-    _cluster: TrackedCluster
-
     def _new_world(self, watch: Watch, scenario: Scenario) -> PolledWorld:
         self._world = PolledWorld(self._cluster, self._clients, watch, manual=scenario.manual)
         return self._world
 
     def _prepare(self, record: RealRun, follower: Follower) -> None:
+        assert isinstance(self._cluster, TrackedCluster), "only tracked containers can be compared"
         assert isinstance(follower, ContainerFollower), "containers have their own follower"
         self._cluster.tracker.identity = self._clients.greet(self._present[0]).identity
         record.player = self._player = ReconcilingPlayer(

@@ -2,6 +2,7 @@
 
 import itertools
 import os
+import re
 import subprocess
 from copy import deepcopy
 from functools import cache
@@ -341,3 +342,11 @@ def test_only_the_default_cluster_has_a_committed_file(tmp_path: Path) -> None:
     assert path == tmp_path / "state" / "compose" / "docker-compose.7.yml"
     context = parse(path.read_text(encoding="utf-8"))["services"]["format"]["build"]["context"]
     assert (path.parent / context).resolve() == tmp_path
+
+
+def test_header_explains_a_network_and_the_ports_that_the_file_defines():
+    header, _, body = compose_document(5).partition("\n\n")
+    assert "cable-n1-n2" in header
+    assert "  cable-n1-n2:" in body
+    published = set(re.findall(r'"127.0.0.1:\d+:(\d+)"', body))
+    assert set(re.findall(r"container port (\d+)", header)) == published != set()

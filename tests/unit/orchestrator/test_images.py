@@ -11,7 +11,7 @@ from typing import Final
 
 import pytest
 
-from orchestrator.backends.docker import images
+from orchestrator.backends.docker import _progress, images
 from orchestrator.backends.docker.images import ImageError
 from tests.support.fakes import Programs
 
@@ -66,6 +66,26 @@ def test_failed_pull_is_reported_with_the_docker_error(
     programs.add("apt-get")
     with pytest.raises(ImageError, match="apt-get install mmdebstrap"):
         images.base_image(print)
+
+
+@pytest.mark.parametrize(
+    ("verb", "stream"), [("pull", 1), ("build --force-rm", 1), ("build --force-rm", 2)]
+)
+def test_slow_pull_or_build_reports_its_latest_line(programs, tree, monkeypatch, verb, stream):
+    """The command ends only when its line has been reported."""
+    monkeypatch.setattr(_progress, "REPORT_EVERY_S", 0.01)
+    os.mkfifo(reported := tree / "reported")
+    slow = f"printf 'one\\ntwo\\n ---> id\\n' >&{stream}; read _ < {reported}"
+    programs.add("docker", f'{NO_IMAGE}\ncase "$*" in "{verb}"*) {slow};; esac')
+    progress = []
+
+    def say(text):
+        progress.append(text)
+        if text == "  two":
+            reported.write_text("\n")
+
+    images.build_images(tree, say)
+    assert progress.count("  two") == 1
 
 
 def test_a_missing_program_is_named(programs: Programs) -> None:

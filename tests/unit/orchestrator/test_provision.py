@@ -14,6 +14,7 @@ import pytest
 from node.state.formatting import make_ready
 from node.state.inspection import Finding, Health, Survey
 from orchestrator.__main__ import app
+from orchestrator.admin.discovery import inside
 from orchestrator.backends.docker import _start_lock, compose_cli, provision, teardown
 from orchestrator.backends.docker._disk_commands import survey_copies
 from orchestrator.backends.docker.cluster import DockerCluster
@@ -123,6 +124,83 @@ def test_compose_2_replaces_outdated_containers_itself(
     engine.add("containers", f"{NAME}_n1", labels("old"))
     refusal(tmp_path)
     assert removed(engine) == []
+
+
+@pytest.mark.parametrize("state", ["exited", "created"])
+def test_container_on_a_recreated_network_is_removed_before_compose_runs(engine, programs, state):
+    add_compose(programs, "exit 1")
+    layout = layout_of(3)
+    control = layout.control_network_name
+    for name in (control, *map(layout.network_name, layout.cables)):
+        engine.add("networks", name, labels())
+    for node, network_id in {"n1": f"id-of-{control}", "n2": "pruned", "n3": ""}.items():
+        engine.add("containers", f"{NAME}_{node}", labels(), state)
+        engine.add("volumes", f"{NAME}_{node}", labels())
+        settings = {"Networks": {control: {"NetworkID": network_id}}}
+        engine.things["containers"][f"{NAME}_{node}"]["NetworkSettings"] = settings
+    with connect() as api, pytest.raises(LabError, match="exited with code 1"):
+        provision.make_disks_ready(api, layout)
+    assert engine.changes == [f"DELETE containers/{NAME}_n2"]
+
+
+@pytest.mark.parametrize(
+    ("count", "protocol", "info", "is_applied"),
+    [
+        (5, "single", {}, True),
+        (5, "single", {"PidsLimit": False}, False),
+        (5, "multi", {}, False),
+        (3, "single", {}, False),
+    ],
+)
+def test_override_file_is_applied_or_reported_as_not_applied(
+    tmp_path, engine, programs, monkeypatch, count, protocol, info, is_applied
+):
+    monkeypatch.delenv("PAXOS_LAB_PROJECT")
+    monkeypatch.delenv("PAXOS_LAB_PORT_BASE")
+    monkeypatch.setattr(provision, "_need_ports", lambda *_: None)
+    add_compose(programs, "exit 1")
+    engine.info, progress = info, []
+    (override := tmp_path / "docker-compose.override.yml").touch()
+    with pytest.raises(LabError, match="exited with code 1"):
+        provision.start_majority(Places(tmp_path), count, progress.append, protocol=protocol)
+    assert (f"-f {override} up" in programs.calls[-1]) == is_applied
+    (notice,) = (text for text in progress if override.name in text)
+    assert notice.startswith("applying" if is_applied else "not applying")
+
+
+@pytest.mark.parametrize("is_one_off", [False, True])
+def test_renamed_node_is_found_and_up_restores_its_name(tmp_path, engine, programs, is_one_off):
+    """A container of `docker compose run n2` has the node's labels, but is not the node."""
+    add_compose(programs, "exit 1")
+    own = {"lab.paxos.node": "n2", "com.docker.compose.oneoff": str(is_one_off)}
+    engine.add("containers", "mine", labels() | own)
+    with inside(3) as cluster:
+        assert cluster.condition("n2") == ("no container" if is_one_off else "running")
+    refusal(tmp_path)
+    assert ("POST containers/mine/rename" in engine.changes) != is_one_off
+
+
+def test_down_keeps_only_the_network_of_a_users_container(tmp_path, engine):
+    engine.add("containers", "mine", {})
+    engine.add("volumes", f"{NAME}_identity", labels())
+    for name in ("control", "cable-n1-n2"):
+        engine.add("networks", f"{NAME}_{name}", labels())
+    engine.things["networks"][f"{NAME}_control"]["Containers"] = {"id": {"Name": "mine"}}
+    progress = []
+    assert take_down(Places(tmp_path), [3], progress.append).networks == (f"{NAME}_cable-n1-n2",)
+    assert [list(kind) for kind in engine.things.values()] == [["mine"], [f"{NAME}_control"], []]
+    assert f"disconnect {NAME}_control mine" in progress[-1]
+
+
+def test_clean_keeps_all_disks_while_a_users_container_mounts_one(tmp_path, engine):
+    for name in NAMES[1:]:
+        engine.add("volumes", f"{NAME}_{name}", labels())
+    engine.add("containers", "mine", {})
+    engine.things["containers"]["mine"]["Mounts"] = [{"Name": f"{NAME}_n3"}]
+    places = Places(tmp_path)
+    with pytest.raises(LabError, match="docker rm -f mine"):
+        remove(places, [3], everything(places, [3], engine=True, images=False), print)
+    assert len(engine.things["volumes"]) == 3
 
 
 def test_renamed_container_is_taken_down(tmp_path: Path, engine: Engine) -> None:
