@@ -53,6 +53,8 @@ def end(
         click.echo("\n".join(wrapped(headline, text_width())), err=aside)
     rest = {"sentence": ended["sentence"].removeprefix(headline).lstrip()}
     tell(as_seen_here(places, run_owner, rest), aside=aside)
+    if "warning" in ended:
+        tell(ended["warning"], aside=aside)
     code = int(ended.get("exit_code", 2))
     parts = ended.get("parts", [])
     for part in parts if len(parts) > 1 else ():

@@ -22,6 +22,7 @@ from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends._multi.reports import latest_reports, memories_of
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends.base import Cluster, Condition, Pair
+from orchestrator.backends.docker._container_code import containers_warning
 from orchestrator.backends.docker._containers import published_endpoints
 from orchestrator.backends.docker._disk_commands import membership_by_disks
 from orchestrator.backends.docker.cluster import DockerCluster
@@ -61,11 +62,13 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
         LabError: the Docker engine does not answer.
     """
     if found.daemon is None:
-        return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
+        if found.world != "docker":
+            return _of_local(places, found)
+        warning = containers_warning(found.node_count)
+        return _of_docker(places, found) | ({"warning": warning} if warning else {})
     seen = _look(found.daemon)
     live = {"run": seen.get("run", found.daemon.run), "standing": seen["standing"]}
-    if "log_failure" in seen:
-        live["log_failure"] = seen["log_failure"]
+    live |= {key: seen[key] for key in ("log_failure", "warning") if key in seen}
     if found.world == "docker":
         return {**_of_docker(places, found), **live}
     cluster = found.local(places)
@@ -292,6 +295,8 @@ def show_status(console: Console, status: dict[str, Any], *, _brief: bool = Fals
             paragraph(console, sentence)
     for remark in status["remarks"]:
         paragraph(console, remark, "yellow")
+    if "warning" in status:
+        paragraph(console, status["warning"], "yellow")
     if status["world"] == "local" and "run" not in status:
         up = ClusterHints("local", len(status["nodes"]), protocol.name).up
         paragraph(

@@ -82,6 +82,7 @@ class Session:
         is_printed = not self.silent and self.detail > BRIEF
         self._narrator = Narrator(self.console, self.detail) if is_printed else None
         self._warned: list[str] = []
+        self._outdated = ""
         self._not_run: list[str] = []
         self._status: Status | None = None
         self._key: tuple[str, int, Unsafe] | None = None
@@ -166,12 +167,14 @@ class Session:
             elif hidden:
                 report.paragraph(self.console, hidden, "dim")
         if is_shown:
+            # The lesson describes the expected run, and may be false of any other.
+            has_lesson = result.failure is None or scenario.variant is not None
             report.show_closing(
                 self.console,
                 scenario,
                 result,
                 in_full=self.detail > BRIEF,
-                with_notice=self.detail > BRIEF or self.alone,
+                with_notice=has_lesson and (self.detail > BRIEF or self.alone),
             )
             if not self.alone and (self.detail > BRIEF or result.exit_code):
                 # Runs that went well appear only in the final table.
@@ -325,6 +328,7 @@ class Session:
         return self._make_containers(node_count, unsafe)
 
     def _make_containers(self, node_count: int, unsafe: Unsafe) -> Cluster:
+        from orchestrator.backends.docker import _container_code  # noqa: PLC0415
         from orchestrator.backends.docker import _tracked_cluster as tracked  # noqa: PLC0415
 
         cluster: tracked.TrackedCluster
@@ -339,6 +343,12 @@ class Session:
                     MULTI.name,
                     "run it on local processes (WORLD=local)",
                 )
+            if (outdated := _container_code.containers_warning(node_count)) not in {
+                "",
+                self._outdated,
+            }:
+                self._outdated = outdated
+                self._warn(outdated)
             cluster = tracked.TrackedCluster(self.places, node_count)
         cluster.track()
         return cluster
@@ -387,6 +397,9 @@ def show_end(session: Session, again: str | None = None) -> int:
             )
         else:
             report.show_sum(console, results)
+        if is_printed and session._outdated:
+            # Repeated, because the verdict is about that older code.
+            session._warn(session._outdated)
         if is_printed and again is not None:
             report.whole(console, f"Again: {again}")
         elif is_printed:

@@ -174,7 +174,15 @@ class Stage:
                 for node in wanted
             )
 
-        if not self.world.until_lines(all_know, self.world.deadline(limit_s)):
+        def is_settled(lines: Lines) -> bool:
+            # A simulated run waits in any case, because that is free and its log must not change.
+            if learned.value is not None and self.world.name in {"local", "docker"}:
+                for node, value in learners(lines, instances[0]).items():
+                    if node in wanted and value != learned.value:
+                        raise StepFailed(f"{node} has learned {value}, not {learned.value}")
+            return all_know(lines)
+
+        if not self.world.until_lines(is_settled, self.world.deadline(limit_s)):
             known = learners(self.world.lines(), instances[0])
             summary = ", ".join(f"{node} {value}" for node, value in sorted(known.items()))
             raise StepTimedOut(

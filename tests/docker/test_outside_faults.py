@@ -3,6 +3,7 @@
 # The random commands are printed, so that a failure shows them.
 # ruff: noqa: T201
 
+import contextlib
 import json
 import os
 import random
@@ -12,6 +13,10 @@ from dataclasses import replace
 import pytest
 
 from orchestrator.admin.live_client import run_owners
+from orchestrator.backends import _node_code
+from orchestrator.backends.docker.engine import layouts_of
+from orchestrator.harness._outside import player
+from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.paths import Places
 from paxos.scenario import model as do
@@ -137,7 +142,67 @@ def user(lab):
         owner.ask("/live/end")
 
 
+def run_disturbed(user, monkeypatch, *steps, **fields):
+    """Run a scenario, and give each step's `say` text to Docker. Return the result and the faults."""
+    give = player.ReconcilingPlayer.give
+
+    def give_after_docker(self, number, step):
+        if step.say:
+            user.docker(step.say)
+        return give(self, number, step)
+
+    monkeypatch.setattr(player.ReconcilingPlayer, "give", give_after_docker)
+    file = user.home / "disturbed.yaml"
+    file.write_text(json.dumps({"version": 1, "title": "T", "nodes": 3, "steps": steps, **fields}))
+    with contextlib.closing(Session(Places(user.home), rows=0)) as session:
+        result = session.play(read_scenario(file), "docker", 3)
+    return result, outside(user, result.folder.name)
+
+
+def after_docker(command, fault):
+    return {"say": command, "wait": {"event": "fault_applied", "fault": fault}}
+
+
 class TestSingleDecree:
+    def test_scenario_shows_survives_and_undoes_docker_commands(self, user, monkeypatch, capsys):
+        monkeypatch.setattr(player, "SHORT_LIMIT_S", 60)
+        result, faults = run_disturbed(
+            user,
+            monkeypatch,
+            {"kill": "n2"},
+            {"start": "n2"},
+            after_docker("network disconnect n1-n3 n3", "cut"),
+            after_docker("network disconnect control n3", "disconnect"),
+            after_docker("pause n3", "pause"),
+            {"propose": {"at": "n1", "value": "apple"}},
+        )
+        assert faults == ["+cut n1 n3", "+disconnect n3", "+pause n3"]
+        assert " ".join(capsys.readouterr().out.split()).count("done outside the lab") == 3
+        assert (result.exit_code, user.inspect()) == (0, HEALTHY)
+
+    def test_scenario_stops_waiting_for_a_killed_node(self, user, monkeypatch):
+        monkeypatch.setattr(player, "SHORT_LIMIT_S", 0.5)
+        step = {"say": "kill n2", "learned": {"by": "n2"}}
+        result, faults = run_disturbed(user, monkeypatch, step)
+        assert (
+            result.failure == "step 1: stopped waiting after 0.5 s; done outside the lab: kill n2"
+        )
+        assert (faults, result.exit_code, user.inspect()) == (["+kill n2"], 1, HEALTHY)
+
+    def test_older_code_is_reported_also_for_a_renamed_container(self, user, monkeypatch, capsys):
+        user.docker("rename n2 paxos-test-renamed")
+        try:
+            status = user.lab("status")
+            assert (status["out"], status["faults"], status.get("warning")) == ([], [], None)
+            edited = {**_node_code.current_code(), "paxos/protocol/acceptor.py": "edited"}
+            monkeypatch.setattr(_node_code, "current_code", lambda: edited)
+            assert "acceptor.py" in user.lab("status")["warning"]
+            result, _ = run_disturbed(user, monkeypatch, {"propose": {"at": "n2", "value": "a"}})
+            assert result.exit_code == 0
+            assert capsys.readouterr().out.startswith("The nodes run older code")
+        finally:
+            user.docker("rename paxos-test-renamed n2")
+
     def test_faults_from_before_the_run_are_kept_and_delay_no_command(self, user):
         for command in ("network disconnect n1-n2 n1", "pause n2", "rm -f n3"):
             user.docker(command)
@@ -245,3 +310,17 @@ def test_random_commands_on_multi_paxos(tmp_path):
             mix_commands(user, lambda node: f"put fruit apple --at {node}")
         finally:
             lab.run("down", "--nodes", "3")
+
+
+def test_multi_paxos_scenario_continues_without_a_removed_container(tmp_path, monkeypatch):
+    monkeypatch.setattr(player, "SHORT_LIMIT_S", 60)
+    with lab_of(3, tmp_path) as lab:
+        result, faults = run_disturbed(
+            User(lab, layouts_of(3)[1]),
+            monkeypatch,
+            after_docker("stop n3", "stop"),
+            after_docker("rm n3", "remove"),
+            {"put": {"at": "n1", "key": "fruit", "value": "apple"}},
+            protocol="multi",
+        )
+    assert (faults, result.exit_code) == (["+stop n3", "+remove n3"], 0)

@@ -1,7 +1,7 @@
 """The parts of ``up``: starting a live run, and printing ports and next commands."""
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
 
 from orchestrator.admin import live_client, live_session
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
@@ -10,6 +10,7 @@ from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI
+from paxos.events import node_key
 
 if TYPE_CHECKING:
     from orchestrator.backends.membership import Membership
@@ -35,31 +36,41 @@ def variant_flag(variant: str | None, protocol: str) -> str:
     return f" --variant {variant}"
 
 
-def _print_endpoints(ports: Sequence[int], *, flag: str = "") -> None:
+def _print_endpoints(ports: Sequence[int], running: Sequence[str], *, flag: str = "") -> None:
     """Print the addresses for etcdctl, and commands to try.
 
     Args:
         ports: each node's client port on 127.0.0.1.
+        running: the nodes that the commands may name.
         flag: the value of ``DaemonPlan.unsafe``.
     """
     endpoints = [f"127.0.0.1:{port}" for port in ports]
     print(f"etcdctl endpoints of n1 to n{len(ports)}: {','.join(endpoints)}\n\nTry next:")
-    if flag.startswith("manual"):
-        hints = {
-            "paxos-lab put fruit apple --at n1": "send a write to n1",
-            "paxos-lab deliver prepare n1 n2": "deliver a message",
-        }
-    else:
-        print(f"  etcdctl --endpoints {endpoints[0]} put fruit apple")
-        fault = "disk-fault n3 fail_sync" if flag == "disk-faults" else "kill n1"
-        hints = {
-            f"paxos-lab {fault}": "inject a fault; --help-all lists more",
-            "paxos-lab get fruit": "read with the lab's own client",
-        }
-    hints |= {
-        "make state": "show the leader, the slots and the store",
-        "make down": "stop and check",
-    }
+    hints = {}
+    if running:
+        first, second, third = _examples(running)
+        if flag.startswith("manual"):
+            hints[f"paxos-lab put fruit apple --at {first}"] = f"send a write to {first}"
+            hints[f"paxos-lab deliver prepare {first} {second}"] = "deliver a message"
+        else:
+            print(f"  etcdctl --endpoints {endpoints[node_key(first) - 1]} put fruit apple")
+            fault = f"disk-fault {third} fail_sync" if flag == "disk-faults" else f"kill {first}"
+            hints[f"paxos-lab {fault}"] = "inject a fault; --help-all lists more"
+            hints["paxos-lab get fruit"] = "read with the lab's own client"
+    _print_hints(hints | {"make state": "show the leader, the slots and the store"})
+
+
+def _running(seen: Mapping[str, Any]) -> list[str]:
+    return [node for node, condition in seen["conditions"].items() if condition == "running"]
+
+
+def _examples(running: Sequence[str]) -> list[str]:
+    """Return the first three running nodes. If there are fewer, repeat the last."""
+    return [*running, running[-1], running[-1]][:3]
+
+
+def _print_hints(hints: Mapping[str, str]) -> None:
+    hints = {**hints, "make down": "stop and check"}
     width = max(len(command(hint)) for hint in hints)
     for hint, meaning in hints.items():
         print(f"  {command(hint):<{width}}  {meaning}")
@@ -75,19 +86,21 @@ def up_local(places: Places, count: int, port_base: int | None, protocol: str) -
             places,
             live_client.DaemonPlan("local", count, port_base or PORT_BASE, protocol=protocol),
         )
-    base, orders = daemon.port_base or PORT_BASE, daemon.look()["standing"]
+    base, seen = daemon.port_base or PORT_BASE, daemon.look()
+    orders, running = seen["standing"], _running(seen)
     live_session.tell(
         f"The cluster is up{' already' if was_up else ''}. {daemon.state()['why']}",
         *([f"Active faults: {'; '.join(orders)}."] if orders else []),
+        *([seen["warning"]] if "warning" in seen else []),
     )
     if protocol == MULTI.name:
-        _print_endpoints(range(base + 1, base + count + 1))
+        _print_endpoints(range(base + 1, base + count + 1), running)
         return
     live_session.tell(
         f"Client ports of n1 to n{count}: 127.0.0.1:{base + 1} to {base + count}. Control ports: "
         f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
     )
-    _print_next_commands({"paxos-lab kill n3": "inject a fault; --help-all lists more"})
+    _print_next_commands(running)
 
 
 def up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) -> None:
@@ -102,31 +115,34 @@ def up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) 
             places, live_client.DaemonPlan(world, count, base, unsafe=flag, protocol=protocol)
         )
     live_session.tell(f"{daemon.state()['why']} Their disks are used for this run only.")
+    seen = daemon.look()
+    if "warning" in seen:
+        live_session.tell(seen["warning"])
     if protocol == MULTI.name:
         first = (
             unsafe_layout_of(count, Unsafe.live(flag)).paxos_port(1)
             if base is None
             else (daemon.port_base or base) + 1
         )
-        _print_endpoints(range(first, first + count), flag=flag)
+        _print_endpoints(range(first, first + count), _running(seen), flag=flag)
         return
-    deliver = {"paxos-lab deliver prepare n1 n2 --ballot 1.n1": "deliver a message"}
-    _print_next_commands(
-        deliver if flag == "manual" else {"paxos-lab disk-fault n3 fail_sync": "fail a sync"}
-    )
+    _print_next_commands(_running(seen), flag)
 
 
-def _print_next_commands(verbs: dict[str, str]) -> None:
+def _print_next_commands(running: Sequence[str], flag: str = "") -> None:
     print("\nTry next:")
-    hints = {
-        "paxos-lab propose n1 apple": "propose a value",
-        **verbs,
-        "make web": "open the web UI",
-        "make down": "stop and check",
-    }
-    width = max(len(command(hint)) for hint in hints)
-    for hint, meaning in hints.items():
-        print(f"  {command(hint):<{width}}  {meaning}")
+    hints = {}
+    if running:
+        first, second, third = _examples(running)
+        hints[f"paxos-lab propose {first} apple"] = "propose a value"
+        if flag == "manual":
+            deliver = f"paxos-lab deliver prepare {first} {second} --ballot 1.{first}"
+            hints[deliver] = "deliver a message"
+        elif flag:
+            hints[f"paxos-lab disk-fault {third} fail_sync"] = "fail a sync"
+        else:
+            hints[f"paxos-lab kill {third}"] = "inject a fault; --help-all lists more"
+    _print_hints(hints | {"make web": "open the web UI"})
 
 
 def print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float) -> None:
@@ -143,7 +159,7 @@ def print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float)
     )
     live_session.tell(*roster.sentences())
     if roster.protocol == MULTI.name:
-        _print_endpoints([layout.paxos_port(number) for number in layout.node_ids])
+        _print_endpoints([layout.paxos_port(number) for number in layout.node_ids], roster.present)
         return
     print(
         f"Client ports of n1 to n{count}: 127.0.0.1:{layout.paxos_port(1)} to "

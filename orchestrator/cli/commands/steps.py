@@ -359,6 +359,8 @@ def _run_step(
 
 def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
     code, sentence = answer.get("exit_code", 2), answer["sentence"]
+    if "warning" in answer:
+        tell(answer["warning"], aside=True)
     if as_json:
         output = {**answer, "ok": code == 0, "sentence": typed(sentence), "exit_code": code}
         print(json_io.indented(output))

@@ -23,7 +23,7 @@ from orchestrator.web.live._recording.closer import NO_SPACE
 from orchestrator.web.live._recording.outcomes import Outcome, outcome_of, summary, unwritten
 from orchestrator.web.live._recording.recorder import Recorder
 from orchestrator.web.live._recording.scenario_file import write_scenario
-from orchestrator.web.live._undo import Conditions, faults_left, undo_faults
+from orchestrator.web.live._undo import NOT_UNDONE, Conditions, faults_left, undo_faults
 from orchestrator.web.live.commands import Situation
 
 if TYPE_CHECKING:
@@ -149,7 +149,8 @@ class Ending(Runner):
             if loss.rstrip(".").lower() not in result["sentence"].lower():
                 result["sentence"] += f" {loss}"
         if failure is not None:
-            result["sentence"] += f" Some faults could not be undone: {failure}."
+            which = failure.removeprefix(NOT_UNDONE)
+            result["sentence"] += f" Some faults could not be undone: {which}."
         elif stays:
             result["sentence"] += f" {'; '.join(stays)}."
         # Temporary disks are removed with their cluster, so their faults do not count.

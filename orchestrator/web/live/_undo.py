@@ -11,6 +11,9 @@ from orchestrator.utils.errors import LabError
 from orchestrator.web.live._recording.fault_record import KEEPS_DOWN
 from paxos.lab.faults import Faults
 
+NOT_UNDONE: Final = "not everything could be undone: "
+"""The start of an error from :func:`undo_faults`, as in the errors of ``Ledger``."""
+
 _DONE_TO_DISK: Final = {
     "corrupt": "its disk was damaged",
     "lose": "its disk was emptied",
@@ -35,7 +38,7 @@ def undo_faults(faults: Faults, conditions: Conditions, disks: Mapping[str, str]
         return str(error)
     except Exception as error:  # Whatever failed, the log so far is still saved as a run.
         traceback.print_exc(file=sys.stderr)
-        return f"the faults could not be undone: {error!r}"
+        return f"{NOT_UNDONE}{error!r}"
     return None
 
 
@@ -57,7 +60,7 @@ def _start_those_down(faults: Faults, conditions: Conditions, disks: Mapping[str
         except (LabError, NodeSilent) as error:
             failures.append(f"{node} could not be started ({error})")
     if failures:
-        raise LabError("not everything could be undone: " + "; ".join(failures))
+        raise LabError(NOT_UNDONE + "; ".join(failures))
 
 
 def faults_left(conditions: Conditions, disks: Mapping[str, str]) -> tuple[str, ...]:

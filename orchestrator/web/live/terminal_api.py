@@ -18,6 +18,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.web.live._kv_commands import CLIENT_VERBS
 from orchestrator.web.live._not_sent import was_not_sent
+from orchestrator.web.live._outdated import code_check
 from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import AtWork, LiveController, Offer
 from orchestrator.web.live.feed import Bells
@@ -62,6 +63,7 @@ class SharedWorld:
         self._noting = contextlib.ExitStack()
         self._owner_pid = plan.session_owner if plan else 0
         self._is_cluster_stopped = False
+        self._check_code: Callable[[], str] = lambda: ""
 
     # --- called by the controller ---------------------------------------------
 
@@ -90,6 +92,7 @@ class SharedWorld:
                 plan.unsafe if plan else "",
                 protocol=state.get("protocol", SINGLE.name),
             )
+            self._check_code = code_check(run_owner)
             self._note = self._noting.enter_context(noted(self.places, run_owner))
         except BaseException:
             self._run.end()
@@ -127,7 +130,8 @@ class SharedWorld:
             self.controller.stop()
         self._run._is_cluster_stopped = self._is_cluster_stopped
         with self._noting:
-            return self._run.end()
+            ended = self._run.end()
+        return ended | (self._warning() if ended["exit_code"] == 1 else {})
 
     # --- called on server threads ---------------------------------------------
 
@@ -149,7 +153,7 @@ class SharedWorld:
                 raise Refusal(503, str(error)) from error
 
         self.controller.poll_soon()
-        return self.controller.do(look).result()
+        return self.controller.do(look).result() | self._warning()
 
     def _let_go(self, _data: Mapping[str, Any]) -> Answer:
         """Handle the shutdown of the web UI's server that started this run."""
@@ -158,7 +162,10 @@ class SharedWorld:
         return {"sentence": "The CLI has used the live run, so it stays active until `make down`."}
 
     def _order_in_part(self, data: Mapping[str, Any]) -> Answer:
-        return {**self._order(data), "run": self.live.run}
+        return {**self._order(data), "run": self.live.run, **self._warning()}
+
+    def _warning(self) -> Answer:
+        return {"warning": text} if (text := self._check_code()) else {}
 
     def _order(self, data: Mapping[str, Any]) -> Answer:
         if data.keys() & {*verbs.WAITS, "applied"}:

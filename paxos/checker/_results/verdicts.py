@@ -337,6 +337,12 @@ class Verdict:
             _wrapped(f"  {departure['line']:<10} {departure['sentence']}", width, " " * 13)
             for departure in found["departures"][:_SHOWN]
         ]
+        if self.departed:
+            hint = (
+                "The replay uses the current code. If you have edited it since the nodes started, "
+                "they ran older code: stop the cluster, start it again, and repeat the run."
+            )
+            rows.append(_wrapped(hint, width, "  "))
         return "\n".join(rows)
 
     def _chosen_text(self, width: int) -> str:

@@ -120,7 +120,11 @@ def test_next_steps_after_up_match_their_transcript(shell, monkeypatch, protocol
 
     monkeypatch.setattr("orchestrator.backends.docker.provision.start_majority", roster)
     monkeypatch.setattr("orchestrator.admin.live_client.ensure_daemon", lambda *_: daemon(protocol))
-    monkeypatch.setattr(LiveClient, "look", lambda _: {"standing": []})
+    monkeypatch.setattr(
+        LiveClient,
+        "look",
+        lambda _: {"standing": [], "conditions": dict.fromkeys(("n1", "n2", "n3"), "running")},
+    )
     monkeypatch.setattr(LiveClient, "state", lambda _: {"why": "[The daemon describes its run.]"})
     local = "--nodes 3 --world local"
     for options in ("--nodes 5", "--nodes 3", local, f"{local} --manual", f"{local} --disk-faults"):

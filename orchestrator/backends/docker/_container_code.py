@@ -1,0 +1,61 @@
+"""The code in a cluster's containers, according to the list of checksums in their image."""
+
+import contextlib
+import io
+import tarfile
+from typing import Final
+
+import docker
+from docker.errors import NotFound
+
+from orchestrator.backends._node_code import Checksums, is_module, outdated_warning
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._containers import as_named, protocol_of
+from orchestrator.backends.docker._sources import CHECKSUMS_FILE
+from orchestrator.utils._cluster_hints import ClusterHints
+from orchestrator.utils._container import IN_CONTAINER, START_MULTI_NODES, START_NODES
+from orchestrator.utils.errors import LabError
+from paxos._protocols import SINGLE
+
+_ENGINE_LIMIT_S: Final = 5.0
+_KEPT_IMAGE_COUNT: Final = 16
+_by_image: dict[str, Checksums] = {}
+
+
+def containers_warning(node_count: int) -> str:
+    """Return a warning if the containers of `make up` have outdated code, and otherwise ""."""
+    # The caller's own work reports an engine that does not answer.
+    with contextlib.suppress(LabError), engine.connect(_ENGINE_LIMIT_S) as api:
+        layout = engine.layout_of(node_count)
+        there = engine.containers_of(api, layout)
+        names = there.keys() & map(as_named(layout, there).container_name, layout.node_ids)
+        code = [_code_of(api, name, there[name]["ImageID"]) for name in names]
+        protocol = protocol_of(layout, there) or SINGLE.name
+        up = ClusterHints("docker", node_count, protocol).up
+        if IN_CONTAINER:
+            up = f"{START_NODES if protocol == SINGLE.name else START_MULTI_NODES} --build"
+        return outdated_warning(code, f"run `{up}`")
+    return ""
+
+
+def _code_of(api: docker.APIClient, container: str, image: str) -> Checksums:
+    if (found := _by_image.get(image)) is None:
+        if len(_by_image) >= _KEPT_IMAGE_COUNT:
+            _by_image.clear()
+        rows = (row.partition("  ./") for row in _read_list(api, container).splitlines())
+        found = _by_image[image] = {name: digest for digest, _, name in rows if is_module(name)}
+    return found
+
+
+def _read_list(api: docker.APIClient, container: str) -> str:
+    """Return the text of a container's list of checksums, or "" if its image has none."""
+    with engine.doing(f"reading {CHECKSUMS_FILE} of {container}"):
+        try:
+            stream, _ = api.get_archive(container, CHECKSUMS_FILE)
+        except NotFound:
+            # This raises if the container is missing, rather than the file.
+            api.inspect_container(container)
+            return ""
+        with tarfile.open(fileobj=io.BytesIO(b"".join(stream))) as archive:
+            file = archive.extractfile(CHECKSUMS_FILE.lstrip("/"))
+            return file.read().decode(errors="replace") if file else ""
