@@ -5,6 +5,9 @@ sent, or raises :class:`WireError`, so the core never sees invalid input. Outgoi
 messages come from the core and are not validated.
 """
 
+# "import x as x" keeps a released name available in this module.
+# ruff: noqa: PLC0414
+
 from bisect import bisect_right
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -14,6 +17,7 @@ from google.protobuf.message import Message as Protobuf
 
 from node.log import LineName
 from node.wire import paxos_pb2 as wire
+from node.wire._limits import NUMBER_LIMIT as NUMBER_LIMIT
 from paxos import protocol
 
 VALUE_LIMIT_BYTES: Final = 64 * 1024
@@ -21,9 +25,6 @@ VALUE_LIMIT_BYTES: Final = 64 * 1024
 
 IDENTITY_KEY: Final = "paxos-identity"
 """The gRPC metadata key under which a node sends its cluster identity to a peer."""
-
-NUMBER_LIMIT: Final = 2**53 - 1
-"""Maximum instance, round or event number. Log readers may parse numbers as doubles."""
 
 SKIP_LIMIT_COUNT: Final = 1000
 """Maximum number of ranges in the ``skip`` field of a ``Status`` request."""

@@ -3,19 +3,10 @@
 import contextlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, Final
-
-import docker
-from docker.errors import APIError
+from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin.live_client import LiveClient, daemon_of
 from orchestrator.backends.base import SAFE, Unsafe
-from orchestrator.backends.docker import engine
-from orchestrator.backends.docker._containers import (
-    as_named,
-    protocol_of,
-)
-from orchestrator.backends.docker.images import NODE_IMAGE
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.selection import engine_answers
@@ -26,6 +17,12 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
 from paxos.events import node_key
+
+if TYPE_CHECKING:
+    import docker
+
+# The Docker backend is slow to import, and local clusters do not need it.
+# ruff: noqa: PLC0415
 
 NO_PROCESS: Final = "no process"
 IN_A_RUN: Final = "in a run"
@@ -119,6 +116,9 @@ def _first(found: Sequence[_Candidate], daemon: LiveClient | None = None) -> Fou
 
 def _in_docker(counts: Sequence[int], protocols: Sequence[str]) -> list[_Candidate]:
     """List the clusters that have containers or volumes, running ones first."""
+    from orchestrator.backends.docker import engine
+    from orchestrator.backends.docker._containers import protocol_of
+
     with engine.connect() as api:
         running: list[_Candidate] = []
         left: list[_Candidate] = []
@@ -143,13 +143,15 @@ class ClusterInspector:
         containers: the engine's description of each node's container, if it has one.
     """
 
-    api: docker.APIClient
+    api: "docker.APIClient"
     layout: Layout
     members: tuple[str, ...]
     containers: dict[str, dict[str, Any]] = field(default_factory=dict)
 
     def condition(self, node: str) -> str:
         """Return a node's :class:`Condition`, or ``NO_CONTAINER``."""
+        from orchestrator.backends.docker import engine
+
         if node not in self.containers:
             return NO_CONTAINER
         return engine.condition_of(self.containers[node]["State"])
@@ -171,6 +173,9 @@ class ClusterInspector:
         For a node without a container, this creates a temporary container. That container is
         never started, but the engine can still copy files from the volume that it mounts.
         """
+        from orchestrator.backends.docker import engine
+        from orchestrator.backends.docker.images import NODE_IMAGE
+
         if node in self.containers:
             yield self.layout.container_name(node_key(node)), "/state"
             return
@@ -196,6 +201,8 @@ class ClusterInspector:
             self._remove_reader(name)
 
     def _remove_reader(self, name: str) -> None:
+        from docker.errors import APIError
+
         with contextlib.suppress(APIError):
             self.api.remove_container(name, force=True)
 
@@ -209,6 +216,9 @@ def inside(
     Raises:
         LabError: the Docker engine does not answer.
     """
+    from orchestrator.backends.docker import engine
+    from orchestrator.backends.docker._containers import as_named, protocol_of
+
     layout = engine.unsafe_layout_of(node_count, unsafe) if unsafe else engine.layout_of(node_count)
     layout = layout if unsafe else replace(layout, protocol=protocol)
     with engine.connect() as api:

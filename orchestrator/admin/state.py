@@ -18,15 +18,17 @@ from orchestrator.admin.discovery import IN_A_RUN, NO_PROCESS, FoundCluster, ins
 from orchestrator.backends._ballots import ballot_text, promise_text
 from orchestrator.backends._multi.client import replica_state
 from orchestrator.backends.base import Cluster, Condition
-from orchestrator.backends.docker.cluster import DockerCluster, copy_steadily, disk_folder
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
-from orchestrator.console.report import new_table, paragraph, show_table
+from orchestrator.console._layout import new_table, paragraph, show_table
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI
 from paxos.events import logged_value, show
+
+# The Docker backend is slow to import, and local clusters do not need it.
+# ruff: noqa: PLC0415
 
 _VALUE_WIDTH: Final = 18
 _COMPARED: Final = ("promised", "accepted", "learned")
@@ -133,6 +135,8 @@ def _of_local(places: Places, found: FoundCluster) -> ClusterState:
 
 
 def _of_docker(places: Places, found: FoundCluster) -> ClusterState:
+    from orchestrator.backends.docker.cluster import DockerCluster, copy_steadily, disk_folder
+
     with inside(found.node_count, found.unsafe, protocol=found.protocol) as cluster:
         folder = disk_folder(places, cluster.layout)
 

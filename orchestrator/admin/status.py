@@ -22,16 +22,10 @@ from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends._multi.reports import latest_reports, memories_of
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends.base import Cluster, Condition, Pair
-from orchestrator.backends.docker._container_code import containers_warning
-from orchestrator.backends.docker._containers import published_endpoints
-from orchestrator.backends.docker._disk_commands import membership_by_disks
-from orchestrator.backends.docker.cluster import DockerCluster
-from orchestrator.backends.docker.networks import DockerCables
-from orchestrator.backends.docker.volumes import survey_volumes
 from orchestrator.backends.membership import NO_CONTAINER, Membership
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
-from orchestrator.console.report import new_table, paragraph, show_table
+from orchestrator.console._layout import new_table, paragraph, show_table
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -40,6 +34,9 @@ from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import node_key
 from paxos.events._multi.slots import slot_name
+
+# The Docker backend is slow to import, and local clusters do not need it.
+# ruff: noqa: PLC0415
 
 _OUT = "unavailable"
 _STATES = {
@@ -64,8 +61,7 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
     if found.daemon is None:
         if found.world != "docker":
             return _of_local(places, found)
-        warning = containers_warning(found.node_count)
-        return _of_docker(places, found) | ({"warning": warning} if warning else {})
+        return _of_docker(places, found) | _code_warning(found)
     seen = _look(found.daemon)
     live = {"run": seen.get("run", found.daemon.run), "standing": seen["standing"]}
     live |= {key: seen[key] for key in ("log_failure", "warning") if key in seen}
@@ -83,6 +79,13 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
     ]
     roster = _local_roster(places, found)
     return {**_of_running(cluster, cluster.disks[1], nodes, roster, []), **live}
+
+
+def _code_warning(found: FoundCluster) -> dict[str, str]:
+    from orchestrator.backends.docker._container_code import containers_warning
+
+    warning = containers_warning(found.node_count)
+    return {"warning": warning} if warning else {}
 
 
 def _look(daemon: LiveClient) -> dict[str, Any]:
@@ -125,6 +128,12 @@ def _of_roster(roster: Membership, nodes: list[dict[str, Any]]) -> dict[str, Any
 
 
 def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
+    from orchestrator.backends.docker._containers import published_endpoints
+    from orchestrator.backends.docker._disk_commands import membership_by_disks
+    from orchestrator.backends.docker.cluster import DockerCluster
+    from orchestrator.backends.docker.networks import DockerCables
+    from orchestrator.backends.docker.volumes import survey_volumes
+
     with inside(found.node_count, found.unsafe, protocol=found.protocol) as cluster:
         nodes = [_outside(cluster, node) for node in cluster.members]
         name = cluster.layout.project

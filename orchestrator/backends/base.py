@@ -10,14 +10,15 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from pathlib import Path
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from orchestrator.backends.membership import Membership
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import Line
-from paxos.lab.world import Exit
-from paxos.scenario import Scenario
-from paxos.scenario.model import DiskFault
+from paxos.lab._outcomes import Exit
+
+if TYPE_CHECKING:
+    from paxos.scenario import Scenario
 
 Pair = tuple[str, str]
 """The two ends of a link, lower node first."""
@@ -54,8 +55,10 @@ class Unsafe:
     quorums: str = field(default="", kw_only=True)
 
     @classmethod
-    def of(cls, scenario: Scenario) -> "Unsafe":
+    def of(cls, scenario: "Scenario") -> "Unsafe":
         """Return the settings that a scenario needs."""
+        from paxos.scenario.model import DiskFault  # noqa: PLC0415 - slow to load
+
         faults = any(isinstance(step.action, DiskFault) for step in scenario.steps)
         protocol = scenario.protocol
         apart = scenario.name if faults or protocol == MULTI.name else ""

@@ -12,16 +12,16 @@ from typing import Any, Final, TypeVar
 import grpc
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 
-from node.codec import NUMBER_LIMIT
 from node.rpc._logged_reason import REASON_KEY
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
+from node.wire._limits import NUMBER_LIMIT
 from orchestrator.backends._connectivity import is_reachable
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends._timeouts import MANUAL_LIMIT_S, WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster
 from paxos.events import node_key
+from paxos.lab._outcomes import ClientAnswer
 from paxos.lab._timeouts import TimedOut
-from paxos.lab.world import ClientAnswer
 from paxos.protocol import Ballot
 
 _Given = TypeVar("_Given")

@@ -3,14 +3,16 @@
 import socket
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.utils.errors import LabError
 from paxos._protocols import MULTI
-from paxos.scenario import Scenario
+
+if TYPE_CHECKING:
+    from paxos.scenario import Scenario
 
 _ANSWER_LIMIT_S: Final = 2.0
 
@@ -28,7 +30,7 @@ class Choice:
     left_out: str = ""
 
 
-def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -> Choice:
+def choose_world(world: str | None, scenario: "Scenario", counts: Sequence[int]) -> Choice:
     """Choose the requested world, or else Docker if a suitable cluster is up, or else local."""
     if Unsafe.of(scenario).protocol == MULTI.name and world is None:
         return Choice("local", counts, "World: local processes, on new disks.")
@@ -54,7 +56,7 @@ def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -
     return Choice("docker", up, why, "" if counts else _left_out(scenario, up))
 
 
-def _docker(scenario: Scenario) -> Choice:
+def _docker(scenario: "Scenario") -> Choice:
     """Choose those of a scenario's cluster sizes for which containers exist.
 
     Usually only some do, because `make up` creates a cluster of one size at a time.
@@ -66,7 +68,7 @@ def _docker(scenario: Scenario) -> Choice:
     return Choice("docker", fitting, "World: docker, as requested.", _left_out(scenario, fitting))
 
 
-def _left_out(scenario: Scenario, there: Sequence[int]) -> str:
+def _left_out(scenario: "Scenario", there: Sequence[int]) -> str:
     missing = ", ".join(str(count) for count in scenario.node_counts if count not in there)
     if not there or not missing:
         return ""

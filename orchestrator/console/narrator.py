@@ -8,20 +8,23 @@ The time beside a sentence is when the event reached the orchestrator, because t
 clocks may be ahead or behind, and may jump.
 """
 
+# "import x as x" keeps a released name available in this module.
+# ruff: noqa: PLC0414
+
 import contextlib
 import threading
 import time
 from collections.abc import Collection, Iterator
-from typing import IO, Final, NoReturn
+from typing import Final, NoReturn
 
-from rich.console import Console, ConsoleOptions, RenderableType
-from rich.segment import Segment
+from rich.console import Console
 from rich.text import Text
 
+from orchestrator.console._console import make_console as make_console
 from orchestrator.console._event_stream import CauseWait, sentences
 from orchestrator.console._fault_phases import ENDING, STARTING, TRANSITIONS, FaultPhases
-from orchestrator.utils._terminal import CleanStream, replaced
-from orchestrator.utils.wrapping import MOST_WIDTH, NO_READER, WIDTH, wrapped
+from orchestrator.utils.wrapping import WIDTH as WIDTH
+from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
 from paxos.events import Line, bundled, level_of, line_id
 
@@ -66,43 +69,6 @@ _CLAIMED_EXITS: Final = frozenset({0, 137})
 _PRINTED_ELSEWHERE: Final = frozenset(
     {"run_started", "run_finished", "log_closed", "expectation_checked"}
 )
-
-
-class _Console(Console):
-    """A console that replaces control characters in the text, and handles a closed pipe."""
-
-    @property
-    def file(self) -> IO[str]:
-        # Bypass the control-character filter on standard output, which would escape colour codes.
-        stream = super().file
-        return stream.unfiltered if isinstance(stream, CleanStream) else stream
-
-    @file.setter
-    def file(self, new_file: IO[str]) -> None:
-        self._file = new_file
-
-    def render(
-        self, renderable: RenderableType, options: ConsoleOptions | None = None
-    ) -> Iterator[Segment]:
-        if isinstance(renderable, Text):
-            # Replace control characters before wrapping, because their replacements are wider.
-            renderable = renderable.copy()
-            renderable.plain = replaced(renderable.plain)
-        for part in super().render(renderable, options):
-            yield part if part.control else Segment(replaced(part.text), part.style)
-
-    def on_broken_pipe(self) -> None:
-        # Rich would exit with code 1, which Paxos Lab uses to report a violation.
-        with contextlib.suppress(SystemExit):
-            super().on_broken_pipe()
-        raise SystemExit(NO_READER)
-
-
-def make_console(*, stderr: bool = False, quiet: bool = False) -> Console:
-    """Return a console as wide as the terminal, up to a limit, with colour only where wanted."""
-    console = _Console(stderr=stderr, highlight=False, soft_wrap=False, quiet=quiet)
-    console.width = min(MOST_WIDTH, console.width) if console.is_terminal else WIDTH
-    return console
 
 
 class Narrator:

@@ -1,15 +1,20 @@
 """The headings, tables and verdicts of runs, formatted for the width of the console."""
 
+# "import x as x" keeps a released name available in this module.
+# ruff: noqa: PLC0414
+
 import shlex
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from rich import box
 from rich.console import Console
-from rich.measure import Measurement
 from rich.table import Column, Table
 from rich.text import Text
 
+from orchestrator.console._layout import new_table as new_table
+from orchestrator.console._layout import paragraph as paragraph
+from orchestrator.console._layout import show_table as show_table
+from orchestrator.console._layout import whole as whole
 from orchestrator.console.summary import Digest
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.metrics import Figures
@@ -29,8 +34,6 @@ from paxos.scenario import Scenario
 
 _STYLES: Final = {OK: "green", VIOLATED: "bold red", UNKNOWN: "yellow"}
 
-_BOUNDLESS: Final = 10_000
-
 _FIGURE_HEADINGS: Final = {
     "ok": "ok",
     "failed": "failed",
@@ -41,58 +44,6 @@ _FIGURE_HEADINGS: Final = {
     "messages_per_decision": "messages",
     "syncs_per_decision": "syncs",
 }
-
-
-def paragraph(console: Console, text: str, style: str = "", indent: str = "") -> None:
-    """Print wrapped text, without breaking a command or a path."""
-    for row in wrapped(typed(text), console.width, first=indent):
-        whole(console, row, style)
-
-
-def whole(console: Console, row: str, style: str = "") -> None:
-    """Print one row without wrapping. Use this for text that users copy, or that already fits."""
-    console.print(Text(row, style), soft_wrap=True)
-
-
-def new_table(*columns: str | Column) -> Table:
-    """Return an empty table in the style that :func:`show_table` measures."""
-    return Table(*columns, box=box.SIMPLE_HEAD, pad_edge=False)
-
-
-def show_table(console: Console, table: Table) -> None:
-    """Print a table, or one sentence for each row if the console is too narrow."""
-    room = console.width - _between(len(table.columns))
-    ranges = [_range(console, column) for column in table.columns]
-    if sum(one.minimum for one in ranges) > room:
-        _show_rows(console, table)
-        return
-    # By default rich shrinks the widest column, even if that splits a word.
-    room -= sum(one.minimum for one in ranges)
-    for column, one in zip(table.columns, ranges, strict=True):
-        more = min(room, one.maximum - one.minimum)
-        column.width = one.minimum + more
-        room -= more
-    console.print(table)
-
-
-def _between(count: int) -> int:
-    """Return the width of the padding and borders of a table with this many columns."""
-    return 3 * count - 1
-
-
-def _range(console: Console, column: Column) -> Measurement:
-    boundless = console.options.update(max_width=_BOUNDLESS)
-    found = [Measurement.get(console, boundless, one) for one in (column.header, *column.cells)]
-    most = max(one.maximum for one in found)
-    return Measurement(most if column.no_wrap else max(one.minimum for one in found), most)
-
-
-def _show_rows(console: Console, table: Table) -> None:
-    console.print()
-    headings = [" ".join(str(column.header).split()) for column in table.columns]
-    for cells in zip(*(column.cells for column in table.columns), strict=True):
-        labelled = [f"{heading} {cell}" for heading, cell in zip(headings, cells, strict=True)]
-        paragraph(console, f"{labelled[0].strip()}: {', '.join(labelled[1:])}")
 
 
 def show_opening(

@@ -6,14 +6,18 @@ first step. A world performs and confirms an action or raises one of its errors.
 logs and undoes faults. Nodes are identified by their log names (``n1``).
 """
 
+# "import x as x" keeps a released name available in this module.
+# ruff: noqa: PLC0414
+
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
-from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 
 from paxos.events import Line
 from paxos.lab._multi.backend import MultiBackend
+from paxos.lab._outcomes import ClientAnswer as ClientAnswer
+from paxos.lab._outcomes import Exit as Exit
 from paxos.lab.errors import NotPossible
 from paxos.scenario import Lines
 from paxos.scenario import model as do
@@ -34,38 +38,6 @@ REFUSED: Final = 3
 
 Way = tuple[str, str]
 """A (sender, receiver) pair. For an undirected link, the lower node comes first."""
-
-
-@dataclass(frozen=True, slots=True)
-class Exit:
-    """The exit of a process. Code 137 means SIGKILL, as in shells and Docker."""
-
-    code: int
-    reason: str
-    lost_power: bool = False
-
-
-@dataclass(frozen=True, slots=True)
-class ClientAnswer:
-    """The result of a client request.
-
-    Attributes:
-        outcome: ``ok``, ``failed`` (the value will never be chosen) or ``unknown``.
-        value: the chosen value, if known.
-        yours: whether that value is the one that this client proposed.
-        reason: an explanation, if the outcome is not ``ok``.
-        details: the facts behind ``reason``, for programs. They are not logged. With real nodes,
-            ``error_code`` names the gRPC status of a call that failed, and ``too_few_promises``
-            has the fields of that message in the node's reply.
-    """
-
-    outcome: str
-    value: str | None = None
-    yours: bool = False
-    reason: str = ""
-    details: Mapping[str, Any] = field(
-        default_factory=dict, kw_only=True, compare=False, repr=False
-    )
 
 
 class Links(Protocol):

@@ -12,7 +12,7 @@ from orchestrator.admin.state import ClusterState, show_state
 from orchestrator.backends._ballots import promise_text
 from orchestrator.backends._multi import reports
 from orchestrator.backends._multi.reports import Data
-from orchestrator.console.report import new_table, paragraph, show_table
+from orchestrator.console._layout import new_table, paragraph, show_table
 from orchestrator.utils.command_hints import typed
 from paxos._multi.commands import Command, decode_batch
 from paxos._multi.data import InvalidCommand, unpacked

@@ -18,7 +18,6 @@ import docker
 from docker.errors import NotFound
 from docker.types import LogConfig
 
-from node.runtime.shutdown import EXIT_CONFIGURATION
 from node.state.files import LOCK
 from node.state.inspection import Finding, Health, Survey, survey
 from orchestrator.backends._uninspected import Uninspected
@@ -131,6 +130,8 @@ def answer_of(api: docker.APIClient, container: str) -> Any:
     last = output.decode("utf-8", errors="replace").strip().rpartition("\n")[2]
     if code == 0:
         return json.loads(last)
+    from node.runtime.shutdown import EXIT_CONFIGURATION  # noqa: PLC0415 - loads structlog
+
     refusal = last.removeprefix("error: ").rstrip(".") or f"{container} exited with code {code}"
     raise (NoSuchCommand if code == EXIT_CONFIGURATION else LabError)(refusal)
 

@@ -49,7 +49,7 @@ from orchestrator.utils.paths import Places
 from paxos._limits import shortened
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import node_key
-from paxos.lab.world import Exit
+from paxos.lab._outcomes import Exit
 
 NODE_USER: Final = 10_001
 """The user ID that owns a node's files in its container."""

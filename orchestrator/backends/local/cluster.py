@@ -27,7 +27,7 @@ from orchestrator.utils.locks import own_folder
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import node_key
-from paxos.lab.world import Exit
+from paxos.lab._outcomes import Exit
 from paxos.storage import StorageError
 
 # Below the kernel's range of ephemeral ports, so that a node that was down for a while

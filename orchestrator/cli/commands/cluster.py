@@ -9,8 +9,6 @@ import click
 
 from orchestrator.admin import live_client, live_session
 from orchestrator.backends import topology as names
-from orchestrator.backends.docker._compose_parts import MULTI_FILE, multi_override
-from orchestrator.backends.docker.compose_file import document_of, path_of
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.cli._slot_option import SLOT
@@ -48,7 +46,7 @@ class _Progress:
     """A progress display that prints each step as it starts, with a spinner on a terminal."""
 
     def __init__(self, first: str = "") -> None:
-        from orchestrator.console.narrator import make_console
+        from orchestrator.console._console import make_console
 
         self.console = make_console()
         self._began = time.monotonic()
@@ -332,7 +330,7 @@ def status(
     """Show nodes, ports, links and active faults."""
     from orchestrator.admin.discovery import find
     from orchestrator.admin.status import read_status, show_status
-    from orchestrator.console.narrator import make_console
+    from orchestrator.console._console import make_console
 
     places = Places.from_environment()
     found = find(places, world, _count(nodes), protocol=protocol)
@@ -374,7 +372,7 @@ def state(
     from orchestrator.admin._multi import state_report
     from orchestrator.admin.discovery import find
     from orchestrator.admin.state import read_cluster, show_state
-    from orchestrator.console.narrator import make_console
+    from orchestrator.console._console import make_console
 
     places = Places.from_environment()
     found = find(places, world, _count(nodes), protocol=protocol)
@@ -425,7 +423,7 @@ def logs(
     """Follow the merged log of all nodes, as readable sentences."""
     from orchestrator.admin.discovery import find
     from orchestrator.admin.logs import Printer, follow
-    from orchestrator.console.narrator import make_console
+    from orchestrator.console._console import make_console
 
     places = Places.from_environment()
     found = find(places, world, _count(nodes), protocol=protocol)
@@ -452,6 +450,9 @@ def compose(nodes: str | None) -> None:
     Writes docker-compose.yml and docker-compose.multi.yml for five nodes, and a file in
     state/compose/ for any other size.
     """
+    from orchestrator.backends.docker._compose_parts import MULTI_FILE, multi_override
+    from orchestrator.backends.docker.compose_file import document_of, path_of
+
     layout = Layout(int(nodes or DEFAULT_NODE_COUNT), names.ComposeSettings.from_environment())
     path = path_of(PROJECT, layout)
     text = document_of(layout, "." if path.parent == PROJECT else "../..")

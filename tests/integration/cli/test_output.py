@@ -224,3 +224,30 @@ def test_an_error_fits_its_terminal_while_the_output_is_redirected(monkeypatch):
             command, stdout=subprocess.DEVNULL, stderr=errors, env=os.environ, check=False
         )
         assert 20 < len(screen.readline().rstrip()) <= 40
+
+
+@pytest.mark.slow
+def test_status_and_state_import_only_what_they_need(tmp_path: Path) -> None:
+    """The modules for containers add the Docker client, and no other slow package."""
+    disk = tmp_path / "state/local/3/n1"
+    disk.mkdir(parents=True)
+    (disk / "segment-1").touch()
+    program = (
+        "import sys\n"
+        "from orchestrator.__main__ import main\n"
+        "heavy = {'docker', 'structlog', 'ruamel.yaml', 'paxos.checker', 'paxos.scenario'}\n"
+        "main(['status', '--world', 'local'])\n"
+        "main(['state', '--world', 'local'])\n"
+        "print(sorted(heavy & set(sys.modules)))\n"
+        "from orchestrator.backends.docker import _container_code, cluster, volumes\n"
+        "print(sorted(heavy & set(sys.modules)))\n"
+    )
+    done = subprocess.run(
+        [sys.executable, "-c", program],
+        cwd=PROJECT,
+        env={**os.environ, HOME_VARIABLE: str(tmp_path)},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert done.stdout.splitlines()[-2:] == ["[]", "['docker']"], done.stderr
