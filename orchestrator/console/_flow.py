@@ -27,7 +27,7 @@ from paxos.events._quorums import phase_sizes
 from paxos.events.fold import empty, fold, quorum
 from paxos.events.lines import NO_BALLOT
 from paxos.events.narration import show
-from paxos.lab.world import REFUSED
+from paxos.lab.world import KILLED
 
 _REQUESTS: Final = frozenset({"prepare", "accept", "learn"})
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
@@ -173,7 +173,7 @@ class Flow:
                 return self._start_section(Row(Kind.STEP, narrate(event)))
             case "fault_applied" | "fault_undone" | "failpoint_hit":
                 return self._fault(event)
-            case "node_exited" if event["exit_code"] == REFUSED:
+            case "node_exited" if event["exit_code"] not in {0, KILLED}:
                 return self._start_section(Row(Kind.FAULT, narrate(event)))
             case "state_recovered" | "node_ready":
                 return self._restart(event)

@@ -42,7 +42,7 @@ from orchestrator.console._rows import (
 from paxos.events import Line, line_id, narrate
 from paxos.events._faults import LINK_FAULTS
 from paxos.events._multi.slots import slot_name
-from paxos.lab.world import REFUSED
+from paxos.lab.world import KILLED
 
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
 _PHASE_2: Final = frozenset({"accept", "accepted", "commit"})
@@ -366,7 +366,7 @@ class MultiFlow:
                 return self._fault(event)
             case "leader_elected":
                 return self._remark_on_reply(event, f"{event['node']} leads")
-            case "node_exited" if event["exit_code"] == REFUSED:
+            case "node_exited" if event["exit_code"] not in {0, KILLED}:
                 return self._note(narrate(event), Kind.FAULT)
             case "leader_resigned" | "leases_timed_out":
                 return self._note(narrate(event))

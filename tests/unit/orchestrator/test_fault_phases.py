@@ -173,3 +173,8 @@ def test_event_waits_for_its_cause_but_not_forever():
     assert causes.ready_count([second, waiting, orphan], 1) == 2
     assert causes.ready_count([orphan], 2) == 0
     assert causes.ready_count([orphan], 1 + MAX_WAIT_S) == 1
+
+
+def test_exit_that_no_fault_explains_has_a_row():
+    exited = event("orchestrator", "node_exited", 5, of="n2", exit_code=131, reason="SIGQUIT")
+    assert flow_rows([propose(), exited])[-1].events == {line_id(exited)}
