@@ -111,8 +111,8 @@ compose: setup ## Regenerate the Docker Compose file (NODES=5)
 ##@ Inspect and measure
 
 .PHONY: state
-state: setup ## Show each acceptor's state, on disk and in memory
-	@$(LAB) state $(world) $(nodes)$(cluster_protocol)
+state: setup ## Show each acceptor's state, or one disk (RECORDS=n4)
+	@$(LAB) state $(world) $(nodes)$(cluster_protocol)$(if $(RECORDS), --records '$(RECORDS)')
 
 .PHONY: logs
 logs: setup ## Follow the merged log of all nodes

@@ -117,6 +117,10 @@ def disks(state: dict[str, Any]) -> dict[str, Any]:
 def test_state_shows_disk_and_memory_of_running_and_stopped_nodes(up: Lab) -> None:
     play(up, "sizes")
     whole = up.json("state")
+    running = up.json("state", "--records", "n2", "--last", "0")
+    assert running["place"] == f"volume {up.layout.volume_name(2)}"
+    assert running["can_start"]
+    assert any("accepted" in record["text"] for record in running["records"])
     for entry in whole["instances"][-1]["nodes"].values():
         assert entry["memory"] is not None
         assert {key: entry["disk"][key] for key in entry["memory"]} == entry["memory"]
@@ -134,6 +138,8 @@ def test_state_shows_disk_and_memory_of_running_and_stopped_nodes(up: Lab) -> No
     up.done("down", *SIZE)
     left = up.json("state")
     assert disks(left) == disks(whole)
+    stopped = up.json("state", "--records", "n2", "--last", "0")
+    assert stopped["records"][: running["record_count"]] == running["records"]
     assert [node["condition"] for node in left["nodes"]] == ["no container"] * 3
     # The container through which the volumes were read is gone.
     assert containers_of(up.api, up.layout) == {}

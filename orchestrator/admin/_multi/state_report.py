@@ -111,7 +111,7 @@ def _show_slots(console: Console, data: Data) -> None:
             holders.setdefault((one["ballot"], one["value"]), []).append(node)
         for (ballot, value), nodes in holders.items():
             by = " ".join(nodes) + (" (chosen)" if value == slot["chosen"] else "")
-            table.add_row(slot_name(slot["slot"]), ballot, by, Text(_batch(value)))
+            table.add_row(slot_name(slot["slot"]), ballot, by, Text(batch_summary(value)))
     show_table(console, table)
 
 
@@ -139,7 +139,7 @@ def _show_store(console: Console, store: Data) -> None:
         show_table(console, table)
 
 
-def _batch(value: str) -> str:
+def batch_summary(value: str) -> str:
     """Describe a slot's value by its first command."""
     try:
         commands = decode_batch(value)

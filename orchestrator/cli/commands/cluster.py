@@ -3,7 +3,7 @@
 import sys
 import time
 from collections.abc import Sequence
-from typing import Final, Self
+from typing import TYPE_CHECKING, Final, Self
 
 import click
 
@@ -24,11 +24,15 @@ from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import PROJECT, Places
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE
 
+if TYPE_CHECKING:
+    from orchestrator.admin.discovery import FoundCluster
+
 # Each command does its own slow imports, to keep --help fast.
 # ruff: noqa: PLC0415
 
 _WORLDS: Final = click.Choice(["docker", "local"])
 _PROTOCOLS: Final = click.Choice(PROTOCOL_NAMES)
+_RECORD_COUNT: Final = 40
 _WHOSE_DISKS: Final = click.option(
     "--protocol",
     type=_PROTOCOLS,
@@ -354,7 +358,12 @@ def status(
     metavar="N",
     help="Show only this instance or slot, such as 17 or e2:17.",
 )
-@last_option(3, "Show this many of the latest instances or slots; 0 shows all.")
+@click.option(
+    "--records",
+    metavar="NODE",
+    help=f"List the records on this node's disk: the last {_RECORD_COUNT}, unless --last is given.",
+)
+@last_option(3, "Show this many of the latest instances, slots or records; 0 shows all.")
 @JSON
 def state(
     world: str | None,
@@ -364,6 +373,7 @@ def state(
     *,
     as_json: bool,
     protocol: str | None = None,
+    records: str | None = None,
 ) -> None:
     """Show each acceptor's state, on disk and in memory.
 
@@ -376,6 +386,11 @@ def state(
 
     places = Places.from_environment()
     found = find(places, world, _count(nodes), protocol=protocol)
+    if records is not None:
+        if instance is not None:
+            raise click.UsageError("--records lists all instances and slots; omit --instance")
+        _print_records(places, found, records, last, as_json=as_json)
+        return
     read = read_cluster(places, found)
     if found.protocol == MULTI.name:
         data = state_report.describe(read, last, instance)
@@ -398,6 +413,22 @@ def state(
         print(f"{len(known)} instances are known; --last 0 shows all, --instance N shows one.")
     elif not known:
         print("No instance has started yet: every disk is still empty.")
+
+
+def _print_records(
+    places: Places, found: "FoundCluster", node: str, last: int, *, as_json: bool
+) -> None:
+    from orchestrator.admin._records.disks import disks_of
+    from orchestrator.admin._records.listing import list_records
+    from orchestrator.admin._records.report import show_records
+    from orchestrator.console.narrator import make_console
+
+    source = click.get_current_context().get_parameter_source("last")
+    count = _RECORD_COUNT if source is click.core.ParameterSource.DEFAULT else last
+    listing = list_records(disks_of(places, found), node, count)
+    print(indented(listing) if as_json else typed(found.why))
+    if not as_json:
+        show_records(make_console(), listing)
 
 
 @click.command()

@@ -30,6 +30,9 @@ def test_edit_is_reported_by_old_nodes_and_lets_new_nodes_choose_two_values(tmp_
         assert "n5 has learned pear, not apple" in printed
         assert "Notice:" not in printed
         assert latest_verdict(tmp_path)["rules"]["agreement"]["verdict"] == "violated"
+        disks = [terminal.done(f"state --world local --nodes 5 --records n{n}") for n in "12345"]
+        for value in ("apple", "pear"):
+            assert sum(bool(re.search(rf": accepted \S+ '{value}'", disk)) for disk in disks) >= 3
         shutil.copy(ROOT / "paxos/protocol/acceptor.py", file)
         assert "they ran older code" in terminal.done("check", 1)
 

@@ -1,0 +1,1 @@
+"""The records on one node's disk, for ``state --records`` and the web UI."""

@@ -1,0 +1,95 @@
+"""Read-only access to the files on a cluster's disks: local directories or Docker volumes."""
+
+import contextlib
+import tempfile
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+from node.state.files import LOCK
+from orchestrator.admin.discovery import FoundCluster, inside
+from orchestrator.backends.base import Cluster, Unsafe
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from paxos.events import node_key
+
+
+@dataclass(frozen=True, slots=True)
+class DiskCopy:
+    """The files of one disk, the place they came from, and the cluster they should belong to."""
+
+    place: str
+    cluster: str
+    files: dict[str, bytes]
+
+
+@dataclass(frozen=True, slots=True)
+class Disks:
+    """The disks of a cluster. ``copy`` takes a member's name, and may raise ``LabError``."""
+
+    members: tuple[str, ...]
+    protocol: str
+    copy: Callable[[str], DiskCopy]
+
+
+def disks_of(places: Places, found: FoundCluster) -> Disks:
+    """Return the disks of a cluster that was found."""
+    if found.world == "docker":
+        return volumes(found.node_count, found.unsafe, found.protocol)
+    return directories(found.local(places))
+
+
+def disks_in_use(cluster: Cluster, unsafe: Unsafe) -> Disks:
+    """Return the disks of an open cluster that was created with these settings."""
+    if isinstance(cluster, LocalCluster):
+        return directories(cluster)
+    return volumes(len(cluster.members), unsafe, cluster.roster.protocol)
+
+
+def directories(cluster: LocalCluster) -> Disks:
+    """Return the disks of local processes."""
+    folder, name, _ = cluster.disks
+
+    def copy(node: str) -> DiskCopy:
+        return DiskCopy(f"directory {Places.shown(folder / node)}", name, files_in(folder / node))
+
+    return Disks(cluster.members, cluster.roster.protocol, copy)
+
+
+def volumes(node_count: int, unsafe: Unsafe, protocol: str) -> Disks:
+    """Return the disks of containers, which need not exist any more."""
+
+    def copy(node: str) -> DiskCopy:
+        # Local clusters do not need the Docker client, which is slow to import.
+        from orchestrator.backends.docker._disk_commands import copy_state  # noqa: PLC0415
+
+        with (
+            inside(node_count, unsafe, protocol=protocol) as cluster,
+            cluster.reader(node) as source,
+            tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder,
+        ):
+            if source is not None:
+                copy_state(cluster.api, *source, Path(folder, node))
+            place = f"volume {cluster.layout.volume_name(node_key(node))}"
+            return DiskCopy(place, cluster.layout.project, files_in(Path(folder, node)))
+
+    return Disks(tuple(f"n{number + 1}" for number in range(node_count)), protocol, copy)
+
+
+def files_in(folder: Path) -> dict[str, bytes]:
+    """Read a state directory's files. A missing directory has none."""
+    files = {}
+    try:
+        for path in sorted(folder.iterdir()) if folder.exists() else ():
+            # A running node may rename or remove a segment at any moment.
+            with contextlib.suppress(FileNotFoundError):
+                if path.name != LOCK:
+                    is_log = path.name.startswith("segment") and path.is_file()
+                    files[path.name] = path.read_bytes() if is_log else b""
+    except OSError as error:
+        raise LabError(
+            f"cannot read {Places.shown(folder)}: {error.strerror}; "
+            "check that it is a directory that you may read"
+        ) from error
+    return files
