@@ -22,6 +22,7 @@ from orchestrator.web import files, security
 from orchestrator.web._sandbox import ServerSandbox
 from orchestrator.web.derived import NAMES, CannotMake, Derived
 from orchestrator.web.generated import Made, on_thread
+from orchestrator.web.live._disk_route import read_live_disk
 from orchestrator.web.live.controller import STREAM_LIMIT_COUNT, LiveController, NoWorld
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.sse import EventStream
@@ -198,6 +199,7 @@ def _live_routes(
     return [
         Route("/live.json", live),
         Route("/live/events", events),
+        post("/live/disk", partial(_run_on_own_thread, partial(read_live_disk, controller))),
         *(post(f"/live/{verb}", partial(ask, verb)) for verb in ("begin", "commands", "end")),
         *(
             post(f"/terminal/{name}", partial(_run_on_own_thread, do))

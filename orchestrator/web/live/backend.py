@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from orchestrator.admin.live_client import LiveClient
-from orchestrator.backends.base import Cluster, Unsafe
+from orchestrator.backends.base import SAFE, Cluster, Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.selection import clusters_up, engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
@@ -26,6 +26,7 @@ from orchestrator.web.live.feed import Bells
 from paxos._protocols import MULTI, SINGLE, protocol_info
 
 if TYPE_CHECKING:
+    from orchestrator.admin._records.disks import Disks
     from orchestrator.web.live.run import LiveRun
 
 # Slow imports are deferred until a run starts.
@@ -67,6 +68,8 @@ class LabWorld:
         self._unsafe = Unsafe.live(unsafe or ("disk-faults" if is_made else ""), protocol=protocol)
         self._protocol = protocol
         self._is_strict = is_strict
+        self.disks: Disks | None = None
+        """The disks of the latest run."""
         self._port_base = port_base
         self._choice: Choice | None = None
         self._up_command = f"`{ClusterHints('docker', node_count, protocol).up}`"
@@ -140,6 +143,7 @@ class LabWorld:
 
     def begin(self, bells: Bells) -> "LiveRun":
         """Start a live run."""
+        from orchestrator.admin._records.disks import disks_in_use
         from orchestrator.backends.rpc import Clients
         from orchestrator.web.live.run import LiveRun
 
@@ -152,6 +156,7 @@ class LabWorld:
             protocol = self._choice.protocol
             unsafe = replace(unsafe, protocol=protocol, variant=self._choice.variant)
         cluster = self._cluster(up, unsafe, protocol)
+        self.disks = disks_in_use(cluster, SAFE if up else unsafe)
         variant = unsafe.variant if up is None else ""
         kind = {"hurts_disks": up is None and bool(unsafe), "manual": unsafe.manual}
         return LiveRun(self._places, cluster, Clients(cluster), bells, variant=variant, **kind)

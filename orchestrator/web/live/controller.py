@@ -15,7 +15,7 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Any, Final, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
 
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
@@ -23,6 +23,9 @@ from orchestrator.web.live._choice import Choice, Chooser, read_choice
 from orchestrator.web.live.feed import Bell, Bells, Feed
 from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import SINGLE, protocol_info
+
+if TYPE_CHECKING:
+    from orchestrator.admin._records.disks import Disks
 
 STREAM_LIMIT_COUNT: Final = 12
 """The maximum number of open event streams. A browser opens one per tab."""
@@ -197,6 +200,11 @@ class LiveController:
             "line_count": live.feed.count,
             "epoch": live.feed.epoch,
         }
+
+    @property
+    def disks(self) -> "Disks | None":
+        """The disks of the active run, if there is one and its ``World`` has them."""
+        return getattr(self._world, "disks", None) if self._phase == "running" else None
 
     def ask(self, verb: str, data: Mapping[str, Any]) -> "Future[dict[str, Any]]":
         """Queue ``begin``, ``commands`` or ``end`` for the controller thread.

@@ -78,6 +78,7 @@ class SharedWorld:
     def begin(self, bells: Bells) -> AtWork:
         """Start a live run, and write the file by which the CLI finds it."""
         self._run = self.world.begin(bells)
+        self.disks = self.world.disks
         self._run.notify_changes(self.controller.poll_soon)
         self.live = self._run.live
         try:

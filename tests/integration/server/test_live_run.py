@@ -347,6 +347,10 @@ def test_disk_faults_are_allowed_and_the_next_run_has_new_disks(
     with Listener(site) as listener:
         site.command(propose={"at": "n3", "value": "fig"})
         listener.until("propose_completed")
+    assert site.post("live/disk", {"node": "n3"})[1]["disk"]["can_start"]
+    assert site.post("live/disk", {"node": "n3"}, X_Paxos_Lab_Token=None)[0] == 403
+    for bad in ({}, {"node": "n3/."}, {"node": ["n3"]}, {"node": "n3", "page": -1}):
+        assert site.post("live/disk", bad)[0] == 400
     site.command(power_loss="n3")
     assert (
         "The disk of n3 fails"
@@ -355,7 +359,11 @@ def test_disk_faults_are_allowed_and_the_next_run_has_new_disks(
     status, told = site.post("live/commands", {"start": "n3"})
     assert (status, told["ok"]) == (500, False)
     assert "its checksum is" in told["sentence"]
+    disk = site.post("live/disk", {"node": "n3"})[1]["disk"]
+    assert [record["status"] for record in disk["records"]].count("damaged") == 1
+    assert not disk["can_start"]
     ended(site, home)
+    assert site.post("live/disk", {"node": "n3"})[0] == 409
     assert site.post("live/begin", {})[0] == 200
     assert site.live()["down"] == []
 
