@@ -7,12 +7,14 @@
 import { setVerbs } from "./command/verbs.js";
 import * as change from "./state/app.js";
 import { compareDrawn } from "./compare/index.js";
+import { makeDiskPanel } from "./disk/panel.js";
 import { learnDrawn } from "./learn/drawn.js";
 import { startTour } from "./learn/index.js";
 import { openVariants, openLessons } from "./learn/list.js";
 import { MULTI_LESSONS } from "./lessons/multi_lessons.js";
 import { guided, left } from "./state/learn.js";
 import { drawn } from "./utils/field.js";
+import { post } from "./live/api.js";
 import { makeLive } from "./live/controller.js";
 import { LogError } from "./log/files.js";
 import { getJson } from "./log/source.js";
@@ -85,6 +87,7 @@ const pageActs = {
   obey,
   node: (/** @type {string} */ node) => update((now) => change.nodePicked(now, node)),
   show: show.acts,
+  disk: makeDiskPanel(acts, (request) => post("disk", request)),
   /** @type {import("./app/header.js").HeaderActs} */
   header: {
     menu: () => update((now) => ({ ...now, menu: !now.menu })),

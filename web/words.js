@@ -272,6 +272,8 @@ export const words = {
   accepted: "accepted",
   memory: "memory",
   disk: "disk",
+  diskStates: { healthy: "", lost: "lost", damaged: "damaged", replaced: "replaced", restored: "restored", recovered: "new, no vote" },
+  diskTags: { healthy: "", lost: "disk lost", damaged: "disk damaged", replaced: "new disk", restored: "old disk", recovered: "new disk, no vote" },
   knows: "learned",
   lost: "lost",
   none: "–",

@@ -5,6 +5,7 @@
 /** @import {BallotView, InstanceView, Memory, Proposal, State, Value} from "../log/types.d.ts" */
 /** @import {Timeline} from "../log/timeline.js" */
 
+import { diskCondition, isStateGone } from "../log/disk_conditions.js";
 import { NO_BALLOT, compareBallots, equal, sameValue } from "../log/lines.js";
 import { quorum } from "../log/quorums.js";
 import { instanceOf } from "../log/reducer.js";
@@ -64,14 +65,16 @@ function row(app, state, view, node, pick) {
   const change = state.nodes[node]?.change;
   const sign = change ? `${words.changes[change]}…` : { down: `✕ ${words.endings[how] ?? ""}`, paused: `❚❚ ${words.statuses.paused}`, up: "", unseen: "" }[status];
   const known = view.learned[node];
+  const condition = diskCondition(timeline, node, app.cursor);
+  const gone = isStateGone(condition) ? html`<i>${words.diskStates[condition]}</i>` : null;
   const unsure = how === "power_loss" && status === "down" && !diskRead(timeline, app.cursor, node);
   return html`
     <tr class="${active ? "active" : ""} ${app.node === node ? "picked" : ""} ${status}" @click=${() => pick(node)}>
-      <th scope="row">${node} ${sign === "" ? nothing : html`<span class="small muted">${sign}</span>`}</th>
+      <th scope="row">${node} ${sign === "" ? nothing : html`<span class="small muted">${sign}</span>`}${condition === "recovered" ? html` <span class="small muted">${words.diskTags.recovered}</span>` : nothing}</th>
       ${cell(memory, (one) => ballotText(one.promised), memory?.promised === disk.promised)}
-      <td>${onDisk(ballotText(disk.promised), unsure && disk.promised !== NO_BALLOT)}</td>
+      <td>${gone ?? onDisk(ballotText(disk.promised), unsure && disk.promised !== NO_BALLOT)}</td>
       ${cell(memory, (one) => pairText(timeline, one.accepted), equal(memory?.accepted, disk.accepted))}
-      <td>${onDisk(pairText(timeline, disk.accepted), unsure && disk.accepted !== null)} ${ahead(timeline, unsyncedAccepted(view, node, disk))}</td>
+      <td>${gone ?? onDisk(pairText(timeline, disk.accepted), unsure && disk.accepted !== null)} ${condition !== "healthy" ? nothing : ahead(timeline, unsyncedAccepted(view, node, disk))}</td>
       <td>${known === undefined ? (status === "down" ? html`<i>${words.lost}</i>` : words.none) : swatch(timeline, known.value)}</td>
     </tr>
   `;

@@ -17,6 +17,7 @@ import { find, findInLog, numberOf } from "../log/moments.js";
  * @property {import("../multi/operations/lock.js").LockScene} [lock] shows the clients of a lock, and the store
  * @property {Moment} at the cursor; with `slot`, one pattern for an event of the real log
  * @property {boolean} [algorithm] false hides the algorithm panel, as an unanswered question always does
+ * @property {string} [disk] the node whose disk is open, in place of the algorithm panel
  * @property {boolean} [timeouts] false hides the proposers' phase timeouts, for a guide that does not explain them
  * @property {[Moment, Moment]} [window] what the space-time view shows; all when not given
  * @property {string[]} [focus] the nodes that the caption mentions; the ring dims the others. By default, the nodes of the current event

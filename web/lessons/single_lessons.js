@@ -155,6 +155,7 @@ export const SINGLE_LESSONS = [
         story: "crash-after-promise",
         instance: "synced",
         at: { event: "node_exited", of: "n3" },
+        disk: "n3",
         focus: ["n1", "n3"],
         window: [{ event: "propose_received", instance: "synced", node: "n5" }, { event: "nack_sent", instance: "synced", node: "n3" }],
         question: {
@@ -165,6 +166,7 @@ export const SINGLE_LESSONS = [
       },
       {
         story: "restart-all",
+        disk: "n5",
         at: { event: "accept_sent", node: "n5", wanted: "pear" },
         window: [{ event: "fault_applied", fault: "kill" }, { event: "accept_sent", node: "n5" }],
       },
@@ -176,6 +178,7 @@ export const SINGLE_LESSONS = [
       {
         story: "broken--reply-before-write-by-hand",
         at: { point: "chosen", nth: 2 },
+        disk: "n2",
         open: { story: "broken--promise-forgotten" },
       },
     ],

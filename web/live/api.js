@@ -15,7 +15,7 @@ export async function askLive() {
 /** @typedef {{ok: boolean, sentence: string, run?: string | null, live?: LiveInfo}} Answer */
 
 /**
- * @param {"begin" | "commands" | "end"} what @param {any} body
+ * @param {"begin" | "commands" | "disk" | "end"} what @param {any} body
  * @returns {Promise<Answer>} never rejects; a failure has `ok: false`
  */
 export async function post(what, body) {

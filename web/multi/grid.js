@@ -6,9 +6,11 @@
 /** @import {Cell, Column} from "./cells.js" */
 /** @import {MultiRun, SlotView} from "./run.js" */
 
+import { diskCondition, isStateGone } from "../log/disk_conditions.js";
 import { stateAt } from "../log/timeline.js";
 import { ring as ringWords } from "../ring/ring_words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { words as general } from "../words.js";
 import { NO_OP_COLOUR, colourAt } from "./batches.js";
 import { columnsAt, rowsAt } from "./cells.js";
 import { selectSlot } from "./picker.js";
@@ -115,9 +117,14 @@ export function slotGrid(app, acts) {
       tabindex=${column.slot === selected ? 0 : -1}
       @click=${() => void select(column.slot)}>${column.followsUpkeep ? "… " : ""}${column.name}</button>
   </th>`;
-  const nodeRows = rows.map(({ node, leads, replaced, promise, cells }) => {
+  const nodeRows = rows.map(({ node, leads, replaced, ...stored }) => {
+    const disk = diskCondition(timeline, node, app.cursor);
+    const isGone = isStateGone(disk);
+    const promise = isGone ? null : stored.promise;
+    /** @type {Cell[]} */
+    const cells = isGone ? stored.cells.map(() => ({ state: "empty", batches: [] })) : stored.cells;
     const status = nodes[node]?.status ?? "up";
-    const halted = ringWords.condition(nodes[node]);
+    const halted = isGone ? general.diskTags[disk] : ringWords.condition(nodes[node]);
     const promised = promise === null ? "" : words.promise(promise.ballot, slotName(promise.from));
     const leaderMark =
       leads === null || status === "down"

@@ -23,6 +23,7 @@ export const CLUSTER_EVENTS = new Set([
   "failpoint_hit",
   "power_lost",
   "node_exited",
+  "disk_changed",
   "gate_changed",
   "fault_applied",
   "fault_undone",

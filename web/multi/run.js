@@ -20,7 +20,7 @@ import { inOrder } from "./log.js";
 import { citedBy, conflictAt } from "./operations/conflicts.js";
 import { clientViews } from "./operations/index.js";
 import { answerText } from "./operations/labels.js";
-import { followRoute, slotPicker } from "./picker.js";
+import { followRoute, selectSlot, slotPicker } from "./picker.js";
 import { NOTE, noteOf, project } from "./project.js";
 import { instanceOfSlot, parseSlot, slotName } from "../log/slots.js";
 import { CAPTIONS, SENTENCES, multiWords as words } from "./words.js";
@@ -33,7 +33,7 @@ import { CAPTIONS, SENTENCES, multiWords as words } from "./words.js";
 
 /** The event that directly results from a kind of key moment, and is shown with it. @type {Record<string, string>} */
 const RESULTS = { quorum: "leader_elected", learned: "slot_applied", all_learned: "slot_applied" };
-const FAULTS = new Set(["kill", "restart", "pause", "resume", "wall", "heal"]);
+const FAULTS = new Set(["kill", "restart", "pause", "resume", "wall", "heal", "disk"]);
 /** The most events to number as the proof of one violation. */
 const MAX_PROOF_COUNT = 3;
 
@@ -248,6 +248,7 @@ export class SlotView {
   headline = headlineViews;
   grid = slotGrid;
   follow = followRoute;
+  select = selectSlot;
 
   /**
    * @param {MultiRun} run @param {number} slot

@@ -9,6 +9,7 @@
 /** @import {Value} from "../log/types.d.ts" */
 /** @import {Timeline} from "../log/timeline.js" */
 
+import { diskChanges, diskCondition, isStateGone } from "../log/disk_conditions.js";
 import { NO_BALLOT, sameValue } from "../log/lines.js";
 import { show } from "../log/narration.js";
 import { captionFor } from "../log/quorum_wording.js";
@@ -44,6 +45,7 @@ const WEIGHTS = {
   all_learned: 6,
   quorum: 5,
   propose: 4,
+  disk: 4,
   answered: 2,
   step: 1,
 };
@@ -51,7 +53,18 @@ const WEIGHTS = {
  * These kinds merge with the scenario step directly before them, and use its text. Any other step is a separate
  * turn.
  */
-const OPENS = new Set(["propose", "kill", "restart", "pause", "resume", "wall", "heal", "changing", "all_learned"]);
+const OPENS = new Set([
+  "propose",
+  "kill",
+  "restart",
+  "pause",
+  "resume",
+  "wall",
+  "heal",
+  "changing",
+  "disk",
+  "all_learned",
+]);
 /** A node without a majority repeats these for as long as the fault lasts. */
 const RETRIES = new Set(["stuck", "prepare"]);
 /** Events within this distance belong to the same moment. */
@@ -129,6 +142,9 @@ function found(timeline, instance, after) {
       .slice(pointsUpTo(waits, after), pointsUpTo(waits, length - 1))
       .filter(({ at }) => timeline.ours[at] && fits(timeline.instanceOf(at)))
       .map(({ at, kind, yours }) => ({ ...turn(at, kind), yours })),
+    ...diskChanges(timeline)
+      .filter(({ at, condition }) => at > after && at < length && isStateGone(condition))
+      .map(({ at }) => turn(at, "disk")),
     ...steps.flatMap((at, step) => (at <= after || stepTexts[step] === "" ? [] : [turn(at, "step", stepTexts[step])])),
   ];
   const all = withFaultMoments(timeline, timeline.multi?.turns(turns, after) ?? turns, after);
@@ -382,6 +398,9 @@ function factsOf(timeline, turn) {
       return { ...common, source: line.source, message: words.kinds[timeline.flight(timeline.flightAt[at]).kind] };
     case "stuck":
       return { ...common, have: line.have?.length };
+    case "disk":
+    case "restart":
+      return { ...common, disk: diskCondition(timeline, nodes[0], at) };
     case "kill":
       return { ...common, ended_by: state.nodes[nodes[0]]?.ended_by };
     case "violation": {

@@ -1,15 +1,18 @@
 // Draws a node: the acceptor's state inside the circle, the proposer's badge on the top edge, and
 // the node's status on the bottom edge.
 
+/** @import {Condition} from "../log/disk_conditions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Memory, State} from "../log/types.d.ts" */
 /** @import {Badge} from "./badges.js" */
 /** @import {Box, Circle, Geometry} from "./geometry.js" */
 
+import { isStateGone } from "../log/disk_conditions.js";
 import { NO_BALLOT } from "../log/lines.js";
 import { instanceOf } from "../log/reducer.js";
 import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
+import { words } from "../words.js";
 import { badgeTexts } from "./badges.js";
 import { segment, tagWidth } from "./geometry.js";
 import { colourOf, valueIn } from "./labels.js";
@@ -27,6 +30,7 @@ import { fitting, widthOf } from "./text.js";
  * @property {boolean} isGuest
  * @property {Memory} memory for a node that is down, the same as `disk`
  * @property {Memory} disk
+ * @property {Condition} diskCondition
  * @property {import("../log/types.d.ts").Value | null} learned
  * @property {Badge | undefined} badge
  * @property {Role | undefined} role
@@ -38,18 +42,21 @@ const CHORD = 0.06;
 
 /**
  * @param {State} state @param {number} instance @param {Geometry} geo @param {Badge[]} badges @param {string[]} shared the nodes that are in both majorities
- * @param {(node: string) => Role | undefined} roleOf @returns {NodeShape[]}
+ * @param {(node: string) => Role | undefined} roleOf @param {(node: string) => Condition} diskOf @returns {NodeShape[]}
  */
-export function nodesOf(state, instance, geo, badges, shared, roleOf) {
+export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = () => "healthy") {
   const view = instanceOf(state, instance);
   return [...geo.spots].map(([name, spot]) => {
     const { status = "up", change } = state.nodes[name] ?? {};
     const condition = texts.condition(state.nodes[name]);
-    const disk = view.acceptors[name]?.disk ?? { promised: NO_BALLOT, accepted: null };
+    const diskCondition = diskOf(name);
+    const stored = isStateGone(diskCondition) ? undefined : view.acceptors[name];
+    const disk = stored?.disk ?? { promised: NO_BALLOT, accepted: null };
     const memory = status === "down" ? disk : (view.acceptors[name]?.memory ?? disk);
     const learned = view.learned[name]?.value ?? null;
     const badge = badges.find(({ node }) => node === name);
-    const role = status === "down" ? undefined : roleOf(name);
+    const recovered = diskCondition === "recovered" ? { leader: null, disk: words.diskTags.recovered } : undefined;
+    const role = recovered ?? (status === "down" ? undefined : roleOf(name));
     const above = badge?.text ?? role?.leader ?? role?.disk ?? null;
     // A batch's name is too long for a tag, so it is not repeated if the node shows it already.
     const isRepeated = geo.batches && learned === disk.accepted?.value;
@@ -75,6 +82,7 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf) {
       isGuest: !state.members.includes(name),
       memory,
       disk,
+      diskCondition,
       learned,
       badge,
       role,
@@ -118,28 +126,34 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
   const { x, y, r } = spot;
   const pair =
     memory.accepted === null ? null : { ballot: memory.accepted.ballot, text: shortText(memory.accepted.value, most) };
-  const label = texts.nodeLabel(
-    name,
-    node.change ?? status,
-    memory.promised === NO_BALLOT ? "" : memory.promised,
-    pair,
-    learned === null ? null : shortText(learned, most),
-    badge === undefined ? [role?.leader, role?.disk].flatMap((text) => text ?? []) : badgeTexts(badge),
-  );
+  const gone = isStateGone(node.diskCondition) ? words.diskTags[node.diskCondition] : null;
+  const label =
+    gone !== null
+      ? `${name}, ${words.statuses.down}, ${gone}`
+      : texts.nodeLabel(
+          name,
+          node.change ?? status,
+          memory.promised === NO_BALLOT ? "" : memory.promised,
+          pair,
+          learned === null ? null : shortText(learned, most),
+          badge === undefined ? [role?.leader, role?.disk].flatMap((text) => text ?? []) : badgeTexts(badge),
+        );
   const learnedFill =
     learned === null
       ? nothing
       : svg`<path class="knows v${styleOf(timeline.values, learned).index}" d=${segment(spot, r * CHORD, "above")} />`;
   const contents = isGuest
     ? svg`<text class="minor" x=${x} y=${y + r * 0.32} font-size=${r * 0.32}>${texts.guest}</text>`
-    : [promised(node), accepted(timeline, node)];
+    : gone !== null
+      ? svg`<text class="value" x=${x} y=${y + r * 0.12} font-size=${fitting(gone, r * 0.29, r * 1.7)}>${gone}</text>`
+      : [promised(node), accepted(timeline, node)];
   const edgeWidth = Math.max(r * (badge === undefined && !role?.leader ? 0.022 : 0.04), 1.2);
   return svg`
     <circle class="backing" cx=${x} cy=${y} r=${r} />
     <g class="node ${status} ${picked ? "picked" : ""} ${dimmed ? "dimmed" : ""} ${isGuest ? "guest" : ""}"
       role="button" tabindex="0"
       aria-pressed=${picked} aria-label=${label} data-node=${name} data-change=${node.change ?? nothing}
-      @click=${() => pick(name)}>
+      data-disk=${node.diskCondition} @click=${() => pick(name)}>
       <circle class="body" cx=${x} cy=${y} r=${r} />
       ${learnedFill}
       <text class="name" x=${x} y=${y - r * (isGuest ? 0.2 : 0.52)}

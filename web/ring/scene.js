@@ -8,6 +8,7 @@
 /** @import {Label, Placed} from "./labels.js" */
 /** @import {Clock, Message} from "./messages.js" */
 
+import { diskCondition } from "../log/disk_conditions.js";
 import { isAsking, sceneOf } from "../state/learn.js";
 import { instanceOf } from "../log/reducer.js";
 import { stateAt } from "../log/timeline.js";
@@ -60,7 +61,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const hidesTimeouts = beat?.timeouts === false;
   const badges = badgesOf(timeline, app.cursor, state, instance, geo).map((badge) => (hidesTimeouts && badge.timer?.timer === "patience" ? { ...badge, timer: null } : badge));
   const shared = majorities.length === 2 ? majorities[0].nodes.filter((node) => majorities[1].nodes.includes(node)) : [];
-  const nodes = nodesOf(state, instance, geo, badges, shared, (node) => timeline.multi?.roleOf(node, app.cursor));
+  const nodes = nodesOf(state, instance, geo, badges, shared, (node) => timeline.multi?.roleOf(node, app.cursor), (node) => diskCondition(timeline, node, app.cursor));
   const cuts = partitionsOf(state, geo);
   const space = new Space(geo, [...geo.corners, ...nodes.flatMap(({ tags }) => tags.map(({ box }) => box))]);
   space.circles.push(...cuts.flatMap(({ ends }) => ends).map((end) => ({ ...end, r: geo.r * 0.1 })));

@@ -50,7 +50,7 @@ function point(app, turn, place, now, act) {
   const value = caption.label.find((part) => typeof part !== "string");
   const colour = turn.kind === "violation" ? "bad" : turn.kind === "chosen" && value !== undefined ? `v${styleOf(timeline.values, value.value).index}` : "";
   const label = place === now && isAsking(app) ? texts.asking : text(caption.label);
-  const sign = TURN_SIGNS[SLOT_SIGNS[turn.kind] ?? REAL_SIGNS[turn.change ?? turn.kind] ?? turn.kind];
+  const sign = TURN_SIGNS[turn.kind === "disk" ? "kill" : SLOT_SIGNS[turn.kind] ?? REAL_SIGNS[turn.change ?? turn.kind] ?? turn.kind];
   return html`
     <button aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(caption.parts) : label} @click=${() => act.turn(turn)}>
       <svg class="sign" viewBox="-7.5 -7.5 15 15" aria-hidden="true">

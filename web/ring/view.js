@@ -34,11 +34,11 @@ import { stage as texts } from "./words.js";
 
 /**
  * @param {App} app @param {StageActs} act
- * @param {{picker: unknown, grid: unknown, gridPlace: string, clients: unknown, headline: unknown, aside: unknown, challenge: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
+ * @param {{picker: unknown, grid: unknown, gridPlace: string, clients: unknown, headline: unknown, aside: unknown, challenge: unknown, menu: unknown, disk: unknown, controls: unknown, hint: string, beside: unknown}} more
  *   `picker` and `grid` select a Multi-Paxos slot, `gridPlace` is "beside" or "below" the ring unless a guide draws the grid,
- *   `clients` is beside the buttons, `headline` replaces the caption's text unless it is null, `aside` replaces the caption, `challenge` is above it, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
+ *   `clients` is beside the buttons, `headline` replaces the caption's text unless it is null, `aside` replaces the caption, `challenge` is above it, `menu` opens at the selection, `disk` replaces the algorithm panel and the grid beside the ring, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
  */
-export function stage(app, act, { picker, grid, gridPlace, clients, headline, aside, challenge, menu, controls, hint, beside }) {
+export function stage(app, act, { picker, grid, gridPlace, clients, headline, aside, challenge, menu, disk, controls, hint, beside }) {
   return html`
     <section class="show" aria-label=${texts.label}>
       <div class="ring">
@@ -48,7 +48,7 @@ export function stage(app, act, { picker, grid, gridPlace, clients, headline, as
         ${controls}
       </div>
       ${gridPlace === "below" && grid !== nothing ? html`<div class="below-ring">${grid}</div>` : nothing}
-      <div class="says">${aside === nothing ? challenge : nothing}${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${quorumSizes(app.timeline)}${beside}</div></div>
+      <div class="says">${aside === nothing ? challenge : nothing}${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside} ${gridPlace === "beside" && disk === nothing ? grid : nothing} ${disk === nothing ? act.algorithm(app) : disk} <div class="beside">${guessed(app.timeline)}${quorumSizes(app.timeline)}${beside}</div></div>
       <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
     </section>
   `;

@@ -4,6 +4,7 @@
 /** @import {Memory, Proposal, State, Value} from "../log/types.d.ts" */
 /** @import {Markup} from "./markup.js" */
 
+import { diskCondition, isStateGone } from "../log/disk_conditions.js";
 import { standingOf } from "../log/verdict.js";
 import { NO_BALLOT, equal, lineId } from "../log/lines.js";
 import { bundled, narrate } from "../log/narration.js";
@@ -185,10 +186,12 @@ function row(timeline, state, instance, node) {
   const known = view.learned[node];
   const knows = known === undefined ? (status === "down" ? markup`<span class="lost">${words.lost}</span>` : words.none) : value(timeline, known.value);
   const change = state.nodes[node]?.change;
+  const condition = diskCondition(timeline, node, state.line_count - 1);
+  const gone = isStateGone(condition) ? markup`<span class="lost">${base.diskStates[condition]}</span>` : null;
   const how = change ? base.changes[change] : status === "up" || status === "unseen" ? "" : (base.endings[state.nodes[node]?.ended_by ?? ""] ?? base.statuses[status]);
-  return markup`<tr><th scope="row">${node} <span class="small muted">${how}</span></th>
-${cell(memory, (one) => ballot(one.promised), memory?.promised === disk.promised)}<td>${ballot(disk.promised)}</td>
-${cell(memory, (one) => pair(timeline, one.accepted), equal(memory?.accepted, disk.accepted))}<td>${pair(timeline, disk.accepted)}</td>
+  return markup`<tr><th scope="row">${node} <span class="small muted">${how || base.diskTags[condition]}</span></th>
+${cell(memory, (one) => ballot(one.promised), memory?.promised === disk.promised)}<td>${gone ?? ballot(disk.promised)}</td>
+${cell(memory, (one) => pair(timeline, one.accepted), equal(memory?.accepted, disk.accepted))}<td>${gone ?? pair(timeline, disk.accepted)}</td>
 <td>${knows}</td></tr>
 `;
 }

@@ -5,6 +5,7 @@
 /** @import {Geometry} from "./layout.js" */
 /** @import {Palette} from "./palette.js" */
 
+import { diskChanges } from "../log/disk_conditions.js";
 import { FIRST_SIGN, SHAPES } from "../log/columns.js";
 import { arrows } from "./arrows.js";
 import { ballots } from "./zoomed_out.js";
@@ -240,6 +241,11 @@ function lanes(ctx, geo, { timeline, node: chosen, future }, palette, now) {
         if (span.status === "paused") mark(ctx, "pause", from, y, palette, null);
       });
     }
+  }
+  for (const { at, node, condition } of diskChanges(timeline)) {
+    const [x, y] = [xOf(geo, at), geo.lane.get(node)];
+    if (condition !== "healthy" && y !== undefined && x <= now && visible(geo, x, x))
+      label(ctx, words.diskTags[condition], x + 10, y - 10, palette.wall, palette.card, "left");
   }
 }
 

@@ -8,6 +8,7 @@
 import { ALGORITHM_FIRST } from "./algorithm.js";
 import { COMMAND_FIRST } from "./command.js";
 import { COMPARE_FIRST } from "./compare.js";
+import { DISK_FIRST } from "./disk.js";
 import { FIND_FIRST } from "./find.js";
 import { harmAndCause } from "../log/harm.js";
 import { shownChallenge } from "./challenges.js";
@@ -86,6 +87,7 @@ export const FIRST = {
   proof: -1, // the violation whose evidence is being viewed; -1 for none
   menu: false, // whether the header's More menu is open
   algorithm: ALGORITHM_FIRST,
+  disk: DISK_FIRST,
   live: LIVE_FIRST,
   sandbox: SANDBOX_FIRST,
   command: COMMAND_FIRST,
@@ -138,7 +140,7 @@ export function modeChanged(app, tab) {
   const panel = tab === "replay" ? "verdict" : "do";
   /** @type {Partial<App>} */
   const bare = { source: null, meta: null, recipe: null, name: "", notice: null, timeline: null, cursor: -1, instance: 0, panel };
-  return { ...app, ...STILL, mode: tab, ...bare, ...parked[tab], parked };
+  return { ...app, ...STILL, mode: tab, ...bare, ...parked[tab], parked, disk: DISK_FIRST };
 }
 
 /**
@@ -157,6 +159,7 @@ export function opened(app, { timeline, name, source, notice, meta, recipe = nul
     sheet: app.sheet === "runs" || app.sheet === "latency" ? null : app.sheet,
     filter: { ...app.filter, node: "", text: "" },
     future: app.future || app.welcome !== null,
+    disk: { ...(tabOf(mode) === tabOf(app.mode) ? app.disk : DISK_FIRST), page: 0, real: null },
     peeked: false,
     welcome: null,
     hasOpenedRun: tabOf(mode) === "replay" ? app.learn.page === null : app.hasOpenedRun,

@@ -156,6 +156,12 @@ def test_live_disk_faults_of_a_crashed_node(
             press(page, ("Start",))
             refused(page, "exit code 3")
             node(page, name, "down")
+            page.get_by_role("button", name="Open its disk").click()
+            page.get_by_role("button", name="Read the real disk").click()
+            expect(page.locator(".disk-panel")).to_contain_text(f"{name} would refuse to start")
+            page.get_by_label("Raw lines").check()
+            damaged = page.locator(".disk-panel [data-status=damaged]", has_text='"crc"')
+            expect(damaged).to_have_count(int(fault == "corrupt"))
 
 
 # --- sandbox --------------------------------------------------------------------------

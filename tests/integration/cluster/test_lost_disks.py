@@ -8,6 +8,7 @@ import shutil
 import pytest
 
 from node.state.formatting import make_ready, read_directory
+from orchestrator.admin._records.disks import directories
 from orchestrator.backends.incarnations import highest_in
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import Absence, Membership
@@ -21,6 +22,7 @@ from orchestrator.web.live.feed import Bells
 from orchestrator.web.live.run import LiveRun
 from orchestrator.web.security import Refusal
 from paxos.storage.segments import PREPARED, segment_name
+from tests.support.web.disks import compare_with_disks
 
 FIVE = ("n1", "n2", "n3", "n4", "n5")
 LOST = Absence("lost", "its disk is lost")
@@ -58,6 +60,14 @@ def _flip(disk):
     file.write_bytes(file.read_bytes().replace(b"format", b"gormat", 1))
 
 
+def test_records_that_the_web_ui_shows_as_synced_are_on_the_real_disks(lab, tmp_path):
+    lab("scenario", "power-loss", "-q", nodes="5")
+    log = (tmp_path / "logs" / "latest" / "events.jsonl").read_text()
+    lines = [json.loads(row) for row in log.splitlines()]
+    seen = compare_with_disks(lines, directories(LocalCluster(Places(tmp_path), 5)))
+    assert {"synced row", "power_lost"} <= set(seen)
+
+
 def _swap(disk):
     earlier = LocalCluster(Places(disk.parent / "earlier"), 3).disks
     make_ready(*earlier)
@@ -82,6 +92,8 @@ def test_majority_runs_while_a_node_is_out_until_it_is_recovered(lab, disks, tmp
         assert out["next"] in said
     assert (disks / "n3.log").read_bytes() == b""
     assert "learned by 2 of 3" in lab("state")
+    assert "n3 would refuse to start" in lab("state", "--records", "n3")
+    assert json.loads(lab("state", "--records", "n1", "--json"))["can_start"]
     assert ("another cluster" in lab("state")) == (cause == "foreign")
     assert "n1" in lab("logs", "--no-follow")
     said = lab("recover", "n3")

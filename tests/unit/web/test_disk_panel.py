@@ -1,0 +1,78 @@
+"""The rows of the web UI's disk panel, computed in Node.js and compared with simulated disks."""
+
+from collections import Counter
+
+import pytest
+
+from orchestrator.admin._records.disks import DiskCopy, Disks
+from paxos.simulator import World, fuzz
+from paxos.simulator._multi import fuzz as multi_fuzz
+from paxos.simulator.disk import CLUSTER, SimulatedDisk
+from tests.support.web.disks import compare_with_disks, panels
+
+
+@pytest.mark.parametrize(
+    ("protocol", "seed_count", "expected"),
+    [
+        ("single", 20, {"survived row", "lost row", "unsynced row", "recovered"}),
+        ("multi", 6, {"checkpoint_persisted", "multi_persisted", "replaced"}),
+    ],
+)
+def test_every_record_shown_as_synced_survives_a_power_loss(
+    protocol, seed_count, expected, monkeypatch
+):
+    disks, create = {}, SimulatedDisk.__init__
+
+    def remember(disk, keeping, node_id, *more, **named):
+        create(disk, keeping, node_id, *more, **named)
+        disks[f"n{node_id}"] = disk
+
+    def copy(node):
+        files = disks[node].files
+        files.power_loss(lambda _count: 0)
+        return DiskCopy(node, CLUSTER, {name: files.read(name) for name in files.names()})
+
+    monkeypatch.setattr(SimulatedDisk, "__init__", remember)
+    seen = Counter()
+    for seed in range(seed_count):
+        disks.clear()
+        if protocol == "multi":
+            lines = multi_fuzz.run_seed(seed, replaces=seed % 4 == 0).lines
+        else:
+            lines = fuzz.run_seed(seed, recovers=seed % 4 == 0).lines
+        seen += compare_with_disks(lines, Disks(tuple(disks), protocol, copy))
+    assert {"synced row", "power_lost", *expected} <= set(seen)
+
+
+def decided(instance_count):
+    """Return the log of a run in which n1 gets a value chosen in each instance."""
+    world = World(1, 3)
+    for instance in range(1, instance_count + 1):
+        world.propose(100, 1, "apple", instance=instance)
+    world.run()
+    return world.lines
+
+
+def test_a_promise_is_shown_as_synced_only_after_the_node_reports_it():
+    lines = decided(1)
+    sync = [(line["node"], line["event"]) for line in lines].index(("n2", "state_persisted"))
+    before, after = (panels(lines[:end])["n2"]["rows"][-1] for end in (sync, sync + 1))
+    assert (before["status"], after["status"]) == ("unsynced", "synced")
+    assert before["text"] == after["text"] == "instance 1: promised 1.n1"
+    assert before["cause"] == after["cause"]
+    assert after["cause"]["event"] == "prepare_received"
+
+
+def test_pages_have_every_record_once_and_each_leads_to_its_own_instance():
+    lines = decided(30)
+    panel = panels(lines)["n2"]
+    rows = [row for row in panel["rows"] if "number" in row]
+    own = [line for line in lines if (line["node"], line["event"]) == ("n2", "state_persisted")]
+    assert panel["pageCount"] > 1
+    assert [row["line"] for row in rows] == own
+    assert [row["cause"]["instance"] for row in rows] == [line["instance"] for line in own]
+
+
+def test_a_log_without_the_first_start_of_a_node_is_marked_as_partial():
+    shown = panels([line for line in decided(1) if line["node"] != "n2" or line["seq"] > 2])
+    assert (shown["n1"]["isPartial"], shown["n2"]["isPartial"]) == (False, True)
