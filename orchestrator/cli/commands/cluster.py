@@ -421,7 +421,7 @@ def _print_records(
     from orchestrator.admin._records.disks import disks_of
     from orchestrator.admin._records.listing import list_records
     from orchestrator.admin._records.report import show_records
-    from orchestrator.console.narrator import make_console
+    from orchestrator.console._console import make_console
 
     source = click.get_current_context().get_parameter_source("last")
     count = _RECORD_COUNT if source is click.core.ParameterSource.DEFAULT else last
