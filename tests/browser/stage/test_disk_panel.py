@@ -2,6 +2,8 @@
 
 from playwright.sync_api import expect
 
+from orchestrator.web.assets.stories import story_files
+from paxos.events import decode, line_id
 from tests.support.web.page import Visit
 from tests.support.web.stage import CALM, ready
 
@@ -39,3 +41,10 @@ def test_a_multi_paxos_record_leads_to_its_slot(visit: Visit) -> None:
     page.get_by_role("button", name="Open its disk").click()
     page.locator(".disk-panel li", has_text="slot 2:").click()
     expect(page.locator("#slot")).to_have_value("2")
+
+
+def test_the_ring_marks_a_replaced_disk(visit: Visit) -> None:
+    events = map(decode, story_files("multi-replace")["events.jsonl"].splitlines())
+    at = line_id(next(one for one in events if one.get("change") == "new"))
+    page = visit(f"#story=multi-replace&at={at}", viewport=LAPTOP, **CALM)
+    expect(page.locator("#ring .node[data-disk=replaced]")).to_have_attribute("data-node", "n3")
