@@ -1,4 +1,4 @@
-"""``POST /sandbox/compute``: the sandbox on the server, for a machine without Pyodide.
+"""``POST /sandbox/compute``: the sandbox on the server, which needs no Pyodide.
 
 A request may come from an untrusted link and carries no token. So it must be same-origin, and it
 is parsed and answered in a child process (``_sandbox_worker``) with limits on time, memory and
@@ -127,6 +127,11 @@ class ServerSandbox:
     def route(self) -> Route:
         """Return the route."""
         return Route("/sandbox/compute", self._handle, methods=["POST"])
+
+    def warm(self) -> None:
+        """Start a child process before the server runs, so that the first request need not wait."""
+        with contextlib.suppress(OSError):
+            self._idle.append(_Child(self._limits.memory_bytes))
 
     def close(self) -> None:
         """Kill every child process, because the server is shutting down."""

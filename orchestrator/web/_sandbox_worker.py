@@ -13,6 +13,7 @@ its package would load the whole HTTP server.
 """
 
 import contextlib
+import importlib
 import json
 import os
 import queue
@@ -145,6 +146,8 @@ def _main(limit_bytes: int) -> None:
     threading.Thread(target=_read_frames, args=(frames,), daemon=True).start()
     threading.Thread(target=_watch_memory, args=(limit_bytes, busy), daemon=True).start()
     try:
+        # Load the sandbox now, because the process may have been started ahead of its first request.
+        importlib.import_module("paxos.sandbox.border")
         stories = json.loads(frames.get())
         while True:
             request = frames.get()

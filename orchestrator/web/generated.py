@@ -122,13 +122,14 @@ def _start_ahead() -> None:
 
 
 def sandbox_state() -> dict[str, Any]:
-    """Return the content of ``sandbox.json``. Without Pyodide, the server runs the sandbox."""
+    """Return the content of ``sandbox.json``. ``engine`` runs searches and checks of logs."""
     from orchestrator.web.assets._pyodide_hints import why_not_used
     from orchestrator.web.assets.pyodide import FOLDER, pyodide_files, sandbox_json
 
     state = sandbox_json()
     if state["available"]:
-        return {**state, "engine": "pyodide"}
+        why = f"The sandbox runs on this server. Edited code runs on Pyodide {state['pyodide']}."
+        return {**state, "engine": "pyodide", "why": why}
     why = f"The sandbox runs on this server. {why_not_used(FOLDER, pyodide_files())}"
     return {**state, "available": True, "engine": "server", "why": why}
 

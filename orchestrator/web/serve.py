@@ -64,13 +64,16 @@ def serve(
         # The server and its workers are daemon threads, so that a slow response does not delay the
         # exit.
         thread = threading.Thread(target=server.run, args=([listener],), name="server", daemon=True)
+        # The daemon is never asked for stories or sandbox runs.
+        serves_page = shared is None or shared.plan is None
+        if serves_page:
+            app.state.sandbox.warm()
         thread.start()
         try:
             with contextlib.suppress(KeyboardInterrupt), interruptible_once():
                 # The socket is already listening, so the URL can be printed.
                 (tell or _print_url)(f"{address}#token={token}", controller)
-                if shared is None or shared.plan is None:
-                    # Skip this in the daemon, which is never asked for stories.
+                if serves_page:
                     app.state.made.warm()
                 controller.work()
         finally:

@@ -21,11 +21,14 @@ from paxos.sandbox.whatif import whatif
 Answered = tuple[dict[str, Any], bytes]
 
 
-def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
+def answer(
+    request: str, stories: Stories | None = None, on_check: Callable[[str], object] | None = None
+) -> tuple[str, bytes]:
     """Handle one request.
 
     Args:
         stories: the available scenarios. Defaults to the bundled ones.
+        on_check: called with the name of each check of a repair when it starts.
 
     Returns:
         The response as JSON, and the log if the request was ``run``.
@@ -34,7 +37,7 @@ def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
     lines = b""
     try:
         check_json(request.encode(errors="surrogatepass"))
-        result, lines = _dispatch(json.loads(request), known)
+        result, lines = _dispatch(json.loads(request), known, on_check)
         response: dict[str, Any] = {"ok": True, "result": result}
     except SandboxError as error:
         response = {"ok": False, "error": _sentence(str(error))}
@@ -50,13 +53,16 @@ def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
     return json.dumps(response, ensure_ascii=False, separators=(",", ":")), lines
 
 
-def _dispatch(asked: Any, stories: Stories) -> Answered:
+def _dispatch(asked: Any, stories: Stories, on_check: Callable[[str], object] | None) -> Answered:
     verbs: dict[str, Callable[[], Answered]] = {
         "run": lambda: run(asked.get("recipe"), stories),
         "judge": lambda: (judge(_text(asked, "jsonl"), asked.get("run")), b""),
         "whatif": lambda: (whatif(asked, stories), b""),
         "variants": lambda: (variants(), b""),
-        "repair": lambda: (repair(_text(asked, "variant"), _text(asked, "source"), stories), b""),
+        "repair": lambda: (
+            repair(_text(asked, "variant"), _text(asked, "source"), stories, on_check),
+            b"",
+        ),
     }
     verb = asked.get("do") if isinstance(asked, dict) else None
     if not isinstance(verb, str) or verb not in verbs:

@@ -5,8 +5,9 @@ own counterexample passes. The checks are all recorded counterexamples, directed
 models and seeds that expose any variant of the same handler. The first failure ends the checking.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
+from functools import partial
 from typing import Any, Final
 
 from paxos.checker import Violation, check_lines, merge
@@ -71,12 +72,18 @@ def variants() -> dict[str, Any]:
     }
 
 
-def repair(name: str, source: str, stories: Stories | None = None) -> dict[str, Any]:
+def repair(
+    name: str,
+    source: str,
+    stories: Stories | None = None,
+    on_check: Callable[[str], object] | None = None,
+) -> dict[str, Any]:
     """Replace a variant's broken handler with an edited one, and check the result.
 
     Args:
         source: functions or a whole class, as in the variant's file.
         stories: the recorded counterexamples. Defaults to the bundled ones.
+        on_check: called with the name of each check when it starts.
 
     Returns:
         ``repaired``, a ``sentence`` for the user with its ``evidence``, and the result of each
@@ -94,8 +101,12 @@ def repair(name: str, source: str, stories: Stories | None = None) -> dict[str, 
     parts = replace(repaired_parts(variant, source), name=OWN_CLASSES)
     known = bundled_stories() if stories is None else stories
     reports: dict[str, Any] = dict.fromkeys(("counterexample", "tests", "model", "seeds"))
+    check = _Check(None)
     try:
-        for key, check in _checks(variant, parts, known):
+        for key, run_check in _checks(variant, parts, known):
+            if on_check is not None:
+                on_check(key)
+            check = run_check()
             reports[key] = check.report
             if check.failure:
                 break
@@ -106,17 +117,18 @@ def repair(name: str, source: str, stories: Stories | None = None) -> dict[str, 
     return _result(name, reports, check)
 
 
-def _checks(variant: Variant, parts: Parts, stories: Stories) -> Iterator[tuple[str, _Check]]:
-    """Run the checks one at a time, the quick ones first."""
-    if variant.keeping is KEEPING:
-        yield "counterexample", _replayed(variant, parts, stories)
-        yield "tests", _tested(parts)
-    else:
-        # Event IDs depend on the storage, so a broken one can make a run's log misleading.
-        yield "tests", _tested(parts)
-        yield "counterexample", _replayed(variant, parts, stories)
-    yield "model", _explored(variant, parts)
-    yield "seeds", _fuzzed(variant, parts)
+def _checks(
+    variant: Variant, parts: Parts, stories: Stories
+) -> Iterator[tuple[str, Callable[[], _Check]]]:
+    """List the checks, the quick ones first."""
+    quick = [
+        ("counterexample", partial(_replayed, variant, parts, stories)),
+        ("tests", partial(_tested, parts)),
+    ]
+    # Event IDs depend on the storage, so a broken one can make a run's log misleading.
+    yield from quick if variant.keeping is KEEPING else reversed(quick)
+    yield "model", partial(_explored, variant, parts)
+    yield "seeds", partial(_fuzzed, variant, parts)
 
 
 def _siblings(variant: Variant) -> list[Variant]:

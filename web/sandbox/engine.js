@@ -12,7 +12,7 @@ import { ServerWorker } from "./server-worker.js";
 /**
  * @typedef {{stage: "pyodide" | "core" | "python" | "ready", loaded: number, total: number}} Progress
  *   Start-up progress. `loaded` and `total` are in bytes; `total` is 0 if unknown.
- * @typedef {{id: number, request: string, taints: boolean, resolve: (result: any) => void, reject: (error: unknown) => void}} Pending
+ * @typedef {{id: number, request: string, taints: boolean, onCheck?: (check: string) => void, resolve: (result: any) => void, reject: (error: unknown) => void}} Pending
  *   A pending request, as JSON. If `taints` is set, the worker is replaced afterwards.
  */
 
@@ -136,11 +136,12 @@ export class Engine {
    * @param {string} variant
    * @param {string} source
    * @param {AbortSignal} [signal] cancels the request, even if the handler loops forever
+   * @param {Pending["onCheck"]} [onCheck] called with the name of each check when it starts
    * @returns {Promise<any>}
    */
-  repair(variant, source, signal) {
+  repair(variant, source, signal, onCheck) {
     if (this.#noCode !== null) return Promise.reject(new EngineError(this.#noCode));
-    return this.#ask({ do: "repair", variant, source }, true, signal);
+    return this.#ask({ do: "repair", variant, source }, true, signal, onCheck);
   }
 
   /** Cancel the request in progress and restart the worker. Queued requests are kept. */
@@ -181,23 +182,24 @@ export class Engine {
     if (first !== undefined) this.#worker?.postMessage({ id: first.id, request: first.request });
   }
 
-  /** @param {{id: number, answer: string, lines: ArrayBuffer}} message */
-  #answered({ id, answer, lines }) {
+  /** @param {{id: number, answer: string, lines: ArrayBuffer, check?: string}} message */
+  #answered({ id, answer, lines, check }) {
     const [asked] = this.#queue;
     if (asked === undefined || asked.id !== id) return;
+    if (check !== undefined) return asked.onCheck?.(check);
     this.#queue.shift();
     if (asked.taints) this.#restart();
     else this.#sendFirst();
-    const { ok, result, error } = JSON.parse(answer);
+    const { ok, result, error, isUnavailable } = JSON.parse(answer);
     if (ok) asked.resolve(lines.byteLength === 0 ? result : { ...result, lines: new TextDecoder().decode(lines) });
-    else asked.reject(new EngineError(error));
+    else asked.reject(Object.assign(new EngineError(error), { isUnavailable }));
   }
 
-  /** @param {Record<string, unknown>} request @param {boolean} [taints] @param {AbortSignal} [signal] @returns {Promise<any>} */
-  #ask(request, taints = false, signal) {
+  /** @param {Record<string, unknown>} request @param {boolean} [taints] @param {AbortSignal} [signal] @param {Pending["onCheck"]} [onCheck] @returns {Promise<any>} */
+  #ask(request, taints = false, signal, onCheck) {
     return new Promise((resolve, reject) => {
       this.#count += 1;
-      const asked = { id: this.#count, request: JSON.stringify(request), taints, resolve, reject };
+      const asked = { id: this.#count, request: JSON.stringify(request), taints, onCheck, resolve, reject };
       if (signal?.aborted) return this.#abort(asked);
       signal?.addEventListener("abort", () => this.#abort(asked), { once: true });
       this.#queue.push(asked);

@@ -1,9 +1,10 @@
 // Starts the sandbox's engine in the background when it is first needed, and reports its
-// progress. `sandbox.json` says whether the engine is Pyodide or the lab's server.
+// progress. `sandbox.json` says whether there is Pyodide, and names an `engine` only if there is a server.
 
 /** @import {Sandbox} from "../state/sandbox.js" */
 
 import { sentenceOf } from "../state/actions.js";
+import { splitEngine } from "./split_engine.js";
 import { sandbox as texts } from "./words.js";
 
 /**
@@ -16,6 +17,7 @@ const PARTS = { pyodide: [0, 0.5], core: [0.5, 0.05], python: [0.55, 0.45], read
 export function makeEngine(set) {
   /** @type {Promise<any> | null} */
   let starting = null;
+  let needsPreload = document.documentElement.hasAttribute("data-static");
 
   /** Fetch `sandbox.json`, and record which engine is available or why there is none. */
   async function offered() {
@@ -29,10 +31,12 @@ export function makeEngine(set) {
   async function start() {
     const { available, why, engine } = await offered();
     if (!available) throw new Error(why);
-    set({ engine: "starting", progress: 0, stage: engine === "server" ? "python" : "pyodide" });
+    set({ engine: "starting", progress: 0, stage: engine === undefined ? "pyodide" : "python" });
     try {
       const { Engine } = await import("./engine.js");
-      return await (engine === "server" ? Engine.onServer(why, progress) : Engine.start(progress));
+      if (engine === undefined) return await Engine.start(progress);
+      const server = await Engine.onServer(why, progress);
+      return engine === "server" ? server : splitEngine(server, new Engine(() => {}));
     } catch (error) {
       set({ engine: "failed", stage: sentenceOf(error) });
       throw error;
@@ -46,16 +50,21 @@ export function makeEngine(set) {
     set({ engine: stage === "ready" ? "ready" : "starting", stage, progress: begin + part * done });
   }
 
-  return {
-    offered,
-    /** @returns {Promise<any>} rejects with an Error whose message is meant for the user */
-    engine() {
-      starting ??= start().catch((error) => {
-        // Allow a retry, because the server may be back by then.
-        starting = null;
-        throw error;
-      });
-      return starting;
-    },
-  };
+  /** @returns {Promise<any>} rejects with an Error whose message is meant for the user */
+  function engine() {
+    starting ??= start().catch((error) => {
+      // Allow a retry, because the server may be back by then.
+      starting = null;
+      throw error;
+    });
+    return starting;
+  }
+
+  /** On a static site, start Pyodide before it is needed. After a failure, the first request tries again. */
+  function preload() {
+    if (needsPreload) engine().catch(() => {});
+    needsPreload = false;
+  }
+
+  return { offered, engine, preload };
 }

@@ -49,5 +49,5 @@ async function compute(body, signal) {
 
 /** @param {string} error */
 function failure(error) {
-  return { answer: JSON.stringify({ ok: false, error }), lines: new ArrayBuffer(0) };
+  return { answer: JSON.stringify({ ok: false, error, isUnavailable: true }), lines: new ArrayBuffer(0) };
 }

@@ -8,6 +8,7 @@
 // In:  {id, request}                      JSON of {do, ...}, see paxos/sandbox/border.py
 // Out: {kind: "progress", stage, loaded, total}
 //      {kind: "ready"} | {kind: "failed", sentence}
+//      {kind: "check", id, check}         a check of a repair has started
 //      {kind: "answer", id, answer, lines: ArrayBuffer}
 
 import { ENGINE_WORDS as WORDS } from "./engine-words.js";
@@ -16,7 +17,7 @@ import { ENGINE_WORDS as WORDS } from "./engine-words.js";
  * @typedef {{destroy(): void}} Proxy_
  * @typedef {Proxy_ & {getBuffer(): {data: Uint8Array, release(): void}}} Bytes
  * @typedef {Proxy_ & {get(at: number): any}} Pair
- * @typedef {{answer(request: string): Pair}} Border
+ * @typedef {{answer(request: string, stories: undefined, onCheck: (check: string) => void): Pair}} Border
  * @typedef {{
  *   unpackArchive(buffer: ArrayBuffer, format: string): void,
  *   pyimport(name: string): any,
@@ -140,7 +141,7 @@ function reason(error) {
 
 /** @param {Border} border @param {{id: number, request: string}} asked */
 function answer(border, { id, request }) {
-  const pair = border.answer(request);
+  const pair = border.answer(request, undefined, (check) => postMessage({ kind: "check", id, check }));
   const bytes = /** @type {Bytes} */ (pair.get(1));
   const view = bytes.getBuffer();
   const lines = view.data.slice();

@@ -3,6 +3,7 @@
 from playwright.sync_api import Browser, Page, expect
 
 from tests.support.web.page import action, choose, drop, visiting
+from tests.support.web.sandbox import packed, recipe
 from tests.support.web.server import scripted, text_of
 
 
@@ -11,13 +12,31 @@ class TestEngine:
         self, browser: Browser, sandbox_address: str
     ) -> None:
         with visiting(browser, sandbox_address) as visit:
-            page = visit("#story=tour")
+            static = {"available": True, "why": "", "pyodide": ""}
+            page = visit(
+                "#story=tour",
+                prepare=lambda new: new.route(
+                    "**/sandbox.json", lambda route: route.fulfill(json=static)
+                ),
+            )
             expect(page.locator(".sentence")).to_be_visible()
             choose(page, "Sandbox")
             expect(page.get_by_role("progressbar")).to_be_visible()
             choose(page, "Back to the recorded run")
             page.keyboard.press("Shift+ArrowRight")
             expect(page.locator(".chip.point").first).to_be_visible()
+
+    def test_pyodide_starts_only_when_the_server_cannot_compute_a_run(
+        self, browser, sandbox_address
+    ):
+        with visiting(browser, sandbox_address, complains=False) as visit:
+            page = visit(f"#sandbox={packed(recipe())}", fresh=True)
+            expect(page.locator(".run-bar")).to_contain_text("Seed 7")
+            assert not any("sandbox/" in worker.url for worker in page.workers)
+            page.route("**/sandbox/compute", lambda route: route.fulfill(status=429, json={}))
+            page.evaluate(f"location.hash = '#sandbox={packed(recipe(seed=8))}'")
+            expect(page.locator(".run-bar")).to_contain_text("Seed 8", timeout=180_000)
+            assert any("sandbox/" in worker.url for worker in page.workers)
 
     def test_missing_engine_is_explained(self, browser: Browser, sandbox_address: str) -> None:
         """A static site that was built without Pyodide has no engine."""

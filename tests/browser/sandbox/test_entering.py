@@ -112,7 +112,6 @@ def test_the_welcome_screen_opens_a_sandbox_that_is_ready_for_a_proposal(
     page = visit()
     action(page, "sandbox").click()
     in_the_sandbox(page)
-    expect(page.locator(".opening")).to_contain_text("Seed 7, 5 nodes")
     title = page.locator(".run-title")
     expect(title).to_have_text("A sandbox of 5 nodes", timeout=180_000)
     expect(page.locator(".sentence")).to_contain_text("has started and is idle")

@@ -37,17 +37,14 @@ class TestLinks:
     def test_a_link_shows_progress_while_its_run_is_computed(
         self, browser: Browser, sandbox_address: str
     ) -> None:
-        """The engine takes seconds to start, and an empty form would be confusing meanwhile."""
+        """A run can take seconds, and an empty form would be confusing meanwhile."""
         with visiting(browser, sandbox_address) as visit:
             made = recipe(seed=76, nodes=3, commands=[propose("apple")])
             page = visit(
                 f"#sandbox={packed(made)}",
-                prepare=lambda page: page.add_init_script(
-                    "Worker.prototype.postMessage = () => {};"
-                ),
+                prepare=lambda page: page.route("**/sandbox/compute", lambda _: None),
             )
             expect(page.locator(".opening")).to_contain_text("Seed 76, 3 nodes, 1 command")
-            expect(page.get_by_role("progressbar")).to_be_visible()
             expect(action(page, "make-run")).to_have_count(0)
             expect(page.locator(".opening")).to_contain_text("Computing the run")
 

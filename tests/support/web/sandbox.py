@@ -186,17 +186,18 @@ def wish(page: Page) -> None:
 def slow_engine(page: Page) -> Iterator[Callable[[], None]]:
     """Hold the engine's requests until the yielded function is called."""
     page.evaluate(
-        """() => {
-            const post = Worker.prototype.postMessage;
+        """async () => {
+            const { ServerWorker } = await import("./sandbox/server-worker.js");
+            const post = ServerWorker.prototype.postMessage;
             const held = [];
             window.asked = new Promise((asked) => {
-                Worker.prototype.postMessage = function (...message) {
+                ServerWorker.prototype.postMessage = function (...message) {
                     held.push(() => post.apply(this, message));
                     asked();
                 };
             });
             window.letGo = () => {
-                Worker.prototype.postMessage = post;
+                ServerWorker.prototype.postMessage = post;
                 for (const one of held.splice(0)) one();
             };
         }"""

@@ -1,0 +1,27 @@
+// The engine of a server that has Pyodide. The server computes runs, because that needs no download. Pyodide starts
+// with the first other request, and also takes over the runs if the server is busy or gone.
+
+/** @import {Engine} from "./engine.js" */
+
+/** @param {Engine} server @param {Engine} tab not started yet */
+export function splitEngine(server, tab) {
+  let hasServer = true;
+  return {
+    /** @param {import("../state/sandbox.js").Recipe} recipe */
+    async run(recipe) {
+      try {
+        return await (hasServer ? server : tab).run(recipe);
+      } catch (error) {
+        if (!(/** @type {{isUnavailable?: boolean}} */ (error).isUnavailable)) throw error;
+        // A server that is gone cannot supply Pyodide either, and its own error says more.
+        const result = await tab.run(recipe).catch(() => Promise.reject(error));
+        hasServer = false;
+        return result;
+      }
+    },
+    whatif: tab.whatif.bind(tab),
+    judge: tab.judge.bind(tab),
+    repair: tab.repair.bind(tab),
+    cancel: tab.cancel.bind(tab),
+  };
+}
