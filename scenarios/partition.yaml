@@ -55,6 +55,6 @@ show:
   - {event: propose_answered, node: n5, value: apple}
 notice: >-
   At most one side of a partition has a majority, so at most one side can
-  choose a value. The minority side can only wait. It loses nothing, and learns
-  the chosen value when the partition heals.
+  complete a new ballot. Here the minority side can only wait. It loses nothing,
+  and learns the chosen value when the partition heals.
 broken_by: [small-quorum]

@@ -130,8 +130,6 @@ export const words = {
   droppedLogs: (count) => `${count} dropped files`,
 
   // Cluster
-  /** @param {string} node @param {string} status @param {string} promised */
-  nodeLabel: (node, status, promised) => `${node}, ${status}${promised === "" ? "" : `, has promised ${promised}`}`,
   /** A fault on real nodes that is starting or ending. */
   changes: /** @type {Record<string, string>} */ ({
     crashing: "going down",

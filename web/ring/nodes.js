@@ -121,23 +121,10 @@ function tag(kind, text, spot, side, { tagFont }) {
  * @param {(name: string) => void} pick
  */
 export function drawNode(timeline, node, { picked, dimmed }, pick) {
-  const { name, spot, status, isGuest, memory, learned, badge, role } = node;
-  const most = timeline.multi ? MAX_BATCH_CHARS : undefined;
+  const { name, spot, status, isGuest, learned, badge, role } = node;
   const { x, y, r } = spot;
-  const pair =
-    memory.accepted === null ? null : { ballot: memory.accepted.ballot, text: shortText(memory.accepted.value, most) };
   const gone = isStateGone(node.diskCondition) ? words.diskTags[node.diskCondition] : null;
-  const label =
-    gone !== null
-      ? `${name}, ${words.statuses.down}, ${gone}`
-      : texts.nodeLabel(
-          name,
-          node.change ?? status,
-          memory.promised === NO_BALLOT ? "" : memory.promised,
-          pair,
-          learned === null ? null : shortText(learned, most),
-          badge === undefined ? [role?.leader, role?.disk].flatMap((text) => text ?? []) : badgeTexts(badge),
-        );
+  const label = nodeLabel(timeline, node, isGuest ? texts.guest : gone);
   const learnedFill =
     learned === null
       ? nothing
@@ -165,6 +152,29 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
     </g>`;
 }
 
+/** @param {Timeline} timeline @param {import("../log/types.d.ts").Value} value */
+const valueText = (timeline, value) => shortText(value, timeline.multi ? MAX_BATCH_CHARS : 10);
+
+/**
+ * Return a node's accessible name. It starts with the visible text, so that speech input can find the node.
+ * @param {Timeline} timeline @param {NodeShape} node @param {string | null} notice shown instead of the acceptor's state
+ */
+function nodeLabel(timeline, { name, status, change = status, memory, disk, learned, badge, role, tags }, notice) {
+  const vote = (/** @type {Memory["accepted"]} */ one) =>
+    one === null ? texts.nothingAccepted : `${texts.accepted} ${one.ballot} ${valueText(timeline, one.value)}`;
+  const promise = memory.promised === NO_BALLOT ? texts.nothingPromised : `${texts.promised} ${memory.promised}`;
+  const parts = new Set([
+    name,
+    ...(notice === null ? [promise, vote(disk.accepted ?? memory.accepted)] : [notice]),
+    ...tags.map(({ text }) => text),
+    words.changes[change] ?? words.statuses[change],
+    memory.accepted && vote(memory.accepted),
+    learned !== null && texts.learned(valueText(timeline, learned)),
+    ...(badge === undefined ? [role?.leader, role?.disk] : badgeTexts(badge)),
+  ]);
+  return [...parts].filter(Boolean).join(", ");
+}
+
 /** The font size of `promised` and `accepted`. @param {number} r */
 const wordSize = (r) => Math.min(Math.max(r * 0.195, 11), r * 0.235);
 
@@ -190,7 +200,7 @@ function accepted(timeline, { spot, memory, disk }) {
       <text class="minor" x=${x} y=${y + r * 0.34}
         font-size=${fitting(texts.nothingAccepted, wordSize(r), r * 1.75)}>${texts.nothingAccepted}</text>`;
   }
-  const text = shortText(shown.value, timeline.multi ? MAX_BATCH_CHARS : 10);
+  const text = valueText(timeline, shown.value);
   const size = fitting(text, r * 0.29, r * 1.36);
   const rows = timeline.multi && size < r * 0.19 ? halves(text) : [text];
   const small = Math.min(...rows.map((row, index) => fitting(row, r * 0.19, r * (index === 0 ? 1.6 : 1.3))));
@@ -210,7 +220,7 @@ function accepted(timeline, { spot, memory, disk }) {
   const valueRows = rows.map(
     (row, index) =>
       svg`<text class="value ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.44 + index * 0.21 : 0.56)}
-        font-size=${rows.length > 1 ? small : size}>${row}</text>`,
+        font-size=${rows.length > 1 ? small : size}>${row}</text>${row.endsWith(" ") ? " " : nothing}`,
   );
   return svg`
     ${savedFill}
@@ -247,6 +257,6 @@ function timerArc({ x, y, r }, { timer, leftMs, totalMs }) {
 
 /** @param {Tag} tag */
 function drawTag({ kind, text, font, box: { x, y, width, height } }) {
-  return svg`<g class="tag ${kind}"><rect x=${x - width / 2} y=${y - height / 2} width=${width} height=${height}
+  return svg` <g class="tag ${kind}"><rect x=${x - width / 2} y=${y - height / 2} width=${width} height=${height}
     rx=${height / 2} /><text x=${x} y=${y} font-size=${font}>${text}</text></g>`;
 }

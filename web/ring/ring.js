@@ -72,7 +72,8 @@ function partitionLine({ geo: { font } }, partition, { heal }) {
 function partitionLabel({ timeline }, { placed, change }, { heal }) {
   if (placed === null) return nothing;
   if (heal === null || change !== undefined) return svg`<g class="wall-label">${drawLabel(timeline, placed)}</g>`;
-  return svg`<g class="wall-label" role="button" tabindex="0" aria-label=${texts.heal} @click=${heal}><title>${texts.heal}</title>${drawLabel(timeline, placed)}</g>`;
+  const name = `${texts.heal}: ${placed.label.rows.map(({ text }) => text).join(" ")}`;
+  return svg`<g class="wall-label" role="button" tabindex="0" aria-label=${name} @click=${heal}><title>${texts.heal}</title> ${drawLabel(timeline, placed)}</g>`;
 }
 
 /** The value whose colour a message has. @param {Drawn} message */
@@ -120,8 +121,8 @@ function messageLabel({ app, timeline }, label, act) {
 /** @param {Scene} scene @param {RingActs} act */
 function collapsedCount({ timeline, count, expanded }, act) {
   if (count === null) return nothing;
-  return svg`<g class="collapsed" role="button" tabindex="0" data-delayed=${count.delayed} aria-expanded=${expanded} aria-label=${count.label.rows[0].text} @click=${act.expand}>
-    <title>${texts.collapsedHow}</title>${drawLabel(timeline, count)}
+  return svg`<g class="collapsed" role="button" tabindex="0" data-delayed=${count.delayed} aria-expanded=${expanded} aria-label="${count.label.rows[0].text}. ${texts.collapsedHow}" @click=${act.expand}>
+    ${drawLabel(timeline, count)} <title>${texts.collapsedHow}</title>
   </g>`;
 }
 

@@ -43,21 +43,6 @@ export const ring = {
   notOnDisk: "not on disk yet",
   /** @param {string} value */
   learned: (value) => `learned ${value}`,
-  /**
-   * @param {string} node
-   * @param {string} status
-   * @param {string} promised
-   * @param {{ballot: string, text: string} | null} accepted
-   * @param {string | null} learned
-   * @param {string[]} more
-   */
-  nodeLabel: (node, status, promised, accepted, learned, more) =>
-    [
-      words.nodeLabel(node, words.changes[status] ?? words.statuses[status], promised),
-      ...(accepted === null ? [] : [`has accepted ${accepted.text} ${words.at(accepted.ballot)}`]),
-      ...(learned === null ? [] : [`has learned ${learned}`]),
-      ...more,
-    ].join(", "),
 
   // Proposers
   /** @param {string} value */
