@@ -13,6 +13,7 @@ import { startTour } from "./learn/index.js";
 import { openVariants, openLessons } from "./learn/list.js";
 import { MULTI_LESSONS } from "./lessons/multi_lessons.js";
 import { guided, left } from "./state/learn.js";
+import { recordPlace } from "./state/progress.js";
 import { drawn } from "./utils/field.js";
 import { post } from "./live/api.js";
 import { makeLive } from "./live/controller.js";
@@ -163,6 +164,7 @@ function draw(app) {
     }
   }
   learnDrawn(app, acts);
+  recordPlace(app);
   compareDrawn(app, acts);
   sandbox.drawn(app);
   if (due) address.keep(app);

@@ -8,6 +8,7 @@
 /** @import {Acts} from "../state/actions.js" */
 
 import { answered, filled, formToggled, given } from "../state/command.js";
+import { healStep } from "../command/held.js";
 import { nodeMenu } from "../command/menu.js";
 import { commandPanel } from "../command/panel.js";
 import { REQUESTS } from "../command/requests.js";
@@ -45,10 +46,12 @@ export function makeCommands(acts, live, sandbox) {
   /** @param {(now: App["command"]) => App["command"]} step */
   const set = (step) => update((now) => ({ ...now, command: step(now.command) }));
 
-  /** Give a command, and report its outcome. @param {Step} step @param {number} [cursor] */
-  async function give(step, cursor) {
+  /** Give a command, and report its outcome. @param {Step} wanted @param {number} [cursor] */
+  async function give(wanted, cursor) {
     const { mode } = get();
     if (mode !== "live" && mode !== "sandbox") return acts.announce(sandboxTexts.recorded);
+    const step = wanted.heal === "all" ? healStep(get(), worldOf(get())?.faults ?? []) : wanted;
+    if (step === null) return acts.announce(texts.onlyChallengeHolds);
     nextId += 1;
     const id = nextId;
     const text = describeStep(step, protocolOf(get()));

@@ -8,6 +8,7 @@
 
 import { eventAt, eventsOfKind, positionOf } from "../recipe/positions.js";
 import { releaseStep } from "../recipe/steps.js";
+import { holdsOf, shownChallenge } from "../state/challenges.js";
 import { shownBranch } from "../state/sandbox.js";
 
 /** @type {WeakMap<Branch, ReturnType<typeof eventsOfKind>>} */
@@ -66,4 +67,17 @@ export function releaseOf(app, id) {
   const queue = held.filter((one) => inSameGroup(one, wanted) && one.to === wanted.to);
   const { release } = releaseStep(wanted.rule, wanted.kind, wanted.source, queue.indexOf(wanted) + 1);
   return { release: { ...release, to: [wanted.to] } };
+}
+
+/**
+ * Return the step of Heal, which leaves a challenge's own holds active; null if there is no other fault.
+ * @param {App} app @param {{name: string}[]} faults those at the cursor @returns {Step | null}
+ */
+export function healStep(app, faults) {
+  const [branch, holds] = [shownBranch(app), holdsOf(shownChallenge(app))];
+  if (branch === null || !faults.some(({ name }) => holds.includes(name))) return { heal: "all" };
+  // Only the engine knows the numbered names of repeated cuts.
+  const active = branch.stood.every((at) => at <= positionOf(app)) ? branch.faults : faults;
+  const names = new Set(active.map(({ name }) => name).filter((name) => !holds.includes(name)));
+  return names.size === 0 ? null : { heal: [...names] };
 }

@@ -7,7 +7,7 @@
 /** @import {CommandActs, World} from "./steps.js" */
 
 import { shownChallenge } from "../state/challenges.js";
-import { releaseSteps } from "./held.js";
+import { healStep, releaseSteps } from "./held.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { asking, reply } from "./panel.js";
 import { REQUESTS, requestInputs, requestStep } from "./requests.js";
@@ -70,7 +70,7 @@ export function toolbar(app, state, world, act, status) {
     world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
   // Only Multi-Paxos can return to automatic delivery, so only its toolbar has the switch.
   const switches = world.protocol === "multi" ? ["by_hand", "automatic"].filter(world.knows) : [];
-  const canHeal = state.cuts.length > 0 || world.faults.length > 0;
+  const canHeal = (state.cuts.length > 0 || world.faults.length > 0) && healStep(app, world.faults) !== null;
 
   // aria-disabled, because a disabled button would lose the keyboard focus after its command.
   /** @type {(tool: string, usable: boolean, click: () => void) => unknown} */

@@ -26,7 +26,7 @@ export const command = {
     kill: "Kill a node. It loses its memory and keeps its disk.",
     start: "Start a crashed node again from its disk.",
     partition: "Split the network into two groups that cannot reach each other.",
-    heal: "Remove every partition and other network fault.",
+    heal: "Remove every partition and other network fault, except the holds of a challenge.",
   }),
   toolPrompts: /** @type {Record<string, string>} */ ({
     ...{ put: "Put at:", get: "Get at:", cas: "at:", kill: "Kill which node?", start: "Start which node?" },
@@ -98,6 +98,7 @@ export const command = {
   nothingInForce: "No network fault is active.",
   releaseOne: /** @param {string} name */ (name) => `Release ${name}`,
   releaseFirst: /** @param {string} name */ (name) => `Release the oldest of ${name}`,
+  onlyChallengeHolds: "Only the challenge's holds are active, and Heal keeps them. Use Release to deliver their messages.",
   healOne: /** @param {string} name */ (name) => `Heal ${name}`,
   /** @param {number} count */
   earlier: (count) => `${words.counted(count, "earlier command")}`,

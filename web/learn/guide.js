@@ -11,7 +11,7 @@ import { CHALLENGES } from "../state/challenges.js";
 import { durable } from "./figure.js";
 import { skippedTerms } from "./glossary.js";
 import { lessonAfter, placeIndex, placesOf, stepsOf } from "../lessons/guides.js";
-import { openVariant } from "./list.js";
+import { openVariant, openVariants } from "./list.js";
 import { gridInGuide, operationsInGuide } from "./multi_figures.js";
 import { guided, learned, left, mayGoOn, placeOf, predicted, sceneOf, turned, wentOn } from "../state/learn.js";
 import { withTerms } from "./terms.js";
@@ -156,6 +156,8 @@ function trouble(app) {
 function brokenSoFar(app) {
   if (app.timeline === null || app.learn.arrived === "") return nothing;
   const titles = new Map(app.timeline.verdict?.rules.map(({ rule, title }) => [rule, title]));
+  // The stored title omits that the rule also covers learned values.
+  titles.set("agreement", words.agreement);
   const broken = [...new Set(violationsUpTo(app.timeline, app.cursor).map(({ rule }) => `${rule} (${titles.get(rule) ?? ""})`))];
   if (broken.length === 0) return nothing;
   return html`<p class="broken">${words.brokenSoFar} ${broken.map((rule) => html`<span class="chip violation">✗ ${rule}</span> `)}</p>`;
@@ -226,7 +228,7 @@ function buttons(app, acts, here) {
 /** Show the button at the end of a guide. @param {Acts} acts @param {string | null} page @param {string} guideId */
 function endButton(acts, page, guideId) {
   const after = lessonAfter(page, guideId);
-  if (after === undefined) return html`<button class="primary" @click=${() => acts.update(wentOn)}>${words.done}</button>`;
+  if (after === undefined) return html`<button data-learn="variants" @click=${() => openVariants(acts)}>${words.nextStep(words.repairStart)} →</button>`;
   return html`<button class="next" @click=${() => acts.update(wentOn)}>
     ${words.nextLesson(words.lessons[after.id].title)} →
   </button>`;

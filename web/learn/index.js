@@ -78,6 +78,7 @@ export function learnKey(app, acts, event) {
   if (step === null) return false;
   event.preventDefault();
   acts.update(step);
+  if (acts.get().learn.page === "variants") void readVariants(acts);
   return true;
 }
 

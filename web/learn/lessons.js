@@ -3,10 +3,12 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
 
-import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { html } from "../vendor/lit-html/lit-html.js";
 import { SINGLE_LESSONS } from "../lessons/single_lessons.js";
 import { MULTI_LESSONS } from "../lessons/multi_lessons.js";
 import { guided, left } from "../state/learn.js";
+import { liveStep, repairStep } from "./next_steps.js";
+import { progressRow, resultMark } from "./progress.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
@@ -20,29 +22,31 @@ export function lessonList(app, acts) {
         <button class="guide-close" @click=${() => acts.update(left)}>${words.leave}</button>
       </div>
       <p class="muted">${words.lessonsIntro}</p>
+      ${progressRow(acts)}
       <h3>${words.singleLessons}</h3>
       <ol class="plain gallery-cards lesson-list">
-        ${SINGLE_LESSONS.map(({ id }, index) => card(app, acts, id, index + 1))}
+        ${SINGLE_LESSONS.map(({ id }, index) => card(acts, id, index + 1))}
       </ol>
       <h3>${words.multiLessons}</h3>
       <ol class="plain gallery-cards lesson-list" start=${SINGLE_LESSONS.length + 1}>
-        ${MULTI_LESSONS.map(({ id }, index) => card(app, acts, id, SINGLE_LESSONS.length + index + 1))}
+        ${MULTI_LESSONS.map(({ id }, index) => card(acts, id, SINGLE_LESSONS.length + index + 1))}
       </ol>
+      <h3>${words.afterLessons}</h3>
+      ${repairStep(app)} ${liveStep()}
     </section>
   `;
 }
 
-/** @param {App} app @param {Acts} acts @param {string} id @param {number} number */
-function card(app, acts, id, number) {
+/** @param {Acts} acts @param {string} id @param {number} number */
+function card(acts, id, number) {
   const { title, insight } = words.lessons[id];
-  const isAnswered = Object.keys(app.learn.answers).some((key) => key.startsWith(`exhibit/${id}/`));
   const open = () => acts.update((now) => guided(now, "exhibit", id, 0));
   return html`<li>
-    <button class="run lesson" data-lesson=${id} ?data-answered=${isAnswered} @click=${open}>
+    <button class="run lesson" data-lesson=${id} @click=${open}>
       <span class="lesson-number" aria-hidden="true">${number}</span>
       <strong>${title}</strong>
       <span>${insight}</span>
-      ${isAnswered ? html`<span class="small good">✓ ${words.seen}</span>` : nothing}
+      ${resultMark(id)}
     </button>
   </li>`;
 }

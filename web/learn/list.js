@@ -9,6 +9,7 @@ import { getJson } from "../log/source.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { LESSONS } from "../lessons/guides.js";
 import { learned, left } from "../state/learn.js";
+import { liveStep } from "./next_steps.js";
 import { filtered, storyOf } from "./variants.js";
 import { words } from "./words.js";
 
@@ -83,6 +84,7 @@ export function list(app, acts) {
             ${shown.length === 0
               ? html`<p>${words.noVariant}</p>`
               : offered(shown, acts)}`}
+      ${liveStep()}
     </section>
   `;
 }

@@ -3,19 +3,19 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
 
-import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { html } from "../vendor/lit-html/lit-html.js";
 import { LESSONS, TOUR_KEY, placeIndex, stepsOf } from "../lessons/guides.js";
 import { guided, placeOf } from "../state/learn.js";
 import { openVariants } from "./list.js";
+import { resultMark } from "./progress.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
 export function learnPanel(app, acts) {
-  const { page, guideId, answers } = app.learn;
+  const { page, guideId } = app.learn;
   const here = page === "tour" && guideId === TOUR_KEY ? placeOf(app) : null;
   const go = (/** @type {"tour" | "exhibit"} */ to, /** @type {string} */ id, /** @type {number} */ at) => () =>
     acts.update((now) => guided(now, to, id, at));
-  const seen = (/** @type {string} */ prefix) => Object.keys(answers).some((key) => key.startsWith(prefix));
   return html`
     <div class="contents">
       <section aria-labelledby="contents-tour">
@@ -42,7 +42,7 @@ export function learnPanel(app, acts) {
               <button class="link ${current ? "current" : ""}" aria-current=${current ? "true" : "false"} data-lesson=${id} @click=${go("exhibit", id, 0)}>
                 ${words.lessons[id].title}
               </button>
-              ${seen(`exhibit/${id}/`) ? html`<span class="small good" title=${words.seen}>✓<span class="visually-hidden"> ${words.seen}</span></span>` : nothing}
+              ${resultMark(id)}
               <span class="small muted">${words.lessons[id].insight}</span>
             </li>`;
           })}

@@ -10,10 +10,12 @@ import { typed } from "../utils/field.js";
 import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { learned } from "../state/learn.js";
+import { canRunCode, liveStep } from "./next_steps.js";
 import { brokenSource, correctSource, isSetting, repairable } from "./variants.js";
 import { words } from "./words.js";
 
 const INDENT = "    ";
+const CHECK_COUNT = 4;
 
 /** @param {Acts} acts @param {(repair: Repair) => Partial<Repair>} step */
 function change(acts, step) {
@@ -74,16 +76,11 @@ export function repair(app, acts, variant) {
         ? html`<p id="repair-help" class="small muted">${intro} ${words.editorHelp}</p>`
         : html`<p id="repair-help" class="reveal warn needs-pyodide">${prose(words.needsPyodide)}</p>`}
       <div role="status" aria-live="polite">
-        ${now.running && now.progress !== "" ? html`<p class="small muted">${now.progress}</p>` : nothing}
+        ${now.running && now.progress !== "" ? html`<p class="small muted"><progress aria-hidden="true"></progress> ${now.progress}</p>` : nothing}
         ${now.error === null ? nothing : html`<p class="reveal bad">${now.error}</p>`} ${now.answer === null ? nothing : answer(now.answer)}
       </div>
     </section>
   `;
-}
-
-/** Return whether edited code can run. Only Pyodide runs it, never the server. @param {App} app */
-function canRunCode({ sandbox }) {
-  return sandbox.engine !== "missing" && sandbox.runsOn !== "server";
 }
 
 /** Aborts the running check. @type {AbortController | null} */
@@ -129,8 +126,12 @@ async function run(acts, variant, source) {
   showAnswer();
   try {
     const engine = await acts.engine();
-    change(acts, () => ({ progress: words.engineSearches }));
-    const found = await engine.repair(variant.name, source, signal);
+    let number = 0;
+    const onCheck = (/** @type {"counterexample" | "tests" | "model" | "seeds"} */ check) => {
+      number += 1;
+      change(acts, () => ({ progress: words.checking(number, CHECK_COUNT, words.checks[check]) }));
+    };
+    const found = await engine.repair(variant.name, source, signal, onCheck);
     storeResult(acts, variant, source, found.error === undefined ? { answer: found } : { error: found.error });
   } catch (error) {
     const sentence = error instanceof Error && error.message !== "" ? error.message : words.needsSandbox;
@@ -168,6 +169,7 @@ function answer(found) {
         ${seeds ? row(words.checks.seeds, seeds.found ? [words.checks.found(seeds.seed, seeds.found), false] : [words.checks.quiet(seeds.count), true]) : nothing}
       </dl>
     </div>
+    ${found.repaired ? html`<p><a href="#variants">${words.anotherBug}</a></p>${liveStep()}` : nothing}
   `;
 }
 

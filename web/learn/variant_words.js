@@ -9,7 +9,7 @@ export const variantWords = {
   variantsTitle: "Broken variants",
   variantsIntro:
     "Each variant is Paxos with one deliberate mistake, and some of these mistakes occurred in real systems. " +
-    "Open one to see what goes wrong, and why.",
+    "Open one to see what goes wrong, and why. In a single-decree variant, “Fix the bug” lets you edit the code.",
   openVariants: "See the broken variants",
   /** @param {number} shown @param {number} all */
   variantCount: (shown, all) => (shown === all ? `${all} variants` : `${shown} of ${all} variants`),
@@ -137,7 +137,9 @@ export const variantWords = {
   stopRepair: "Stop",
   repairStopped: "Stopped before the checks finished, so there is no result.",
   engineStarts: "Starting Python in the browser. The first start takes a few seconds.",
-  engineSearches: "Checking your fix. A correct one takes longest, because every check runs.",
+  anotherBug: "Fix another bug",
+  /** @param {number} number @param {number} count @param {string} name */
+  checking: (number, count, name) => `Check ${number} of ${count}: ${name}…`,
   reset: "Reset",
   showCorrect: "Show the solution",
   needsSandbox:

@@ -4,6 +4,9 @@
 /** @import {Acts} from "../state/actions.js" */
 /** @import {Finding} from "./run.js" */
 
+import { luckyReads } from "../lessons/challenge/reads.js";
+import { luckyHeadline } from "../lessons/challenge/words.js";
+import { shownChallenge } from "../state/challenges.js";
 import { turnAt, turnsOf } from "../ring/key_moments.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { showEvidence } from "./operations/index.js";
@@ -20,6 +23,14 @@ function isAtMain(app) {
   return kind === "violation" && view.positionAt(at) === view.run.main?.at;
 }
 
+/** Return the main violation and its headline. The challenge on reads explains a correct value itself. @param {App} app */
+function headlineOf(app) {
+  const { headline, main } = viewOf(app).run;
+  const reads = app.timeline !== null && shownChallenge(app)?.id === "reads" ? luckyReads(app.timeline) : [];
+  const lucky = reads.find(({ answered }) => answered === main?.at);
+  return { main, headline: lucky === undefined ? headline : luckyHeadline(lucky.node) };
+}
+
 /** @param {Acts} acts @param {Finding} main */
 const show = (acts, { slot, at }) => void showEvidence(acts, slot, at);
 
@@ -28,7 +39,7 @@ const show = (acts, { slot, at }) => void showEvidence(acts, slot, at);
  * @param {App} app @param {Acts} acts
  */
 function caption(app, acts) {
-  const { headline, main } = viewOf(app).run;
+  const { headline, main } = headlineOf(app);
   if (main === null || !isAtMain(app)) return null;
   // The kind of violation comes before the first colon.
   const end = headline.indexOf(": ") + 1;
@@ -43,7 +54,7 @@ function caption(app, acts) {
  * @param {App} app @param {Acts} acts @param {boolean} hasCaption
  */
 function link(app, acts, hasCaption) {
-  const { headline, main } = viewOf(app).run;
+  const { headline, main } = headlineOf(app);
   if (main === null || (hasCaption && isAtMain(app))) return nothing;
   return html`<button class="headline-link" title=${headline} @click=${() => show(acts, main)}>${headline}</button>`;
 }

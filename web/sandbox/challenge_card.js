@@ -8,11 +8,21 @@ import { command } from "../command/words.js";
 import { positionOf } from "../recipe/positions.js";
 import { shownBranch } from "../state/sandbox.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { isFormerRun, shownChallenge, solvedAt } from "../state/challenges.js";
+import { canUndo, isFormerRun, shownChallenge, solvedAt, wrongMove } from "../state/challenges.js";
+import { placeToContinue } from "../state/progress.js";
+import { lessonAfter } from "../lessons/guides.js";
+import { partTitle } from "../learn/progress.js";
 import { words } from "../learn/words.js";
 import { card as texts } from "../lessons/challenge/words.js";
 
-/** @typedef {Record<"hint" | "show" | "restart" | "back" | "close", (challenge: Challenge) => void>} ChallengeActs */
+/** @typedef {Record<"undo" | "next" | "hint" | "show" | "restart" | "back" | "close", (challenge: Challenge) => void>} ChallengeActs */
+
+/** Return the part of the course that follows a challenge. @param {Challenge} challenge @returns {import("../learn/progress.js").Part} */
+export function partAfter({ guide }) {
+  if (guide === null) return placeToContinue();
+  const lesson = lessonAfter(guide.page, guide.id);
+  return lesson === undefined ? null : { page: "exhibit", id: lesson.id, place: 0 };
+}
 
 /** @param {App} app @param {ChallengeActs} act */
 export function challengeCard(app, act) {
@@ -24,8 +34,12 @@ export function challengeCard(app, act) {
   const isSolved = solvedAt(app) <= positionOf(app);
   const isFormer = isFormerRun(app);
   const isBusy = app.sandbox.busy !== null;
+  const wrong = wrongMove(app);
+  const isDeadEnd = wrong?.kind === "dead-end";
+  const result = app.sandbox.help === "solution" ? texts.shown : texts.solved;
   /** @type {(action: keyof ChallengeActs, label: string, isDisabled?: boolean) => unknown} */
   const button = (action, label, isDisabled = false) => html`<button
+    class=${action === "next" || (action === "undo" && isDeadEnd) ? "primary" : nothing}
     data-action=${action}
     aria-disabled=${isDisabled}
     aria-expanded=${action === "hint" ? app.sandbox.help === "hint" : nothing}
@@ -34,12 +48,15 @@ export function challengeCard(app, act) {
   return html`
     <section class="challenge-card" data-challenge=${id} ?data-solved=${isSolved} aria-labelledby="challenge-title">
       <div role="status">
-        <h2 id="challenge-title">${isSolved ? texts.solved : words.challenge} <span class="muted">${title}</span></h2>
-        <p>${isSolved ? solved : isFormer ? texts.formerRun : goal}</p>
+        <h2 id="challenge-title">${isSolved ? result : words.challenge} <span class="muted">${title}</span></h2>
+        ${isSolved || isFormer ? html`<p>${isSolved ? solved : texts.formerRun}</p>` : goalText(goal)}
+        ${wrong && html`<p data-wrong=${wrong.kind}>${isDeadEnd ? html`<b>${texts.deadEnd}</b>` : nothing} ${wrong.why}</p>`}
       </div>
-      ${help(app, challenge, isSolved)}
+      ${isDeadEnd ? nothing : help(app, challenge, isSolved)}
       <div class="row">
-        ${isSolved || isFormer ? nothing : button("hint", texts.hint)} ${button("show", texts.show, isBusy)}
+        ${isSolved ? button("next", `${words.nextStep(partTitle(partAfter(challenge)))} →`) : nothing}
+        ${button("undo", texts.undo, isBusy || !canUndo(app))}
+        ${isSolved || isFormer || isDeadEnd ? nothing : button("hint", texts.hint)} ${button("show", texts.show, isBusy)}
         ${button("restart", isFormer ? texts.start : texts.restart, isBusy)}
         ${guide === null ? nothing : button("back", guide.page === "tour" ? texts.backToTour : texts.backToLesson)}
       </div>
@@ -48,6 +65,12 @@ export function challengeCard(app, act) {
       </button>
     </section>
   `;
+}
+
+/** Show a goal in large type, and the set-up that follows it in normal type. @param {string} text */
+function goalText(text) {
+  const [goal, setUp] = text.split(/ (?=In the sandbox, )/);
+  return html`<p><strong class="challenge-goal">${goal}</strong> ${setUp}</p>`;
 }
 
 /** Show the hint, or the solution's steps. @param {App} app @param {Challenge} challenge @param {boolean} isSolved */

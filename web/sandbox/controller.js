@@ -13,11 +13,20 @@ import { openShort } from "../open/log.js";
 import { loadMulti } from "../open/protocol.js";
 import { sentenceOf } from "../state/actions.js";
 import { compareWith } from "../compare/actions.js";
-import { challengeCard } from "./challenge_card.js";
+import { challengeCard, partAfter } from "./challenge_card.js";
 import { solvedRecipe } from "./challenge_solution.js";
-import { offersFirstChallenge, rememberFirstClosed, shownChallenge, solvedAt } from "../state/challenges.js";
+import {
+  beginsLike,
+  canUndo,
+  offersFirstChallenge,
+  rememberFirstClosed,
+  shownChallenge,
+  solvedAt,
+} from "../state/challenges.js";
 import { readVariants } from "../learn/list.js";
-import { guided, learned } from "../state/learn.js";
+import { openPart } from "../learn/progress.js";
+import { recordResult } from "../state/progress.js";
+import { guided, learned, placeOf as guidePlace } from "../state/learn.js";
 import * as change from "../state/app.js";
 import { branchBar, branchRows } from "./branches.js";
 import { makeEngine } from "./engine_loader.js";
@@ -72,11 +81,13 @@ export function makeSandbox(acts, catalogue, give) {
    * @type {Awaited<ReturnType<typeof loadMulti>> | null}
    */
   let multi = null;
+  /** The recipes that count as the user's own work, unlike a link or "Show me". @type {WeakSet<Recipe>} */
+  const attempts = new WeakSet();
 
   /** @param {Partial<Sandbox>} part */
   const set = (part) => update((now) => ({ ...now, sandbox: { ...now.sandbox, ...part } }));
   const branchOf = (/** @type {number | null} */ id) => get().sandbox.branches.find((one) => one.id === id);
-  const { engine, offered } = makeEngine(set);
+  const { engine, offered, preload } = makeEngine(set);
 
   /**
    * Compute the run of a recipe.
@@ -297,6 +308,11 @@ export function makeSandbox(acts, catalogue, give) {
     if (no !== undefined) return { ok: false, sentence: no.sentence };
     if (branchOf(parent.id) === undefined) return { ok: false, sentence: texts.gone };
     const result = same ? { ...branch, id: parent.id } : branch;
+    const replacesCommand = recipe.commands.length <= parent.recipe.commands.length;
+    if (attempts.has(parent.recipe) || replacesCommand || solvedAt(get(), parent) === Infinity) {
+      attempts.add(recipe);
+      hideSolution();
+    }
     // The first event that the command changed. Events that were already in progress come before it.
     const shows = same ? divergence(parent.text, branch.text) : branch.divergence;
     // With manual delivery, go to the end, where the held messages are listed.
@@ -456,11 +472,52 @@ export function makeSandbox(acts, catalogue, give) {
     const branch = shownBranch(get());
     if (branch?.recipe !== recipe) return;
     set({ help: "solution", challenge: challenge.guide === null });
+    if (challenge.guide !== null) recordResult(challenge.guide.id, "shown");
     goOn(branch);
+  }
+
+  function hideSolution() {
+    if (get().sandbox.help === "solution") set({ help: null });
+  }
+
+  /** Remove the current branch's last command, and return to the moment at which it was given. */
+  async function undo() {
+    const old = shownBranch(get());
+    if (old === null || !canUndo(get())) return;
+    update((now) => ({ ...now, playing: false, command: { ...now.command, sent: [] } }));
+    hideSolution();
+    const recipe = { ...old.recipe, commands: old.recipe.commands.slice(0, -1) };
+    const { after } = old.recipe.commands[recipe.commands.length];
+    const momentIn = (/** @type {Branch} */ one) => Math.max(Math.min(after, lengthOf(one)) - 1, 0);
+    const parent = branchOf(old.parent);
+    // Without the command that forked it, a branch would only repeat its parent.
+    if (parent !== undefined && after <= old.at + 1 && beginsLike(parent.recipe, recipe)) {
+      set(dropped(get().sandbox, old.id));
+      return switchTo(parent, momentIn(parent));
+    }
+    const branch = { ...(await computeBranch(recipe, texts.running, old)).branch, id: old.id };
+    set({ branches: get().sandbox.branches.map((one) => (one.id === old.id ? branch : one)), rest: null });
+    furthest = { run: runOf(branch.timeline), cursor: momentIn(branch) };
+    if (attempts.has(old.recipe)) attempts.add(recipe);
+    arrive(branch, momentIn(branch), old.id);
+  }
+
+  /** Record a challenge as solved, once the user's own attempt has reached its goal. @param {App} app */
+  function recordSolved(app) {
+    const recipe = shownBranch(app)?.recipe;
+    if (recipe === undefined || !attempts.has(recipe) || solvedAt(app) > positionOf(app)) return;
+    // Only once, because the user may reset the progress while this run is open.
+    attempts.delete(recipe);
+    const guide = shownChallenge(app)?.guide;
+    if (guide) recordResult(guide.id, "solved");
   }
 
   /** @type {import("./challenge_card.js").ChallengeActs} */
   const challengeActs = {
+    undo() {
+      before = before.then(undo).catch((error) => acts.trouble(sentenceOf(error)));
+    },
+    next: (challenge) => openPart(/** @type {any} */ (acts), partAfter(challenge)),
     hint: () => set({ help: get().sandbox.help === "hint" ? null : "hint" }),
     show: (challenge) => void showSolution(challenge).catch((error) => acts.trouble(sentenceOf(error))),
     restart: ({ recipe }) => void open(recipe),
@@ -537,6 +594,8 @@ export function makeSandbox(acts, catalogue, give) {
     },
     /** Called after each render. Tracks the cursor, and clears `turn` and `rest` once it has moved. @param {App} app */
     drawn(app) {
+      recordSolved(app);
+      if (guidePlace(app) !== null && app.learn.arrived !== "") preload();
       if (furthest !== null && furthest.run === runOf(app.timeline))
         furthest.cursor = Math.max(furthest.cursor, positionOf(app));
       if (app.mode === "sandbox" && app.sandbox.rest !== null && !inRest(app)) set({ rest: null });

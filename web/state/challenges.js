@@ -7,6 +7,9 @@
 /** @import {Goal} from "../lessons/challenge/goals.js" */
 
 import { equal } from "../log/lines.js";
+import { eventsOfKind, positionOf } from "../recipe/positions.js";
+import { allLearned } from "../lessons/challenge/setbacks.js";
+import { setbacks } from "../lessons/challenge/words.js";
 import { shownBranch } from "./sandbox.js";
 import { keep, kept } from "../utils/storage.js";
 import { MULTI_CHALLENGES } from "../lessons/challenge/multi.js";
@@ -18,6 +21,8 @@ import { TOUR_KEY, placesOf } from "../lessons/guides.js";
  * @property {Recipe} recipe the initial run
  * @property {Recipe} [formerRecipe] the run that older links to this challenge contain
  * @property {Goal} goal
+ * @property {import("../lessons/challenge/dead_ends.js").DeadEnd} [deadEnd]
+ * @property {import("../lessons/challenge/setbacks.js").Setback} [setback]
  * @property {Step[]} solution steps that the toolbar can give
  * @property {{key: string, value?: string, expected?: string}} [inputs] what the fields of a request offer
  */
@@ -73,18 +78,59 @@ function runsFrom({ sandbox: { opening, branches } }, first) {
 /** Whether the run comes from an older link, so that the challenge's goal does not apply to it. @param {App} app */
 export const isFormerRun = (app) => runsFrom(app, shownChallenge(app)?.formerRecipe);
 
-/** @type {WeakMap<Branch, {goal: Goal, at: number}>} */
+/** Return the names of the holds in a challenge's set-up. @param {Challenge} [challenge] @returns {string[]} */
+export const holdsOf = (challenge) => challenge?.recipe.commands.flatMap((one) => one.do.hold?.name ?? []) ?? [];
+
+/** @param {Challenge} challenge @param {Branch} branch */
+function evaluate(challenge, { timeline }) {
+  const at = challenge.goal(timeline);
+  const ended = eventsOfKind(timeline, "fault_undone").find(({ line }) => holdsOf(challenge).includes(line.detail?.rule));
+  return {
+    challenge,
+    timeline,
+    solvedAt: at < 0 ? Infinity : at,
+    deadEnd: challenge.deadEnd?.(timeline),
+    holdEndedAt: ended?.at ?? Infinity,
+  };
+}
+
+/** @type {WeakMap<Branch, ReturnType<typeof evaluate>>} */
 const results = new WeakMap();
 
-/** Return the position at which the current branch solves its challenge, or Infinity. @param {App} app */
-export function solvedAt(app) {
-  const [branch, goal] = [shownBranch(app), shownChallenge(app)?.goal];
+/** Evaluate a branch, by default the current one; null if no goal applies to it. @param {App} app */
+function evaluationOf(app, branch = shownBranch(app)) {
+  const challenge = shownChallenge(app);
   // While a run is being opened, the branch is still that of the previous run.
-  if (branch === null || goal === undefined || app.sandbox.opening !== null || isFormerRun(app)) return Infinity;
+  if (branch === null || challenge === undefined || app.sandbox.opening !== null || isFormerRun(app)) return null;
   const known = results.get(branch);
-  const at = known?.goal === goal ? known.at : goal(branch.timeline);
-  results.set(branch, { goal, at });
-  return at < 0 ? Infinity : at;
+  const result = known?.challenge.id === challenge.id ? known : evaluate(challenge, branch);
+  results.set(branch, result);
+  return result;
+}
+
+/** Return the position at which a branch solves its challenge, or Infinity. @param {App} app @param {Branch} [branch] */
+export const solvedAt = (app, branch) => evaluationOf(app, branch)?.solvedAt ?? Infinity;
+
+/**
+ * Explain what has gone wrong up to the cursor, or return null.
+ * @param {App} app @returns {{kind: "dead-end" | "setback", why: string} | null}
+ */
+export function wrongMove(app) {
+  const [result, position] = [evaluationOf(app), positionOf(app)];
+  if (result === null || result.solvedAt < Infinity) return null;
+  const { challenge, timeline, deadEnd, holdEndedAt } = result;
+  if (deadEnd && deadEnd.at <= position) return { kind: "dead-end", why: deadEnd.why };
+  const why =
+    challenge.setback?.(timeline, position) ??
+    allLearned(timeline, position) ??
+    (holdEndedAt <= position ? setbacks.holdEnded : null);
+  return why === null ? null : { kind: "setback", why };
+}
+
+/** Whether the current branch has a command that is not part of the challenge's set-up. @param {App} app */
+export function canUndo(app) {
+  const setUp = shownChallenge(app)?.recipe.commands ?? [];
+  return shownBranch(app)?.recipe.commands.some((one, index) => !equal(one.do, setUp[index]?.do)) ?? false;
 }
 
 /**

@@ -71,11 +71,11 @@ export function left(app) {
   return learned(app, { page: null, arrived: "", trouble: null });
 }
 
-/** Open the next lesson, or close the last one. @param {App} app @returns {App} */
+/** Open the next lesson, or the broken variants after the last one. @param {App} app @returns {App} */
 export function wentOn(app) {
   const { page, guideId } = app.learn;
   const after = lessonAfter(page, guideId);
-  return after === undefined ? left(app) : guided(app, "exhibit", after.id, 0);
+  return after === undefined ? learned(left(app), { page: "variants" }) : guided(app, "exhibit", after.id, 0);
 }
 
 /** Go to the next or previous caption. After the last one, open the next lesson. @param {App} app @param {1 | -1} direction @returns {App} */

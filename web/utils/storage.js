@@ -3,6 +3,8 @@
 
 /** @type {Map<string, string>} */
 const here = new Map();
+// Another tab has stored a newer value.
+globalThis.addEventListener?.("storage", ({ key }) => here.delete(key ?? ""));
 
 /** @typedef {"localStorage" | "sessionStorage"} Where shared by all visits, or private to this tab */
 

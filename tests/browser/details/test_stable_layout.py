@@ -153,7 +153,7 @@ def test_the_next_key_continues_from_the_end_of_a_guide(shared: Page) -> None:
     expect(page).to_have_url(re.compile("#exhibit=two-phases"))
     page.evaluate("location.hash = '#exhibit=lock'")
     expect_lesson(page, "lock")
-    done = guide.get_by_role("button", name="Done")
+    done = guide.locator("[data-learn=variants]")
     for _ in range(15):
         if done.is_visible():
             break
@@ -163,4 +163,4 @@ def test_the_next_key_continues_from_the_end_of_a_guide(shared: Page) -> None:
         settled(page)
     expect(done).to_be_visible()
     page.keyboard.press("n")
-    expect(guide).to_have_count(0)
+    expect(page.locator(".variant-list").first).to_be_visible()

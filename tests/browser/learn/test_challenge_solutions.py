@@ -1,6 +1,9 @@
 """Every challenge can be solved on a small laptop, with Details closed and without scrolling."""
 
+import re
+
 import pytest
+from axe_playwright_python.base import AXE_SCRIPT
 from playwright.sync_api import expect
 
 from tests.support.web.accessibility import assert_accessible
@@ -90,6 +93,57 @@ def test_challenge_is_solved_through_the_toolbar_and_by_show_me(page, name):
     click(card_button(page, "show"))
     expect(page.locator(f"{SOLVED} li").last).to_have_attribute("aria-current", "step")
     expect_card_caption_and_play(page)
+
+
+def test_student_undoes_a_dead_end_solves_reloads_and_continues(visit):
+    page = visit("#exhibit=one-value.99", viewport={"width": 1366, "height": 650}, **CALM)
+    page.locator("[data-learn=sandbox]").click()
+    expect(page.locator("#tool-release")).to_be_visible()
+    expect(card_button(page, "undo")).to_be_disabled()
+    propose, release = definitions()["one-value"]["solution"]
+    perform(page, release)
+    expect(page.locator("[data-wrong=dead-end]")).to_contain_text("apple")
+    expect_card_caption_and_play(page)
+    click(card_button(page, "undo"))
+    expect(page.locator("[data-wrong]")).to_have_count(0)
+    # Heal must leave the challenge's holds, or there would be nothing to release.
+    for step in ({"partition": [["n2"]]}, {"heal": "all"}, propose, release):
+        perform(page, step)
+    click(card_button(page, "next"))
+    expect(page).to_have_url(re.compile("#exhibit=binding$"))
+    page.locator(".guide > .guide-ways button").last.click()  # Skip the question.
+    open_challenge(page, "schemes")
+    click(card_button(page, "show"))
+    expect(page.locator(SOLVED)).to_be_visible()
+
+    page.evaluate("location.hash = '#lessons'")
+    expect(page.locator("#continue")).to_be_visible()
+    page.reload()
+    expect(page.locator("[data-result]")).to_have_count(2)
+    expect(page.locator("[data-lesson=one-value] [data-result=solved]")).to_be_visible()
+    expect(page.locator("[data-lesson=schemes] [data-result=shown]")).to_be_visible()
+    page.locator("#continue").click()
+    expect(page).to_have_url(re.compile("#exhibit=binding$"))
+    page.go_back()
+    page.locator(".course-progress summary").click()
+    page.locator("[data-action=reset-progress]").click()
+    expect(page.locator("[data-result]")).to_have_count(0)
+
+
+def test_names_of_the_rings_buttons_contain_their_visible_labels(page):
+    open_challenge(page, "minority")
+    for step in definitions()["minority"]["solution"]:
+        perform(page, step)
+    page.evaluate(AXE_SCRIPT)
+    found = page.evaluate("axe.run('#ring', { runOnly: ['label-content-name-mismatch'] })")
+    assert [node["html"] for rule in found["violations"] for node in rule["nodes"]] == []
+    assert found["passes"]
+
+
+def test_correct_local_read_is_called_lucky(page):
+    open_challenge(page, "reads")
+    perform(page, {"get": {"at": "n1"}})
+    expect(say(page)).to_contain_text("only by luck")
 
 
 def test_why_shows_its_explanation_between_the_card_and_the_slot_grid(page):

@@ -19,16 +19,26 @@ from tests.support.web.page import Visit
 def test_list_opens_a_lesson_and_marks_it_once_answered(visit: Visit) -> None:
     page = visit("#lessons", details=False, **VISIT)
     cards = stage(page).locator(".lesson")
-    answered = stage(page).locator(".lesson[data-answered]")
+    answered = stage(page).locator(".lesson:has([data-result=answered])")
     expect(cards).to_have_count(len(EXHIBITS) + len(MULTI_LESSONS))
     expect(answered).to_have_count(0)
     title = lesson_words(page, "majorities")["title"]
     cards.filter(has_text=title).click()
     expect(page).to_have_url(re.compile("#exhibit=majorities$"))
     stage(page).locator(".guess").first.click()
+    expect(stage(page).locator(".reason").first).to_be_visible()
     page.go_back()
     expect(answered.locator("strong")).to_have_text([title])
-    expect(answered.locator(".good")).to_be_visible()
+
+
+@pytest.mark.parametrize("get_item", ["() => '{damaged'", "() => { throw new Error('blocked'); }"])
+def test_course_starts_with_the_tour_if_storage_is_unusable(visit, get_item):
+    script = f"Storage.prototype.getItem = {get_item};"
+    page = visit("#lessons", details=False, prepare=lambda new: new.add_init_script(script))
+    expect(page.locator("[data-step=live] a")).to_be_visible()
+    expect(page.locator("[data-result]")).to_have_count(0)
+    page.locator("#continue").click()
+    expect(page).to_have_url(re.compile("#intro=1$"))
 
 
 @pytest.mark.parametrize("link", ["#lessons", "#variants"])

@@ -16,7 +16,9 @@ def test_a_handler_that_never_ends_is_stopped(sandbox: Page) -> None:
     stop = ways.get_by_role("button", name="Stop", exact=True)
     expect(stop).to_have_count(0)
     ways.get_by_role("button", name="Run", exact=True).click()
-    expect(stage(page).locator(".repair [role=status]")).to_contain_text("Checking your fix")
+    expect(stage(page).locator(".repair [role=status]")).to_contain_text(
+        "Check 1 of 4", timeout=180_000
+    )
     stop.click()
     told = stage(page).locator(".repair [role=status]")
     expect(told).to_contain_text("Stopped before the checks")

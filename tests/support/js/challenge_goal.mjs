@@ -1,7 +1,7 @@
-// Reports where a run reaches a challenge's goal. Reads the challenge's ID and the sandbox's result
-// as JSON from standard input.
+// Reports where a run reaches a challenge's goal or a dead end, and the card's comment at its end.
+// Reads the challenge's ID and the sandbox's result as JSON from standard input.
 import { readFileSync } from "node:fs";
-import { CHALLENGES } from "../../../web/state/challenges.js";
+import { CHALLENGES, wrongMove } from "../../../web/state/challenges.js";
 import { openTexts } from "../../../web/open/log.js";
 import { openFiles } from "../../../web/log/files.js";
 
@@ -17,4 +17,9 @@ for (const part of ["run", "verdict"]) files.set(`${part}.json`, JSON.stringify(
 const { timeline } = CHALLENGES[id].recipe.protocol === "multi"
   ? await openLines(catalogue, openFiles(catalogue, files, id), files, id)
   : openTexts(catalogue, files, id);
-process.stdout.write(JSON.stringify(CHALLENGES[id].goal(timeline)));
+const { recipe, goal, deadEnd } = CHALLENGES[id];
+const sandbox = { opening: null, current: 1, branches: [{ id: 1, recipe, timeline }] };
+const app = { mode: "sandbox", sandbox, learn: { challenge: id }, cursor: result.line_count - 1 };
+process.stdout.write(
+  JSON.stringify({ solved: goal(timeline) >= 0, dead_end: deadEnd?.(timeline) ?? null, wrong: wrongMove(app) }),
+);

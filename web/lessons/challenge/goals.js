@@ -9,6 +9,7 @@ import { majority } from "../../log/quorums.js";
 import { instanceOf } from "../../log/reducer.js";
 import { stateAt } from "../../log/timeline.js";
 import { eventsOfKind } from "../../recipe/positions.js";
+import { staleReads } from "./reads.js";
 
 /** @typedef {(timeline: Timeline) => number} Goal */
 
@@ -42,11 +43,25 @@ export const twoValuesLearned = (timeline) =>
 export const twoValuesInOneBallot = (timeline) =>
   firstConflict(timeline, "accept_sent", (one, other) => one.ballot === other.ballot);
 
-/** Different values are proposed across a partition. Once it has healed, all running nodes agree. @type {Goal} */
-export function agreementAfterPartition(timeline) {
+/** Return the first position at which a value is chosen and no link is cut, or Infinity. @param {Timeline} timeline */
+export function chosenAndConnected(timeline) {
+  const [first] = timeline.chosen;
+  if (first === undefined) return Infinity;
+  const moments = [first, ...eventsOfKind(timeline, "fault_undone")];
+  return moments.find(({ at }) => at >= first.at && stateAt(timeline, at).cuts.length === 0)?.at ?? Infinity;
+}
+
+/** Different values are proposed across a partition that began before any value was chosen. @type {Goal} */
+export function conflictAcrossPartition(timeline) {
   const conflictAt = firstConflict(timeline, "propose_received", (one, other, at) =>
     stateAt(timeline, at).cuts.includes(`${one.node}>${other.node}`),
   );
+  return conflictAt < chosenAndConnected(timeline) ? conflictAt : -1;
+}
+
+/** After such a conflict, the partition heals and all running nodes agree. @type {Goal} */
+export function agreementAfterPartition(timeline) {
+  const conflictAt = conflictAcrossPartition(timeline);
   if (conflictAt < 0) return -1;
   const isAgreed = (/** @type {number} */ at) => {
     const state = stateAt(timeline, at);
@@ -87,15 +102,19 @@ export function bothPreemptedTwice(timeline) {
   return -1;
 }
 
-/** A phase times out without a majority, and then the smallest majority chooses a value. @type {Goal} */
+/** Whether a phase timed out without a majority before any value was chosen. @param {Timeline} timeline */
+export function hadOutage(timeline) {
+  const [chosenAt, needed] = [timeline.chosen[0]?.at ?? Infinity, majority(timeline.members.length)];
+  return eventsOfKind(timeline, "timeout_fired").some(
+    ({ line, at }) => line.timer === "patience" && at < chosenAt && nodesUp(timeline, at).length < needed,
+  );
+}
+
+/** After such a timeout, the smallest majority chooses a value. @type {Goal} */
 export function chosenAfterOutage(timeline) {
   const [first] = timeline.chosen;
-  if (first === undefined) return -1;
-  const needed = majority(timeline.members.length);
-  const hasTimedOut = eventsOfKind(timeline, "timeout_fired").some(
-    ({ line, at }) => line.timer === "patience" && at < first.at && nodesUp(timeline, at).length < needed,
-  );
-  return hasTimedOut && nodesUp(timeline, first.at).length === needed ? first.at : -1;
+  if (first === undefined || !hadOutage(timeline)) return -1;
+  return nodesUp(timeline, first.at).length === majority(timeline.members.length) ? first.at : -1;
 }
 
 /** @type {Goal} */
@@ -104,18 +123,20 @@ export function leaderChanged(timeline) {
   return elections.find(({ line }) => line.node !== elections[0].line.node)?.at ?? -1;
 }
 
-/** @param {number} slot @returns {Goal} */
-export const noOpChosenIn = (slot) => (timeline) => {
+/** @param {Timeline} timeline @param {number} slot @param {(name: string) => boolean} matches */
+export function batchChosen(timeline, slot, matches) {
   const log = timeline.multi?.run.log;
   for (let at = 0; log !== undefined && at < log.length; at += 1) {
-    if (log.replicas.chosenAt(slot, at).some((batch) => log.replicas.batchesOf(slot)[batch].name === "no-op"))
-      return at;
+    if (log.replicas.chosenAt(slot, at).some((batch) => matches(log.replicas.batchesOf(slot)[batch].name))) return at;
   }
   return -1;
-};
+}
+
+/** @param {number} slot @returns {Goal} */
+export const noOpChosenIn = (slot) => (timeline) => batchChosen(timeline, slot, (name) => name === "no-op");
 
 /** @type {Goal} */
-export const staleRead = ({ multi }) => multi?.run.findings.find((one) => one.entry?.rule === "linearizable")?.at ?? -1;
+export const staleRead = (timeline) => staleReads(timeline)[0]?.answered ?? -1;
 
 /** A compare-and-swap succeeds. @param {{key: string, expected: string, value: string}} swap @returns {Goal} */
 export const swapped =

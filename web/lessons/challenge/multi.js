@@ -1,7 +1,9 @@
 // The challenges on Multi-Paxos, by the ID of their lesson. As in single.js, a released recipe must stay.
 
 import { recipe as usualRecipe } from "../../recipe/recipes.js";
+import * as deadEnds from "./dead_ends.js";
 import * as goals from "./goals.js";
+import * as setbacks from "./setbacks.js";
 
 /** Build a recipe whose steps follow each other. @param {any[]} steps @param {any} [part] */
 function recipe(steps, part = {}) {
@@ -41,12 +43,14 @@ export const MULTI_CHALLENGES = {
     ),
     inputs: { key: "z" },
     goal: goals.noOpChosenIn(2),
+    deadEnd: deadEnds.commandChosenIn(2),
     solution: [{ kill: "n1" }, { get: { key: "z", at: "n2" } }],
   },
   reads: {
     recipe: recipe([putAtN1("fruit", "apple")], { variant: "leader-reads-alone" }),
     inputs: { key: "fruit", value: "pear" },
     goal: goals.staleRead,
+    setback: setbacks.luckyRead,
     solution: [
       { partition: [["n1"], ["n2", "n3"]] },
       { put: { key: "fruit", value: "pear", at: "n2" } },
@@ -59,6 +63,7 @@ export const MULTI_CHALLENGES = {
     }),
     inputs: LATE_SWAP,
     goal: goals.swapped(CORRECT_SWAP),
+    setback: setbacks.overwritten(CORRECT_SWAP),
     solution: [{ cas: { ...LATE_SWAP, at: "n1" } }, { cas: { ...CORRECT_SWAP, at: "n1" } }],
   },
 };

@@ -3,7 +3,9 @@
 
 import { proposeStep, releaseStep } from "../../recipe/steps.js";
 import { recipe as usualRecipe } from "../../recipe/recipes.js";
+import * as deadEnds from "./dead_ends.js";
 import * as goals from "./goals.js";
+import * as setbacks from "./setbacks.js";
 
 /** The limits of a challenge's run. The virtual time after each command is enough for all of its effects. */
 const LIMITS = { lines: 20_000, ms: 3_000 };
@@ -55,6 +57,7 @@ export const SINGLE_CHALLENGES = {
   first: {
     recipe: usualRecipe({}),
     goal: goals.agreementAfterPartition,
+    deadEnd: deadEnds.chosenBeforeConflict,
     solution: [TWO_AND_THREE, proposeStep("n5", "apple"), proposeStep("n1", "pear"), { heal: "all" }],
   },
   intro: afterTour("intro"),
@@ -71,6 +74,8 @@ export const SINGLE_CHALLENGES = {
       commands: atStart(HOLD_LEARNS, { hold: { name: "accepts", from: "n1", kinds: "accept" } }, APPLE_AT_N1),
     }),
     goal: goals.twoValuesChosen,
+    deadEnd: deadEnds.oneValueLeft({ promiseCount: 3, acceptCount: 3, acceptsAnyBallot: true }),
+    setback: setbacks.acceptsLost(["n1"]),
     solution: [proposeStep("n5", "pear"), releaseAccepts("accepts", "n1")],
   },
   binding: {
@@ -91,6 +96,7 @@ export const SINGLE_CHALLENGES = {
       }),
     }),
     goal: goals.twoValuesLearned,
+    deadEnd: deadEnds.oneValueLeft({ promiseCount: 2, acceptCount: 2 }),
     solution: [proposeStep("n1", "apple"), proposeStep("n4", "pear")],
   },
   minority: {
@@ -104,6 +110,7 @@ export const SINGLE_CHALLENGES = {
       ),
     }),
     goal: goals.twoValuesLearned,
+    deadEnd: deadEnds.oneValueLeft({ promiseCount: 3, acceptCount: 2 }),
     solution: [TWO_AND_THREE, proposeStep("n5", "pear")],
   },
   persistence: {
@@ -120,6 +127,8 @@ export const SINGLE_CHALLENGES = {
       ],
     }),
     goal: goals.twoValuesChosen,
+    deadEnd: deadEnds.oneValueLeft({ promiseCount: 3, acceptCount: 3 }),
+    setback: setbacks.acceptsLost(["n4", "n5"]),
     solution: [
       ...["n1", "n2", "n3"].flatMap(restart),
       releaseAccepts("accepts", "n4"),
@@ -156,6 +165,7 @@ export const SINGLE_CHALLENGES = {
       commands: atStart({ hold: { name: "slow", kinds: "accept" } }),
     }),
     goal: goals.bothPreemptedTwice,
+    deadEnd: deadEnds.chosenBeforeDuel,
     solution: [
       proposeStep("n1", "apple"),
       proposeStep("n5", "pear"),
@@ -165,6 +175,7 @@ export const SINGLE_CHALLENGES = {
   degradation: {
     recipe: recipe({}),
     goal: goals.chosenAfterOutage,
+    deadEnd: deadEnds.chosenTooEasily,
     solution: [{ kill: "n3" }, { kill: "n4" }, { kill: "n5" }, proposeStep("n1", "apple"), { start: "n3" }],
   },
   flexible: {
@@ -174,6 +185,7 @@ export const SINGLE_CHALLENGES = {
       commands: atStart(HOLD_LEARNS, { hold: { name: "far", from: "n1", to: ["n3", "n4", "n5"], kinds: "accept" } }),
     }),
     goal: goals.twoValuesChosen,
+    deadEnd: deadEnds.oneValueLeft({ promiseCount: 3, acceptCount: 2 }),
     solution: [proposeStep("n1", "apple"), TWO_AND_THREE, proposeStep("n5", "pear")],
   },
 };

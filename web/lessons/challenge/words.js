@@ -2,6 +2,9 @@
 
 export const card = {
   solved: "✓ Solved",
+  shown: "Solution",
+  deadEnd: "Dead end:",
+  undo: "Undo",
   hint: "Hint",
   show: "Show me",
   solution: "Steps of the solution",
@@ -24,18 +27,41 @@ export const card = {
   },
 };
 
+/** Why a goal has become impossible. @satisfies {Record<string, (detail: any) => string>} */
+export const deadEnds = {
+  oneValueLeft: (value) => `every phase 1 quorum now reports ${value}, so no other value can be chosen or learned.`,
+  noDuel: (value) => `${value} is chosen, so it is too late for a duel.`,
+  noOutage: (value) => `${value} was chosen before any proposal timed out with a majority down.`,
+  notThreeUp: (value) => `${value} is already chosen, and not with exactly three nodes up, the smallest majority.`,
+  noConflict: (value) => `${value} is already chosen, so the sides of a new partition have nothing left to decide.`,
+  slotTaken: (slot) => `a client's command is chosen in slot ${slot}, so no leader can fill it with a no-op.`,
+};
+
+export const setbacks = {
+  allLearned: "Every node has learned a value, and now answers a proposal without starting a ballot.",
+  /** @param {string} node */
+  acceptsLost: (node) => `${node}'s held Accepts were lost when it went down, and the hint needs them.`,
+  holdEnded: "You have ended a hold that the challenge set up, so the hint may no longer work.",
+  luckyRead: "That value was current. A read is outdated only if its node has missed a write to that key.",
+  overwritten: "That write overwrote B's 150. To keep B's update, a write must expect 150 and add 10 to it.",
+};
+
+/** Replaces the verdict's headline. @param {string} node */
+export const luckyHeadline = (node) =>
+  `Right only by luck: ${node} answered the read alone, so it would not have noticed a newer leader's write.`;
+
 const afterTour = {
   title: "One acceptor is enough",
   goal:
-    "The sandbox runs correct Paxos. n1, n2 and n3 have chosen apple, and only n1 knows it. " +
-    "Kill two of the three, then get a proposer with another value through phase 1.",
+    "Kill two of n1, n2 and n3, then get a proposer with a new value through phase 1. " +
+    "In the sandbox, those three have chosen apple with correct Paxos, and only n1 knows it.",
   hint: "Kill n1 and n2, and propose at n5. Watch which value its Accept carries.",
   solved:
     "The proposer had to propose apple instead of its client's value, " +
     "because every majority includes one of the three acceptors that chose apple.",
 };
 
-// The default title is the lesson's.
+// The default title is the lesson's. The card emphasises the part of a goal before "In the sandbox".
 /** @type {Record<string, {title?: string, goal: string, hint: string, solved: string}>} */
 export const challenges = {
   first: {
@@ -58,7 +84,7 @@ export const challenges = {
       "Get two different values chosen. " +
       "In the sandbox, acceptors ignore their promises, and n1's Accepts for apple are held.",
     hint: "Propose at n5, and wait until its value is chosen. Then use Release to deliver n1's Accepts.",
-    solved: "Two values were chosen: if acceptors ignore their promises, an old Accept can overwrite a chosen value.",
+    solved: "Two values were chosen, because an acceptor accepted a ballot that it had promised to reject.",
   },
   binding: {
     goal:
@@ -83,7 +109,8 @@ export const challenges = {
   },
   persistence: {
     goal:
-      "Get two different values chosen. In the sandbox, acceptors forget their promise when they restart. " +
+      "Get two different values chosen. In the sandbox, " +
+      "a restart resets an acceptor's promise to the ballot that it last accepted, or to none. " +
       "All have promised n5's ballot, and the Accepts of n4 and n5 are held.",
     hint: "Kill and start n1, n2 and n3. Release n4's Accepts, wait until apple is chosen, and then release n5's.",
     solved:
@@ -147,7 +174,7 @@ export const challenges = {
   lock: {
     goal:
       "Add A's 10 to the balance with a compare-and-swap (CAS), without losing B's update. " +
-      "Client A has read 100. Then its lease expired, and B wrote 150.",
+      "In the sandbox, client A has read 100. Then its lease expired, and B wrote 150.",
     hint: "A CAS from 100 to 110 fails, because the balance has changed. Expect the current balance instead.",
     solved: "The CAS from 150 to 160 kept B's update, but CAS prevents lost updates only if every writer uses it.",
   },

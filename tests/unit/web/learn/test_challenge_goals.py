@@ -2,18 +2,19 @@
 
 import pytest
 
-from orchestrator.web.assets.core_archive import scenario_data
-from paxos.sandbox import run
-from tests.support.web.challenges import CHALLENGES, definitions
-from tests.support.web.nodejs import ask_node
+from tests.support.web.challenges import CHALLENGES, definitions, outcome, play
+
+
+def outcome_of(name, steps):
+    result = play(name, steps)
+    assert result["refused"] == []
+    return outcome(name, result)
 
 
 def is_solved(name, steps):
-    recipe = definitions()[name]["recipe"]
-    commands = [*recipe["commands"], *({"after": 9_999, "do": step} for step in steps)]
-    result = run(recipe | {"commands": commands}, scenario_data())
-    assert result["refused"] == []
-    return ask_node("challenge_goal.mjs", {"id": name, "result": result}) >= 0
+    found = outcome_of(name, steps)
+    assert not (found["solved"] and found["dead_end"])
+    return found["solved"]
 
 
 def propose(node, value="fig"):
@@ -58,7 +59,32 @@ OTHER_SOLUTIONS = [
     ("reads", [{"isolate": "n1"}, request("delete", "n3", "fruit"), request("get", "n1", "fruit")]),
     ("lock", [request("cas", "n3", "balance", expected="150", value="160")]),
 ]
+DEAD_ENDS = [
+    ("first", [propose("n1")]),
+    ("first", [SPLIT, propose("n1"), HEAL]),
+    ("one-value", release("accepts", "n1")),
+    ("majorities", [HEAL, propose("n1")]),
+    ("minority", [kill("n3", "n4"), propose("n5")]),
+    ("persistence", release("accepts", "n5")),
+    ("retries", [propose("n1"), *release("slow", "n1")]),
+    ("degradation", [propose("n1")]),
+    ("degradation", [kill("n3", "n4", "n5"), propose("n1"), {"start": ["n3", "n4", "n5"]}]),
+    ("flexible", [propose("n5")]),
+    ("gaps", [HEAL]),
+]
+SETBACKS = [
+    ("one-value", [kill("n1")]),
+    ("binding", [HEAL]),
+    ("numbers", [propose("n3")]),
+    ("reads", [request("get", "n1", "fruit")]),
+    (
+        "reads",
+        [{"isolate": "n1"}, request("put", "n2", "x", value="1"), request("get", "n1", "fruit")],
+    ),
+    ("lock", [request("put", "n1", "balance", value="110")]),
+]
 NEAR_MISSES = [
+    ("first", [propose("n1"), SPLIT, propose("n5", "plum"), HEAL]),
     ("first", [SPLIT, *RIVALS, HEAL]),
     ("first", [SPLIT, propose("n1"), propose("n5"), HEAL]),
     ("intro", [kill("n1"), propose("n5")]),
@@ -91,8 +117,8 @@ def test_every_challenge_is_tested():
 @pytest.mark.parametrize("name", CHALLENGES)
 def test_stored_solution_solves_the_challenge_only_with_its_last_step(name):
     solution = definitions()[name]["solution"]
-    assert not is_solved(name, [])
-    assert not is_solved(name, solution[:-1])
+    for steps in ([], solution[:-1]):
+        assert outcome_of(name, steps) == {"solved": False, "dead_end": None, "wrong": None}
     assert is_solved(name, solution)
 
 
@@ -104,3 +130,14 @@ def test_another_solution_counts(name, steps):
 @pytest.mark.parametrize(("name", "steps"), NEAR_MISSES)
 def test_near_miss_does_not_count(name, steps):
     assert not is_solved(name, steps)
+
+
+@pytest.mark.parametrize(("name", "steps"), DEAD_ENDS)
+def test_dead_end_is_reported_with_the_move_that_causes_it(name, steps):
+    assert outcome_of(name, steps[:-1])["dead_end"] is None
+    assert outcome_of(name, steps)["wrong"]["kind"] == "dead-end"
+
+
+@pytest.mark.parametrize(("name", "steps"), SETBACKS)
+def test_setback_gets_a_comment_but_is_no_dead_end(name, steps):
+    assert outcome_of(name, steps)["wrong"]["kind"] == "setback"

@@ -1,0 +1,65 @@
+// The student's progress, which the browser keeps. Each lesson has its own entry, so that two tabs do not overwrite
+// each other's results. An entry with an unknown value counts as missing.
+
+/** @import {App} from "./app.js" */
+
+import { LESSONS, TOUR_KEY, placesOf } from "../lessons/guides.js";
+import { keep, kept } from "../utils/storage.js";
+import { learned, placeOf } from "./learn.js";
+
+/** A result replaces only those before it. */
+const RESULTS = /** @type {const} */ (["answered", "shown", "solved"]);
+/** @typedef {typeof RESULTS[number]} Result */
+
+const PLACE_KEY = "progress-place";
+
+/** @type {{page: "tour" | "exhibit", id: string}[]} */
+const COURSE = [
+  { page: "tour", id: TOUR_KEY },
+  ...LESSONS.map(({ id }) => ({ page: /** @type {const} */ ("exhibit"), id })),
+];
+
+/** @param {string} id the tour's key or a lesson's ID */
+const keyOf = (id) => `progress-of-${id}`;
+
+/** @param {string} id */
+export const resultOf = (id) => RESULTS.find((result) => result === kept("localStorage", keyOf(id)));
+
+/** @param {string} id @param {Result} result */
+export function recordResult(id, result) {
+  const old = resultOf(id);
+  if (old === undefined || RESULTS.indexOf(old) < RESULTS.indexOf(result)) keep("localStorage", keyOf(id), result);
+}
+
+/** Remember the open guide's place, and whether its question was answered and not skipped. @param {App} app */
+export function recordPlace(app) {
+  const here = placeOf(app);
+  if (here === null) return;
+  if (kept("localStorage", PLACE_KEY) !== here.key) keep("localStorage", PLACE_KEY, here.key);
+  if (app.learn.answers[here.key] >= 0) recordResult(app.learn.guideId, "answered");
+}
+
+/** List the guides, each with the index of the last visited place, or -1. */
+function guidesWithPlace() {
+  const last = kept("localStorage", PLACE_KEY);
+  return COURSE.map((one) => ({ ...one, place: placesOf(one.page, one.id).findIndex(({ key }) => key === last) }));
+}
+
+export const hasProgress = () => guidesWithPlace().some(({ id, place }) => place >= 0 || resultOf(id) !== undefined);
+
+/** Return the last visited place, or the next unsolved guide if that one is solved; null once all are solved. */
+export function placeToContinue() {
+  const guides = guidesWithPlace();
+  const from = Math.max(
+    guides.findIndex(({ place }) => place >= 0),
+    0,
+  );
+  const next = [...guides.slice(from), ...guides].find(({ id }) => resultOf(id) !== "solved");
+  return next === undefined ? null : { ...next, place: Math.max(next.place, 0) };
+}
+
+/** @param {Pick<import("./store.js").Store, "update">} store */
+export function resetProgress({ update }) {
+  for (const key of [PLACE_KEY, ...COURSE.map(({ id }) => keyOf(id))]) keep("localStorage", key, "");
+  update((now) => learned(now, { answers: {}, place: 0 }));
+}
