@@ -1,5 +1,6 @@
 """The fields of a scenario file, for the parser and for the schema."""
 
+import re
 from dataclasses import replace
 from typing import Final
 
@@ -21,6 +22,7 @@ NODE_COUNTS = (3, 4, 5, 7, 9)
 """The supported cluster sizes. 4 shows the drawback of even sizes, and has no Docker set-up."""
 RULES = (*RULEBOOK, "liveness")
 """The allowed values of ``breaks``."""
+_SIZES_AS_TEXT: Final = "^ *([0-9]{1,9}) *, *([0-9]{1,9}) *$"
 
 
 def _node_counts(node: DataNode, _names: Names) -> tuple[int, ...]:
@@ -54,9 +56,11 @@ def _check_file(top: Fields) -> None:
 def _quorums(node: DataNode, names: Names) -> tuple[int, ...]:
     if names.protocol != SINGLE.name:
         raise node.error(NOT_WITH_MULTI)
-    if problem := problem_with(node.data, len(names.members)):
+    found = re.match(_SIZES_AS_TEXT, node.data) if isinstance(node.data, str) else None
+    sizes = tuple(map(int, found.groups())) if found else ()
+    if problem := problem_with(sizes or node.data, len(names.members)):
         raise node.error(problem)
-    return tuple(size.whole(1, len(names.members)) for size in node.items())
+    return sizes or tuple(size.whole(1, len(names.members)) for size in node.items())
 
 
 def _instances(node: DataNode, _names: Names) -> tuple[str, ...]:
@@ -139,9 +143,13 @@ MANUAL: Final = Field(
 _SIZES: Final = listed(shapes.whole(1, max(NODE_COUNTS)), minItems=2, maxItems=2)
 QUORUMS: Final = Field(
     "quorums",
-    replace(_SIZES, read=_quorums),
-    "The quorum sizes of phase 1 and phase 2, as `[4, 2]`, each from 1 to the number of nodes "
-    "(default: majorities). Not with variant or Multi-Paxos.",
+    replace(
+        _SIZES,
+        read=_quorums,
+        schema={"anyOf": [_SIZES.schema, {"type": "string", "pattern": _SIZES_AS_TEXT}]},
+    ),
+    "The quorum sizes of phase 1 and phase 2, as `[4, 2]` or `4,2`, each from 1 to the number of "
+    "nodes (default: majorities). Not with variant or Multi-Paxos.",
     None,
 )
 _PROTOCOL: Final = Field(

@@ -11,6 +11,7 @@ from dataclasses import replace
 from numbers import Number, Real
 
 from paxos._quorums import NOT_WITH_VARIANT, overlap_warning, problem_with
+from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import NodeId, Roles
 
 
@@ -33,7 +34,8 @@ def checked_roles(
     sizes = roles.quorums if quorums is None else quorums
     if sizes is None:
         return roles
-    if problem := NOT_WITH_VARIANT if variant else problem_with(sizes, node_count):
+    is_broken = variant and variant != OWN_CLASSES
+    if problem := NOT_WITH_VARIANT if is_broken else problem_with(sizes, node_count):
         raise ValueError(problem)
     if warning := overlap_warning(quorums, node_count):
         _warn(warning.removeprefix("Warning: "))

@@ -218,6 +218,8 @@ def test_real_nodes_take_sizes_only_as_an_unsafe_setting(monkeypatch):
     ("fields", "reason"),
     [
         ({"quorums": [4]}, "two whole numbers"),
+        ({"quorums": "4,2,1"}, "two whole numbers"),
+        ({"quorums": "4,6"}, "phase 2 quorum must be from 1 to 5"),
         ({"quorums": [4, 0]}, "phase 2 quorum must be from 1 to 5"),
         ({"quorums": [4, 2], "nodes": 3}, "phase 1 quorum must be from 1 to 3"),
         ({"quorums": [4, 2], "variant": "small-quorum"}, "variant runs only with majorities"),
@@ -266,3 +268,18 @@ def test_command_refuses_sizes_that_it_cannot_honour(cli, command, reason):
     result = cli(*command.split())
     assert result.exit_code
     assert reason in f"{result.output}{result.exception}"
+
+
+@pytest.mark.parametrize("text", ["4,2", "4, 2"])
+def test_scenario_takes_sizes_as_on_the_command_line(text):
+    data = {"title": "sizes", "steps": [{"kill": "n1"}], "quorums": text}
+    assert parse("sizes", data).quorums == (4, 2)
+
+
+def test_saved_log_of_own_classes_keeps_variant_and_sizes():
+    world = paxos.World(0, 3, variant="own-classes", quorums=(3, 1))
+    world.propose(0, 1, "apple")
+    world.run()
+    saved = paxos.check_lines(world.log().decode().splitlines())
+    assert (saved.ok, saved.quorums) == (True, (3, 1))
+    assert "own-classes" in {line.get("variant") for line in world.lines}
