@@ -302,8 +302,8 @@ class RealFiles:
             os.close(self._locks.pop())
 
     def names(self) -> list[str]:
-        """Return the names of all directory entries except the lock file."""
-        return [name for name in os.listdir(self._folder) if name != LOCK]  # noqa: PTH208 - faster
+        """Return the names of all directory entries except the lock file and ext4's lost+found."""
+        return [name for name in os.listdir(self._folder) if name not in {LOCK, "lost+found"}]  # noqa: PTH208 - faster
 
     def read(self, name: str) -> bytes:
         """Return the content of a file."""

@@ -24,9 +24,11 @@ class LockedFiles:
         return str(self._folder)
 
     def create(self) -> None:
-        """Create the directory if it is missing, and make its name durable."""
-        self._folder.mkdir(exist_ok=True)
-        _sync(self._folder.parent, sync_names)
+        """Create the directory and its parents if they are missing, and make their names durable."""
+        missing = [parent for parent in self._folder.parents if not parent.exists()]
+        self._folder.mkdir(parents=True, exist_ok=True)
+        for folder in (self._folder, *missing):
+            _sync(folder.parent, sync_names)
 
     def lock(self) -> None:
         """Lock the directory, because two writers would overwrite each other's promises."""
@@ -43,7 +45,8 @@ class LockedFiles:
             self._lock = None
 
     def names(self) -> list[str]:
-        return [path.name for path in self._folder.iterdir()]
+        # The root of a new ext4 volume already holds lost+found.
+        return [path.name for path in self._folder.iterdir() if path.name != "lost+found"]
 
     def read(self, name: str) -> bytes:
         return (self._folder / name).read_bytes()
