@@ -53,17 +53,17 @@ def reply(request, body):
 
 
 class Node:
-    def __init__(self, name, names, variant):
+    def __init__(self, name, names, variant, cluster="lin-kv"):
         self.name, self.names, self.requests = name, sorted(names), {}
         node, count = self.names.index(name) + 1, len(names)
         # Maelstrom has no separate step that creates a cluster. A real node must not always pass
         # create=True, because it would mistake a lost disk for a new one.
-        self.disk = multi.Disk(f"paxos-{name}", node, count, cluster="lin-kv", create=True)
+        self.disk = multi.Disk(f"paxos-{name}", node, count, cluster=cluster, create=True)
         self.replica = multi.Replica(
             node,
             count,
             self.disk.records,
-            cluster="lin-kv",
+            cluster=cluster,
             variant=variant,
             checkpoint_slot_count=CHECKPOINT_SLOT_COUNT,
         )
@@ -110,7 +110,14 @@ def main():
     parser.add_argument(
         "--variant", choices=multi.VARIANTS, metavar="NAME", help="run a broken variant"
     )
-    variant = parser.parse_args().variant
+    # The default is safe only if all nodes start in new directories, as under `paxos-lab try`.
+    parser.add_argument(
+        "--cluster",
+        default="lin-kv",
+        metavar="NAME",
+        help="a fresh name for each new cluster, so that an old directory cannot overwrite its data",
+    )
+    options = parser.parse_args()
     node, rest = None, b""
     while True:
         if not select.select([sys.stdin], [], [], node.work() if node else None)[0]:
@@ -121,7 +128,7 @@ def main():
         for message in map(json.loads, lines):
             body = message["body"]
             if body["type"] == "init":
-                node = Node(body["node_id"], body["node_ids"], variant)
+                node = Node(body["node_id"], body["node_ids"], options.variant, options.cluster)
                 reply(message, {"type": "init_ok"})
             elif node:
                 node.receive(message)

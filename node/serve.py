@@ -42,6 +42,7 @@ from paxos.protocol import ROLES, Roles, node_name
 from paxos.recorder import recovered_line
 from paxos.storage import (
     KEEPING,
+    ForeignDirectory,
     Keeping,
     NotFormatted,
     Recovered,
@@ -297,9 +298,15 @@ def _open(files: RealFiles, config: Config, keeping: Keeping) -> tuple[Storage, 
         raise StorageFailed(f"{files} can't be used: {error.strerror}") from error
     whose = config.cluster, config.node, config.members
     if keeping is KEEPING:
-        return open_storage(
+        storage, recovered = open_storage(
             files, *whose, identity=config.identity, marks=True, protocol=config.protocol
         )
+        if recovered.checkpoint and recovered.checkpoint.has_machine:
+            raise ForeignDirectory(
+                f"{files}: this disk holds a state machine of paxos.multi, but a node runs only "
+                "the key-value store. Give the node another directory."
+            )
+        return storage, recovered
     storage, recovered = keeping.open(files, *whose)
     # A broken storage variant may format a disk itself, with another identity than the cluster's.
     # Report no identity, so that peers accept the node and the bug's consequences can be observed.

@@ -186,6 +186,7 @@ class Result(NamedTuple):
         deleted_count: how many keys a transaction deleted.
         lease: the ID of the lease that was granted.
         ttl_s: the time to live of the lease that was renewed.
+        output: what a user's state machine returned (``paxos.multi``), unless it was too large.
     """
 
     status: Status
@@ -199,6 +200,7 @@ class Result(NamedTuple):
     lease: str = ""
     ttl_s: int = 0
     leases: tuple[LeaseState, ...] = ()
+    output: bytes | None = None
 
 
 def validate(command: Command) -> None:

@@ -31,6 +31,11 @@ class Checkpoint:
     promised: Ballot = Ballot.ZERO
     accepted: Pairs = ()
 
+    @property
+    def has_machine(self) -> bool:
+        """Whether ``store`` holds a user's state machine (``paxos.multi``) instead of keys."""
+        return self.store.startswith('{"machine":')
+
 
 Record = AcceptorRecord | RoundRecord | Checkpoint
 """The first two record types come from single-decree Paxos; their ``instance`` holds the slot."""

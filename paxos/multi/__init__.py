@@ -1,4 +1,4 @@
-"""Multi-Paxos as a library: a key-value store on a replicated log.
+"""Multi-Paxos as a library: a key-value store, or your own state machine, on a replicated log.
 
 :class:`World` is a simulated cluster. :class:`Replica` is one node without I/O, for your own
 network, and :class:`Disk` can keep its records. ``docs/how-to/use-the-library.md`` has examples.
@@ -10,10 +10,21 @@ from typing import TYPE_CHECKING
 
 from paxos.multi._arguments import VARIANTS
 from paxos.multi._disk import Disk
+from paxos.multi._machine import MachineError, StateMachine
 from paxos.multi._replica import Output, Replica, Write
 from paxos.multi._requests import Reply
 
-__all__ = ["VARIANTS", "Disk", "Output", "Replica", "Reply", "World", "Write"]
+__all__ = [
+    "VARIANTS",
+    "Disk",
+    "MachineError",
+    "Output",
+    "Replica",
+    "Reply",
+    "StateMachine",
+    "World",
+    "Write",
+]
 
 if TYPE_CHECKING:
     from paxos.multi._world import World

@@ -7,10 +7,10 @@ from typing import Self
 from paxos._multi.records import recover
 from paxos.multi._arguments import owner_of
 from paxos.multi._files import LockedFiles
-from paxos.multi._records import decode_record, encode_record
+from paxos.multi._records import decode_record, encode_record, reword
 from paxos.multi._replica import Write
 from paxos.protocol import AcceptorRecord, RoundRecord
-from paxos.storage import Damaged, NotFormatted, format_directory, open_storage
+from paxos.storage import Damaged, NotFormatted, StorageError, format_directory, open_storage
 from paxos.storage._checkpoints import CheckpointRecord
 from paxos.storage.recovery import located
 from paxos.storage.segments import TEMPORARY
@@ -20,6 +20,7 @@ class Disk:
     """Crash-safe storage for one :class:`Replica`. To restart the replica, close and reopen this.
 
     Args:
+        cluster: the cluster's name, as for :class:`Replica`. Give each new cluster a fresh one.
         create: whether to format the directory if it is missing or empty. Set it only for a new
             cluster: a node that takes a lost disk for a new one has forgotten its promises.
 
@@ -49,8 +50,10 @@ class Disk:
             self._storage, found = open_storage(
                 files, cluster, node, owner.members, identity=owner.identity, protocol="multi"
             )
-        except BaseException:
+        except BaseException as error:
             self.close()
+            if isinstance(error, StorageError):
+                reword(error)
             raise
         self._record_count = found.record_count
         # `open_storage` has already recorded this start, and the replica will count it too.

@@ -46,7 +46,9 @@ def _decode(receiver: FormatRecord, data: bytes) -> Received:
         raise ValueError(f"it has version {version!r:.40}; run the same release on all nodes")
     identity, sender, to, content = rest
     if identity != receiver.identity:
-        raise ValueError("it is from another cluster; compare the nodes' cluster and node_count")
+        raise ValueError(
+            "it is from another cluster; compare the nodes' cluster, node_count and machine"
+        )
     if to != receiver.node_id:
         raise ValueError(f"it is addressed to node {to!r:.40}")
     check_node(sender, receiver.members)

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from paxos._multi.records import Checkpoint, Record
-from paxos.storage import Damaged, ForeignDirectory, Recovered
+from paxos.storage import Damaged, ForeignDirectory, NotFormatted, Recovered, StorageError
 from paxos.storage._checkpoints import (
     CheckpointRecord,
     encode_checkpoint,
@@ -17,11 +17,21 @@ from paxos.storage._checkpoints import (
 )
 from paxos.storage._fields import BadRecord, UnknownRecord, unsupported_at
 from paxos.storage._version_tags import version_tag, versioned
+from paxos.storage.errors import STAY_DOWN, advised
 from paxos.storage.records import Entry, FormatRecord, IncarnationRecord, decode_line, encode_line
 from paxos.storage.recovery import Replay
 
 _SEGMENT: Final = "records"
 """A checkpoint must name its segment, although these records are not kept in segments."""
+
+_FRESH_NAME: Final = (
+    "Give each new cluster a fresh name (cluster=), because a node of an earlier cluster with the "
+    "same name could overwrite its state"
+)
+_LEAVE_DOWN: Final = (
+    "Leave this node down: an acceptor that forgets a promise can let two values be chosen. A "
+    "majority of the nodes can continue without it. To replace it, copy your data to a new cluster"
+)
 
 
 def encode_record(
@@ -53,6 +63,14 @@ def decode_record(data: bytes, number: int) -> CheckpointRecord | Entry:
 
 def read_records(records: Iterable[bytes], owner: FormatRecord) -> Recovered:
     """Verify a node's records, and return the state that they hold."""
+    try:
+        return _replay(records, owner)
+    except StorageError as error:
+        reword(error)
+        raise
+
+
+def _replay(records: Iterable[bytes], owner: FormatRecord) -> Recovered:
     replay = Replay(owner)
     for data in records:
         if not isinstance(data, bytes | bytearray | memoryview):
@@ -71,6 +89,14 @@ def read_records(records: Iterable[bytes], owner: FormatRecord) -> Recovered:
         else:
             replay = Replay(owner, record.incarnation, {}, record.number, record.checkpoint)
     return replay.result(None)
+
+
+def reword(error: StorageError) -> None:
+    """Replace the advice in a storage error, which is meant for the lab's own nodes."""
+    text = advised(StorageError(str(error).replace(STAY_DOWN, _LEAVE_DOWN)))
+    if isinstance(error, NotFormatted) or _LEAVE_DOWN in text:
+        text = f"{text.removesuffix('.')}. {_FRESH_NAME}."
+    error.args = (text,)
 
 
 def _describe(owner: FormatRecord) -> str:

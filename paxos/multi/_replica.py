@@ -2,7 +2,7 @@
 
 from collections import deque
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from paxos._multi import effects
@@ -12,6 +12,14 @@ from paxos._multi.context import Context, Settings
 from paxos._multi.records import Checkpoint, Record, recover
 from paxos.chance import Chance
 from paxos.multi._arguments import check_time, core_class, owner_of, settings_of
+from paxos.multi._machine import (
+    GuardedMachine,
+    StateMachine,
+    check_kind,
+    machine_command,
+    machine_core_class,
+    machine_reply,
+)
 from paxos.multi._messages import decode_message, encode_message
 from paxos.multi._records import encode_record, read_records
 from paxos.multi._requests import TIMEOUT_MS, Reply, command_of, reply_to
@@ -47,9 +55,9 @@ class Output:
 
 
 class Replica:
-    """One node of the store. It does no I/O, reads no clock, and is not thread-safe.
+    """One node of a cluster. It does no I/O, reads no clock, and is not thread-safe.
 
-    After one or more inputs (``put``, ``get``, ``cas``, ``receive``, ``tick``), do this::
+    After one or more inputs (a request, ``receive`` or ``tick``), do this::
 
         write = replica.to_sync()
         disk.sync(write)
@@ -62,13 +70,17 @@ class Replica:
         node: this node's number, from 1 to ``node_count``.
         records: this node's durable records, in order. Empty only if it has never synced any.
         cluster: a name that all nodes share. Messages and records with another name are rejected.
+            Give each new cluster a fresh name, or a node of an earlier one can overwrite its state.
+        machine: your own state machine, in its initial state, to replicate instead of the store.
         seed: seeds the random election timeouts. All nodes may use the same seed.
         variant: one of ``VARIANTS``, to run a deliberately broken protocol.
         checkpoint_slot_count: the most slots between two checkpoints, which replace all earlier
             records. It may differ between nodes and between starts.
 
     Raises:
-        paxos.storage.StorageError: the records are damaged, or are those of another node.
+        paxos.storage.StorageError: the records are damaged, or are those of another node, or
+            are a store's although there is a machine, or the reverse.
+        MachineError: the machine failed. Any input can raise this, and all later calls then do.
     """
 
     def __init__(
@@ -78,14 +90,24 @@ class Replica:
         records: Iterable[bytes],
         *,
         cluster: str = "paxos",
+        machine: StateMachine | None = None,
         seed: int = 0,
         variant: str | None = None,
         checkpoint_slot_count: int = _DEFAULTS.checkpoint_slot_count,
     ) -> None:
         self._owner = owner_of(node, node_count, cluster)
+        if machine is not None and variant is not None:
+            raise ValueError("the broken variants run only the store; leave out variant or machine")
+        self._machine = None if machine is None else GuardedMachine(machine, node)
+        # Messages carry this identity, so a machine and a store reject each other's messages.
+        suffix = "/machine" if self._machine else ""
+        self._address = replace(self._owner, identity=self._owner.identity + suffix)
         stored = read_records(records, self._owner)
         context = Context(node, self._owner.members, settings_of(checkpoint_slot_count))
-        self._core = core_class(variant)(context, recover(stored.checkpoint, stored.instances))
+        state = recover(stored.checkpoint, stored.instances)
+        check_kind(state, has_machine=machine is not None)
+        core = machine_core_class(self._machine) if self._machine else core_class(variant)
+        self._core = core(context, state)
         self._incarnation, self._record_count = stored.incarnation + 1, stored.record_count
         self._calls: Calls[int] = Calls(f"n{node}", context.disk, self._incarnation)
         self._chance = Chance(seed * node_count + node)
@@ -98,6 +120,9 @@ class Replica:
         self._records: list[Record | IncarnationRecord] = [
             IncarnationRecord(self._incarnation) if stored.record_count else Checkpoint()
         ]
+        if self._machine and not state.has_machine:
+            # This marks the records as a machine's, before they hold any vote.
+            self._records = [Checkpoint(store=self._core.learner.store.dump())]
         self._messages: list[tuple[int, bytes]] = []
         self._replies: list[Reply] = []
         self._syncing: tuple[Write, Output] | None = None
@@ -115,6 +140,10 @@ class Replica:
         """Request a linearizable read, and return the request's number."""
         return self._request(now_ms, command_of("get", key), timeout_ms)
 
+    def delete(self, now_ms: float, key: str, *, timeout_ms: float = TIMEOUT_MS) -> int:
+        """Request the deletion of a key, and return the request's number."""
+        return self._request(now_ms, command_of("delete", key), timeout_ms)
+
     def cas(
         self,
         now_ms: float,
@@ -127,9 +156,18 @@ class Replica:
         """Request a compare-and-swap, and return its number. ``None`` expects a missing key."""
         return self._request(now_ms, command_of("cas", key, value, expected), timeout_ms)
 
+    def submit(self, now_ms: float, command: bytes, *, timeout_ms: float = TIMEOUT_MS) -> int:
+        """Request that the machine applies a command of up to 24 KiB. Return the request's number.
+
+        Each call takes effect at most once. A second call with the same bytes is a new command.
+        """
+        if not self._machine:
+            raise ValueError("submit needs a state machine: pass machine= to Replica")
+        return self._open_request(now_ms, machine_command(command), timeout_ms)
+
     def receive(self, now_ms: float, message: bytes) -> None:
         """Handle a message from a peer's :class:`Output`."""
-        received = decode_message(self._owner, message)
+        received = decode_message(self._address, message)
         self._set_clock(now_ms)
         self._step(received)
 
@@ -151,6 +189,11 @@ class Replica:
     # --- outputs ----------------------------------------------------------------------
 
     @property
+    def leader(self) -> int | None:
+        """The node that this replica takes for the leader, or ``None``. It may be out of date."""
+        return self._owner.node_id if self._core.leader.leads else self._core.elector.leading_peer
+
+    @property
     def next_tick_ms(self) -> float | None:
         """The time at which to call :meth:`tick`, or ``None``. Any input can change it."""
         times = [*self._timers.values(), *(due_ms for due_ms, _ in self._open.values())]
@@ -161,6 +204,7 @@ class Replica:
 
         More inputs may arrive meanwhile; their records and output belong to the next write.
         """
+        self._check_machine()
         if self._syncing is not None:
             raise ValueError("the previous write is still open: sync it, then call synced(write)")
         records = tuple(
@@ -178,6 +222,7 @@ class Replica:
 
         If the write failed, do not call this. Discard the replica, as if it had crashed.
         """
+        self._check_machine()
         if self._syncing is None or self._syncing[0] is not write:
             raise ValueError("synced() takes the write of this replica's last to_sync(), once")
         output, self._syncing = self._syncing[1], None
@@ -185,7 +230,12 @@ class Replica:
 
     # --- driving the core -------------------------------------------------------------
 
+    def _check_machine(self) -> None:
+        if self._machine:
+            self._machine.check()
+
     def _set_clock(self, now_ms: float) -> None:
+        self._check_machine()
         check_time("now_ms", now_ms)
         if now_ms < self._now_ms:
             raise ValueError(
@@ -194,6 +244,11 @@ class Replica:
         self._now_ms = now_ms
 
     def _request(self, now_ms: float, command: Command, timeout_ms: float) -> int:
+        if self._machine:
+            raise ValueError(f"a replica with a machine has no keys: use submit, not {command.op}")
+        return self._open_request(now_ms, command, timeout_ms)
+
+    def _open_request(self, now_ms: float, command: Command, timeout_ms: float) -> int:
         check_time("timeout_ms", timeout_ms)
         self._set_clock(now_ms)
         request = self._request_count = self._request_count + 1
@@ -224,13 +279,17 @@ class Replica:
             case effects.Persist(record):
                 self._records.append(record)
             case effects.Send(to, message):
-                self._messages.append((to, encode_message(self._owner, to, message)))
+                self._messages.append((to, encode_message(self._address, to, message)))
             case effects.SetTimer(timer, least_ms, most_ms):
                 self._timers[timer] = self._now_ms + self._chance.between(least_ms, most_ms)
             case effects.Answer(_, results):
                 for name, result in results:
                     for request in self._calls.close(name):
                         _, command = self._open.pop(request)
-                        self._replies.append(reply_to(request, command, result))
+                        self._replies.append(
+                            machine_reply(request, result)
+                            if self._machine
+                            else reply_to(request, command, result)
+                        )
             case _:
                 pass  # The other effects exist only for the event log.

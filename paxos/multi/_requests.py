@@ -14,12 +14,13 @@ class Reply:
     """The outcome of a request.
 
     Attributes:
-        request: the number that ``put``, ``get`` or ``cas`` returned.
+        request: the number that the request's method, such as ``put``, returned.
         status: ``mismatch`` (the comparison of a ``cas`` was false) and ``failed`` mean that the
             request changes no key. With ``unknown``, it may have taken effect, or may do so later.
         value: the value that a ``get`` read; ``None`` for a missing key and for other requests.
         found: for ``ok`` and ``mismatch``, whether the key existed before the request.
         reason: for ``failed`` and ``unknown``, an explanation. Its wording may change.
+        result: for a ``submit`` that is ``ok``, what the machine's ``apply`` returned.
     """
 
     request: int
@@ -27,6 +28,7 @@ class Reply:
     value: str | None = None
     found: bool = False
     reason: str = ""
+    result: bytes | None = None
 
 
 def command_of(op: str, key: str, value: str | None = None, expected: str | None = None) -> Command:
@@ -37,7 +39,7 @@ def command_of(op: str, key: str, value: str | None = None, expected: str | None
     elif op == "cas":
         command = command._replace(compare="value", expected=expected)
     try:
-        if op != "get":
+        if op in {"put", "cas"}:
             # The core would take a `cas` without a value for a deletion.
             validate_text("value", value, MAX_VALUE_BYTES)
         validate(command._replace(session="none"))

@@ -54,6 +54,10 @@ class World:
         """Send a linearizable read to a node, and return the request's number."""
         return self._request(at_ms, node, command_of("get", key), timeout_ms)
 
+    def delete(self, at_ms: int, node: int, key: str, *, timeout_ms: int = TIMEOUT_MS) -> int:
+        """Send the deletion of a key to a node, and return the request's number."""
+        return self._request(at_ms, node, command_of("delete", key), timeout_ms)
+
     def cas(
         self,
         at_ms: int,
@@ -71,7 +75,7 @@ class World:
         """Return a request's outcome so far. Its status is ``unknown`` while it has no reply."""
         if request not in self._replies:
             raise ValueError(
-                f"there is no request {request!r:.40}: give a number that put, get or cas returned"
+                f"there is no request {request!r:.40}: give a number that a request returned"
             )
         return self._replies[request] or Reply(
             request, "unknown", reason="the request has not ended; call run() with a later time"

@@ -21,7 +21,7 @@ VERSION: Final = 2
 """The newest format version of a single-decree disk. This program also reads version 1."""
 _MULTI_VERSION: Final = 3
 """The format version of a Multi-Paxos disk, whose promise holds for all slots."""
-NEWEST_VERSION: Final = 5
+NEWEST_VERSION: Final = 6
 """The highest version that the content of a checkpoint can need (see ``_version_tags``)."""
 
 IDENTITY_DIGIT_COUNT: Final = 16

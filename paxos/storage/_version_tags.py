@@ -1,4 +1,4 @@
-"""Which records of a Multi-Paxos disk need format version 4 or 5.
+"""Which records of a Multi-Paxos disk need format version 4, 5 or 6.
 
 Release 0.3.0 has no transactions, leases or binary data. It would start from a disk that holds them
 and then fail to apply a slot, or silently drop a part of the store. So a vote or a checkpoint with
@@ -6,7 +6,8 @@ such content is written in a form that 0.3.0 refuses. The sign is a part of the 
 no crash can keep the content and lose the sign.
 
 Version 5 does the same for release 0.4.0, whose transactions cannot read at a revision, or keep a
-key's value or lease.
+key's value or lease. Version 6 makes release 0.5.0 refuse a user's state machine. Its votes need no
+tag, because they always follow one of its checkpoints.
 
 A store can be megabytes long, so it is searched, not parsed. Keys and values cannot imitate the
 patterns: JSON escapes the quotes in a string, and a key is always followed by ``{"value":``.
@@ -69,6 +70,8 @@ def versioned(record: Record) -> Record:
 
 def version_tag(checkpoint: Checkpoint) -> int | None:
     """Return the version that a checkpoint's store and votes need, if it is above 3."""
+    if checkpoint.has_machine:
+        return 6
     batches = [one.value for _, one in checkpoint.accepted if _NEW_COMMAND in one.value]
     if _VERSION_5_STATUS in checkpoint.store or any(map(_VERSION_5_ARGUMENT.search, batches)):
         return 5

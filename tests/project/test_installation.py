@@ -210,7 +210,7 @@ def test_library_ships_its_types(python: Path, tmp_path: Path) -> None:
 
 def test_scripts_in_the_docs_print_their_documented_output(python: Path, tmp_path: Path) -> None:
     """They need only the package. Those that are not tests also pass the type check."""
-    assert len(SCRIPTS) == 6
+    assert len(SCRIPTS) == 7
     for name, code, output in SCRIPTS:
         (tmp_path / name).write_text(code, encoding="utf-8")
         if output:

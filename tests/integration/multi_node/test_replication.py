@@ -2,12 +2,14 @@
 
 import json
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 
 import grpc
 import pytest
 
 from node.wire import control_pb2 as control
 from node.wire import paxos_pb2
+from paxos import multi
 from paxos._multi.data import MAX_VALUE_BYTES
 from paxos._multi.limits import MAX_STORE_BYTES
 from tests.support.multi.nodes import (
@@ -161,6 +163,16 @@ def test_disk_of_the_other_protocol_is_refused(tmp_path, disk, node):
     with cluster(tmp_path, 1, PAXOS_PROTOCOL=disk) as made:
         assert made["n1"].start(ready=False, PAXOS_PROTOCOL=node).ended() == 3
         assert "this disk was formatted for" in made["n1"].errors
+
+
+def test_disk_of_a_state_machine_is_refused(tmp_path):
+    machine = SimpleNamespace(apply=bytes, snapshot=bytes, restore=bytes)
+    with cluster(tmp_path, 1, PAXOS_PROTOCOL="multi") as made:
+        with multi.Disk(tmp_path / "own", 1, 1, cluster="own", create=True) as disk:
+            disk.sync(multi.Replica(1, 1, disk.records, cluster="own", machine=machine).to_sync())
+        settings = {"PAXOS_STATE_DIR": str(tmp_path / "own"), "PAXOS_CLUSTER": "own"}
+        assert made["n1"].start(ready=False, **settings).ended() == 3
+        assert "holds a state machine" in made["n1"].errors
 
 
 def test_format_takes_the_protocol_from_the_environment(tmp_path, monkeypatch):

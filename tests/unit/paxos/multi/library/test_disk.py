@@ -88,3 +88,21 @@ def test_example_writes_a_checkpoint_within_a_dozen_requests(tmp_path, monkeypat
             node.receive({"src": "c1", "dest": "n0", "body": body})
             node.work()
     assert sum(write.replaces_earlier for write in writes) == 1
+
+
+@pytest.mark.parametrize("path", ["volume", "missing/parents/n1"])
+def test_new_volume_or_nested_directory_is_formatted_only_on_request(tmp_path, path):
+    (tmp_path / "volume/lost+found").mkdir(parents=True)
+    with pytest.raises(NotFormatted, match="fresh name"):
+        multi.Disk(tmp_path / path, 1, 3)
+    multi.Disk(tmp_path / path, 1, 3, create=True).close()
+    multi.Disk(tmp_path / path, 1, 3).close()
+
+
+def test_error_of_a_damaged_disk_asks_for_a_fresh_cluster_name(tmp_path):
+    multi.Disk(tmp_path, 1, 3, create=True).close()
+    segment = tmp_path / "segment-000001.jsonl"
+    segment.write_bytes(segment.read_bytes().replace(b"paxos", b"pixos"))
+    with pytest.raises(StorageError, match="fresh name") as caught:
+        multi.Disk(tmp_path, 1, 3)
+    assert "format all" not in str(caught.value)

@@ -3,6 +3,9 @@
 import inspect
 import re
 import sys
+from typing import Protocol
+
+import pytest
 
 from paxos import multi
 from tests.support.library_scripts import DOCUMENT, printed
@@ -13,11 +16,11 @@ def test_public_members_are_documented_and_name_no_private_type():
     public = re.compile(rf"paxos[\w.]+\.(Verdict|{'|'.join(multi.__all__)})\b")
     for name in {*multi.__all__} - {"VARIANTS"}:
         kind = getattr(multi, name)
-        assert kind.__bases__ == (object,)
+        assert kind.__bases__ in {(object,), (Protocol,), (RuntimeError,)}
         members = {key: one for key, one in vars(kind).items() if not key.startswith("_")}
         for key, member in {name: kind, **members}.items():
             assert re.search(rf"`{key}\b", DOCUMENT), key
-            if callable(member):
+            if callable(member) and member is not multi.MachineError:
                 assert "._" not in public.sub("", str(inspect.signature(member))), key
 
 
@@ -26,6 +29,7 @@ def test_replica_loads_no_checker_or_simulator(root):
     assert not re.search(r"paxos\.(checker|simulator)", loaded)
 
 
-def test_example_imports_only_the_public_package(root):
-    source = (root / "examples/lin_kv_node.py").read_text(encoding="utf-8")
+@pytest.mark.parametrize("name", ["lin_kv_node.py", "bank.py"])
+def test_example_imports_only_the_public_package(root, name):
+    source = (root / "examples" / name).read_text(encoding="utf-8")
     assert re.findall(r"(?m)^(?:from|import) paxos.*", source) == ["from paxos import multi"]

@@ -231,3 +231,15 @@ def test_replica_writes_checkpoints_at_the_given_interval(options, expected):
 def test_replica_rejects_invalid_checkpoint_interval(count):
     with pytest.raises(ValueError, match="checkpoint_slot_count must be from 1 to 100000"):
         multi.Replica(1, 1, [], checkpoint_slot_count=count)
+
+
+def test_delete_makes_room_in_a_full_store():
+    replica, value = multi.Replica(1, 1, []), "\0" * 32_000
+    for number in range(44):
+        replica.put(0, f"k{number}", value)
+    assert flush(replica).replies[-1].status == "failed"
+    replica.delete(0, "k0")
+    replica.delete(0, "k0")
+    replica.put(0, "new", value)
+    replies = [(reply.status, reply.found) for reply in flush(replica).replies]
+    assert replies == [("ok", True), ("ok", False), ("ok", False)]

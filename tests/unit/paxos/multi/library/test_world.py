@@ -70,3 +70,13 @@ def test_invalid_command_is_explained_and_not_scheduled(call, words):
     used.run()
     untouched.run()
     assert used.log() == untouched.log()
+
+
+def test_deleted_key_is_missing():
+    world = multi.World(1, 3)
+    world.put(100, 1, "k", "v")
+    requests = world.delete(1_000, 2, "k"), world.get(2_000, 3, "k")
+    world.run()
+    replies = [(reply.status, reply.found) for reply in map(world.reply, requests)]
+    assert replies == [("ok", True), ("ok", False)]
+    assert world.verdict().ok
