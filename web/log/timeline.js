@@ -48,8 +48,8 @@ export { causality, neighbours } from "./causes.js";
 /** @typedef {{instance: number, ballot: string, proposer: string, from: number, to: number, quorumAt: number, end: "chosen" | "refused" | "open"}} BallotSpan */
 
 export class Timeline {
-  /** @type {ReturnType<typeof shownFaults> | undefined} */
-  #faults;
+  /** Not private, because compare/draw.js derives objects from a timeline. @type {ReturnType<typeof shownFaults> | undefined} */
+  cachedFaults;
 
   /**
    * @param {Core} core @param {{verdict: Verdict | null, judged: number, why: Map<number, Why[]>}} results
@@ -100,8 +100,8 @@ export class Timeline {
 
   /** The faults of real nodes, with their phases. It is null in a simulated run, whose faults are instant. */
   get faults() {
-    this.#faults ??= shownFaults(this.core);
-    return this.#faults;
+    this.cachedFaults ??= shownFaults(this.core);
+    return this.cachedFaults;
   }
 
   get nodeSpans() {
