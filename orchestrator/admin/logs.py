@@ -116,13 +116,17 @@ def follow(
     # The JSON output has only the nodes' own events.
     read_faults = list if printer._raw else FaultLog(places, found).read
     with contextlib.suppress(KeyboardInterrupt), opened(places, found, printer.put, looked_at):
-        printer._is_following = on
         printer.put(read_faults())
         printer.print_all(last_count)
+        printer._is_following = on
         while on:
             time.sleep(_WAIT_S)
             printer.put(read_faults())
             printer.print_all()
+    if printer._is_following:
+        # Print the events that were still waiting for their cause.
+        printer._is_following = False
+        printer.print_all()
 
 
 @contextlib.contextmanager

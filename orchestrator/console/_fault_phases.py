@@ -97,6 +97,8 @@ class FaultPhases:
     def _begin_repair(self, transition: Line) -> None:
         if fault := self._find(transition):
             fault.repair_ns = transition["at_ns"]
+            if _stops_node(transition) and not fault.is_in_force:
+                return  # The node's own events have already shown it.
             fault.is_in_force = False
         self._shown.append(transition)
 

@@ -168,7 +168,7 @@ class Session:
                 report.paragraph(self.console, hidden, "dim")
         if is_shown:
             # The lesson describes the expected run, and may be false of any other.
-            has_lesson = result.failure is None or scenario.variant is not None
+            has_lesson = not result.exit_code or result.caught or scenario.variant is not None
             report.show_closing(
                 self.console,
                 scenario,

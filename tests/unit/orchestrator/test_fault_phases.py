@@ -88,6 +88,12 @@ def test_event_that_was_read_late_does_not_end_a_pause():
     assert phases.arrange([earlier]) == [earlier | {IS_EARLIER: True}]
 
 
+def test_resume_that_an_earlier_batch_has_shown_is_not_announced_again():
+    phases, rest = FaultPhases(), [send(36), fault("undone", PAUSE, 40, 10)]
+    phases.arrange([fault("applied", PAUSE, 20), send(35)])
+    assert phases.arrange(rest) == rest
+
+
 def delayed_prepare():
     start = [propose(), fault("applied", CUT, 20, 10)]
     lost, late = send(25, "n2"), send(25, "n3")
