@@ -84,7 +84,7 @@ def files_in(folder: Path) -> dict[str, bytes]:
         for path in sorted(folder.iterdir()) if folder.exists() else ():
             # A running node may rename or remove a segment at any moment.
             with contextlib.suppress(FileNotFoundError):
-                if path.name != LOCK:
+                if path.name not in {LOCK, "lost+found"}:
                     is_log = path.name.startswith("segment") and path.is_file()
                     files[path.name] = path.read_bytes() if is_log else b""
     except OSError as error:

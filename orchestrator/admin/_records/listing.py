@@ -148,6 +148,8 @@ def _foreign(disks: Disks, node: str, copy: DiskCopy, found: Recovered) -> Stora
             f"the disk belongs to {owner} of the cluster {found.cluster!r} "
             f"({len(members)} nodes, {protocol_info(found.protocol).title})."
         )
+    if found.checkpoint and found.checkpoint.has_machine:
+        return ForeignDirectory("the disk holds a state machine of paxos.multi, not the store.")
     peers = [member for member in members if member != node]
     counts = Counter([found.identity, *filter(None, at_once(lambda n: _identity(disks, n), peers))])
     if counts[found.identity] < max(counts.values()):

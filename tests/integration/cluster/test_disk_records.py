@@ -1,6 +1,7 @@
 """The listing of one disk's records."""
 
 import shutil
+from types import SimpleNamespace
 
 import pytest
 
@@ -9,6 +10,7 @@ from orchestrator.admin._records import listing
 from orchestrator.admin._records.disks import DiskCopy, Disks, files_in
 from orchestrator.admin._records.listing import list_records
 from orchestrator.utils.errors import LabError
+from paxos import multi
 from paxos.protocol import AcceptorRecord, Ballot, Proposal
 from paxos.storage.records import FormatRecord, IncarnationRecord, encode_line
 from tests.support.paths import ROOT
@@ -122,3 +124,14 @@ def test_released_disks_are_listed_and_left_unchanged(release, tmp_path):
         assert column(found, "number")[-1] == state["record_count"]
         assert column(found, "text")[0].startswith("checkpoint") == bool(state.get("checkpoint"))
         assert files_in(folder) == before
+
+
+def test_the_disk_of_a_state_machine_is_refused_as_a_node_would(tmp_path):
+    (tmp_path / "lost+found").mkdir()
+    assert files_in(tmp_path) == {}
+    machine = SimpleNamespace(apply=bytes, snapshot=bytes, restore=bytes)
+    disks = Disks(("n1",), "multi", lambda _node: DiskCopy("here", "lab", files_in(tmp_path)))
+    with multi.Disk(tmp_path, 1, 1, cluster="lab", create=True) as own:
+        assert list_records(disks, "n1", 0)["can_start"]
+        own.sync(multi.Replica(1, 1, own.records, cluster="lab", machine=machine).to_sync())
+    assert not list_records(disks, "n1", 0)["can_start"]
