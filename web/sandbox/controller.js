@@ -83,6 +83,8 @@ export function makeSandbox(acts, catalogue, give) {
   let multi = null;
   /** The recipes that count as the user's own work, unlike a link or "Show me". @type {WeakSet<Recipe>} */
   const attempts = new WeakSet();
+  /** The recipes of "Show me". @type {WeakSet<Recipe>} */
+  const solutions = new WeakSet();
 
   /** @param {Partial<Sandbox>} part */
   const set = (part) => update((now) => ({ ...now, sandbox: { ...now.sandbox, ...part } }));
@@ -471,6 +473,7 @@ export function makeSandbox(acts, catalogue, give) {
     await open(recipe, from);
     const branch = shownBranch(get());
     if (branch?.recipe !== recipe) return;
+    solutions.add(recipe);
     set({ help: "solution", challenge: challenge.guide === null });
     if (challenge.guide !== null) recordResult(challenge.guide.id, "shown");
     goOn(branch);
@@ -493,6 +496,7 @@ export function makeSandbox(acts, catalogue, give) {
     // Without the command that forked it, a branch would only repeat its parent.
     if (parent !== undefined && after <= old.at + 1 && beginsLike(parent.recipe, recipe)) {
       set(dropped(get().sandbox, old.id));
+      if (solutions.has(parent.recipe)) set({ help: "solution" });
       return switchTo(parent, momentIn(parent));
     }
     const branch = { ...(await computeBranch(recipe, texts.running, old)).branch, id: old.id };
@@ -587,7 +591,7 @@ export function makeSandbox(acts, catalogue, give) {
     command,
     go,
     judge,
-    /** Check a newly opened log that has no verdict, but only if the engine is already running. */
+    /** Check a newly opened log that has no verdict, but only if the sandbox has been used. It may start Pyodide. */
     judgeIfReady() {
       const { sandbox, timeline } = get();
       if (sandbox.engine === "ready" && timeline !== null && timeline.verdict === null) void judge();

@@ -4,6 +4,8 @@
 import { ENGINE_WORDS as WORDS } from "./engine-words.js";
 
 const NEWLINE = 10;
+/** The request ran out of time or memory, so the tab should not repeat it. */
+const OVER_LIMIT = new Set([504, 507]);
 
 export class ServerWorker {
   /** @type {((event: any) => void) | null} */
@@ -39,7 +41,7 @@ async function compute(body, signal) {
   });
   if (!response.ok) {
     const refusal = await response.json().catch(() => null);
-    return failure(refusal?.sentence ?? WORDS.serverFailed(response.status));
+    return failure(refusal?.sentence ?? WORDS.serverFailed(response.status), !OVER_LIMIT.has(response.status));
   }
   const bytes = new Uint8Array(await response.arrayBuffer());
   const end = bytes.indexOf(NEWLINE);
@@ -48,6 +50,6 @@ async function compute(body, signal) {
 }
 
 /** @param {string} error */
-function failure(error) {
-  return { answer: JSON.stringify({ ok: false, error, isUnavailable: true }), lines: new ArrayBuffer(0) };
+function failure(error, isUnavailable = true) {
+  return { answer: JSON.stringify({ ok: false, error, isUnavailable }), lines: new ArrayBuffer(0) };
 }

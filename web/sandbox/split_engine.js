@@ -1,5 +1,6 @@
 // The engine of a server that has Pyodide. The server computes runs, because that needs no download. Pyodide starts
-// with the first other request, and also takes over the runs if the server is busy or gone.
+// with the first other request, and also takes over the runs if the server is busy. A server that has stopped cannot
+// supply Pyodide, so then only a tab that has already loaded it can go on.
 
 /** @import {Engine} from "./engine.js" */
 
@@ -13,8 +14,8 @@ export function splitEngine(server, tab) {
         return await (hasServer ? server : tab).run(recipe);
       } catch (error) {
         if (!(/** @type {{isUnavailable?: boolean}} */ (error).isUnavailable)) throw error;
-        // A server that is gone cannot supply Pyodide either, and its own error says more.
-        const result = await tab.run(recipe).catch(() => Promise.reject(error));
+        // An answer from Pyodide has this field. If Pyodide could not start, the server's error says more.
+        const result = await tab.run(recipe).catch((own) => Promise.reject("isUnavailable" in own ? own : error));
         hasServer = false;
         return result;
       }
