@@ -146,7 +146,7 @@ mutants: $(mutmut)/ready ## Judge Multi-Paxos mutants (SEED= COUNT= JOBS= ONLY=)
 ##@ Develop
 
 quick_folders := $(addprefix tests/unit/paxos/,protocol multi storage checker simulator)
-update_pyodide := [ ! -d web/pyodide/node_modules ] || $(PY) -m orchestrator.web.assets.pyodide || true
+update_pyodide := [ ! -d web/pyodide/node_modules/pyodide ] || $(PY) -m orchestrator.web.assets.pyodide || true
 # tests/support/tiers.py defines the tiers. A -m in PYTEST_ARGS replaces the tier.
 tier = $(if $(filter -m%,$(PYTEST_ARGS)),,--tier=$(1))
 # Tests that PYTEST_ARGS selects by path or by -k run whatever their tier.
