@@ -111,7 +111,7 @@ async def serve(replica, disk, listener, peer_addresses):
                 if peer in peers:  # Otherwise the message is lost, which Paxos tolerates.
                     send(peers[peer], b"P" + message)
             for reply in output.replies:
-                answer = [reply.result and reply.result.decode(), replica.leader]
+                answer = [None if reply.result is None else reply.result.decode(), replica.leader]
                 send(clients.pop(reply.request), json.dumps(answer).encode())
         raise SystemExit
 
