@@ -75,7 +75,7 @@ def test_timeout_is_explained_without_a_status_code():
 def test_state_shows_the_comparison_of_a_cas(compare, expected, shown):
     """Otherwise a cas would look like a put."""
     command = Command("s", 1, "cas", "k", "b", compare=compare, expected=expected)
-    assert state_report._batch(encode_batch([command])) == f"cas 'k' 'b' {shown}"
+    assert state_report.batch_summary(encode_batch([command])) == f"cas 'k' 'b' {shown}"
 
 
 def test_state_shows_leases_and_binary_data_from_memory_and_from_disks():
@@ -98,7 +98,10 @@ def test_state_shows_leases_and_binary_data_from_memory_and_from_disks():
     assert r"1 lease. key value modified at revision lease b'a\xff' b'\xfe' 2 7" in " ".join(
         console.export_text().replace("─", "").split()
     )
-    assert state_report._batch(encode_batch(commands[1:2])) == r"put b'a\xff' b'\xfe' with lease 7"
+    assert (
+        state_report.batch_summary(encode_batch(commands[1:2]))
+        == r"put b'a\xff' b'\xfe' with lease 7"
+    )
 
 
 def test_get_says_that_a_value_is_binary():
