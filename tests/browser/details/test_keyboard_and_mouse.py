@@ -33,7 +33,7 @@ _BOUND: Final = """async () => {
     const named = ["ArrowLeft", "ArrowRight", "ArrowUp", "ArrowDown", "Home", "End", "PageUp", "PageDown",
         "Escape", "Enter", "Tab", "Delete", "Backspace", "Insert", ...Array.from({ length: 12 }, (_, at) => `F${at + 1}`)];
     const press = (key, shiftKey) => ({ key, shiftKey, code: "", target: document.body, preventDefault() {} });
-    const acts = { update() {} };
+    const acts = { update() {}, get: () => ({ learn: { page: "tour" } }) };
     const taken = (key, shift) =>
         commandOf(press(key, shift)) !== null || learnKey({ learn: { page: "tour" } }, acts, press(key, shift));
     return [...letters, ...named].flatMap((key) => [
