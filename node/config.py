@@ -151,8 +151,12 @@ def _quorums(text: str) -> tuple[int, int] | None:
     return int(first), int(second)
 
 
+_RETIRED_LIMITS: Final = {"snapshot_bytes_per_request": 1024 * 1024}
+"""The limits of earlier releases, which are still accepted but have no effect."""
+
+
 def _limits(text: str) -> tuple[tuple[str, int], ...]:
-    usual, lowered = dataclasses.asdict(LIMITS), {}
+    usual, lowered = dataclasses.asdict(LIMITS) | _RETIRED_LIMITS, {}
     for part in text.split(",") if text.strip() else ():
         name, _, number = part.strip().partition("=")
         if name not in usual or name in lowered:
@@ -161,7 +165,7 @@ def _limits(text: str) -> tuple[tuple[str, int], ...]:
             lowered[name] = _count(1, usual[name])(number)
         except BadConfiguration as error:
             raise BadConfiguration(f"sets {name}, which {error}") from error
-    return tuple(lowered.items())
+    return tuple(pair for pair in lowered.items() if pair[0] not in _RETIRED_LIMITS)
 
 
 def _yes_or_no(text: str) -> bool:
@@ -412,7 +416,8 @@ class Config:
         600_000,
     )
     window_slot_count: int = _number(
-        "Multi-Paxos: maximum number of slots with new commands that are in phase 2 at once.",
+        "Multi-Paxos: maximum number of slots with new commands that are in phase 2 at once. "
+        "Full batches of 64 KiB may use eight times as many.",
         _REPLICA.window_slot_count,
         1,
         1_024,

@@ -54,7 +54,10 @@ _FIELDS: Final = {
     "entries": {"more"},
     "snapshot": set(),
     "forward": {"relayed"},
+    "ping": {"offset"},
+    "pong": {"offset"},
 }
+_KINDS_WITH_APPLIED_SLOT: Final = ("have", "forward", "ping", "pong")
 _LINE_COUNTS: Final = {"accept": 1, "snapshot": 1, "forward": 1}
 _decode_json: Final = json.JSONDecoder().decode
 
@@ -90,6 +93,8 @@ def encode(message: Message) -> bytes:
             lines = message.values
         case messages.Snapshot():
             lines = (message.store,)
+        case messages.Ping() | messages.Pong():
+            header["offset"] = message.offset
     return "\n".join((to_json(header), *lines)).encode()
 
 
@@ -108,7 +113,7 @@ class Decoder:
         """
         header, lines = self._split(data)
         kind = header["kind"]
-        slot = _number(header["slot"], "slot", least=0 if kind in ("have", "forward") else 1)
+        slot = _number(header["slot"], "slot", least=0 if kind in _KINDS_WITH_APPLIED_SLOT else 1)
         message: Message
         match kind:
             case "accept":
@@ -137,6 +142,10 @@ class Decoder:
                 if not lines:
                     raise WireError("bad values", "this Entries message has no values")
                 message = messages.Entries(slot, tuple(map(_batch, lines)), _flag(header, "more"))
+            case "ping":
+                message = messages.Ping(slot, _number(header["offset"], "offset", least=0))
+            case "pong":
+                message = messages.Pong(slot, _number(header["offset"], "offset", least=0))
             case _:
                 check_store(lines[0], MAX_NUMBER)
                 message = messages.Snapshot(slot, lines[0])

@@ -175,7 +175,7 @@ class Driver:
         self._open_names.discard(name)
         self._new.pop(name, None)
         self._causes.pop(name, None)
-        if name in self.replica.clients.waiting:
+        if self.replica.is_waiting(name):
             self._abandoned[name] = None
             self._wake_up()
 

@@ -19,7 +19,7 @@ Which client gets which result affects safety. The route of a command affects on
 
 from collections.abc import Iterable, Sequence
 
-from paxos._multi.commands import WRITES, Command, Name, Result, decode_batch
+from paxos._multi.commands import WRITES, Command, Name, Result, decode_batch, encoded_bytes
 from paxos._multi.context import Context
 from paxos._multi.effects import Answer, Timer
 from paxos._multi.election import Elector
@@ -33,7 +33,7 @@ class Clients:
     """The commands that wait at one node, and those that it has relayed for its peers.
 
     Attributes:
-        waiting: the commands of this node's clients that have no result yet.
+        waiting: the admitted commands of this node's clients that have no result yet.
     """
 
     def __init__(
@@ -44,7 +44,7 @@ class Clients:
         self.leader = leader
         self.elector = elector
         self.waiting: dict[Name, Command] = {}
-        self._must_resubmit = False
+        self.must_resubmit = False
         # The commands that have had no result since the election timer was last started, or since
         # they were resubmitted. Their clients may have given up meanwhile.
         self._unanswered: set[Name] = set()
@@ -57,6 +57,13 @@ class Clients:
         # client's node may be sent again at one timeout; the others map to ``None``, and are
         # dropped at their timeout.
         self._held: dict[Name, Command | None] = {}
+        # The waiting commands that flow control has withheld from each peer.
+        self._deferred: dict[NodeId, set[Name]] = {}
+
+    @property
+    def is_overdue(self) -> bool:
+        """Whether a command has had no result since the election timer was last started."""
+        return bool(self._unanswered)
 
     # --- commands and results ---------------------------------------------------------
 
@@ -126,11 +133,34 @@ class Clients:
     def forward(
         self, commands: Iterable[Command], peers: Iterable[NodeId], *, relayed: bool = False
     ) -> None:
-        """Send commands to peers, in messages of at most one batch."""
-        batches = list(self.context.batches(commands))
+        """Send commands to peers, as far as flow control allows, in messages of one batch each.
+
+        :meth:`on_pong` sends this node's other commands later. Relayed ones are dropped, because
+        their own node repeats them.
+        """
+        context = self.context
+        sized = [(command, encoded_bytes(command)) for command in commands]
+        total_bytes = sum(size_bytes for _, size_bytes in sized)
         for peer in peers:
-            for batch in batches:
-                self.context.send(peer, Forward(self.learner.applied, batch, relayed))
+            allowed, deferred = [], self._deferred.pop(peer, set())
+            for command, size_bytes in sized:
+                if context.links.try_send(peer, command.name, size_bytes, total_bytes):
+                    allowed.append(command)
+                    deferred.discard(command.name)
+                else:
+                    deferred.add(command.name)
+            if deferred := {name for name in deferred if name in self.waiting}:
+                self._deferred[peer] = deferred
+            for batch in context.batches(allowed):
+                context.send(peer, Forward(self.learner.applied, batch, relayed))
+
+    def on_pong(self, peer: NodeId) -> None:
+        """Send the commands that were withheld from a peer, if they still have no result."""
+        if peer == self.elector.leading_peer:
+            # The link to the leader works in both directions, so a detour would only add traffic.
+            self._detour_count = 0
+        if deferred := self._deferred.pop(peer, None):
+            self.forward([one for name, one in self.waiting.items() if name in deferred], [peer])
 
     def on_forward(self, source: NodeId, message: Forward) -> None:
         """Treat a peer's commands like this node's own, but pass each on only once."""
@@ -169,7 +199,7 @@ class Clients:
     def take_over(self) -> None:
         """Start an election, so that this node can propose its waiting commands itself."""
         self.elector.start(self.waiting.values())
-        self._must_resubmit = False
+        self.must_resubmit = False
         self._restart_timer()
 
     def withdraw(self, reason: str, promised: Ballot) -> None:
@@ -183,21 +213,21 @@ class Clients:
     def resign(self, reason: str) -> None:
         """Give up this node's ballot, if any, and resubmit all commands at the end of this step."""
         self.leader.resign(reason)
-        self._must_resubmit = True
+        self.must_resubmit = True
 
     def resubmit(self) -> None:
         """Submit the waiting commands again, if the leader may have dropped them."""
-        if self._must_resubmit and self.waiting:
+        if self.must_resubmit and self.waiting:
             self._unanswered = {*self.waiting, *self._held}
             self.elector.postpone_timer()
             self._submit(list(self.waiting.values()), self.context.node_id)
-        self._must_resubmit = False
+        self.must_resubmit = False
 
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
         """Resubmit the commands if this is the link to the leader. A new link ends a detour."""
         if is_up:
             self._detour_count = 0
-        self._must_resubmit |= peer == self.elector.leading_peer
+        self.must_resubmit |= peer == self.elector.leading_peer
 
     # --- timeouts ---------------------------------------------------------------------
 
@@ -209,7 +239,7 @@ class Clients:
         that peer may reach more nodes than it does.
         """
         context, leader = self.context, self.leader
-        is_overdue, has_demand = bool(self._unanswered), bool(self.waiting or self._held)
+        is_overdue, has_demand = self.is_overdue, bool(self.waiting or self._held)
         is_stalled = self.elector.on_timeout(is_overdue=is_overdue)
         overdue = [one for name, one in self.waiting.items() if name in self._unanswered]
         held = [self._held.pop(name) for name in list(self._held) if name in self._unanswered]
@@ -232,6 +262,12 @@ class Clients:
             self.take_over()
         elif has_demand:
             self._restart_timer()
+
+    def extend_timeout(self) -> None:
+        """Wait for another timeout instead of acting on this one, because the links are busy."""
+        if not self.is_overdue:
+            self.elector.on_timeout(is_overdue=False)
+        self._restart_timer()
 
     def _restart_timer(self) -> None:
         self._unanswered = {*self.waiting, *self._held}

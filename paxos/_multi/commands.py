@@ -278,6 +278,11 @@ def decode_batch(value: str) -> tuple[Command, ...]:
     return commands
 
 
+def encoded_bytes(command: Command) -> int:
+    """Return the size that a command adds to a batch, with the comma or bracket that follows it."""
+    return byte_count(to_json(command.fields())) + 1
+
+
 def split_into_batches(
     commands: Iterable[Command], max_count: int, max_bytes: int = MAX_BATCH_BYTES
 ) -> Iterator[tuple[Command, ...]]:
@@ -288,9 +293,9 @@ def split_into_batches(
         yield commands
         return
     batch: list[Command] = []
-    size = 1  # The opening bracket. Each command adds a comma or the closing bracket.
+    size = 1  # The opening bracket.
     for command in commands:
-        added = byte_count(to_json(command.fields())) + 1
+        added = encoded_bytes(command)
         if batch and (len(batch) == max_count or size + added > max_bytes):
             yield tuple(batch)
             batch, size = [], 1

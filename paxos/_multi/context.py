@@ -7,6 +7,7 @@ from paxos._multi.commands import Command, split_into_batches
 from paxos._multi.data import byte_count
 from paxos._multi.effects import Effect, Send, SetTimer, Timer
 from paxos._multi.limits import LIMITS, Limits
+from paxos._multi.links import Links
 from paxos._multi.messages import Message
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import Ignore, NodeId
@@ -21,7 +22,8 @@ class Settings:
         election_timeout_ms: how long a client waits without progress before its node starts an
             election. The actual wait is random, up to twice this, and grows after failures.
         resend_interval_ms: the initial interval at which the leader repeats unanswered messages.
-        window_slot_count: how many slots with new commands may be in phase 2 at once.
+        window_slot_count: how many slots with new commands may be in phase 2 at once. Batches that
+            are full in bytes may use eight times as many.
         batch_command_count: the most commands in one slot.
         message_value_count: the most values in one ``Promise`` or ``Entries``.
         checkpoint_slot_count: a checkpoint is written after this many slots at the latest.
@@ -46,6 +48,7 @@ class Context:
         members: all nodes, sorted.
         disk: the name of this node's disk.
         timers: the timers that are running.
+        links: what is in flight to each peer.
     """
 
     node_id: NodeId
@@ -55,6 +58,10 @@ class Context:
     limits: Limits = LIMITS
     timers: set[Timer] = field(default_factory=set)
     effects: list[Effect] = field(default_factory=list)
+    links: Links = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.links = Links(self.node_id, self.limits)
 
     @property
     def quorum(self) -> int:
@@ -86,7 +93,7 @@ class Context:
     def batches(self, commands: Iterable[Command]) -> Iterator[tuple[Command, ...]]:
         """Split commands into groups that each fit in one slot."""
         max_count = self.settings.batch_command_count
-        return split_into_batches(commands, max_count, self.limits.message_bytes)
+        return split_into_batches(commands, max_count, self.limits.batch_bytes)
 
     def fitting_count(self, values: Iterable[str]) -> int:
         """Return how many of the first values fit in one message. One batch always fits."""

@@ -2,9 +2,8 @@
 
 from collections.abc import Iterable, Iterator
 
-from paxos._multi.commands import encode_batch
 from paxos._multi.effects import Effect, Send, Timer
-from paxos._multi.messages import Accept, Entries, Forward, Message, Promise, epoch_of
+from paxos._multi.messages import Snapshot, epoch_of, payload_bytes
 from paxos._multi.replica import Replica
 
 
@@ -14,24 +13,11 @@ def broken_invariants(replica: Replica, done: Iterable[Effect] = ()) -> list[str
     The log checker checks the rules that span nodes.
     """
     broken = [invariant for invariant, holds in _invariants(replica) if not holds]
-    sizes = [_size(effect.message) for effect in done if type(effect) is Send]
+    messages = [effect.message for effect in done if type(effect) is Send]
+    sizes = [payload_bytes(message) for message in messages if type(message) is not Snapshot]
     if max(sizes, default=0) > replica.context.limits.message_bytes:
         broken.append("no message is so large that its receiver would refuse it")
     return broken
-
-
-def _size(message: Message) -> int:
-    match message:
-        case Accept():
-            return len(message.value.encode())
-        case Promise():
-            return sum(len(proposal.value.encode()) for _, proposal in message.accepted)
-        case Entries():
-            return sum(len(value.encode()) for value in message.values)
-        case Forward():
-            return len(encode_batch(message.commands).encode())
-        case _:
-            return 0
 
 
 def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
@@ -90,5 +76,6 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
     )
     yield (
         "the election timer runs while a client waits or an election is open",
-        Timer.ELECTION in replica.context.timers or not (clients.waiting or leader.election),
+        Timer.ELECTION in replica.context.timers
+        or not (clients.waiting or replica.admission.held_back or leader.election),
     )

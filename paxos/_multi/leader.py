@@ -7,17 +7,21 @@ the acceptors' promises keep it safe.
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import Final
 
-from paxos._multi.commands import NO_OP, Command, Name, decode_batch, encode_batch
+from paxos._multi.commands import NO_OP, Command, Name, decode_batch, encode_batch, encoded_bytes
 from paxos._multi.context import Context
+from paxos._multi.data import byte_count
 from paxos._multi.effects import Elected, Learned, Opened, Origin, Persist, Resigned, Timer
 from paxos._multi.learner import Learner
+from paxos._multi.links import HEADER_BYTES
 from paxos._multi.messages import Accept, Accepted, Commit, Prepare, Promise
 from paxos._multi.records import Checkpoint
 from paxos.protocol import Ballot, NodeId, Proposal, RoundRecord
 
 _MAX_RESEND_DOUBLING_COUNT: Final = 4
+_FULL_BATCH_WINDOW_FACTOR: Final = 8
 
 
 @dataclass(slots=True)
@@ -45,12 +49,14 @@ class OpenSlot:
         senders: the nodes from which the leader got these commands, for their own clients or
             relayed for a peer.
         acceptors: the nodes that have accepted ``value``.
+        deferred: the peers from which flow control has withheld the Accept.
     """
 
     value: str
     names: frozenset[Name]
     senders: set[NodeId]
     acceptors: set[NodeId] = field(default_factory=set)
+    deferred: set[NodeId] = field(default_factory=set)
 
 
 class Leader:
@@ -61,7 +67,7 @@ class Leader:
         ballot: the current ballot, if the node is a candidate or the leader.
         election: the state of phase 1, while the node is a candidate.
         backlog: the reported values and no-ops that must be proposed before any new command.
-        queue: the commands that wait for a slot, each with the node that sent it.
+        queue: the commands that wait for a slot, each with the node that sent it and its size.
         open: the slots that are proposed and not yet applied.
         peers_applied: the last slot that each peer has reported as applied.
     """
@@ -73,12 +79,13 @@ class Leader:
         self.ballot: Ballot | None = None
         self.election: Election | None = None
         self.backlog: deque[tuple[str, Origin]] = deque()
-        self.queue: dict[Name, tuple[Command, NodeId]] = {}
+        self.queue: dict[Name, tuple[Command, NodeId, int]] = {}
         self.open: dict[int, OpenSlot] = {}
         self.next_slot = 0
         self.peers_applied: dict[NodeId, int] = {}
         self._resend_below = 0
         self._resend_count = 0
+        self._resend_delay_ms = 0
 
     @property
     def leads(self) -> bool:
@@ -173,7 +180,7 @@ class Leader:
                     break
             else:
                 if len(self.queue) < self.context.limits.queued_command_count:
-                    self.queue[name] = command, sender
+                    self.queue[name] = command, sender, encoded_bytes(command)
 
     def propose(self) -> None:
         """Open as many slots as the window allows.
@@ -185,11 +192,29 @@ class Leader:
             return
         settings, limits = self.context.settings, self.context.limits
         while self.backlog and len(self.open) < limits.recovery_window_slot_count:
+            if sum(byte_count(slot.value) for slot in self.open.values()) >= limits.window_bytes:
+                break
             self._open_slot(*self.backlog.popleft(), senders=set())
-        while self.queue and not self.backlog and len(self.open) < settings.window_slot_count:
-            batch = next(self.context.batches(command for command, _ in self.queue.values()))
+        most_count = _FULL_BATCH_WINDOW_FACTOR * settings.window_slot_count
+        while self.queue and not self.backlog and len(self.open) < most_count:
+            batch, is_full = self._next_batch()
+            # A full batch cannot grow, so holding it back would only leave a long link idle.
+            if len(self.open) >= settings.window_slot_count and not is_full:
+                break
             senders = {self.queue.pop(command.name)[1] for command in batch}
             self._open_slot(encode_batch(batch), Origin.CLIENTS, senders)
+
+    def _next_batch(self) -> tuple[list[Command], bool]:
+        """Return the first commands of the queue, and whether their size keeps out the next one."""
+        batch: list[Command] = []
+        room_bytes = self.context.limits.batch_bytes - 1  # The opening bracket takes one.
+        max_count = self.context.settings.batch_command_count
+        for command, _, size_bytes in islice(self.queue.values(), max_count):
+            if batch and size_bytes > room_bytes:
+                return batch, True
+            batch.append(command)
+            room_bytes -= size_bytes
+        return batch, False
 
     def _open_slot(self, value: str, origin: Origin, senders: set[NodeId]) -> None:
         assert self.ballot is not None, "only the leader may open a slot"
@@ -199,7 +224,7 @@ class Leader:
         self.context.emit(Opened(slot, self.ballot, value, origin))
         accept = Accept(slot, self.ballot, value, chosen=self.learner.applied)
         for member in self.context.members:
-            self.context.send(member, accept)
+            self._send_accepts(member, [accept])
         self._expect_replies()
         if origin is Origin.REPORTED:
             # Nodes resubmit their commands to a new leader, so this batch's commands may be in the
@@ -208,9 +233,22 @@ class Leader:
                 if queued := self.queue.pop(name, None):
                     senders.add(queued[1])
 
+    def _send_accepts(self, member: NodeId, accepts: list[Accept]) -> None:
+        """Send those Accepts that flow control allows. :meth:`on_pong` sends the others later."""
+        sizes = [HEADER_BYTES + byte_count(accept.value) for accept in accepts]
+        for accept, size_bytes in zip(accepts, sizes, strict=True):
+            if self.context.links.try_send(member, accept.slot, size_bytes, sum(sizes)):
+                self.context.send(member, accept)
+                self.open[accept.slot].deferred.discard(member)
+            else:
+                self.open[accept.slot].deferred.add(member)
+
     def on_accepted(self, source: NodeId, message: Accepted) -> None:
         """Count a vote. The slot's value is chosen when a quorum has accepted it."""
+        self.context.links.confirm_item(source, message.slot)
         slot = self.open.get(message.slot)
+        if slot is not None and self.counts(message):
+            slot.deferred.discard(source)
         if slot is None or self._is_chosen(slot):
             self.context.ignore("this node is not waiting for votes in that slot")
         elif not self.counts(message):
@@ -262,37 +300,49 @@ class Leader:
 
     def on_resend_timer(self, reachable: tuple[NodeId, ...]) -> None:
         """Repeat unanswered messages, less often each time. Stop when all are answered."""
-        context = self.context
-        repeats = [
-            (member, message)
-            for member in (context.node_id, *reachable)
-            for message in self._unanswered(member)
-        ]
-        for member, message in repeats:
-            context.send(member, message)
-        if repeats or (self.open and self._resend_below < self.next_slot):
-            doubling_count = min(self._resend_count, _MAX_RESEND_DOUBLING_COUNT)
-            delay_ms = context.settings.resend_interval_ms << doubling_count
-            context.set_timer(Timer.RESEND, delay_ms, delay_ms)
+        context, is_unanswered = self.context, False
+        longest_ms = context.settings.resend_interval_ms << _MAX_RESEND_DOUBLING_COUNT
+        for member in (context.node_id, *reachable):
+            # An Accept is repeated only when its slot has been open for a full interval.
+            accepts = [one for one in self._unanswered(member) if one.slot < self._resend_below]
+            reminder = self._reminder(member)
+            if not accepts and reminder is None:
+                continue
+            is_unanswered = True
+            if context.links.try_resend(member, self._resend_delay_ms, longest_ms):
+                self._send_accepts(member, accepts)
+                if reminder is not None:
+                    context.send(member, reminder)
+        if is_unanswered or (self.open and self._resend_below < self.next_slot):
+            self._set_resend_timer(min(self._resend_count, _MAX_RESEND_DOUBLING_COUNT))
             self._resend_count += 1
-        # An Accept is repeated only when its slot has been open for a full interval.
         self._resend_below = self.next_slot
 
-    def _unanswered(self, member: NodeId) -> list[Prepare | Accept | Commit]:
+    def _unanswered(self, member: NodeId) -> list[Accept]:
+        """Return the Accepts of the open slots in which a member has not voted."""
+        if self.ballot is None:
+            return []
+        return [
+            Accept(number, self.ballot, slot.value, self.learner.applied)
+            for number, slot in self.open.items()
+            if member not in slot.acceptors
+        ]
+
+    def _reminder(self, member: NodeId) -> Prepare | Commit | None:
+        """Return the Prepare or the Commit that a member has not answered, if any."""
         ballot, applied = self.ballot, self.learner.applied
         if ballot is None:
-            return []
+            return None
         if self.election is not None:
             awaited = self.election.awaited
-            return [Prepare(awaited[member], ballot)] if member in awaited else []
-        messages: list[Prepare | Accept | Commit] = [
-            Accept(number, ballot, slot.value, applied)
-            for number, slot in self.open.items()
-            if number < self._resend_below and member not in slot.acceptors
-        ]
-        if member != self.context.node_id and self.peers_applied.get(member, 0) < applied:
-            messages.append(Commit(applied, ballot))
-        return messages
+            return Prepare(awaited[member], ballot) if member in awaited else None
+        is_behind = member != self.context.node_id and self.peers_applied.get(member, 0) < applied
+        return Commit(applied, ballot) if is_behind else None
+
+    def on_pong(self, peer: NodeId) -> None:
+        """Send the Accepts that were withheld from a peer, and that it has not answered since."""
+        accepts = [one for one in self._unanswered(peer) if peer in self.open[one.slot].deferred]
+        self._send_accepts(peer, accepts)
 
     def on_link_up(self, peer: NodeId) -> None:
         """Resume resending to a peer. It may have restarted, so forget which slots it applied."""
@@ -303,6 +353,9 @@ class Leader:
     def _expect_replies(self) -> None:
         """Make sure that the resend timer runs, at its shortest interval."""
         if Timer.RESEND not in self.context.timers or self._resend_count > 1:
-            interval_ms = self.context.settings.resend_interval_ms
-            self.context.set_timer(Timer.RESEND, interval_ms, interval_ms)
+            self._set_resend_timer(0)
         self._resend_count = 0
+
+    def _set_resend_timer(self, doubling_count: int) -> None:
+        self._resend_delay_ms = self.context.settings.resend_interval_ms << doubling_count
+        self.context.set_timer(Timer.RESEND, self._resend_delay_ms, self._resend_delay_ms)

@@ -35,8 +35,8 @@ class Limits:
             accepting more. A node can discard a proposal only once it has applied its slot.
         detour_command_count: how many commands a node sends to all peers after a timeout, instead
             of only to the leader.
-        snapshot_bytes_per_request: after sending a snapshot, a node ignores one further request of
-            that peer for each this many bytes of it.
+        window_bytes: the size of the commands that a node has admitted, and of the slots that the
+            leader has open. The other sizes of flow control follow from it.
         lease_count: the number of leases that exist at once.
         history_revision_count, history_bytes: how many changes a node keeps for watches.
         watch_reply_bytes: the size of the changes in one reply to a watch.
@@ -47,14 +47,24 @@ class Limits:
     message_bytes: int = MAX_MESSAGE_BYTES
     open_call_count: int = MAX_OPEN_CALL_COUNT
     queued_command_count: int = 4096
-    recovery_window_slot_count: int = 16
+    recovery_window_slot_count: int = 64
     unapplied_vote_count: int = 1024
     detour_command_count: int = 1000
-    snapshot_bytes_per_request: int = 1024 * 1024
+    window_bytes: int = 1024 * 1024
     lease_count: int = MAX_LEASE_COUNT
     history_revision_count: int = 10_000
     history_bytes: int = 16 * 1024 * 1024
     watch_reply_bytes: int = 1024 * 1024
+
+    @property
+    def batch_bytes(self) -> int:
+        """The size of a full batch. It is small enough for the log to grow steadily on a slow link."""
+        return min(self.window_bytes // 16, self.message_bytes)
+
+    @property
+    def small_bytes(self) -> int:
+        """The size up to which a message may be repeated while an earlier copy is in flight."""
+        return self.window_bytes // 256
 
     def event_fields(self) -> dict[str, dict[str, int]]:
         """Return the field of ``node_started`` that lists the lowered limits, if there are any."""

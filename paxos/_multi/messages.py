@@ -3,7 +3,8 @@
 from dataclasses import dataclass
 from typing import Final, get_args
 
-from paxos._multi.commands import Command
+from paxos._multi.commands import Command, encode_batch
+from paxos._multi.data import byte_count
 from paxos._multi.records import Pairs
 from paxos.protocol import Ballot
 
@@ -114,9 +115,45 @@ class Forward:
     relayed: bool = False
 
 
+@dataclass(frozen=True, slots=True)
+class Ping:
+    """A marker behind the first ``offset`` bytes for the receiver; see ``links``.
+
+    ``slot`` is the sender's last applied slot, as it is in a ``Pong``.
+    """
+
+    slot: int
+    offset: int
+
+
+@dataclass(frozen=True, slots=True)
+class Pong:
+    """The reply to the ``Ping`` with this offset."""
+
+    slot: int
+    offset: int
+
+
 Message = (
     Prepare | Promise | Accept | Accepted | Nack | Commit | Have | Entries | Snapshot | Forward
-)
+) | (Ping | Pong)
 
 KINDS: Final[dict[type[Message], str]] = {kind: kind.__name__.lower() for kind in get_args(Message)}
 """The name of each kind of message, as used in events and in the message filter's rules."""
+
+
+def payload_bytes(message: Message) -> int:
+    """Return the size of the commands, or of the store, that a message carries."""
+    match message:
+        case Accept():
+            return byte_count(message.value)
+        case Promise():
+            return sum(byte_count(proposal.value) for _, proposal in message.accepted)
+        case Entries():
+            return sum(map(byte_count, message.values))
+        case Snapshot():
+            return byte_count(message.store)
+        case Forward():
+            return byte_count(encode_batch(message.commands))
+        case _:
+            return 0

@@ -186,6 +186,8 @@ def _message_fields(message: messages.Message) -> Line:
             line["digest"] = digest(store)
         case messages.Forward(_, commands, relayed):
             line |= {"command_count": len(commands), "relayed": relayed}
+        case messages.Ping(_, offset) | messages.Pong(_, offset):
+            line["offset"] = offset
     return line
 
 

@@ -1,11 +1,15 @@
 """One Multi-Paxos node. It routes each input to a role, and coordinates the roles."""
 
+from collections.abc import Iterable
 from typing import ClassVar
 
 from paxos._multi import effects
 from paxos._multi.acceptor import Acceptor
+from paxos._multi.admission import Admission
 from paxos._multi.clients import Clients
+from paxos._multi.commands import Name
 from paxos._multi.context import Context
+from paxos._multi.data import byte_count
 from paxos._multi.election import Elector
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
@@ -19,10 +23,13 @@ from paxos._multi.messages import (
     Have,
     Message,
     Nack,
+    Ping,
+    Pong,
     Prepare,
     Promise,
     Snapshot,
     epoch_of,
+    payload_bytes,
 )
 from paxos._multi.records import Checkpoint
 from paxos._multi.watches import Watch
@@ -47,6 +54,7 @@ class Replica:
         self.leader = self.leader_class(context, self.learner, stored)
         self.elector = Elector(context, self.learner, self.leader, stored.promised)
         self.clients = self.clients_class(context, self.learner, self.leader, self.elector)
+        self.admission = Admission(context)
         self.lease_clock = self.lease_clock_class(context, self.learner, self.leader, self.clients)
 
     def step(self, given: effects.Input) -> list[effects.Effect]:
@@ -54,15 +62,20 @@ class Replica:
         context = self.context
         match given:
             case effects.Received(source, message):
+                context.links.on_heard(source, is_pong=isinstance(message, Pong))
+                if source != context.node_id:
+                    context.links.moved_bytes += payload_bytes(message)
                 self.on_message(source, message)
             case effects.Requested(commands):
-                self.clients.on_requested(commands)
+                self.admission.held_back.update({one.name: one for one in commands})
+                self._admit_commands()
             case effects.Abandoned(name):
+                self.admission.held_back.pop(name, None)
                 self.clients.waiting.pop(name, None)
             case effects.TimerFired(timer, reachable):
                 context.timers.discard(timer)
                 if timer is effects.Timer.ELECTION:
-                    self.clients.on_election_timer()
+                    self.on_election_timer()
                 elif timer is effects.Timer.LEASE:
                     self.lease_clock.on_tick()
                 else:
@@ -71,16 +84,25 @@ class Replica:
                 self.elector.on_link_changed(peer, is_up=is_up)
                 self.clients.on_link_changed(peer, is_up=is_up)
                 if is_up:
+                    context.links.on_link_up(peer)
                     self.leader.on_link_up(peer)
-                    self.learner.on_link_up(peer)
                     self._ask_for_entries(peer)
         self._apply_chosen_slots()
         self.lease_clock.keep_running()
         self.restart_outdated_election()
+        if self.clients.must_resubmit:
+            self.admission.shrink(self.clients.waiting)
         self.clients.resubmit()
+        self._admit_commands()
         self.leader.propose()
+        for peer, offset in context.links.take_pings():
+            context.send(peer, Ping(self.learner.applied, offset))
         done, context.effects = context.effects, []
         return done
+
+    def is_waiting(self, name: Name) -> bool:
+        """Return whether this node has a client's command that has no result yet."""
+        return name in self.clients.waiting or name in self.admission.held_back
 
     def prepare_to_stop(self) -> list[effects.Effect]:
         """Return the effects of a clean shutdown: a checkpoint, if many slots follow the last one.
@@ -88,8 +110,8 @@ class Replica:
         Learned values are not on disk. If all nodes stop, the next leader must otherwise have each
         of those slots chosen again before it can answer a client.
         """
-        # Up to this many slots are recovered in two round trips, so they need no checkpoint.
-        few_count = 2 * self.context.limits.recovery_window_slot_count
+        # So few slots are recovered quickly, and need no checkpoint.
+        few_count = self.context.limits.recovery_window_slot_count // 2
         if self.learner.applied - self.learner.snapshot.slot > few_count:
             self.write_checkpoint()
         done, self.context.effects = self.context.effects, []
@@ -118,6 +140,42 @@ class Replica:
                 self.on_snapshot(source, message)
             case Forward():
                 self.clients.on_forward(source, message)
+            case Ping():
+                self.context.send(source, Pong(self.learner.applied, message.offset))
+            case Pong():
+                self.on_pong(source, message)
+
+    # --- flow control -----------------------------------------------------------------
+
+    def on_pong(self, source: NodeId, message: Pong) -> None:
+        """Send what was withheld from a peer. Catch-up goes first, so that Accepts cannot starve it."""
+        self.context.links.confirm(source, message.offset)
+        self.learner.on_pong(source, message.slot)
+        self.leader.on_pong(source)
+        self.clients.on_pong(source)
+
+    def _admit_commands(self) -> None:
+        while commands := self.admission.admit():
+            self.clients.on_requested(commands)
+            self._release_ended(command.name for command in commands)
+        if self.admission.held_back and effects.Timer.ELECTION not in self.context.timers:
+            # Abandoned commands fill the window. If they are lost, only a timeout releases them.
+            self.elector.restart_timer()
+
+    def _release_ended(self, names: Iterable[Name]) -> None:
+        self.admission.release([name for name in names if name not in self.clients.waiting])
+
+    def on_election_timer(self) -> None:
+        """Act on the commands that have no result, unless busy links explain the delay."""
+        accepted = self.acceptor.accepted.values()
+        if self.admission.excuses_timeout(sum(byte_count(one.value) for one in accepted)):
+            self.clients.extend_timeout()
+        else:
+            self.context.links.on_timeout()
+            if self.clients.is_overdue:
+                self.admission.shrink(self.clients.waiting)
+            self.clients.on_election_timer()
+            self._release_ended(self.admission.admitted)
 
     # --- voting -----------------------------------------------------------------------
 
@@ -259,11 +317,13 @@ class Replica:
             self._apply(value)
 
     def _apply(self, value: str) -> None:
+        self.clients.waiting |= self.admission.take_chosen(value)
         results = self.learner.apply(value, self.clients.waiting)
         self.acceptor.accepted.pop(self.learner.applied, None)
         self.clients.answer(results)
         self.elector.on_applied()
         self.clients.on_applied(value)
+        self.admission.on_applied(value)
         self.leader.on_applied(self.learner.applied, value)
         if self.learner.has_epoch_ended():
             self.start_next_epoch()

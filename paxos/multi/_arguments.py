@@ -11,7 +11,11 @@ VARIANTS: Final[tuple[str, ...]] = tuple(broken.VARIANTS)
 """The names of the deliberately broken variants."""
 
 _MAX_NODE_COUNT: Final = 99
-_MAX_CHECKPOINT_SLOT_COUNT: Final = 100_000
+_MAX_SETTINGS: Final = {
+    "checkpoint_slot_count": 100_000,
+    "election_timeout_ms": 600_000,
+    "resend_interval_ms": 600_000,
+}
 _MAX_TIME_MS: Final = 2**53
 
 
@@ -42,12 +46,13 @@ def owner_of(node: int, node_count: int, cluster: str) -> FormatRecord:
     return original_format(cluster, node, members, "", "multi")
 
 
-def settings_of(checkpoint_slot_count: int) -> Settings:
-    """Return the default settings with this interval between checkpoints."""
-    count, limit = checkpoint_slot_count, _MAX_CHECKPOINT_SLOT_COUNT
-    if type(count) is not int or not 1 <= count <= limit:
-        raise ValueError(f"checkpoint_slot_count must be from 1 to {limit}, not {count!r:.40}")
-    return Settings(checkpoint_slot_count=count)
+def settings_of(**given: int) -> Settings:
+    """Return the default settings with these changes."""
+    for name, number in given.items():
+        limit = _MAX_SETTINGS[name]
+        if type(number) is not int or not 1 <= number <= limit:
+            raise ValueError(f"{name} must be from 1 to {limit}, not {number!r:.40}")
+    return Settings(**given)
 
 
 def core_class(variant: str | None) -> type[Replica]:

@@ -76,6 +76,9 @@ class Replica:
         variant: one of ``VARIANTS``, to run a deliberately broken protocol.
         checkpoint_slot_count: the most slots between two checkpoints, which replace all earlier
             records. It may differ between nodes and between starts.
+        election_timeout_ms: the least time for which a request waits without progress before its
+            node starts an election. Raise it for links below 2 Mbit/s or round trips above 300 ms.
+        resend_interval_ms: how soon the leader first repeats an unanswered message.
 
     Raises:
         paxos.storage.StorageError: the records are damaged, or are those of another node, or
@@ -94,6 +97,8 @@ class Replica:
         seed: int = 0,
         variant: str | None = None,
         checkpoint_slot_count: int = _DEFAULTS.checkpoint_slot_count,
+        election_timeout_ms: int = _DEFAULTS.election_timeout_ms,
+        resend_interval_ms: int = _DEFAULTS.resend_interval_ms,
     ) -> None:
         self._owner = owner_of(node, node_count, cluster)
         if machine is not None and variant is not None:
@@ -103,7 +108,12 @@ class Replica:
         suffix = "/machine" if self._machine else ""
         self._address = replace(self._owner, identity=self._owner.identity + suffix)
         stored = read_records(records, self._owner)
-        context = Context(node, self._owner.members, settings_of(checkpoint_slot_count))
+        settings = settings_of(
+            checkpoint_slot_count=checkpoint_slot_count,
+            election_timeout_ms=election_timeout_ms,
+            resend_interval_ms=resend_interval_ms,
+        )
+        context = Context(node, self._owner.members, settings)
         state = recover(stored.checkpoint, stored.instances)
         check_kind(state, has_machine=machine is not None)
         core = machine_core_class(self._machine) if self._machine else core_class(variant)

@@ -30,6 +30,7 @@ SLOW_UNIT_FILES: Final = (
     "tests/unit/orchestrator/test_provision.py",
     "tests/unit/orchestrator/test_real_fuzz_swarm.py",
     "tests/unit/orchestrator/test_stories.py",
+    "tests/unit/paxos/multi/library/test_slow_links.py",
     "tests/unit/paxos/checker/test_open_runs.py",
     "tests/unit/paxos/checker/test_mixed_runs.py",
     "tests/unit/paxos/checker/test_relaxations_model.py",

@@ -25,6 +25,8 @@ def message_text(event: Line, kind: str, facts: Facts) -> str:
             return f"Nack({ballot}), already promised {event['promised']}"
         case "forward":
             return f"Forward({labels.counted(event['command_count'], 'command')})"
+        case "ping" | "pong":
+            return f"{kind.title()}(after {event['offset']:,} bytes)"
         case _:
             last = event.get("last", 0)
             contents = {

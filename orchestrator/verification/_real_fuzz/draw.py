@@ -26,7 +26,7 @@ _LOWERED_LIMITS: Final = {
     "recovery_window_slot_count": (1, 2),
     "unapplied_vote_count": (4, 16),
     "detour_command_count": (1, 10),
-    "snapshot_bytes_per_request": (200, 2_000),
+    "window_bytes": (2_000, 50_000),
     "lease_count": (2, 8),
     "history_revision_count": (2, 20),
 }

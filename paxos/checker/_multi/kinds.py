@@ -48,7 +48,7 @@ USED: Final = frozenset(
         # These matter only for the happened-before relation.
         *(
             f"multi_{kind}_{way}"
-            for kind in ("commit", "have", "entries", "snapshot", "forward")
+            for kind in ("commit", "have", "entries", "snapshot", "forward", "ping", "pong")
             for way in ("sent", "received")
         ),
     }

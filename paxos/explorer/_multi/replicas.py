@@ -17,7 +17,7 @@ from paxos.protocol import NodeId, Stored
 MAX_OWN_MESSAGE_COUNT: Final = 100
 """How many messages a node may send to itself because of one input."""
 
-_ROLES: Final = ("acceptor", "learner", "leader", "elector", "clients", "lease_clock")
+_ROLES: Final = ("acceptor", "learner", "leader", "elector", "clients", "admission", "lease_clock")
 _LINKS: Final = frozenset({"context", "store", *_ROLES})
 _CONTAINERS: Final = frozenset({dict, set, deque, list, Election, OpenSlot})
 _ORDERED: Final = frozenset({"waiting", "queue", "open", "_held"})
@@ -31,7 +31,12 @@ TIMING_FIELDS: Final = frozenset(
         "peers_applied",
         "_resend_below",
         "_resend_count",
-        "_requests_to_skip",
+        "_resend_delay_ms",
+        # The models' commands are too small for flow control to withhold anything.
+        "admitted",
+        "admitted_bytes",
+        "_applied_bytes",
+        "_overtaken",
     }
 )
 """The fields that only decide how long a timer runs, or whether a message is sent once more.

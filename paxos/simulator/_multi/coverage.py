@@ -32,6 +32,7 @@ COUNTED: Final = {
     "withdrawals": "candidates that withdrew for an active leader",
     "refused_votes": "Accepts ignored by a node that is far behind",
     "relays": "commands relayed for a peer",
+    "pings": "Pings sent for flow control",
     "repeated_writes": "writes applied in several slots",
     "repeated_results": "results taken from a session",
     "superseded": "superseded writes",
@@ -70,6 +71,7 @@ _EVENT_COUNTS: Final = {
     "multi_round_persisted": "ballots",
     "checkpoint_persisted": "checkpoints",
     "snapshot_installed": "snapshots",
+    "multi_ping_sent": "pings",
     "failpoint_hit": "failpoints",
     "watch_replied": "watch_replies",
 }

@@ -217,6 +217,9 @@ class LivenessCheck:
                 self._run_until(lambda: not disks.is_replacing, LIVENESS_S)
                 if disks.interrupt():
                     raise NotLive(f"the replacement of {name} did not finish")
+            if disks.unsettled:
+                # A node refuses the next attempt at once while earlier calls fill its limit.
+                self._run_until(lambda: False, 1)
         if disks.unsettled:
             raise NotLive(f"{', '.join(disks.unsettled)} could not be replaced")
 

@@ -32,7 +32,7 @@ _LOWERED_LIMITS: Final[dict[str, tuple[int, ...]]] = {
     "recovery_window_slot_count": (1, 2, 4),
     "unapplied_vote_count": (1, 2, 4),
     "detour_command_count": (2, 5),
-    "snapshot_bytes_per_request": (200, 500),
+    "window_bytes": (300, 4_000),
 }
 _LOWERED_LOCK_LIMITS: Final[dict[str, tuple[int, ...]]] = {
     "lease_count": (1, 2),

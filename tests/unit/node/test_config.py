@@ -20,6 +20,13 @@ GOOD = {
     "PAXOS_PEERS": "n1=10.0.0.1:7000, n3=10.1.0.3:7000",
 }
 
+
+def test_retired_limit_is_accepted_and_has_no_effect():
+    limits = ["--unsafe-limits", "snapshot_bytes_per_request=200,window_bytes=300"]
+    config = read_config(limits, GOOD | {"PAXOS_PROTOCOL": "multi"})
+    assert config.unsafe_limits == (("window_bytes", 300),)
+
+
 BAD = [
     ({}, ["--unsafe-limits", "bytes=1"], "--unsafe-limits must list name=number"),
     ({}, ["--unsafe-limits", "open_call_count=1025"], "--unsafe-limits sets open_call_count"),

@@ -71,6 +71,8 @@ VALID = [
     m.Nack(1, OURS, Ballot(3, 3)),
     m.Commit(2, THEIRS),
     m.Have(0, lacks=True),
+    m.Ping(0, 0),
+    m.Pong(7, 70_000),
     m.Entries(1, (BATCH, "[]"), more=True),
     m.Entries(1, (encode_batch([Command("s", 2, "admit", "n3", "new", expected=0)]),)),
     m.Snapshot(2, store_text()),

@@ -139,18 +139,24 @@ def test_a_message_is_limited_in_bytes_and_in_values():
 
 
 @pytest.mark.parametrize(("excess", "message_count"), [(0, 1), (1, 2)])
-def test_forwards_slots_and_entries_are_split_at_the_limit(excess, message_count):
-    """n2 gets the commands all at once, and n3 catches up afterwards."""
+def test_forwards_and_slots_are_split_at_the_size_of_a_batch(excess, message_count):
     cluster = led_by_n1()
-    cluster.step(2, Requested(commands_of_size(MAX_MESSAGE_BYTES + excess)))
+    cluster.step(2, Requested(commands_of_size(LIMITS.batch_bytes + excess)))
     forwards = cluster.take(Forward)
     assert len(forwards) == message_count
     cluster.deliver(forwards)
-    cluster.flush(among(1, 2))
+    cluster.flush()
     assert cluster[1].learner.applied == 1 + message_count
 
+
+def test_entries_are_split_at_the_size_of_a_message():
+    cluster = led_by_n1()
+    cluster.step(2, Requested(commands_of_size(MAX_MESSAGE_BYTES + 1)))
+    cluster.flush(among(1, 2))
+    cluster.step(1, LinkChanged(3, is_up=True))
+    cluster.take()
     cluster.step(3, LinkChanged(1, is_up=True))
-    for _ in range(message_count):
+    for _ in range(2):
         cluster.deliver(cluster.take(Have))
         [entries] = cluster.take(Entries)
         assert sum(map(byte_count, entries.message.values)) <= MAX_MESSAGE_BYTES

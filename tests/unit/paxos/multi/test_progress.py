@@ -100,21 +100,6 @@ def test_a_follower_that_cannot_catch_up_stops_collecting_votes():
     assert read(cluster, 1, "a") == "1"
 
 
-def test_large_snapshot_is_not_repeated_for_every_request_unless_the_link_was_lost():
-    """A peer that has restarted asks only once."""
-    cluster = Cluster(checkpoint_slot_count=35)
-    cluster.kill(3)
-    for number in range(70):
-        cluster.request(1, "put", f"k{number}", "x" * 32_000)
-        cluster.flush()
-    request = Received(3, Have(0, lacks=True))
-    counts = []
-    for given in (request, request, LinkChanged(3, is_up=True), request):
-        cluster.step(1, given)
-        counts.append(len(cluster.take(Snapshot)))
-    assert counts == [1, 0, 0, 1]
-
-
 def timeouts_ms(cluster, node, source, message):
     effects = cluster[node].step(Received(source, message))
     return [

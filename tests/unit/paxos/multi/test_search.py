@@ -192,7 +192,7 @@ class TestReductions:
 
     def test_ignored_fields_exist(self):
         replica = replicas.started(Replica, self.MODEL, 1, ORIGINAL_DISK, Checkpoint())
-        roles = replica.leader, replica.learner, replica.elector
+        roles = replica.leader, replica.learner, replica.elector, replica.admission
         assert {name for role in roles for name in vars(role)} >= replicas.TIMING_FIELDS
 
     @pytest.mark.parametrize("name", ["crash", "restart", "relay", "retry", "old-disk"])

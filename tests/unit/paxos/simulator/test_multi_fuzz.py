@@ -178,7 +178,7 @@ class TestVariants:
         plan = next(one for one in plans if run_plan(one, parts).rule)
         found = run_seed(plan.seed, parts)
         assert shrink(found, parts, event_limit=1)[1] == 1
-        least, _ = shrink(found, parts, event_limit=10_000)
+        least, _ = shrink(found, parts, event_limit=5 * len(found.lines))
         assert len(least.plan.commands) < len(found.plan.commands)
         assert not least.plan.checks_liveness
         assert run_plan(least.plan, parts).rule == found.rule

@@ -1,0 +1,143 @@
+"""A slow link makes the cluster slow, and never makes it collapse. All times are virtual."""
+
+from itertools import product
+
+import pytest
+
+from paxos import multi
+from paxos._multi.limits import LIMITS
+from tests.support.multi.slow_links import SlowCluster
+from tests.support.thorough import THOROUGH
+
+SEEDS = range(3 if THOROUGH else 1)
+LINKS = [(4, 2), (4, 300), (10, 50), (100, 2), (100, 300)]
+"""Pairs of a bandwidth in Mbit/s and a round trip in milliseconds."""
+LARGE_BYTES = 30_000
+
+
+def leaders(cluster):
+    return {node.leader for number, node in cluster.nodes.items() if number not in cluster.down}
+
+
+def fill(cluster, key_count):
+    puts = [cluster.put(1, LARGE_BYTES, key=f"k{number}") for number in range(key_count)]
+    assert cluster.wait_for(*puts) == {"ok"}
+
+
+def write_slots(cluster, count):
+    for _ in range(count):
+        assert cluster.wait_for(cluster.put(1)) == {"ok"}
+
+
+@pytest.mark.parametrize(("link", "size", "seed"), list(product(LINKS, (3, 5), SEEDS)))
+@pytest.mark.parametrize("clients", ["leader", "follower", "all"])
+def test_burst_costs_at_most_twice_the_minimum(link, size, seed, clients):
+    cluster = SlowCluster(seed, size, *link).elect()
+    nodes = {"leader": [1], "follower": [2], "all": list(cluster.nodes)}[clients]
+    burst = cluster.burst(nodes, 3_000_000, LARGE_BYTES)
+    assert 1 <= burst.byte_ratio <= 2
+    assert burst.time_ratio <= (2 if link[1] <= 50 else 4)
+    assert leaders(cluster) == {1}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("link", LINKS if THOROUGH else [(4, 300)])
+def test_burst_of_many_small_commands_costs_at_most_twice_the_minimum(link):
+    burst = SlowCluster(0, 3, *link).elect().burst([1, 2, 3], 1_500_000, 1_000)
+    assert burst.byte_ratio <= 2
+    assert burst.time_ratio <= (2 if link[1] <= 50 else 4)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("size", [3, 5])
+def test_service_returns_after_an_overload(size, seed):
+    """For 20 s the clients offer six times what the links carry, and give up after 2 s."""
+    cluster, puts = SlowCluster(seed, size, 4, 50).elect(), []
+    for _ in range(2_000):
+        puts.append(cluster.put(cluster.random.randint(1, size), LARGE_BYTES, timeout_ms=2_000))
+        cluster.run(10)
+    assert cluster.wait_for(*puts) == {"ok", "unknown"}
+    assert cluster.longest_queue_bytes <= 2.1 * LIMITS.window_bytes
+    # One window of each node may still be on its way.
+    drain_ms = (size + 1) * LIMITS.window_bytes / cluster.bytes_per_ms
+    assert cluster.wait_for(*[cluster.put(node, 1, drain_ms) for node in cluster.nodes]) == {"ok"}
+    cluster.run(30_000)
+    assert cluster.wait_for(*[cluster.put(node, 1, 500) for node in cluster.nodes]) == {"ok"}
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize(("queue_bytes", "loss_percent"), [(64_000, 0), (256_000, 0), (None, 5)])
+def test_burst_ends_on_links_that_lose_messages(queue_bytes, loss_percent, seed):
+    cluster = SlowCluster(seed, 3, 10, 50, queue_bytes=queue_bytes).elect()
+    cluster.loss_percent = loss_percent
+    burst = cluster.burst([1, 2, 3], 3_000_000, LARGE_BYTES)
+    assert max(burst.byte_ratio, burst.time_ratio) <= 6
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("size", [3, 5])
+def test_burst_survives_the_loss_of_the_leader(size, seed):
+    cluster = SlowCluster(seed, size, 4, 50).elect()
+    puts = [cluster.put(2 + number % (size - 1), LARGE_BYTES, 30_000) for number in range(100)]
+    cluster.run(2_000)
+    cluster.down.add(1)
+    assert cluster.wait_for(*puts) == {"ok"}
+    assert cluster.sent_bytes.total() <= 3.5 * size * 100 * LARGE_BYTES
+
+
+def test_burst_ends_on_links_that_carry_200_messages_a_second():
+    """The 400 Forwards alone take 2 s."""
+    cluster = SlowCluster(0, 3, 100, 2, message_ms=5).elect()
+    assert cluster.wait_for(*[cluster.put(2, 100, 4_000) for _ in range(400)]) == {"ok"}
+
+
+def test_longer_election_timeout_suits_a_very_slow_link():
+    """One batch takes 1.7 s, so the default timeout causes needless elections."""
+    default, patient = (
+        SlowCluster(0, 3, 0.3, 50, **options).elect().burst([1], 1_000_000, LARGE_BYTES)
+        for options in ({}, {"election_timeout_ms": 4_000, "resend_interval_ms": 1_000})
+    )
+    assert patient.byte_ratio < 1.1 < default.byte_ratio < 15
+
+
+@pytest.mark.parametrize("name", ["election_timeout_ms", "resend_interval_ms"])
+@pytest.mark.parametrize("value", [0, 600_001, 1.5, None])
+def test_replica_rejects_invalid_timing(name, value):
+    with pytest.raises(ValueError, match=f"{name} must be from 1 to 600000"):
+        multi.Replica(1, 3, [], **{name: value})
+
+
+def test_returning_node_gets_one_snapshot_from_each_peer():
+    """Each takes 6 s, during which the leader keeps asking how far the node has got."""
+    cluster = SlowCluster(0, 3, 4, 50, checkpoint_slot_count=10).elect()
+    cluster.down.add(3)
+    fill(cluster, 100)
+    write_slots(cluster, 25)
+    before = cluster.sent_bytes.copy()
+    cluster.start(3)
+    assert cluster.wait_for(cluster.put(3, 1, 20_000)) == {"ok"}
+    cluster.run(30_000)
+    sent = cluster.sent_bytes - before
+    assert 3_000_000 < sent[1, 3] < 3_500_000
+    assert sent[2, 3] < 3_500_000
+
+
+def test_silent_peer_gets_a_bounded_amount_and_catches_up_later():
+    cluster = SlowCluster(0, 3, 100, 2).elect()
+    cluster.down.add(3)
+    for _ in range(4):
+        fill(cluster, 100)
+    assert cluster.sent_bytes[1, 3] <= 2.1 * LIMITS.window_bytes
+    cluster.down = {2}
+    assert cluster.wait_for(cluster.put(1, 1, 10_000)) == {"ok"}
+
+
+@pytest.mark.parametrize("round_trip_ms", [200, 300])
+def test_first_request_after_a_restart_of_all_nodes_meets_the_default_deadline(round_trip_ms):
+    """The new leader must first have 490 slots chosen again."""
+    cluster = SlowCluster(0, 3, 100, round_trip_ms).elect()
+    write_slots(cluster, 490)
+    cluster.run(5_000)
+    for node in cluster.nodes:
+        cluster.start(node)
+    assert cluster.wait_for(cluster.put(2, 1, 5_000)) == {"ok"}

@@ -1,0 +1,231 @@
+"""The rules of flow control, one message at a time."""
+
+import pytest
+
+from paxos._multi.commands import Command
+from paxos._multi.effects import Abandoned, LinkChanged, Received, Requested, Timer
+from paxos._multi.limits import LIMITS
+from paxos._multi.messages import (
+    Accept,
+    Commit,
+    Forward,
+    Have,
+    Ping,
+    Pong,
+    Prepare,
+    Promise,
+    Snapshot,
+    payload_bytes,
+)
+from paxos.protocol import Ballot
+from tests.support.multi.cluster import Cluster
+from tests.support.multi.schedules import among, events, led_by_n1
+
+LARGE = "x" * 30_000
+
+
+def request_large(cluster, node, count):
+    commands = tuple(Command(f"s{number}", 1, "put", "k", LARGE) for number in range(count))
+    cluster.step(node, Requested(commands))
+    return [command.name for command in commands]
+
+
+def exchange_ping(cluster, source, to):
+    cluster.deliver(cluster.take(Ping, source, to))
+    cluster.deliver(cluster.take(Pong, to, source))
+
+
+def sent_bytes(packets):
+    return sum(payload_bytes(packet.message) for packet in packets)
+
+
+def test_large_accept_is_repeated_only_after_a_pong_shows_that_it_was_lost():
+    cluster = led_by_n1()
+    request_large(cluster, 1, 1)
+    assert len(cluster.take(Accept, to=2)) == 1
+    for _ in range(4):
+        cluster.fire(1, Timer.RESEND)
+    assert cluster.take(Accept, to=2) == []
+    exchange_ping(cluster, 1, 2)
+    assert len(cluster.take(Accept, to=2)) == 1
+
+
+def test_slow_accept_is_not_repeated():
+    cluster = led_by_n1(5)
+    request_large(cluster, 1, 1)
+    for _ in range(4):
+        cluster.fire(1, Timer.RESEND)
+    cluster.deliver(cluster.take(to=2))
+    cluster.deliver(cluster.take(source=2))
+    assert cluster.take(Accept, to=2) == []
+
+
+def test_small_accept_is_repeated_without_a_ping():
+    cluster = led_by_n1()
+    cluster.request(1, "put", "k", "v")
+    for _ in range(2):
+        cluster.fire(1, Timer.RESEND)
+    assert (len(cluster.take(Accept, to=2)), cluster.take(Ping)) == (2, [])
+
+
+def test_snapshot_is_repeated_only_after_a_pong_or_on_a_new_link():
+    cluster = led_by_n1(checkpoint_slot_count=1)
+    for _ in range(3):
+        cluster.request(1, "put", "k", LARGE)
+        cluster.flush(among(1, 2))
+    request, counts = Received(3, Have(0, lacks=True)), []
+    for given in (request, request, request, LinkChanged(3, is_up=True), request, request):
+        cluster.step(1, given)
+        counts.append(len(cluster.take(Snapshot)))
+    assert counts == [1, 0, 0, 0, 1, 0]
+    exchange_ping(cluster, 1, 3)
+    assert len(cluster.take(Snapshot)) == 1
+
+
+def test_large_promise_is_not_repeated_while_it_is_in_flight():
+    cluster = led_by_n1()
+    request_large(cluster, 1, 1)
+    cluster.deliver(cluster.take(Accept, to=2))
+    for number in (5, 5, 6):
+        cluster.step(2, Received(3, Prepare(2, Ballot(number, 3))))
+    assert len(cluster.take(Promise)) == 1
+    exchange_ping(cluster, 2, 3)
+    cluster.step(2, Received(3, Prepare(2, Ballot(6, 3))))
+    assert len(cluster.take(Promise)) == 1
+
+
+def test_pong_from_before_a_restart_confirms_nothing():
+    cluster = led_by_n1()
+    request_large(cluster, 1, 1)
+    cluster.take()
+    cluster.step(1, Received(2, Pong(1, 10**9)))
+    for _ in range(3):
+        cluster.fire(1, Timer.RESEND)
+    assert cluster.take(Accept, to=2) == []
+
+
+def test_resends_to_a_silent_peer_back_off_although_new_slots_are_chosen():
+    cluster = led_by_n1()
+
+    def commit_count():
+        count = 0
+        for _ in range(40):
+            cluster.request(1, "get", "k")
+            cluster.flush(among(1, 2))
+            cluster.fire(1, Timer.RESEND)
+            count += len(cluster.take(Commit, to=3))
+        return count
+
+    assert commit_count() == 8 + 2
+    cluster.step(1, Received(3, Have(1, lacks=False)))
+    assert commit_count() == 8 + 2
+
+
+def test_node_forwards_one_window_and_the_rest_as_commands_are_applied():
+    cluster = led_by_n1()
+    names = request_large(cluster, 2, 100)
+    forwards = cluster.take(Forward)
+    assert 0 <= sent_bytes(forwards) - LIMITS.window_bytes < 2 * len(LARGE)
+    cluster.step(2, Abandoned(names[-1]))
+    cluster.deliver(forwards)
+    cluster.flush()
+    assert [name in cluster.results for name in names] == [True] * 99 + [False]
+    assert "s99" not in cluster[1].learner.store.sessions
+
+
+def test_abandoned_commands_that_were_lost_do_not_block_the_window():
+    cluster = led_by_n1()
+    for name in request_large(cluster, 2, 40):
+        cluster.step(2, Abandoned(name))
+    cluster.take()
+    name = cluster.request(2, "get", "k")
+    assert cluster.take(Forward) == []
+    cluster.settle()
+    assert name in cluster.results
+
+
+def test_new_leader_gets_one_batch_at_first():
+    cluster = led_by_n1()
+    names = request_large(cluster, 2, 30)
+    cluster.take()
+    cluster.request(3, "get", "k")
+    cluster.step(3, LinkChanged(1, is_up=False))
+    cluster.deliver(cluster.take(Prepare, to=2))
+    assert 0 < sent_bytes(cluster.take(Forward, 2, 3)) < 2 * LIMITS.batch_bytes
+    cluster.settle()
+    assert set(names) <= cluster.results.keys()
+
+
+def test_command_that_is_held_back_again_gets_its_result_from_the_first_copy():
+    cluster = led_by_n1()
+    names = request_large(cluster, 2, 10)
+    forwards = cluster.take(Forward)
+    cluster.step(2, LinkChanged(1, is_up=True))
+    assert names[-1] in cluster[2].admission.held_back
+    cluster.take()
+    cluster.deliver(forwards[-1:])
+    cluster.flush(lambda packet: type(packet.message) is Forward)
+    assert not cluster.results[names[-1]].repeated
+
+
+def excused_count(cluster, node, keep_busy):
+    """Return how many election timeouts in a row a node lets pass without sending anything."""
+    for count in range(100):
+        keep_busy()
+        cluster.take()
+        cluster.fire(node, Timer.ELECTION)
+        if cluster.take():
+            return count
+    raise AssertionError("the node waits forever")
+
+
+@pytest.mark.parametrize(("is_in_phase_2", "count"), [(True, 32), (False, 0)])
+def test_traffic_of_others_excuses_a_limited_number_of_timeouts(is_in_phase_2, count):
+    """The Forward of n2 is lost. If the leader's slots are applied, it has no queue to wait in."""
+    cluster = led_by_n1()
+    request_large(cluster, 2, 2)
+    cluster.take()
+
+    def write_at_the_leader():
+        cluster.request(1, "put", "k", "x" * 32_768)
+        cluster.flush()
+        if not is_in_phase_2:
+            cluster.fire(1, Timer.RESEND)
+            cluster.flush()
+
+    assert excused_count(cluster, 2, write_at_the_leader) == count
+
+
+def test_traffic_excuses_only_eight_timeouts_of_a_stalled_log():
+    """The leader n1 has left two slots open. n3 keeps sending a command to n2."""
+    cluster = led_by_n1()
+    request_large(cluster, 1, 4)
+    cluster.deliver(cluster.take(Accept, to=2))
+    cluster.request(2, "get", "k")
+
+    def receive_forward():
+        cluster.step(2, Received(3, Forward(1, (Command("c", 1, "put", "k", LARGE),))))
+
+    assert [excused_count(cluster, 2, receive_forward) for _ in range(2)] == [8, 0]
+
+
+def test_timeout_is_not_excused_on_quiet_links():
+    cluster = led_by_n1()
+    request_large(cluster, 2, 10)
+    assert excused_count(cluster, 2, lambda: None) == 0
+    assert events(cluster, "multi_round_persisted", 2)
+
+
+def test_timeout_is_not_excused_if_a_later_command_has_overtaken_the_oldest():
+    cluster = led_by_n1()
+    request_large(cluster, 2, 10)
+    cluster.deliver(cluster.take(Forward)[1:])
+    assert excused_count(cluster, 2, cluster.flush) == 0
+
+
+def test_single_node_needs_no_flow_control():
+    cluster = Cluster(1)
+    names = request_large(cluster, 1, 100)
+    cluster.flush()
+    assert set(names) <= cluster.results.keys()
+    assert not events(cluster, "multi_ping_sent")
