@@ -16,6 +16,8 @@ import click
 from orchestrator.cli.options import JSON
 from orchestrator.trial import _crashes, _output, runner
 from orchestrator.trial._kv import parts as kv_parts
+from orchestrator.trial._kv.plans import PLANS as KV_PLANS
+from orchestrator.trial._kv.results import StoreReport
 from orchestrator.trial.acceptor import _silence
 from orchestrator.trial.acceptor import checks as acceptor
 from orchestrator.trial.classes import launcher as classes
@@ -181,12 +183,12 @@ def try_command(
             "--no-restarts cannot be used with a file of Python classes, because they run inside "
             "Paxos Lab's nodes, which always have disks. Remove --no-restarts."
         )
-    names = classes.PARTS if file else [*kv_parts.PLANS] if kv else [part.name for part in PARTS]
+    names = classes.PARTS if file else [*KV_PLANS] if kv else [part.name for part in PARTS]
     required = frozenset(_select_parts(names, require))
     selected = _select_parts(names, (*only, *require)) if only else names
     say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
     if kv:
-        report: Report = kv_parts.StoreReport("kv", {}, required, restarts=not no_restarts)
+        report: Report = StoreReport("kv", {}, required, restarts=not no_restarts)
         seed = random.randrange(1_000_000) if seed is None else seed  # noqa: S311
         store = kv_parts.StoreTrial(words, int(nodes or 3), seed, time_s)
         say(f"Testing a key-value store on {nodes or 3} nodes, with --seed {seed}.\n")

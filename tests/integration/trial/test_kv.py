@@ -14,7 +14,7 @@ from click.testing import CliRunner
 
 from orchestrator.cli.commands.trial import try_command
 from orchestrator.trial import runner
-from orchestrator.trial._kv import episodes, parts
+from orchestrator.trial._kv import episodes, part_run, parts
 from orchestrator.trial.acceptor import _traced_power
 from paxos.checker._registers import Result
 from tests.support.skips import missing_tool
@@ -200,7 +200,7 @@ def test_store_that_is_silent_during_a_partition_does_not_pass(monkeypatch):
 @pytest.mark.slow
 @pytest.mark.usefixtures("_no_repeats")
 def test_search_at_its_limit_is_not_checked(monkeypatch):
-    monkeypatch.setattr(parts, "check_history", lambda _: Result(unchecked_keys=(1,)))
+    monkeypatch.setattr(part_run, "check_history", lambda _: Result(unchecked_keys=(1,)))
     report = _report("--only=kv.quiet", "--", *_javascript())
     assert report["exit_code"] == 3
     assert "limit" in report["parts"][0]["detail"]

@@ -9,8 +9,9 @@ from types import SimpleNamespace
 import pytest
 
 from orchestrator.trial import runner
-from orchestrator.trial._kv import cluster, episodes, parts
+from orchestrator.trial._kv import cluster, episodes, part_run, parts
 from orchestrator.trial._kv.protocol import Reader
+from orchestrator.trial._kv.results import StoreReport
 from tests.support.trial.raft import Raft, options_of
 
 START_S = 0.08
@@ -114,13 +115,14 @@ def try_virtually(
     create = create or (lambda *given: Raft(*given, options))
     power = SimpleNamespace(works=lambda: True, why_it_stopped=lambda _: "")
     with pytest.MonkeyPatch.context() as patch:
-        for module in runner, cluster, episodes, parts:
+        for module in runner, cluster, episodes, parts, part_run:
             patch.setattr(module, "time", clock)
         patch.setattr(cluster, "select", clock)
         patch.setattr(cluster, "Node", lambda _, *given: VirtualNode(*given, clock, rng, create))
-        patch.setattr(parts, "_traced_power", power)
-        patch.setattr(parts, "_save", lambda made, _: clusters.append(made))
+        for module in parts, part_run:
+            patch.setattr(module, "_traced_power", power)
+        patch.setattr(parts, "save", lambda made, *_: clusters.append(made))
         trial = parts.StoreTrial(["true"], node_count, seed, time_s)
         results = dict(trial.play(names or list(parts.PLANS), restarts=restarts))
-    report = parts.StoreReport("kv", results, frozenset(), restarts=restarts)
+    report = StoreReport("kv", results, frozenset(), restarts=restarts)
     return SimpleNamespace(report=report, clusters=clusters, seconds=clock.now)

@@ -1,0 +1,52 @@
+"""The parts of ``try --kv``, each with its episodes and its share of the time."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from orchestrator.trial._kv.elections import Elections
+from orchestrator.trial._kv.episodes import Episode, Episodes
+
+
+@dataclass(frozen=True)
+class Plan:
+    """What a part does. It must complete each of its episodes once, and repeats them if it can.
+
+    Attributes:
+        fault: the word with which the report counts the faults.
+        player: the class whose methods the episodes are.
+        is_optional: whether the part only uses the time that is left. One fault then completes
+            it, and a store that does not answer in it can still pass the trial.
+    """
+
+    episodes: Sequence[Episode]
+    share_s: float
+    fault: str = ""
+    needs_restarts: bool = False
+    player: type[Episodes] = Episodes
+    is_optional: bool = False
+
+    @property
+    def needs_strace(self) -> bool:
+        """Whether the nodes lose power."""
+        return Episodes.lose_power in self.episodes
+
+
+PLANS: Final = {
+    # A program without a disk fails the last three parts, so it gets all other results first.
+    "kv.quiet": Plan([Episodes.quiet], 1),
+    "kv.partitions": Plan(
+        [Episodes.isolate_leader, Episodes.swap_leaders, Episodes.deafen_leader], 5, "partition"
+    ),
+    "kv.pauses": Plan([Episodes.pause_leader], 1, "pause"),
+    "kv.random": Plan([Episodes.random_faults], 2, "random fault"),
+    "kv.kills": Plan([Episodes.kill_leader, Episodes.kill_all], 2, "kill", needs_restarts=True),
+    "kv.power": Plan([Episodes.lose_power], 2, "power failure", needs_restarts=True),
+    "kv.elections": Plan(
+        [Elections.rotate, Elections.duel, Elections.delay_vote, Elections.interrupt_leaders],
+        36,
+        "changed quorum",
+        player=Elections,
+        is_optional=True,
+    ),
+}
