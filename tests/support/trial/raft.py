@@ -51,7 +51,7 @@ class Raft:
         self.role, self.leader, self.votes = "follower", None, set()
         self.committed = self.applied = 0
         self.store, self.next, self.match, self.waiting = {}, {}, {}, set()
-        self.unsaved, self.outbox = [], []
+        self.unsaved, self.needs_sync, self.outbox = [], False, []
         self.restart_timer(now)
 
     def restart_timer(self, now):
@@ -61,14 +61,18 @@ class Raft:
         body |= {"type": kind, "term": self.term}
         self.outbox.append({"src": self.name, "dest": dest, "body": body})
 
+    def save(self, record):
+        self.unsaved.append(record)
+        self.needs_sync = True
+
     def set_term(self, term, vote):
         self.term, self.vote = term, vote
-        self.unsaved.append(["vote", term, vote])
+        self.save(["vote", term, vote])
 
     def set_log(self, index, entries):
         self.log[index:] = entries
         if self.mistake != "forgets-log" or self.role == "leader":
-            self.unsaved.append(["log", index, entries])
+            self.save(["log", index, entries])
 
     def is_majority(self, count):
         return 2 * count > len(self.peers) + 1

@@ -1,4 +1,4 @@
-"""`try --kv` in virtual time: the real parts, with Raft nodes in this process instead of programs."""
+"""`try --kv` in virtual time: the real parts, with nodes in this process instead of programs."""
 
 import json
 import math
@@ -12,10 +12,11 @@ from orchestrator.trial import runner
 from orchestrator.trial._kv import cluster, episodes, part_run, parts
 from orchestrator.trial._kv.protocol import Reader
 from orchestrator.trial._kv.results import StoreReport
-from tests.support.trial.raft import Raft, options_of
+from tests.support.trial import multi_paxos, raft
 
 START_S = 0.08
 STEP_S = 0.001
+PROTOCOLS = {"raft": (raft, raft.Raft), "multi-paxos": (multi_paxos, multi_paxos.MultiPaxos)}
 
 
 class Clock:
@@ -47,12 +48,13 @@ class VirtualNode:
         self.name, self.clock, self.rng, self.create = name, clock, rng, create
         self.process = self.stdout = self.state_dir = self
         self.reader = Reader(numbers)
-        self.records = []
+        self.records, self.synced_count, self.durable_count = [], 0, 0
         self.kill()
 
     def start(self, init, **_):
         self.is_running, self.inbox = True, [init]
         self.input_due = self.clock.now + START_S
+        self.synced_count = self.durable_count = len(self.records)
 
     def kill(self):
         self.is_running = self.is_ready = self.is_paused = False
@@ -82,8 +84,13 @@ class VirtualNode:
                 self.core.receive(now, message)
         self.core.tick(now)
         self.records += self.core.unsaved
+        if self.core.needs_sync:
+            self.synced_count = len(self.records)
+        # As with a real program, power fails at the last send, so a later sync does not count.
+        if self.core.outbox:
+            self.durable_count = self.synced_count
         printed = "".join(json.dumps(one) + "\n" for one in self.core.outbox)
-        self.core.unsaved, self.core.outbox = [], []
+        self.core.unsaved, self.core.needs_sync, self.core.outbox = [], False, []
         return self.reader.feed(printed.encode())
 
     def pause(self):
@@ -93,7 +100,8 @@ class VirtualNode:
         self.is_paused = False
 
     def lose_power(self):
-        return []
+        lost, self.records = self.records[self.durable_count :], self.records[: self.durable_count]
+        return ["records"] if lost else []
 
     def unread_s(self):
         return 0
@@ -105,14 +113,23 @@ class VirtualNode:
 
 
 def try_virtually(
-    words, seed, *, names=None, node_count=3, restarts=True, time_s=None, create=None
+    words,
+    seed,
+    *,
+    protocol="raft",
+    names=None,
+    node_count=3,
+    restarts=True,
+    time_s=None,
+    create=None,
 ):
-    """Run parts on Raft nodes with these command-line words.
+    """Run parts on the nodes of a protocol, with these command-line words.
 
     Returns the report, the clusters of the parts that ran, and the virtual seconds.
     """
-    clock, rng, options, clusters = Clock(), random.Random(seed), options_of(words), []
-    create = create or (lambda *given: Raft(*given, options))
+    module, core = PROTOCOLS[protocol]
+    clock, rng, options, clusters = Clock(), random.Random(seed), module.options_of(words), []
+    create = create or (lambda *given: core(*given, options))
     power = SimpleNamespace(works=lambda: True, why_it_stopped=lambda _: "")
     with pytest.MonkeyPatch.context() as patch:
         for module in runner, cluster, episodes, parts, part_run:

@@ -1,0 +1,50 @@
+"""How often `try --kv` finds each mistake of the tests' Raft or Multi-Paxos node, in virtual time.
+
+python -m tests.benchmarks.store_mistakes raft|multi-paxos [--seeds 10] [-- OPTIONS OF THE NODE]
+"""
+
+# ruff: noqa: T201
+
+import argparse
+import os
+import statistics
+import sys
+import tempfile
+from collections import Counter
+
+from orchestrator.trial.report import Outcome
+from tests.support.trial.virtual_store import PROTOCOLS, try_virtually
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("protocol", choices=PROTOCOLS)
+    parser.add_argument("--seeds", type=int, default=10, help="runs for each mistake")
+    parser.add_argument("--first-seed", type=int, default=1)
+    parser.add_argument("--nodes", type=int, default=3)
+    parser.add_argument("--mistake", action="append", help="`none` runs the correct node")
+    end = sys.argv.index("--") if "--" in sys.argv else len(sys.argv)
+    given, node_words = parser.parse_args(sys.argv[1:end]), sys.argv[end + 1 :]
+    seeds = range(given.first_seed, given.first_seed + given.seeds)
+    for mistake in given.mistake or ["none", *PROTOCOLS[given.protocol][0].MISTAKES]:
+        words = node_words if mistake == "none" else [*node_words, "--mistake", mistake]
+        failures, times, no_verdict_count = Counter(), [], 0
+        for seed in seeds:
+            run = try_virtually(words, seed, protocol=given.protocol, node_count=given.nodes)
+            results = run.report.results
+            failures.update(name for name in results if results[name].outcome is Outcome.BROKEN)
+            no_verdict_count += run.report.outcome not in {Outcome.KEPT, Outcome.BROKEN}
+            times.append(run.seconds)
+        print(
+            f"{mistake:<24}{failures.total():3} of {len(seeds)} failed, {no_verdict_count} without "
+            f"a verdict, median {statistics.median(times):2.0f} s",
+            *(f"{name} {count}" for name, count in failures.most_common()),
+            sep="; ",
+            flush=True,
+        )
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as home:
+        os.environ["PAXOS_LAB_HOME"] = home
+        main()
