@@ -54,6 +54,11 @@ def shrink(operations: Sequence[Operation]) -> list[Operation]:
         work += len(operations) + register.step_count // 10
         return outcome is Outcome.VIOLATED
 
+    # Many concurrent writes exhaust every search below, unless they are forgotten all at once.
+    seen = {one.seen for one in kept if one.has_seen}
+    fewer = [one for one in kept if one.f != "write" or one.value in seen]
+    if not is_violation(kept, None) and is_violation(fewer, None):
+        kept = fewer
     # Stop at the first answer that is impossible. Otherwise a later, correct one may be blamed.
     count = bisect_left(range(len(kept)), 1, key=lambda count: is_violation(kept[:count], None))
     kept, base = kept[:count], None

@@ -34,6 +34,7 @@ class Violation:
         sentence: a clause such as ``a read returned an overwritten value``.
         operations: those that show it, with their original answers, in the order of their starts.
         lines: the numbered account of these operations and of the faults between them.
+        steps: what each numbered line describes. A line for several faults has the first of them.
     """
 
     key: Value
@@ -41,6 +42,7 @@ class Violation:
     sentence: str
     operations: tuple[Operation, ...]
     lines: tuple[str, ...]
+    steps: tuple[Operation | Fault, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,10 +57,14 @@ class _Diagnosis:
 
 @dataclass(frozen=True, slots=True)
 class _Gap:
-    """Consecutive faults that are not shown. ``at`` is the time of the first."""
+    """Consecutive faults that are not shown."""
 
-    at: int
+    first: Fault
     count: int
+
+    @property
+    def at(self) -> int:
+        return self.first.at
 
 
 _Step = Operation | Fault | _Gap
@@ -77,7 +83,8 @@ def describe(
         writes = counted(evidence.omitted_count, "more write")
         when = f"finished before step {steps.index(evidence.base) + 1} began"
         lines.insert(0, f"(not shown: {writes} of the values seen here, {when})")
-    return Violation(last.key, found.anomaly, found.sentence, tuple(shown), tuple(lines))
+    subjects = tuple(one.first if isinstance(one, _Gap) else one for one in steps)
+    return Violation(last.key, found.anomaly, found.sentence, tuple(shown), tuple(lines), subjects)
 
 
 def _diagnose(
@@ -174,7 +181,7 @@ def _with_gaps(merged: list[Operation | Fault], hidden: set[int]) -> list[_Step]
     for is_hidden, group in itertools.groupby(enumerate(merged), lambda pair: pair[0] in hidden):
         run = [one for _, one in group]
         if is_hidden and len(run) > 1 and isinstance(run[0], Fault):
-            steps.append(_Gap(run[0].at, len(run)))
+            steps.append(_Gap(run[0], len(run)))
         else:
             steps += run
     return steps
