@@ -8,12 +8,13 @@ import itertools
 import random
 import select
 import time
-from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
 from orchestrator.trial._kv.clients import Clients
+from orchestrator.trial._kv.journal import CLIENT, Journal
+from orchestrator.trial._kv.journal import JOURNAL_LIMIT_BYTES as JOURNAL_LIMIT_BYTES  # noqa: PLC0414
 from orchestrator.trial._kv.network import Network, Packet
 from orchestrator.trial._kv.node import Node
 from orchestrator.trial._kv.protocol import Message, ProtocolError, encode, quoted
@@ -22,7 +23,6 @@ from orchestrator.trial.targets.process import LocalProgram
 from orchestrator.utils.signals import undisturbed
 from paxos.checker._registers.history import Fault, Function
 
-JOURNAL_LIMIT_BYTES: Final = 16 << 20
 NOISE_LIMIT_COUNT: Final = 10_000
 """By how many the lines that nobody waits for may outnumber a node's other lines."""
 _SERVICES: Final = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
@@ -45,27 +45,6 @@ class Workload:
     keys: list[int] = field(default_factory=list)
     read_only: Sequence[str] = ()
     diverted_to: int | None = None
-
-
-class Journal:
-    """The most recent messages, each with its time and with what happened to it."""
-
-    def __init__(self) -> None:
-        self._lines: deque[bytes] = deque()
-        self._size_bytes = self._dropped_count = 0
-
-    def add(self, now: float, sender: str, event: str, line: bytes) -> None:
-        """Record a message."""
-        self._lines.append(f"{now:9.4f} {sender:<6} {event:<9} ".encode() + line)
-        self._size_bytes += len(self._lines[-1])
-        while self._size_bytes > JOURNAL_LIMIT_BYTES:
-            self._size_bytes -= len(self._lines.popleft())
-            self._dropped_count += 1
-
-    def read(self) -> bytes:
-        """Return the messages as lines of text."""
-        gap = f"[{self._dropped_count:,} messages omitted]\n" if self._dropped_count else ""
-        return b"".join([gap.encode(), *self._lines])
 
 
 class Cluster(contextlib.ExitStack):
@@ -115,22 +94,23 @@ class Cluster(contextlib.ExitStack):
         number = next(self._numbers)
         body = {"type": "init", "msg_id": number, "node_id": name, "node_ids": self.names}
         init = encode({"src": "c0", "dest": name, "body": body}, number)
-        self.journal.add(self.now(), "client", "request", init)
+        self.journal.add(self.now_ns(), CLIENT, "request", init, name)
         self.nodes[name].start(init, traced=self.traced)
 
     def request(self, name: str, function: Function, key: int) -> None:
         """Send a client's request to a node, unless the node is down or still starting."""
         if self.nodes[name].is_ready:
-            message = self.clients.request(name, function, key, self.now_ns())
+            now_ns = self.now_ns()
+            message = self.clients.request(name, function, key, now_ns)
             line = encode(message, next(self._numbers))
-            self.journal.add(self.now(), "client", "request", line)
+            self.journal.add(now_ns, CLIENT, "request", line, name)
             self.nodes[name].send(line)
 
-    def deliver(self, packet: Packet, *, arrives: bool = True) -> None:
+    def deliver(self, packet: Packet, *, arrives: bool = True, was_held: bool = True) -> None:
         """Deliver or lose a message that has left the network."""
         dest = self.nodes[packet.dest]
-        event = "delivered" if arrives and dest.is_running else "lost"
-        self.journal.add(self.now(), packet.sender, event, packet.line)
+        is_delivered = arrives and dest.is_running
+        self.journal.end(self.now_ns(), packet, arrives=is_delivered, was_held=was_held)
         if arrives:
             dest.send(packet.line)
 
@@ -153,7 +133,7 @@ class Cluster(contextlib.ExitStack):
             self._next_request = self.now() + self._rng.uniform(0, 2 / _REQUESTS_PER_S)
             self._random_request()
         for packet, arrives in self.network.due(self.now()):
-            self.deliver(packet, arrives=arrives)
+            self.deliver(packet, arrives=arrives, was_held=False)
         for node in running.values():
             node.flush()
         wait_s = max(0, min(_TURN_LIMIT_S, self.network.next_arrival() - self.now()))
@@ -194,10 +174,13 @@ class Cluster(contextlib.ExitStack):
 
     def _route(self, sender: Node, message: Message) -> bool:
         """Pass a message on, and return whether it has a recipient."""
+        now_ns = self.now_ns()
         if isinstance(message.dest, str) and message.dest in self.nodes:
-            self.network.send(Packet(sender.name, message.dest, message.line), self.now())
+            packet = Packet(sender.name, message.dest, message.line)
+            self.journal.send(now_ns, packet)
+            self.network.send(packet, now_ns / 1e9)
             return True
-        self.journal.add(self.now(), sender.name, "reply", message.line)
+        self.journal.add(now_ns, sender.name, "reply", message.line)
         if message.dest in _SERVICES:
             raise ProtocolError(
                 f"sent a message to Maelstrom's built-in {message.dest} service. Paxos Lab has no "
@@ -208,7 +191,7 @@ class Cluster(contextlib.ExitStack):
                 raise ProtocolError(f"answered init with `{quoted(str(message.body))}`.")
             sender.is_ready = True
             return True
-        return self.clients.on_reply(message.dest, message.body, self.now_ns())
+        return self.clients.on_reply(message.dest, message.body, now_ns)
 
 
 @contextlib.contextmanager

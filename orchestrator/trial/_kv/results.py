@@ -1,21 +1,48 @@
 """The result of one part of ``try --kv``, and the report of all parts."""
 
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any, Final
 
 from orchestrator.trial.report import Outcome, Report, Result
 from orchestrator.utils.paths import Places
+from orchestrator.utils.wrapping import wrapped
+
+PAGE_NAME: Final = "failure.html"
+_NO_PROOF: Final = "A pass is no proof: it misses any bug that these faults did not show a client."
 
 
+@dataclass(frozen=True)
 class StoreResult(Result):
-    """A result whose ``run`` directory holds a client history, and no logs of Paxos nodes."""
+    """A result whose ``run`` directory holds a client history, and no logs of Paxos nodes.
+
+    Attributes:
+        story_times_s: when each step of the story began. Saving a failed part fills this in.
+    """
+
+    story_times_s: list[float] = field(default_factory=list)
+
+    @property
+    def page(self) -> Path | None:
+        """The page with the diagram of a failure, if one was saved."""
+        return self.run / PAGE_NAME if self.run and self.story_times_s else None
 
     def told(self, width: int) -> list[str]:
         """Return the lines that explain what went wrong."""
-        rows = Result.told(replace(self, run=None), width)
+        times = [f"{one:.4f} s  " for one in self.story_times_s]
+        column = max(map(len, times), default=0)
+        story = [f"{time:>{column}}{step}" for time, step in zip(times, self.story, strict=False)]
+        rows = Result.told(replace(self, run=None, story=story or self.story), width)
         if self.run and rows:
+            stored = "stderr and disk" if self.page else "stderr"
             rows += [
-                "The history (for `paxos-lab check`), the messages and each node's stderr:",
+                f"The history (for `paxos-lab check`), messages, and each node's {stored}:",
                 f"  {Places.shown(self.run)}",
+            ]
+        if self.page:
+            rows += [
+                "A diagram of the messages that led here, to open in a browser:",
+                f"  {Places.shown(self.page)}",
             ]
         return rows
 
@@ -36,3 +63,17 @@ class StoreReport(Report):
         )
         outcome = super().outcome
         return Outcome.NOT_JUDGED if is_inconclusive and outcome is Outcome.KEPT else outcome
+
+    def ending(self, width: int) -> str:
+        """Format the text below the table. A pass also says what it does not prove."""
+        caveat = wrapped(_NO_PROOF, width) if self.outcome is Outcome.KEPT else []
+        return "".join(f"\n{row}" for row in caveat) + super().ending(width)
+
+    def as_json(self) -> dict[str, Any]:
+        """Return the report as JSON data. Every part has every field."""
+        data = super().as_json()
+        for part, result in zip(data["parts"], self.results.values(), strict=True):
+            page = result.page if isinstance(result, StoreResult) else None
+            part.setdefault("story_times_s", [])
+            part["page"] = page and str(page)
+        return data

@@ -1,0 +1,154 @@
+"""What a failed part of `try --kv` saves: the log of messages, the page and the disks."""
+
+import json
+import os
+from collections import Counter
+from html.parser import HTMLParser
+
+import pytest
+
+from orchestrator.results._latest import store_histories
+from orchestrator.trial._kv import contents, diagram, saving
+from orchestrator.trial._kv.results import StoreReport, StoreResult
+from orchestrator.trial.report import Outcome, Report, Result
+from tests.support.trial.failure_page import save_failure
+from tests.support.trial.scripted_store import MARKUP, lost_write
+
+
+def rows_of(script):
+    cluster = script.cluster
+    cluster.journal.mark_held(cluster.network.holding)
+    return diagram.rows_of(cluster.journal.entries, cluster.faults, script.violation())
+
+
+def log_of(result):
+    return [row.split(maxsplit=3) for row in (result.run / "messages.log").read_text().splitlines()]
+
+
+def tags_of(result):
+    parser, tags = HTMLParser(), []
+    parser.handle_starttag = lambda tag, attributes: tags.append((tag, dict(attributes)))
+    parser.feed(result.page.read_text(encoding="utf-8"))
+    return tags
+
+
+def test_log_has_faults_and_the_fate_of_every_message(tmp_path):
+    log = log_of(lost_write().save(tmp_path / "part"))
+    fates = {}
+    for _, sender, event, text in log:
+        if sender != "lab" and event not in {"request", "reply"}:
+            fates.setdefault(json.loads(text)["id"], []).append(event)
+    assert Counter(map(tuple, fates.values())) == {
+        ("delivered",): 25,
+        ("held", "delivered"): 1,
+        ("held", "still-held"): 1,
+        ("lost",): 1,
+        ("in-flight",): 1,
+    }
+    assert [text for _, _, event, text in log if event == "fault"] == ["all messages are held"]
+    assert log == sorted(log, key=lambda row: float(row[0]))
+
+
+def test_time_of_each_step_finds_its_line_in_the_log(tmp_path):
+    result = lost_write().save(tmp_path / "part")
+    times, log = [f"{one:.4f}" for one in result.story_times_s], log_of(result)
+    assert [[event for at, _, event, _ in log if at == time] for time in times] == [
+        ["account", "fault"],
+        ["account", "request"],
+        ["account", "request"],
+    ]
+    printed = "\n".join(result.told(80))
+    assert all(text in printed for text in (*times, "failure.html"))
+
+
+def test_json_has_the_page_of_the_failed_part_only(tmp_path):
+    failed = lost_write().save(tmp_path / "part")
+    results = {"a": StoreResult(Outcome.KEPT), "b": failed, "c": Result(Outcome.NOT_JUDGED)}
+    parts = json.loads(json.dumps(StoreReport("kv", results).as_json()))["parts"]
+    assert [part["page"] for part in parts] == [None, str(tmp_path / "part/failure.html"), None]
+    assert parts[0].keys() == parts[1].keys() == parts[2].keys()
+
+
+@pytest.mark.parametrize("outcome", Outcome)
+def test_only_a_pass_gets_a_line_about_what_it_does_not_prove(outcome):
+    results = {"kv.quiet": StoreResult(outcome)}
+    own, plain = (kind("kv", results).ending(80).splitlines() for kind in (StoreReport, Report))
+    assert (len(own) - len(plain), own[-1]) == (outcome is Outcome.KEPT, plain[-1])
+
+
+def test_late_accept_is_linked_to_its_sending_and_marked_as_below_the_promise():
+    [row] = [one for one in rows_of(lost_write()) if one.newer and one.sequel]
+    assert (row.content.kind, row.content.slot, row.sequel) == ("accept", "slot=3", "accepted")
+    assert [(one.kind, one.at_ns) for one in row.origins] == [("held", row.entries[0].sent_ns)]
+
+
+def test_rival_proposal_for_the_slot_of_the_write_is_highlighted():
+    related = [one for one in rows_of(lost_write()) if one.relation]
+    assert {one.content.slot for one in related} == {"slot=3"}
+    assert related[-1].entries[0].sender == "n2"
+
+
+def test_repeats_are_folded_but_not_across_a_new_message_to_their_receiver():
+    script = lost_write([{"type": "beat"}] * 3 + [{"type": "new"}] + [{"type": "beat"}] * 2)
+    counts = [(x.content.kind, len(x.entries)) for x in rows_of(script) if x.content]
+    assert counts[:4] == [("accept", 20), ("prepare", 1), ("promise", 1), ("accept", 1)]
+    assert counts[-5:-2] == [("beat", 3), ("new", 1), ("beat", 2)]
+
+
+def test_message_inside_an_envelope_gives_the_label():
+    inner = {"type": "Accept", "ballot": {"node": 2, "round": 5}, "value": '{"key":"7","to":"9"}'}
+    line = json.dumps({"body": {"type": "paxos", "data": "1f2e" + json.dumps([1, inner])}})
+    content = contents.read(line.encode(), "7", frozenset({"8", "9"}))
+    assert (content.kind, content.ballot, content.values) == ("Accept", ("ballot", [5, 2]), {"9"})
+
+
+def test_output_of_the_program_adds_no_element_to_the_page(tmp_path):
+    deep = json.loads("[" * 500 + "]" * 500)
+    odd = [MARKUP, None, 1.5, True, [], [MARKUP, 1], {MARKUP: deep}, "\ud800\x1b", "[" * 9999]
+    bodies = [{"type": one, "ballot": one, "slot": one, MARKUP: one} for one in odd] + [{}]
+    result = lost_write(bodies).save(tmp_path / "odd", MARKUP.encode() + b"\xff\x00")
+    plain = lost_write().save(tmp_path / "plain")
+    found, expected = (Counter(tag for tag, _ in tags_of(one)) for one in (result, plain))
+    assert (found.keys(), found["script"]) == (expected.keys(), 1)
+    assert found["details"] == expected["details"] + len(bodies)
+
+
+def test_page_is_bounded_and_keeps_every_step(tmp_path):
+    bodies = [{"type": "&" * 99, "term": term, "data": "&" * 2000} for term in range(2000)]
+    bodies.append({"type": "snapshot", "data": "<" * 3_000_000})
+    result = lost_write(bodies).save(tmp_path / "part", b"&" * 1_000_000)
+    assert result.page.stat().st_size < 8 << 20
+    rows = [attributes for _, attributes in tags_of(result) if "data-kind" in attributes]
+    assert Counter(row["data-kind"] == "gap" for row in rows)[False] == diagram.ROW_LIMIT_COUNT
+    assert {row["data-step"] for row in rows} == {"0", "1", "2", "3"}
+
+
+def test_page_of_a_found_mistake_has_the_accept_that_was_not_refused(tmp_path, monkeypatch):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    result = save_failure(["--mistake", "accept-ignores-promise"], tmp_path, protocol="multi-paxos")
+    tags = [attributes for _, attributes in tags_of(result)]
+    links = {one["href"][1:] for one in tags if "href" in one}
+    assert links <= {one.get("id") for one in tags}
+    assert any("older" in one.get("class", "") for one in tags if one.get("id") in links)
+    assert sorted(one.name for one in (result.run / "disks").iterdir()) == ["n0", "n1", "n2"]
+
+
+def test_disk_is_cut_at_its_limits_and_links_are_not_followed(tmp_path, monkeypatch):
+    monkeypatch.setattr(saving, "DISK_LIMIT_BYTES", 10)
+    source, target = tmp_path / "disk", tmp_path / "run/kv.quiet/disks/n0"
+    (source / "wal").mkdir(parents=True)
+    for name, data in {"log": b"x" * 20, "wal/promise": b"123", "history.edn": b""}.items():
+        (source / name).write_bytes(data)
+    (source / "link").symlink_to(source / "log")
+    os.mkfifo(source / "pipe")
+    omissions = saving.copy_disk(source, target)
+    assert {x.name: x.read_bytes() for x in target.rglob("*") if x.is_file()} == {
+        "log": b"x" * 7,
+        "promise": b"123",
+        "history.edn.saved": b"",
+    }
+    assert [one.partition(":")[0] for one in omissions] == ["link", "pipe", "log"]
+    assert not store_histories(tmp_path / "run")
+    monkeypatch.setattr(saving, "DISK_LIMIT_FILE_COUNT", 1)
+    assert len(saving.copy_disk(source, tmp_path / "few")) == 1
+    assert len(list((tmp_path / "few").iterdir())) == 1
