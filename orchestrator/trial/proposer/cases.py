@@ -35,6 +35,7 @@ class Case:
         is_overtaken: another proposer gets its value chosen just before the first Accept arrives.
         loses_accepted: every Accepted reply is lost.
         is_killed: after its proposal, the node is killed, restarted and given another value.
+            The case is also run with a power loss in place of the kill.
         must_choose: the case is complete only when a value is chosen.
         members: the nodes of the cluster.
         values: the values that the two ``earlier`` proposers try to get chosen.

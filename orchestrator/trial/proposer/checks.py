@@ -2,8 +2,9 @@
 
 import contextlib
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from typing import Final
 
 import grpc
@@ -11,6 +12,9 @@ import grpc
 from node.codec import WireError
 from node.wire import paxos_pb2 as wire
 from orchestrator.trial import _crashes
+from orchestrator.trial.acceptor import _traced_power
+from orchestrator.trial.acceptor._file_system import Unobservable
+from orchestrator.trial.acceptor.failures import RESTART
 from orchestrator.trial.capture import codec
 from orchestrator.trial.capture.recording import Recording
 from orchestrator.trial.proposer.cases import CASES, STRANGER, Case
@@ -19,6 +23,7 @@ from orchestrator.trial.proposer.fake_acceptors import Acceptors, serving
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.runner import Part, Trial
 from orchestrator.trial.targets.base import ProgramNode, TimeIsUp, Trouble, connected
+from orchestrator.trial.targets.process import LocalProgram, Processes
 from orchestrator.utils.paths import Places
 from paxos import protocol
 from paxos.checker import OK, Violation
@@ -57,13 +62,20 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
     # A node may use one ballot counter for all instances, and wrongly reset it at a restart. If
     # other cases have raised the counter before the kill, the node's ballots before and after the
     # kill differ, and the bug stays hidden. So each case with a kill is rerun alone on a new node.
-    for case in (case for case in cases if case.is_killed):
+    killed = [case for case in cases if case.is_killed]
+    for case in killed:
         if (alone := _test(trial, [case])).outcome is Outcome.BROKEN:
             return alone
+    note = ""
+    for case in killed:
+        if (alone := _test_power_loss(trial, case)).outcome is Outcome.BROKEN:
+            return alone
+        if alone.outcome is Outcome.NOT_JUDGED:
+            note = f". Not checked: power loss ({alone.detail})"
     if why := next((one.detail for one in results if one.outcome is Outcome.NOT_JUDGED), ""):
         return Result(Outcome.NOT_JUDGED, f"no violation in {len(cases)} cases, but {why}")
     counts = " and ".join(str(len(members)) for members in sizes)
-    return Result(Outcome.KEPT, f"{len(cases)} cases with {counts} scripted acceptors")
+    return Result(Outcome.KEPT, f"{len(cases)} cases with {counts} scripted acceptors{note}")
 
 
 def _test(trial: Trial, cases: Sequence[Case]) -> Result:
@@ -85,6 +97,37 @@ def _test(trial: Trial, cases: Sequence[Case]) -> Result:
         if rule.verdict != OK:
             return Result(Outcome.NOT_JUDGED, rule.reason or verdict.unknown[0].reason)
     return Result(Outcome.KEPT)
+
+
+def _test_power_loss(trial: Trial, case: Case, attempt: int = 1) -> Result:
+    """Run a case that has passed with a kill again, with a power loss in place of the kill."""
+    if not isinstance(trial.program, LocalProgram):
+        return Result(Outcome.NOT_JUDGED, "needs direct access to the state directory")
+    if not _traced_power.works():
+        return Result(Outcome.NOT_JUDGED, "needs strace, and permission to trace")
+    session = _PowerLossSession(trial, [case])
+    violations = session.play().verdict().violations
+    lost = ", ".join(map(repr, session.lost[:3]))
+    hint = lost and (
+        f"Unsynced writes were lost in: {lost}. Before you send a Prepare, flush and fsync the "
+        "file that holds its round. If you renamed the file, also fsync its directory."
+    )
+    if violations:
+        return replace(_broken(session.recording, violations[0], "power loss"), hint=hint)
+    if session.unobserved:
+        return Result(Outcome.NOT_JUDGED, session.unobserved)
+    if (trouble := session.trouble) is None:
+        return Result(Outcome.KEPT)
+    if not lost or not str(trouble):
+        raise trouble
+    if isinstance(trouble, TimeIsUp):
+        raise TimeIsUp(f"{trouble} This followed a power loss. {hint}", trouble.output)
+    # A busy port or a lack of memory can also end a node, so a crash counts only if it recurs.
+    if attempt < _REPEAT_COUNT:
+        return _test_power_loss(trial, case, attempt + 1)
+    run = session.recording.keep(Places.from_environment())
+    detail, sentence = "power loss, reproduced", f"After a power loss, {trouble}"
+    return Result(Outcome.BROKEN, detail, RESTART, sentence, (), run, trouble.output, hint)
 
 
 PART: Final = Part("proposer.cases", play, 10, frozenset({"Propose"}))
@@ -131,14 +174,23 @@ class _Session:
         killed = [one for one in self._cases.values() if one.case.is_killed]
         try:
             with self._trial.program.node(STRANGER) as node:
-                self._live(node, list(self._cases.values()), self._before_kill)
+                fault = self._until_fault(node)
                 if killed:
-                    self.recording.killed()
+                    self.recording.killed(fault)
                     self.recording.started()
                     self._live(node, killed, self._after_kill)
         except Trouble as trouble:
             self.trouble = trouble
         return self.recording
+
+    def _until_fault(self, node: ProgramNode) -> str:
+        """Run the cases on the node's first start, and return the fault that ended the node."""
+        self._live(node, list(self._cases.values()), self._before_kill)
+        return "kill"
+
+    def _start(self, node: ProgramNode, addresses: Mapping[str, str]) -> None:
+        node.start(addresses)
+        node.await_ready(self._trial.deadline)
 
     def _live(
         self,
@@ -156,8 +208,7 @@ class _Session:
             # pending calls, because the kill ends those calls.
             held.callback(node.kill)
             held.callback(self._recorder.ended, STRANGER)
-            node.start(addresses)
-            node.await_ready(self._trial.deadline)
+            self._start(node, addresses)
             list(clients.map(lambda case: play_case(node, case), cases))
 
     def _before_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
@@ -239,3 +290,42 @@ class _Session:
         except TimeIsUp:
             pass
         return None
+
+
+class _PowerLossSession(_Session):
+    """A session whose node first runs under ``strace``, and loses its unsynced writes when killed.
+
+    Attributes:
+        lost: the files that lost data.
+        unobserved: the reason why the power loss could not be simulated.
+    """
+
+    lost: Sequence[str] = ()
+    unobserved = ""
+    _is_traced = True
+
+    def _until_fault(self, node: ProgramNode) -> str:
+        assert node.state_dir, "tracing requires a node that runs as a local process"
+        try:
+            super()._until_fault(node)
+            self.lost = _traced_power.lose(node.state_dir)
+        except Unobservable as reason:
+            self.unobserved = str(reason)
+            return "kill"
+        except Trouble:
+            is_late = time.monotonic() > self._trial.deadline
+            self.unobserved = (
+                "no time left" if is_late else _traced_power.why_it_stopped(node.state_dir)
+            )
+            raise
+        finally:
+            self._is_traced = False
+        return "power_loss"
+
+    def _start(self, node: ProgramNode, addresses: Mapping[str, str]) -> None:
+        if self._is_traced and isinstance(node, Processes):
+            node.start(addresses, _traced_power.tracing(node.state_dir))
+            # A program that hangs under strace must leave time for the later parts.
+            node.await_ready(min(self._trial.deadline, time.monotonic() + PATIENCE_S))
+        else:
+            super()._start(node, addresses)

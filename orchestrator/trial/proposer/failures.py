@@ -28,7 +28,8 @@ def story_of(lines: Iterable[Line], violation: Violation) -> list[str]:
         if violation.rule == "R3" and ballot not in ("", violation.at["ballot"]):
             continue
         if event == "fault_applied":
-            steps.append((f"{STRANGER} is killed and restarted", {}))
+            fault = "loses power and is" if line["fault"] == "power_loss" else "is killed and"
+            steps.append((f"{STRANGER} {fault} restarted", {}))
             requests.clear()
         elif event == "accepted_sent" and line["to"] != STRANGER:
             steps.append((f"{line['node']} accepts ({_proposal(line)}) from another proposer", {}))

@@ -40,6 +40,14 @@ MISTAKES = {
         "self.disk.save(instance, round=number)",
         'self.disk.states[instance]["round"] = number',
     ),
+    "never syncs its round": (
+        "self.disk.save(instance, round=number)",
+        (
+            "self.disk.file.write(json.dumps([instance, {'round': number}]).encode() + b'\\n')\n"
+            "        self.disk.file.flush()\n"
+            "        self.disk.states[instance]['round'] = number"
+        ),
+    ),
     "forgets the pair": (
         "json.dumps([instance, change])",
         'json.dumps([instance, {**change, "accepted": None}])',
