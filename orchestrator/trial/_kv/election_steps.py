@@ -8,7 +8,7 @@ import contextlib
 import itertools
 import statistics
 from collections import Counter
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Final
 
 from orchestrator.trial._kv import episodes
@@ -19,6 +19,8 @@ from paxos.checker._registers import Operation, Status
 from paxos.checker._registers.history import Function
 
 _SHORTEST_WAIT_S: Final = 0.01
+_FIRST_READS_S: Final = 1.0
+"""The wait for reads before any failover is measured. A follower may never answer them."""
 _ACKNOWLEDGED_KEY_COUNT: Final = 16
 _UNANSWERED_KEY_COUNT: Final = 6
 """How many of the latest keys of each kind a new leader must read."""
@@ -29,6 +31,10 @@ Nodes = Sequence[str]
 def links_from(senders: Nodes, dests: Nodes) -> set[Link]:
     """Return the links from each sender to each destination."""
     return set(itertools.product(senders, dests))
+
+
+class NoFailover(Exception):
+    """A bare majority did not replace the leader in time, so the episodes cannot run."""
 
 
 class ElectionSteps(Episodes):
@@ -47,10 +53,18 @@ class ElectionSteps(Episodes):
         self._latencies_s: list[float] = []
 
     def begin(self) -> None:
-        """Start the nodes, and measure the times that the episodes need."""
+        """Start the nodes, and measure the times that the episodes need.
+
+        Raises:
+            NoFailover: the store works, but not without its leader.
+        """
         super().begin()
         self._heal_and_serve()
-        self._rotate(1)
+        with self._tolerating_silence():
+            self._rotate(1)
+        self._heal_and_serve()
+        if not self._failovers_s:
+            raise NoFailover
 
     def finish(self) -> None:
         """Stop. Every leader has already read the recent keys."""
@@ -58,14 +72,24 @@ class ElectionSteps(Episodes):
 
     # --- changes of leader ------------------------------------------------------------
 
+    @contextlib.contextmanager
+    def _tolerating_silence(self) -> Iterator[None]:
+        """End the block if a majority serves nothing, but not if a node fails to restart."""
+        try:
+            yield
+        except Silence:
+            if not all(node.is_ready for node in self._cluster.nodes.values()):
+                raise
+
     def _heal_and_serve(self) -> None:
+        if self._network.holding:
+            self._cluster.note("the network is healed", is_repair=True)
         self._cluster.workload = Workload()
         old = self._network.take(self._all_links)
         self._network.holding = set()
         # The nodes that were cut off get the leader's heartbeats before any old message or new write.
         self._idle()
-        for packet in old:
-            self._cluster.deliver(packet)
+        self._deliver(old)
         before = self._network.counts.copy()
         self._serve(self._names, episodes.ANSWER_LIMIT_S)
         self._read_back(self._names, before)
@@ -102,7 +126,7 @@ class ElectionSteps(Episodes):
         self._connect(majority)
         self._release(links_from(majority, majority))
         before = self._network.counts.copy()
-        writes = self._serve(majority, self._limit_s(6))
+        writes = self._serve(majority, self._election_limit_s)
         self._failovers_s.append(self._cluster.now() - began_s)
         self.fault_count += 1
         self._read_back(majority, before)
@@ -121,9 +145,8 @@ class ElectionSteps(Episodes):
         Returns:
             The half with the candidate, which is its first node, and the other half.
         """
-        leader = self._last_leader
-        rest = self._rng.sample(self._others([leader]), len(self._names) - 1)
-        halves = [rest[: len(rest) // 2], rest[len(rest) // 2 :]]
+        leader, halves = self._last_leader, self._halves()
+        rest = [*halves[0], *halves[1]]
         self._connect([], *halves)
         # Some programs elect a leader only when a client waits.
         for half in halves:
@@ -142,6 +165,11 @@ class ElectionSteps(Episodes):
         )
         first, second = sorted(halves, key=lambda half: ranked[0] not in half)
         return sorted(first, key=ranked.index), second
+
+    def _halves(self) -> tuple[list[str], list[str]]:
+        """Divide the leader's followers at random."""
+        rest = self._rng.sample(self._others([self._last_leader]), len(self._names) - 1)
+        return rest[: len(rest) // 2], rest[len(rest) // 2 :]
 
     def _await_heartbeats(self, majority: Nodes, outside: Nodes) -> None:
         """Wait until a node sends far more often than a candidate would, and so probably leads."""
@@ -183,7 +211,8 @@ class ElectionSteps(Episodes):
                 writes.extend(map(self._write, names))
             return False
 
-        self._await(is_served, "no write succeeded", limit_s)
+        when = "while messages were held" if self._network.holding else "on a healed network"
+        self._await(is_served, f"no write succeeded {when}", limit_s)
         self._acknowledged += [one for one in writes if one.status is Status.OK][:2]
         return writes
 
@@ -234,7 +263,7 @@ class ElectionSteps(Episodes):
         for write, name in itertools.product(self._acknowledged + self._aimed, majority):
             self._request(name, "read", write)
         reads = operations[first:]
-        self._await_answers(reads, self._limit_s(1))
+        self._await_answers(reads, self._limit_s(1) if self._failovers_s else _FIRST_READS_S)
         if times := [one.end - one.start for one in reads if one.end and one.has_seen]:
             self._latencies_s.append(min(times) / 1e9)
 
@@ -279,19 +308,24 @@ class ElectionSteps(Episodes):
         self._await_reply(back)
 
     def _release(self, links: Collection[Link]) -> None:
-        for packet in self._network.take(links):
+        self._deliver(self._network.take(links))
+
+    def _deliver(self, packets: Sequence[Packet]) -> None:
+        for packet in packets:
             self._cluster.deliver(packet)
 
     def _release_late(self, packets: Sequence[Packet]) -> None:
         if packets:
             dests = listed(sorted({packet.dest for packet in packets}))
             self._cluster.note(f"an old message from {packets[0].sender} reaches {dests}")
-            for packet in packets:
-                self._cluster.deliver(packet)
+            self._deliver(packets)
             self._run_hop()
 
     def _drop(self, links: Collection[Link]) -> None:
-        for packet in self._network.take(links):
+        self._lose(self._network.take(links))
+
+    def _lose(self, packets: Sequence[Packet]) -> None:
+        for packet in packets:
             self._cluster.deliver(packet, arrives=False)
 
     # --- waits ------------------------------------------------------------------------
@@ -308,6 +342,11 @@ class ElectionSteps(Episodes):
         """How long a node may take to react to a message."""
         latency_s = statistics.median(self._latencies_s[-20:] or [0])
         return max(_SHORTEST_WAIT_S, min(2 * latency_s, self._failover_s / 2))
+
+    @property
+    def _election_limit_s(self) -> float:
+        # A failover is measured too short if a candidate was already waiting.
+        return max(self._limit_s(6), episodes.ANSWER_LIMIT_S / 5)
 
     def _limit_s(self, failover_count: int) -> float:
         return min(episodes.ANSWER_LIMIT_S, failover_count * max(self._failover_s, 5 * self._hop_s))

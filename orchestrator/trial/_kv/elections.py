@@ -10,7 +10,7 @@ from collections import Counter
 
 from orchestrator.trial._kv.cluster import Cluster
 from orchestrator.trial._kv.election_steps import ElectionSteps, links_from
-from orchestrator.trial._kv.episodes import Episode, Silence
+from orchestrator.trial._kv.episodes import Episode
 
 
 class Elections(ElectionSteps):
@@ -22,17 +22,16 @@ class Elections(ElectionSteps):
         self._play_counts: Counter[Episode] = Counter()
 
     def play(self, episode: Episode) -> None:
-        """Heal the network, and run an episode. It ends early if a majority serves no write."""
-        self._cluster.note("the network is healed", is_repair=True)
+        """Run an episode, and heal the network. The episode ends early if a majority is silent."""
+        self._attempt(episode)
         self._heal_and_serve()
+
+    def _attempt(self, episode: Episode) -> None:
         # An election takes one round trip, or two with a pre-vote. Try one first.
         self._play_counts[episode] += 1
         self._hop_count = 2 if self._play_counts[episode] % 3 else 4
-        try:
+        with self._tolerating_silence():
             episode(self)
-        except Silence:
-            if not all(node.is_ready for node in self._cluster.nodes.values()):
-                raise
         self._check()
 
     def rotate(self) -> None:

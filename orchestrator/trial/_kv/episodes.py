@@ -18,7 +18,7 @@ ANSWER_LIMIT_S: Final = 20.0
 START_LIMIT_S: Final = 30.0
 _STUCK_AFTER_S: Final = 1.0
 _CHECK_EVERY_S: Final = 1.0
-_SETTLE_S: Final = 0.3
+SETTLE_S: Final = 0.3
 _DELAY_S: Final = 0.002
 _BURST_COUNT: Final = 15
 _FINAL_KEY_COUNT: Final = 20
@@ -49,12 +49,13 @@ class Episodes:
         lost_files: the files in which a power loss has undone a write.
         fault_count: the number of faults that the store has worked through.
         has_restarted: whether a node was killed, and so has to restart from its disk.
+        is_like_paxos: whether a node that had missed a write was seen to act on a vote.
     """
 
     def __init__(self, cluster: Cluster, seed: int, deadline: float, *, restarts: bool) -> None:
         self.lost_files: set[str] = set()
         self.fault_count = 0
-        self.has_restarted = False
+        self.has_restarted = self.is_like_paxos = False
         self._restarts = restarts
         self._cluster = cluster
         self._names = cluster.names
@@ -86,7 +87,7 @@ class Episodes:
         """Run an episode on a healthy cluster, and then check what the store still holds."""
         self._cluster.network.delay_s = 0 if episode is Episodes.quiet else _DELAY_S
         self._await_write("between faults")
-        self._cluster.run(_SETTLE_S)
+        self._cluster.run(SETTLE_S)
         episode(self)
         self._heal()
         self._audit("even without faults" if episode is Episodes.quiet else "after the repair")
@@ -97,6 +98,10 @@ class Episodes:
         self._used_keys.append(self._keys[1])
         self._cluster.workload = Workload(self._keys)
 
+    def play_extra(self, episode: "Episode") -> None:
+        """Run an episode that the part does not need in order to pass."""
+        self.play(episode)
+
     def finish(self) -> None:
         """Read recent keys once more, because a later fault may have destroyed their values."""
         self._read_everywhere(self._used_keys[-_FINAL_KEY_COUNT:])
@@ -104,17 +109,17 @@ class Episodes:
 
     def quiet(self) -> None:
         """Inject no fault."""
-        self._cluster.run(_SETTLE_S)
+        self._cluster.run(SETTLE_S)
 
     def isolate_leader(self) -> None:
         """Cut the leader off, and keep reading from it while the other side writes."""
         # Some leaders refuse reads while a write is open, so let the open writes finish.
         self._cluster.workload.read_only = self._names
-        self._cluster.run(_SETTLE_S)
+        self._cluster.run(SETTLE_S)
         minority = self._isolate(self._leader())
         self._cluster.workload.read_only = minority
         self._await_write("during a partition", but=minority)
-        self._cluster.run(_SETTLE_S)
+        self._cluster.run(SETTLE_S)
 
     def swap_leaders(self) -> None:
         """Cut the leader off, and bring it back just as its successor is cut off."""
@@ -142,13 +147,13 @@ class Episodes:
         minority = self._isolate(leader, is_busiest=False)
         self._cluster.workload = Workload(self._keys, minority, next(self._new_keys))
         self._await_read("during a partition", but=minority)
-        self._cluster.run(_SETTLE_S)
+        self._cluster.run(SETTLE_S)
 
     def pause_leader(self) -> None:
         """Pause the leader until it is replaced, and resume it with reads waiting."""
         cluster = self._cluster
         cluster.workload.read_only = self._names
-        cluster.run(_SETTLE_S)
+        cluster.run(SETTLE_S)
         leader = self._leader()
         cluster.nodes[leader].process.pause()
         # Without the cut, it would hear of its successor before it sees the reads.
@@ -160,7 +165,7 @@ class Episodes:
             cluster.request(leader, "read", key)
         cluster.nodes[leader].process.resume()
         cluster.note(f"{leader} is resumed")
-        cluster.run(_SETTLE_S)
+        cluster.run(SETTLE_S)
 
     def random_faults(self) -> None:
         """Cut a random minority off, while messages are delayed and lost."""
@@ -194,9 +199,7 @@ class Episodes:
     def lose_power(self) -> None:
         """Kill all nodes right after a write, undo their unsynced writes, and restart them."""
         self._await_write("between faults")
-        self._kill(self._names, "all nodes lose power")
-        for node in self._cluster.nodes.values():
-            self.lost_files.update(node.lose_power())
+        self._cut_power(self._names, "all nodes lose power")
         self._restart(self._names, "all nodes are restarted")
 
     def _others(self, names: Sequence[str]) -> list[str]:
@@ -213,11 +216,11 @@ class Episodes:
         text = self._partition_text(minority)
         if is_busiest:
             text = text.replace(name, f"{name} (the busiest sender)", 1)
-        self._cluster.note(f"{_are(but)} reconnected, and {text}" if but else text)
+        self._cluster.note(f"{are(but)} reconnected, and {text}" if but else text)
         return minority
 
     def _partition_text(self, minority: Sequence[str]) -> str:
-        return f"{_are(minority)} cut off from {listed(self._others(minority))}"
+        return f"{are(minority)} cut off from {listed(self._others(minority))}"
 
     def _cut(self, minority: Sequence[str]) -> None:
         pairs = list(itertools.product(minority, self._others(minority)))
@@ -236,6 +239,11 @@ class Episodes:
         self.has_restarted = True
         for name in names:
             self._cluster.nodes[name].kill()
+
+    def _cut_power(self, names: Sequence[str], note: str) -> None:
+        self._kill(names, note)
+        for name in names:
+            self.lost_files.update(self._cluster.nodes[name].lose_power())
 
     def _restart(self, names: Sequence[str], note: str) -> None:
         self._cluster.workload = Workload()
@@ -269,7 +277,7 @@ class Episodes:
     def _read_everywhere(self, keys: Sequence[int]) -> None:
         for key, name in itertools.product(keys, self._names):
             self._cluster.request(name, "read", key)
-        self._cluster.run(_SETTLE_S)
+        self._cluster.run(SETTLE_S)
 
     def _await_read(self, when: str, but: Sequence[str] = ()) -> None:
         def is_wanted(one: Operation) -> bool:
@@ -330,8 +338,10 @@ Episode = Callable[[Any], None]
 
 
 def listed(names: Sequence[str]) -> str:
+    """Join names as in a sentence."""
     return " and ".join(filter(None, (", ".join(names[:-1]), names[-1])))
 
 
-def _are(names: Sequence[str]) -> str:
+def are(names: Sequence[str]) -> str:
+    """Join names, and add "is" or "are"."""
     return f"{listed(names)} {'is' if len(names) == 1 else 'are'}"

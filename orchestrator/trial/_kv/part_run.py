@@ -1,17 +1,17 @@
 """One part of ``try --kv``: it runs episodes on a cluster, and turns the history into a result."""
 
 import contextlib
-import itertools
 import random
 import re
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
 from orchestrator.trial import runner
 from orchestrator.trial._kv.cluster import Cluster
-from orchestrator.trial._kv.episodes import Silence, Violated
+from orchestrator.trial._kv.election_steps import NoFailover
+from orchestrator.trial._kv.episodes import Episode, Silence, Violated
 from orchestrator.trial._kv.plans import Plan
 from orchestrator.trial._kv.results import StoreResult
 from orchestrator.trial.acceptor import _traced_power
@@ -21,6 +21,10 @@ from orchestrator.trial.targets.base import Trouble
 from paxos.checker._registers import History, Status, Violation, check_history
 
 _REQUEST_LIMIT_COUNT: Final = 100_000
+_EXTRAS_S: Final = 3
+"""For how long a part starts its extras even if its share of the time is over."""
+_SPARE_S: Final = 90
+"""How much time must be left for that, so that the later parts can still finish."""
 _NO_DISK_HINT: Final = "If the program keeps no state on disk, use --no-restarts."
 _STEP: Final = re.compile(r" *\d+\. (.*)")
 
@@ -33,7 +37,17 @@ class PartRun:
         violation: what the check of the history found, if anything.
     """
 
-    def __init__(self, plan: Plan, cluster: Cluster, trial: runner.Trial, seed: int) -> None:
+    def __init__(
+        self,
+        plan: Plan,
+        cluster: Cluster,
+        trial: runner.Trial,
+        seed: int,
+        *,
+        has_disk: bool = False,
+    ) -> None:
+        """Prepare the part. ``has_disk`` says that the store has passed a part with restarts."""
+        self._has_disk = has_disk
         self.has_begun = False
         self.violation: Violation | None = None
         self._plan = plan
@@ -52,12 +66,13 @@ class PartRun:
                 self._play(show)
         except Silence as silence:
             stopped = self._unanswered(silence)
+        except NoFailover:
+            stopped = Result(Outcome.NOT_JUDGED, "no write succeeded without the leader")
         except Unobservable as why:
             stopped = Result(Outcome.NOT_JUDGED, str(why))
         except Trouble as trouble:
-            hint = _NO_DISK_HINT if self._episodes.has_restarted else ""
             stopped = StoreResult(
-                Outcome.UNUSABLE, sentence=str(trouble), hint=hint, output=trouble.output
+                Outcome.UNUSABLE, sentence=str(trouble), hint=self._disk_hint, output=trouble.output
             )
         for node in self._cluster.nodes.values():
             with contextlib.suppress(Trouble):
@@ -72,9 +87,12 @@ class PartRun:
                 stopped, outcome=Outcome.NOT_JUDGED, detail=_traced_power.why_it_stopped(state_dir)
             )
         if not stopped and checked.unchecked_keys:
+            detail = "the search for a linearization reached its limit"
+            if self._plan.is_optional:
+                return Result(Outcome.NOT_JUDGED, detail)
             return StoreResult(
                 Outcome.NOT_JUDGED,
-                "the search for a linearization reached its limit",
+                detail,
                 sentence=f"Key {checked.unchecked_keys[0]} had too many requests open at once.",
             )
         return stopped or StoreResult(Outcome.KEPT, self._summary())
@@ -82,26 +100,51 @@ class PartRun:
     def _play(self, show: Callable[[str], None]) -> None:
         self._episodes.begin()
         self.has_begun = True
-        clients, kinds = self._cluster.clients, self._plan.episodes
-        rounds = (self._rng.sample(kinds, len(kinds)) for _ in itertools.count())
-        for count, episode in enumerate(itertools.chain.from_iterable(rounds)):
-            has_room = self._trial.has_time() and len(clients.operations) < _REQUEST_LIMIT_COUNT
-            if count >= len(kinds) and not has_room:
-                break
+        for play, episode in self._schedule():
             show(self._summary())
-            self._episodes.play(episode)
+            play(episode)
         self._episodes.finish()
+
+    def _schedule(self) -> Iterator[tuple[Callable[[Episode], None], Episode]]:
+        """Yield the episodes, each with the method that runs it, for as long as there is time."""
+        plan, player = self._plan, self._episodes
+        kinds = self._rng.sample(plan.episodes, len(plan.episodes))
+        if player.is_like_paxos:
+            kinds = [*plan.paxos_episodes, *kinds]
+        for count, episode in enumerate(kinds):
+            if count < len(plan.episodes) or self._has_room():
+                yield player.play, episode
+        end = time.monotonic() + _EXTRAS_S
+        for episode in plan.extras:
+            if self._has_room() or time.monotonic() < min(end, self._trial.deadline - _SPARE_S):
+                yield player.play_extra, episode
+        kinds += plan.extras
+        while True:
+            for episode in self._rng.sample(kinds, len(kinds)):
+                if not self._has_room():
+                    return
+                yield player.play_extra if episode in plan.extras else player.play, episode
+
+    def _has_room(self) -> bool:
+        request_count = len(self._cluster.clients.operations)
+        return self._trial.has_time() and request_count < _REQUEST_LIMIT_COUNT
 
     @property
     def _is_complete(self) -> bool:
         needed_count = 1 if self._plan.is_optional else len(self._plan.episodes)
         return self._episodes.fault_count >= needed_count
 
-    def _unanswered(self, silence: Silence) -> StoreResult | None:
-        """Return why the part has no verdict, unless only optional work was cut short."""
+    @property
+    def _disk_hint(self) -> str:
+        return _NO_DISK_HINT if self._episodes.has_restarted and not self._has_disk else ""
+
+    def _unanswered(self, silence: Silence) -> Result | None:
+        """Return why the part has no verdict, unless the deadline only cut optional work short."""
         is_late = time.monotonic() >= self._trial.deadline
-        if (is_late or self._plan.is_optional) and self._is_complete:
+        if is_late and self._is_complete:
             return None
+        if is_late and self._plan.is_optional:
+            return Result(Outcome.NOT_JUDGED, "no time left")
         what, node = str(silence), self._cluster.nodes.get(silence.node)
         return StoreResult(
             Outcome.NOT_JUDGED,
@@ -116,11 +159,9 @@ class PartRun:
     def _failure(self, violation: Violation) -> StoreResult:
         steps = [found[1] for line in violation.lines if (found := _STEP.fullmatch(line))]
         omissions = [line for line in violation.lines if not _STEP.fullmatch(line)]
-        hint = ""
+        hint = self._disk_hint
         if self._plan.needs_strace and (files := sorted(self._episodes.lost_files)):
             hint = f"Unsynced writes were lost in: {', '.join(files[:3])}. Sync before you send."
-        elif self._episodes.has_restarted:
-            hint = _NO_DISK_HINT
         return StoreResult(
             Outcome.BROKEN,
             violation.sentence,

@@ -6,6 +6,8 @@ from typing import Final
 
 from orchestrator.trial._kv.elections import Elections
 from orchestrator.trial._kv.episodes import Episode, Episodes
+from orchestrator.trial._kv.extras import WithExtras
+from orchestrator.trial._kv.voters import Voters
 
 
 @dataclass(frozen=True)
@@ -16,7 +18,9 @@ class Plan:
         fault: the word with which the report counts the faults.
         player: the class whose methods the episodes are.
         is_optional: whether the part only uses the time that is left. One fault then completes
-            it, and a store that does not answer in it can still pass the trial.
+            it. Without one it is not checked, and the trial can still pass.
+        extras: episodes that follow the others, unless the trial is short of time.
+        paxos_episodes: episodes that come first if the store elects leaders as Paxos does.
     """
 
     episodes: Sequence[Episode]
@@ -25,6 +29,8 @@ class Plan:
     needs_restarts: bool = False
     player: type[Episodes] = Episodes
     is_optional: bool = False
+    extras: Sequence[Episode] = ()
+    paxos_episodes: Sequence[Episode] = ()
 
     @property
     def needs_strace(self) -> bool:
@@ -36,17 +42,44 @@ PLANS: Final = {
     # A program without a disk fails the last three parts, so it gets all other results first.
     "kv.quiet": Plan([Episodes.quiet], 1),
     "kv.partitions": Plan(
-        [Episodes.isolate_leader, Episodes.swap_leaders, Episodes.deafen_leader], 5, "partition"
+        [Episodes.isolate_leader, Episodes.swap_leaders, Episodes.deafen_leader],
+        5,
+        "partition",
+        player=WithExtras,
+        extras=[Voters.write_after_vote, Voters.write_in_later_slot],
     ),
     "kv.pauses": Plan([Episodes.pause_leader], 1, "pause"),
     "kv.random": Plan([Episodes.random_faults], 2, "random fault"),
-    "kv.kills": Plan([Episodes.kill_leader, Episodes.kill_all], 2, "kill", needs_restarts=True),
-    "kv.power": Plan([Episodes.lose_power], 2, "power failure", needs_restarts=True),
+    "kv.kills": Plan(
+        [Episodes.kill_leader, Episodes.kill_all],
+        2,
+        "kill",
+        needs_restarts=True,
+        player=WithExtras,
+        extras=[Voters.restart_voter],
+    ),
+    "kv.power": Plan(
+        [Episodes.lose_power],
+        2,
+        "power failure",
+        needs_restarts=True,
+        player=WithExtras,
+        extras=[Voters.lose_voters_power, Voters.lose_leaders_power, Voters.lose_voters_power],
+    ),
     "kv.elections": Plan(
         [Elections.rotate, Elections.duel, Elections.delay_vote, Elections.interrupt_leaders],
-        36,
+        31,
         "changed quorum",
-        player=Elections,
+        player=Voters,
         is_optional=True,
+        paxos_episodes=[
+            Voters.report_two_values,
+            Voters.delay_promise,
+            Voters.split_writes,
+            Voters.report_two_values,
+            Voters.prepare_lower_ballot,
+            Voters.repeat_write,
+            Voters.restart_voter,
+        ],
     ),
 }
