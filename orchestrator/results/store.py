@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.results._store_trials import SCENARIO, is_store_trial, store_trial_verdict
 from orchestrator.results.staging import part_of, rename_held
 from orchestrator.utils.json_io import object_in
 from orchestrator.utils.locks import lock
@@ -59,13 +60,17 @@ def kept_runs(logs: Path) -> list[KeptRun]:
 
 def _folders(logs: Path) -> Iterator[Path]:
     for path in logs.iterdir():
-        is_run = _NAME.fullmatch(path.name) and (path / "run.json").is_file()
+        is_run = _NAME.fullmatch(path.name) and (
+            (path / "run.json").is_file() or is_store_trial(path)
+        )
         if is_run and not path.is_symlink():
             yield path
 
 
 def _read(folder: Path) -> KeptRun:
     table, verdict = object_in(folder / "run.json"), object_in(folder / "verdict.json")
+    if is_store_trial(folder):
+        table, verdict = {"scenario": SCENARIO}, {"verdict": store_trial_verdict(folder)}
     safety = SAFETY.get(str(verdict.get("verdict")), UNFINISHED)
     expectations = verdict.get("expectations")
     if safety == "held" and isinstance(expectations, list):
@@ -112,7 +117,8 @@ def remove_run(logs: Path, run: str) -> bool:
             lock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except (FileNotFoundError, BlockingIOError):
             return False
-        if not (folder / "verdict.json").is_file():
+        has_ended = is_store_trial(folder) and store_trial_verdict(folder)
+        if not has_ended and not (folder / "verdict.json").is_file():
             return False
         part = part_of(logs, run)
         rename_held(lambda: folder.rename(part), holding)
@@ -127,7 +133,8 @@ def repair_latest(logs: Path) -> None:
         return
     latest.unlink()
     for one in kept_runs(logs):
-        if one.verdict != UNFINISHED:
+        # A run of `try --kv` has no event log, which the readers of `latest` expect.
+        if one.verdict != UNFINISHED and not is_store_trial(logs / one.run):
             with contextlib.suppress(FileExistsError):
                 latest.symlink_to(one.run, target_is_directory=True)
             return

@@ -113,6 +113,7 @@ class Report:
         required: the parts that must pass for the trial to pass.
         restarts: false if ``--no-restarts`` was given, so that durability was not checked.
         times_s: how long each part took, by name.
+        seed: the seed of the random faults. It is ``None`` for an acceptor and for classes.
     """
 
     judged_as: str
@@ -120,6 +121,7 @@ class Report:
     required: frozenset[str] = frozenset()
     restarts: bool = True
     times_s: dict[str, float] = field(default_factory=dict)
+    seed: int | None = None
 
     @property
     def missed(self) -> list[str]:
@@ -141,11 +143,13 @@ class Report:
         return _ENDS[self.outcome][0]
 
     def ending(self, width: int) -> str:
-        """Format the text below the table: the steps to the first failure, and the verdict."""
+        """Format the text below the table: the steps to each failure, and the verdict."""
         alike = [result for result in self.results.values() if result.outcome is self.outcome]
         if self.judged_as == "nothing" and alike and not alike[0].output:
             return f"Error: {alike[0].sentence}"
-        rows = next(filter(None, (result.told(width) for result in alike)), [])
+        rows = self._several_failures(width) or next(
+            filter(None, (result.told(width) for result in alike)), []
+        )
         last = _ENDS[self.outcome][1]
         if self.outcome is Outcome.KEPT:
             left = len(self.results) - len(alike)
@@ -160,6 +164,19 @@ class Report:
             last += " Durability was not checked, because of --no-restarts."
         summary = [row for text in (*self._gaps(), last) for row in wrapped(text, width)]
         return "\n".join(["", *(rows and [*rows, ""]), *summary])
+
+    def _several_failures(self, width: int) -> list[str]:
+        """Explain each failure and error under its part's name, unless they are all the same."""
+        parts: dict[tuple[str, ...], list[str]] = {}
+        for name, result in self.results.items():
+            if result.outcome in (Outcome.BROKEN, Outcome.UNUSABLE):
+                parts.setdefault(tuple(result.told(width)), []).append(name)
+        rows = [
+            row
+            for lines, names in parts.items()
+            for row in ("", *wrapped(f"{', '.join(names)}:", width), *lines)
+        ]
+        return rows[1:] if len(parts) > 1 else []
 
     def _gaps(self) -> list[str]:
         """List the parts that got no verdict. Return nothing if the trial failed or had an error."""
@@ -191,6 +208,7 @@ class Report:
             "outcome": self.outcome,
             "exit_code": self.exit_code,
             "restarts": self.restarts,
+            "seed": self.seed,
             "parts": parts,
         }
 
@@ -199,13 +217,16 @@ class Report:
 
         Every case that did not pass contains a ``failure``, ``error`` or ``skipped`` element.
         A part that was not checked gets a ``skipped`` element if the trial passed, and an
-        ``error`` element otherwise.
+        ``error`` element otherwise. A case that passed is empty, and graders rely on that, so the
+        suite's ``system-out`` says what those parts did and did not check.
         """
         suite = ET.Element("testsuite", name="paxos-lab try", tests=str(len(self.results)))
         suite.set("time", f"{sum(self.times_s.values()):.3f}")
         about = ET.SubElement(suite, "properties")
         ET.SubElement(about, "property", name="judged_as", value=self.judged_as)
         ET.SubElement(about, "property", name="restarts", value=str(self.restarts).lower())
+        if self.seed is not None:
+            ET.SubElement(about, "property", name="seed", value=str(self.seed))
         tags = {Outcome.BROKEN: "failure", Outcome.NOT_JUDGED: "skipped"}
         for name, result in self.results.items():
             case = ET.SubElement(suite, "testcase", classname=name.partition(".")[0], name=name)
@@ -221,6 +242,12 @@ class Report:
                 why.set("message", printable(result.sentence or result.detail or heading))
                 # GitLab shows only the element's text, so the text must name the rule too.
                 why.text = printable("\n".join([heading, *result.told(width)]))
+        if notes := [
+            f"{name}: {result.detail}"
+            for name, result in self.results.items()
+            if result.outcome is Outcome.KEPT and result.detail
+        ]:
+            ET.SubElement(suite, "system-out").text = printable("\n".join(notes))
         for count, tag in {"failures": "failure", "errors": "error", "skipped": "skipped"}.items():
             suite.set(count, str(len(suite.findall(f"testcase/{tag}"))))
         ET.indent(suite)

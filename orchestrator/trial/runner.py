@@ -111,8 +111,13 @@ def play(
     deadline: float,
     *,
     restarts: bool = True,
+    keep_going: bool = False,
 ) -> Iterator[tuple[str, Result]]:
-    """Run the parts until one fails. Time that a part does not use goes to the later parts."""
+    """Run the parts until one fails. Time that a part does not use goes to the later parts.
+
+    Args:
+        keep_going: also run the parts after a failure or an error.
+    """
     spare_s = (deadline - time.monotonic()) * _SPARE
     skipped = {part.name: _why_skipped(part, serves, restarts=restarts) for part in parts}
     shares_s = sum(part.share_s for part in parts if not skipped[part.name])
@@ -129,7 +134,8 @@ def play(
                 result = part.play(Trial(program, share_ends, deadline, serves, restarts))
             except Trouble as trouble:
                 result, ends_trial = troubled(trouble), trouble.ends_trial
-            if ends_trial or result.outcome in (Outcome.BROKEN, Outcome.UNUSABLE):
+            has_failed = result.outcome in (Outcome.BROKEN, Outcome.UNUSABLE)
+            if ends_trial or (has_failed and not keep_going):
                 stopped = "an earlier part did not pass"
             elif result.outcome is Outcome.OUT_OF_TIME and time.monotonic() > deadline:
                 stopped = "no time left"

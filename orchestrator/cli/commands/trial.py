@@ -6,10 +6,10 @@ import random
 import shutil
 import sys
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Final, NoReturn
+from typing import Final
 
 import click
 
@@ -28,6 +28,7 @@ from orchestrator.trial.report import Outcome, Report, Result
 from orchestrator.trial.skeleton import LANGUAGES, write_skeleton
 from orchestrator.trial.targets.base import Program, Trouble
 from orchestrator.trial.targets.process import LocalProgram
+from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import interruptible
 from orchestrator.utils.wrapping import WIDTH, text_width
 
@@ -95,6 +96,11 @@ class _DashAwareCommand(click.Command):
     "program, the result is 'no verdict' instead of 'passed'.",
 )
 @click.option(
+    "--keep-going",
+    is_flag=True,
+    help="Also run the parts after a failure, within the same time limit.",
+)
+@click.option(
     "--no-restarts",
     is_flag=True,
     help="Never restart the program. Use this if it keeps no state on disk. "
@@ -132,6 +138,7 @@ def try_command(
     kv: bool = False,
     nodes: str | None = None,
     seed: int | None = None,
+    keep_going: bool = False,
 ) -> None:
     """Test your own Paxos node or key-value store.
 
@@ -159,7 +166,7 @@ def try_command(
             "paxos-lab try --kv -- python3 node.py"
         )
     if skeleton:
-        if any((words, time_s, only, require, junit, image, as_json, no_restarts)):
+        if any((words, time_s, only, require, junit, image, as_json, no_restarts, keep_going)):
             raise click.UsageError("--skeleton only writes files; remove the other arguments.")
         click.echo(write_skeleton(*skeleton), nl=False)
         return
@@ -187,36 +194,57 @@ def try_command(
     required = frozenset(_select_parts(names, require))
     selected = _select_parts(names, (*only, *require)) if only else names
     say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
-    if kv:
-        report: Report = StoreReport("kv", {}, required, restarts=not no_restarts)
-        seed = random.randrange(1_000_000) if seed is None else seed  # noqa: S311
-        store = kv_parts.StoreTrial(words, int(nodes or 3), seed, time_s)
-        say(f"Testing a key-value store on {nodes or 3} nodes, with --seed {seed}.\n")
-        with interruptible():
-            _collect(report, store.play(selected, restarts=report.restarts), say)
-        _finish(report, junit, as_json=as_json)
+    if kv and seed is None:
+        seed = random.randrange(1_000_000)  # noqa: S311
+    report = Report("nothing", {}, required, restarts=not no_restarts, seed=seed)
+    how = {"restarts": report.restarts, "keep_going": keep_going}
     with interruptible(), contextlib.ExitStack() as held:
         rows: Rows
-        if file:
-            judged_as, rows = "class", classes.play(file, selected, time_s, say)
+        if kv:
+            assert seed is not None
+            with _reporting_errors(report, selected, junit, as_json=as_json):
+                store = kv_parts.StoreTrial(words, int(nodes or 3), seed, time_s)
+            say(f"Testing a key-value store on {nodes or 3} nodes, with --seed {seed}.\n")
+            report = StoreReport("kv", {}, required, report.restarts, seed=seed)
+            rows = held.enter_context(contextlib.closing(store.play(selected, **how)))
+        elif file:
+            report = replace(report, judged_as="class")
+            rows = classes.play(file, selected, time_s, say, keep_going=keep_going)
         else:
             parts = _silence.guarded([part for part in PARTS if part.name in selected])
             program: Program = LocalProgram(words)
             if image:
-                program = held.enter_context(opened(image, words))
+                with _reporting_errors(report, selected, junit, as_json=as_json):
+                    program = held.enter_context(opened(image, words))
                 parts = [program.guarded(part) for part in parts]
-            judged_as, rows = _test_program(program, parts, time_s, say, restarts=not no_restarts)
-        report = Report(judged_as, {}, required, restarts=not no_restarts)
+            judged_as, rows = _test_program(program, parts, time_s, say, **how)
+            seed = checks.SEED if judged_as == "node" else None
+            report = replace(report, judged_as=judged_as, seed=seed)
         _collect(report, rows, say)
-    _finish(report, junit, as_json=as_json)
+    _write_reports(report, junit, as_json=as_json)
+    say(report.ending(text_width()))
+    sys.exit(report.exit_code)
 
 
-def _finish(report: Report, junit: Path | None, *, as_json: bool) -> NoReturn:
-    """Write the reports, and exit with the trial's code."""
+def _write_reports(report: Report, junit: Path | None, *, as_json: bool) -> None:
+    """Write the JUnit file and print the JSON, if they were asked for."""
     if junit:
         junit.write_bytes(report.as_junit(WIDTH))
-    click.echo(json.dumps(report.as_json(), indent=2) if as_json else report.ending(text_width()))
-    sys.exit(report.exit_code)
+    if as_json:
+        click.echo(json.dumps(report.as_json(), indent=2))
+
+
+@contextlib.contextmanager
+def _reporting_errors(
+    report: Report, parts: Sequence[str], junit: Path | None, *, as_json: bool
+) -> Iterator[None]:
+    """Report an error that prevents the trial as the result of every part, and raise it again."""
+    try:
+        yield
+    except LabError as error:
+        results = dict.fromkeys(parts, Result(Outcome.UNUSABLE, sentence=str(error)))
+        _write_reports(replace(report, results=results), junit, as_json=as_json)
+        raise
 
 
 def _collect(report: Report, rows: Rows, say: Callable[[str], None]) -> None:
@@ -268,6 +296,7 @@ def _test_program(
     say: Callable[[str], None],
     *,
     restarts: bool = True,
+    keep_going: bool = False,
 ) -> tuple[str, Rows]:
     """Return the role in which the program is tested, and an iterator that runs the parts."""
     began, factor = time.monotonic(), _TIME_FACTORS[program.world]
@@ -284,5 +313,5 @@ def _test_program(
     )
     shares_s = sum(part.share_s for part in parts if part.needs <= serves)
     deadline = began + (time_s or factor * max(_START_LIMIT_S, shares_s))
-    rows = runner.play(program, parts, serves, deadline, restarts=restarts)
+    rows = runner.play(program, parts, serves, deadline, restarts=restarts, keep_going=keep_going)
     return "node" if is_node else "acceptor", rows

@@ -4,24 +4,25 @@ import contextlib
 import functools
 import random
 import sys
-import tempfile
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
+from orchestrator.results._store_trials import new_store_trial
 from orchestrator.trial import runner
 from orchestrator.trial._kv.cluster import Cluster
 from orchestrator.trial._kv.node import absolute
 from orchestrator.trial._kv.part_run import PartRun
 from orchestrator.trial._kv.plans import PLANS
-from orchestrator.trial._kv.results import StoreResult
+from orchestrator.trial._kv.results import StoreReport, StoreResult
 from orchestrator.trial._kv.saving import save
 from orchestrator.trial.acceptor import _traced_power
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.targets.process import LocalProgram
 from orchestrator.utils.paths import Places
+from paxos.checker import OK, UNKNOWN, VIOLATED
 
 DEFAULT_LIMIT_S: Final = 180
 """The time limit without ``--time``. Only a slow program needs more than the parts' shares."""
@@ -35,10 +36,14 @@ class StoreTrial:
         self._node_count = node_count
         self._seed = seed
         self._time_s = time_s
-        self._has_no_answers = False
+        self._has_no_answers = self._has_disk = False
+        self._held = contextlib.ExitStack()
+        self._report = StoreReport("kv", {})
 
-    def play(self, names: Sequence[str], *, restarts: bool) -> Iterator[tuple[str, Result]]:
-        """Run the named parts until one fails."""
+    def play(
+        self, names: Sequence[str], *, restarts: bool, keep_going: bool = False
+    ) -> Generator[tuple[str, Result], None, None]:
+        """Run the named parts until one fails, or all of them if ``keep_going`` is true."""
         parts = [
             runner.Part(
                 name,
@@ -49,14 +54,24 @@ class StoreTrial:
             for name in names
         ]
         deadline = time.monotonic() + (self._time_s or DEFAULT_LIMIT_S)
-        return runner.play(self._program, parts, frozenset(), deadline, restarts=restarts)
+        rows = runner.play(
+            self._program, parts, frozenset(), deadline, restarts=restarts, keep_going=keep_going
+        )
+        # If the run is interrupted, the remaining parts prevent a pass.
+        self._report.results.update(dict.fromkeys(names, StoreResult(Outcome.NOT_JUDGED)))
+        with self._held:
+            for name, result in rows:
+                self._report.results[name] = result
+                yield name, result
 
     @functools.cached_property
     def _folder(self) -> Path:
+        def verdict() -> str:
+            return {Outcome.KEPT: OK, Outcome.BROKEN: VIOLATED}.get(self._report.outcome, UNKNOWN)
+
         logs = Places.from_environment().logs
-        logs.mkdir(parents=True, exist_ok=True)
-        prefix = time.strftime("%Y%m%d-%H%M%S-try-kv-", time.gmtime())
-        return Path(tempfile.mkdtemp(prefix=prefix, dir=logs))
+        settings = {"seed": self._seed, "nodes": self._node_count}
+        return self._held.enter_context(new_store_trial(logs, settings, verdict))
 
     def _part(self, name: str, trial: runner.Trial) -> Result:
         plan, now = PLANS[name], time.monotonic()
@@ -75,12 +90,11 @@ class StoreTrial:
             _progress(name) as show,
         ):
             cluster.create(self._program)
-            run = PartRun(plan, cluster, trial, seed)
+            run = PartRun(plan, cluster, trial, seed, has_disk=self._has_disk)
             result = run.result(show)
             save(cluster, folder, result, run.violation)
-        self._has_no_answers = not run.has_begun
-        if plan.is_optional and result.outcome is Outcome.NOT_JUDGED:
-            return Result(Outcome.NOT_JUDGED, result.detail)
+        self._has_no_answers = not run.has_begun and result.outcome is not Outcome.BROKEN
+        self._has_disk |= plan.needs_restarts and result.outcome is Outcome.KEPT
         # The complete output is saved already, so pass on only the excerpt's text.
         return replace(result, run=folder, output=str(result.output))
 

@@ -25,11 +25,25 @@ _FRAME: Final = re.compile(r'File "(.*)", line (\d+)')
 
 
 def play(
-    path: Path, parts: Sequence[str], time_s: int | None, say: Callable[[str], None]
+    path: Path,
+    parts: Sequence[str],
+    time_s: int | None,
+    say: Callable[[str], None],
+    *,
+    keep_going: bool = False,
 ) -> Iterator[tuple[str, Result]]:
-    """Run the parts until one fails."""
+    """Run the parts until one fails, or all of them if ``keep_going`` is true."""
     path, time_s = path.resolve(), time_s or TIME_S
     deadline = time.monotonic() + time_s
+    # A worker ends at its first failure, and the user's code may crash it or make it hang.
+    for batch in [[part] for part in parts] if keep_going else [parts]:
+        yield from _play_in_worker(path, batch, time_s, deadline, say)
+        say = lambda _: None  # noqa: E731 - every worker has the same heading
+
+
+def _play_in_worker(
+    path: Path, parts: Sequence[str], time_s: int, deadline: float, say: Callable[[str], None]
+) -> Iterator[tuple[str, Result]]:
     argv = interpreter.command(f"{__package__}.worker", str(path), str(time_s), *parts)
     # Fix the hash seed, so that a class that iterates over a set behaves alike in every trial.
     with LocalProgram(argv, interpreter.surroundings() | {"PYTHONHASHSEED": "0"}).node() as worker:

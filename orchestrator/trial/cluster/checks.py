@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
+from orchestrator.results._store_trials import TRIAL_FILE
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.writer import keep_log, new_run_name
 from orchestrator.scenarios import catalog
@@ -17,6 +18,7 @@ from orchestrator.trial.proposer.failures import sentence_of
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.runner import Part, Trial, troubled
 from orchestrator.trial.targets.base import TimeIsUp, Trouble
+from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from paxos.checker import Verdict, Violation, check_lines
 from paxos.events import Line, closing_fields, line_id
@@ -205,7 +207,9 @@ class _Run:
         """Write the run directory."""
         places = Places.from_environment()
         self._first["run"] = new_run_name(places, self._first["scenario"])
-        return keep_log(places, self.world.logs())
+        return keep_log(
+            places, self.world.logs(), texts={TRIAL_FILE: indented({"seed": SEED}) + "\n"}
+        )
 
     def _give(self, number: int, step: do.Step) -> bool:
         self._trial.left_s()
