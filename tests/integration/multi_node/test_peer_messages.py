@@ -74,7 +74,7 @@ def test_messages_at_the_size_limits_are_taken_and_larger_ones_are_not(made):
 
 
 @pytest.mark.slow
-def test_messages_for_a_paused_peer_are_dropped_when_its_outbox_is_full(tmp_path):
+def test_paused_peer_gets_two_windows_of_accepts_and_catches_up_later(tmp_path):
     with multi_cluster(tmp_path) as nodes:
         nodes.start()
         leader, paused = nodes["n1"], nodes["n3"]
@@ -83,6 +83,9 @@ def test_messages_for_a_paused_peer_are_dropped_when_its_outbox_is_full(tmp_path
         method, value = putter(leader), "\0" * MAX_VALUE_BYTES
         calls = [start_put(leader, "a", value, method=method) for _ in range(260)]
         assert all(call.exception() is None for call in calls)
-        assert leader.events("call_failed", to="n3", status="RESOURCE_EXHAUSTED")
+        # As JSON, each value takes 192 KiB.
+        assert len(leader.events("multi_accept_sent", to="n3")) < 20
+        assert leader.events("multi_ping_sent", to="n3")
+        assert not leader.events("call_failed", to="n3", status="RESOURCE_EXHAUSTED")
         paused._process.send_signal(signal.SIGCONT)
         assert get(paused, "a") == value

@@ -51,7 +51,8 @@ class TestCorrectProtocol:
     def test_no_seed_fails_and_everything_happens_sometimes(self):
         """A fuzzer that never reaches a situation shows nothing about it."""
         tally = MultiTally()
-        failed = find(range(1, 1_001 if THOROUGH else 101), tally=tally)
+        # A candidate withdraws in about one seed in 25, and first in seed 137.
+        failed = find(range(1, 1_001) if THOROUGH else [*range(1, 101), 137], tally=tally)
         assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
         assert tally.unseen == ()
 
@@ -158,7 +159,10 @@ class TestPlantedMistakes:
             return event
 
         monkeypatch.setattr(recorder, "effect_event", with_unknown_operations)
-        assert find(SEEDS).rule == "not checked"
+        # In some seeds another finding comes first, because the false log hides a write.
+        rules = {run_seed(seed).rule for seed in SEEDS[:6]}
+        assert "not checked" in rules
+        assert None not in rules
 
 
 class TestVariants:
