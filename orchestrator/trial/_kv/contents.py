@@ -12,6 +12,7 @@ from typing import Any, Final
 
 _BALLOT: Final = re.compile(r"(ballot|bal|b|term|view|round|epoch|proposal|n)(_?(num\w*|no|id))?")
 _SLOT: Final = re.compile(r"(slot|instance|inst|index|idx)(_?(num\w*|no|id))?")
+_REFUSAL: Final = re.compile(r"nack|nak|reject|refus|den[yi]|preempt|error", re.IGNORECASE)
 _ROUTING: Final = frozenset({"type", "msg_id", "in_reply_to"})
 _WRITE_WORDS: Final = frozenset({"key", "k", "write", "put", "cas"})
 _BRACKET: Final = re.compile(r"[\[{]")
@@ -38,6 +39,11 @@ class Content:
     slot: str
     values: frozenset[str]
     state: tuple[str, ...]
+
+    @property
+    def is_refusal(self) -> bool:
+        """Whether its type is that of a Nack."""
+        return bool(_REFUSAL.search(self.kind))
 
 
 def read(line: bytes, key: str, values: frozenset[str]) -> Content:

@@ -27,7 +27,9 @@ class Row:
         text: the sentence of a row without messages.
         step: its number in the account, or 0.
         relation: how the message relates to the writes of the account, if it does.
-        newer: the higher ballot that the receiver had sent before this message arrived, if any.
+        is_rival: whether it proposes something else for the slot of such a write.
+        newer: the higher ballot that the receiver had sent before this message arrived, unless the
+            receiver refused the message.
         sequel: the type of a related message that the receiver sent right afterwards, if any.
         origins: the rows at which the held ones among its messages were sent.
     """
@@ -39,6 +41,7 @@ class Row:
     content: Content | None = None
     step: int = 0
     relation: str = ""
+    is_rival: bool = False
     newer: str = ""
     sequel: str = ""
     origins: list["Row"] = field(default_factory=list)
@@ -72,7 +75,8 @@ def rows_of(entries: Iterable[Entry], faults: Sequence[Fault], violation: Violat
         for one in faults
         if start_ns <= one.at <= end_ns or one in steps
     ]
-    relations, newer = _relations(read, writes), _newer_ballots(read)
+    refused = _refused(read)
+    (relations, rivals), newer = _relations(read, writes), _newer_ballots(read)
     sequels = _sequels(read, relations)
     for one, content in read.items():
         shared: dict[str, Any] = {"content": content, "relation": relations.get(one, "")}
@@ -80,8 +84,10 @@ def rows_of(entries: Iterable[Entry], faults: Sequence[Fault], violation: Violat
         rows += origins
         at_ns = one.ended_ns or one.sent_ns
         if not one.was_held or (one.event == "delivered" and at_ns <= end_ns):
-            shared |= {"step": steps.get((one.event, at_ns), 0), "newer": newer.get(one, "")}
-            shared["sequel"] = sequels.get(one, "")
+            shared["step"] = steps.get((one.event, at_ns), 0)
+            if one not in refused:
+                shared |= {"newer": newer.get(one, ""), "sequel": sequels.get(one, "")}
+                shared["is_rival"] = one in rivals
             rows.append(Row(at_ns, one.event or "in-flight", "", [one], origins=origins, **shared))
     return _limited(_folded(sorted(rows, key=lambda row: row.at_ns)))
 
@@ -92,8 +98,13 @@ def _start_ns(faults: Sequence[Fault], first_ns: int) -> int:
     return max((one.at for one in earlier if one.is_repair), default=0)
 
 
-def _relations(read: dict[Entry, Content], writes: dict[str, int]) -> dict[Entry, str]:
-    """Find the messages that carry a write of the account, or name the slot of such a message."""
+def _relations(
+    read: dict[Entry, Content], writes: dict[str, int]
+) -> tuple[dict[Entry, str], set[Entry]]:
+    """Find the messages that carry a write of the account, or name the slot of such a message.
+
+    Also return those among them that propose something else for that slot.
+    """
     found = {
         entry: f"carries the write of step {min(writes[value] for value in content.values)}"
         for entry, content in read.items()
@@ -102,12 +113,29 @@ def _relations(read: dict[Entry, Content], writes: dict[str, int]) -> dict[Entry
     # Only a broadcast proposes a write for its slot. In a Promise, the slot may mean another.
     links = {(one.sender, one.dest, read[one]) for one in found if read[one].slot}
     counts = Counter((sender, content) for sender, _, content in links)
-    slots = {
-        content.slot: f"has the slot of step {min(writes[value] for value in content.values)}"
-        for (_, content), count in counts.items()
-        if count > 1
-    }
-    return {one: slots[read[one].slot] for one in read if read[one].slot in slots} | found
+    proposals = [content for (_, content), count in counts.items() if count > 1]
+    steps = {one.slot: min(writes[value] for value in one.values) for one in proposals}
+    kinds = {one.kind for one in proposals}
+    rivals: set[Entry] = set()
+    for entry, content in read.items():
+        if content.slot in steps and entry not in found:
+            found[entry] = f"has the slot of step {steps[content.slot]}"
+            if content.kind in kinds:
+                found[entry] += ", but not its write"
+                rivals.add(entry)
+    return found, rivals
+
+
+def _refused(read: dict[Entry, Content]) -> set[Entry]:
+    """Find the deliveries after which the receiver's next message to the sender was a Nack."""
+    unanswered: dict[tuple[str, str], list[Entry]] = {}
+    found: set[Entry] = set()
+    for _, arrives, one in _events(read):
+        if arrives:
+            unanswered.setdefault((one.dest, one.sender), []).append(one)
+        elif (earlier := unanswered.pop((one.sender, one.dest), None)) and read[one].is_refusal:
+            found.update(earlier)
+    return found
 
 
 def _newer_ballots(read: dict[Entry, Content]) -> dict[Entry, str]:
@@ -122,7 +150,7 @@ def _newer_ballots(read: dict[Entry, Content]) -> dict[Entry, str]:
                 if place in highest and ballot[1] < highest[place][0]:
                     found |= {one: highest[place][1]} if arrives else {}
                 elif not arrives:
-                    highest[place] = ballot[1], read[one].state[0]
+                    highest[place] = ballot[1], f"{read[one].kind} {read[one].state[0]}"
     return found
 
 

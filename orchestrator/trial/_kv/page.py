@@ -51,7 +51,9 @@ def render(
         hint=_safe(result.hint),
         account="\n".join(account),
         leads="\n".join(links),
-        start=places[leads[0]] if leads and leads[0].newer else firsts.get(last_step, "r0"),
+        start=next(
+            (places[x] for x in leads if x.newer or x.is_rival), firsts.get(last_step, "r0")
+        ),
         lane_count=len(stderr) + 1,
         lanes="".join(f'<b data-lane="{name}">{name}</b>' for name in (CLIENT, *stderr)),
         rows="\n".join(_row(row, places, limit_count) for row in rows),
@@ -66,7 +68,8 @@ def _safe(text: str) -> str:
 def _leads(rows: list[Row]) -> list[Row]:
     """Choose a highlighted delivery of each type and ballot, the most suspicious one first."""
     found = [row for row in rows if row.kind == "delivered" and (row.sequel or row.relation)]
-    found.sort(key=lambda row: (not row.newer, not row.sequel))
+    # The last rival for the slot of a write is the one that replaced it.
+    found.sort(key=lambda row: (not row.newer, -row.at_ns * row.is_rival, not row.sequel))
     kinds: dict[Hashable, Row] = {}
     for row in found:
         kinds.setdefault(row.content and (row.content.kind, row.content.state), row)

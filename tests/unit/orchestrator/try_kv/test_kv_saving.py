@@ -86,6 +86,13 @@ def test_rival_proposal_for_the_slot_of_the_write_is_highlighted():
     related = [one for one in rows_of(lost_write()) if one.relation]
     assert {one.content.slot for one in related} == {"slot=3"}
     assert related[-1].entries[0].sender == "n2"
+    assert [one for one in related if one.is_rival] == related[-1:]
+
+
+@pytest.mark.parametrize(("reply", "is_marked"), [("accepted", True), ("Nack", False)])
+def test_accept_below_the_promise_is_marked_only_if_it_was_not_refused(reply, is_marked):
+    rows = rows_of(lost_write(reply=reply))
+    assert any(one.newer for one in rows if one.relation) == is_marked
 
 
 def test_repeats_are_folded_but_not_across_a_new_message_to_their_receiver():
