@@ -125,7 +125,7 @@ def test_waiting_commands_fill_slots_up_to_the_limits_and_leave_nothing_behind()
         return [len(decode_batch(value)) for value in values]
 
     assert asyncio.run(run("v", 50)) == [20, 20, 10]
-    assert asyncio.run(run("v" * MAX_VALUE_BYTES, 20)) == [15, 5]
+    assert asyncio.run(run("v" * (MAX_VALUE_BYTES // 2), 20)) == [3] * 6 + [2]
 
 
 def test_calls_share_a_slot_even_if_each_loop_iteration_outlasts_the_gathering_time(monkeypatch):
