@@ -80,7 +80,7 @@ class _DashAwareCommand(click.Command):
     "time_s",
     type=click.IntRange(1, 86_400),
     metavar="SECONDS",
-    help="Total time limit. Default: about 30 for an acceptor, 90 for a node, 180 with --kv.",
+    help="Total time limit. Default: about 30 for an acceptor, 100 for a node, 180 with --kv.",
 )
 @click.option(
     "--only",

@@ -130,7 +130,7 @@ def _test_power_loss(trial: Trial, case: Case, attempt: int = 1) -> Result:
     return Result(Outcome.BROKEN, detail, RESTART, sentence, (), run, trouble.output, hint)
 
 
-PART: Final = Part("proposer.cases", play, 10, frozenset({"Propose"}))
+PART: Final = Part("proposer.cases", play, 15, frozenset({"Propose"}))
 
 
 def _broken(recording: Recording, violation: Violation, detail: str) -> Result:
