@@ -33,6 +33,12 @@ def test_each_mistake_is_found_with_a_short_account(mistake):
     assert 2 <= len(first_failure(["--mistake", mistake]).story) <= 12
 
 
+@pytest.mark.slow
+def test_late_write_of_an_old_leader_is_found_by_the_partitions():
+    run = try_virtually(["--mistake", "obeys-old-leader"], 1, names=["kv.partitions"])
+    assert run.report.outcome is Outcome.BROKEN
+
+
 @pytest.mark.parametrize("timeout_ms", ["50", "4000"])
 def test_waits_adapt_to_the_programs_timeout(timeout_ms):
     assert first_failure(["--mistake", "votes-twice", "--timeout-ms", timeout_ms])
