@@ -72,10 +72,12 @@ PLANS: Final = {
         "changed quorum",
         player=Voters,
         is_optional=True,
+        # A program with long timeouts has time only for the first few.
         paxos_episodes=[
             Voters.report_two_values,
-            Voters.delay_promise,
             Voters.split_writes,
+            Elections.rotate,
+            Voters.delay_promise,
             Voters.report_two_values,
             Voters.prepare_lower_ballot,
             Voters.repeat_write,

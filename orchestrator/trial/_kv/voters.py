@@ -146,14 +146,9 @@ class Voters(VoterSteps):
         self._ask_for_vote(new, pivot)
         votes = self._network.take(links_from([pivot], new))
         follower = self._follower_after_write([*old, pivot])
-        # The candidate's ballot must overtake the leader's, which may take two attempts. A message
-        # alone does not show a new attempt, because a candidate may repeat its requests.
-        end_s = self._cluster.now() + self._limit_s(3)
-        for _ in range(2):
-            self._aim(new[0])
-            self._drop(links_from(new, [follower]))
-            self._await_election(links_from(new, [follower]))
-        self._wait(end_s - self._cluster.now(), lambda: False)
+        # The candidate's ballot must overtake the leader's, which may take it several timeouts.
+        self._aim(new[0])
+        self._wait(self._limit_s(4), lambda: False)
         self._drop(self._all_links)
         self._release_late(votes)
         self._aim_at_each(new, 2)
