@@ -14,7 +14,6 @@ from typing import Final
 
 from orchestrator.trial._kv.clients import Clients
 from orchestrator.trial._kv.journal import CLIENT, Journal
-from orchestrator.trial._kv.journal import JOURNAL_LIMIT_BYTES as JOURNAL_LIMIT_BYTES  # noqa: PLC0414
 from orchestrator.trial._kv.network import Network, Packet
 from orchestrator.trial._kv.node import Node
 from orchestrator.trial._kv.protocol import Message, ProtocolError, encode, quoted

@@ -8,6 +8,7 @@ import pytest
 
 from orchestrator.trial._kv import cluster, protocol
 from orchestrator.trial._kv.clients import Clients
+from orchestrator.trial._kv.journal import JOURNAL_LIMIT_BYTES
 from orchestrator.trial._kv.network import Network, Packet
 from orchestrator.trial._kv.node import absolute
 from orchestrator.trial.acceptor._file_system import FileSystem
@@ -104,7 +105,7 @@ def test_journal_keeps_only_the_most_recent_messages():
     for number in range(40):
         journal.add(0, "n0", "lost", bytes(1 << 20) + b"%d\n" % number)
     kept = journal.read()
-    assert len(kept) <= cluster.JOURNAL_LIMIT_BYTES
+    assert len(kept) <= JOURNAL_LIMIT_BYTES
     assert kept.startswith(b"[25 messages omitted]")
     assert kept.endswith(b"39\n")
 
