@@ -51,7 +51,10 @@ class Call:
 
     @property
     def is_send(self) -> bool:
-        """Whether it writes to a socket, or to the pipe that takes its place."""
+        """Whether it writes data to a socket, or to the pipe that takes its place."""
+        # Unbuffered Python makes a system call even for an empty string.
+        if self.result == "0":
+            return False
         targets = (_target(one) for one in self.arguments if one[0].isdigit())
         return self.name in _SENDS and any(
             one.startswith("socket:") or one.endswith(f"/{STDOUT_PIPE}") for one in targets

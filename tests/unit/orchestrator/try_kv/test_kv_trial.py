@@ -130,6 +130,11 @@ def test_write_to_stdout_is_a_send_but_write_to_stderr_is_not():
     assert [call.is_send for call in parse(trace)] == [True, False]
 
 
+def test_empty_write_is_not_a_send():
+    [call] = parse(f'7 write(1</n/{STDOUT_PIPE}>, "", 0) = 0\n')
+    assert not call.is_send
+
+
 def test_second_power_loss_keeps_what_the_first_one_left():
     disk = FileSystem.holding("/s", {"logs": None, "logs/a": b"old"})
     disk.find("/s/logs/a").write(3, b"new")
