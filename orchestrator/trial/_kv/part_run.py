@@ -21,11 +21,15 @@ from orchestrator.trial.targets.base import Trouble
 from paxos.checker._registers import History, Status, Violation, check_history
 
 _REQUEST_LIMIT_COUNT: Final = 100_000
-_EXTRAS_S: Final = 3
+_EXTRAS_S: Final = 4
 """For how long a part starts its extras even if its share of the time is over."""
 _SPARE_S: Final = 90
 """How much time must be left for that, so that the later parts can still finish."""
 _NO_DISK_HINT: Final = "If the program keeps no state on disk, use --no-restarts."
+_SYNC_HINT: Final = (
+    "Sync a promise or vote before you send or count it. If you already do, check which ballot a "
+    "restarted node uses, and how nodes treat messages from before the restart."
+)
 _STEP: Final = re.compile(r" *\d+\. (.*)")
 
 
@@ -161,7 +165,7 @@ class PartRun:
         omissions = [line for line in violation.lines if not _STEP.fullmatch(line)]
         hint = self._disk_hint
         if self._plan.needs_strace and (files := sorted(self._episodes.lost_files)):
-            hint = f"Unsynced writes were lost in: {', '.join(files[:3])}. Sync before you send."
+            hint = f"Unsynced writes were lost in: {', '.join(files[:3])}. {_SYNC_HINT}"
         return StoreResult(
             Outcome.BROKEN,
             violation.sentence,

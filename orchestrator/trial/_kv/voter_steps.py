@@ -6,16 +6,18 @@ followers can learn of that.
 """
 
 import contextlib
+import math
 from collections.abc import Iterator
 from typing import Final
 
 from orchestrator.trial._kv.election_steps import Nodes, links_from
 from orchestrator.trial._kv.elections import Elections
 from orchestrator.trial._kv.episodes import Silence, are, listed
-from orchestrator.trial._kv.network import Link
+from orchestrator.trial._kv.network import Link, Packet
 from paxos.checker._registers import Status
 
 _VOTE_REQUEST_LIMIT_COUNT: Final = 4
+_LAST_WRITE_LIMIT_COUNT: Final = 4
 
 
 class VoterSteps(Elections):
@@ -69,6 +71,71 @@ class VoterSteps(Elections):
         self._cut_power([name], f"{name} loses power and is restarted")
         self._start([name])
 
+    def _send_last_writes(self, leader: str, followers: Nodes) -> list[Packet]:
+        """Send the leader writes until no heartbeat follows one, and take its held messages.
+
+        Power fails at a node's last message, so a heartbeat would save what was synced before it.
+        """
+        links = links_from([leader], followers)
+        packets = self._network.take(links)
+        counts: list[int] = []
+        for _ in range(_LAST_WRITE_LIMIT_COUNT):
+            self._aim(leader)
+            self._await_reply(links)
+            self._await_arrivals()
+            new = self._network.take(links)
+            packets += new
+            if counts and len(new) <= min(counts):
+                break
+            counts.append(len(new))
+        return packets
+
+    def _pass_replies_only(self, followers: Nodes, leader: str) -> None:
+        """Deliver the followers' replies, and lose what the leader has sent in the meantime."""
+        inward = links_from(followers, [leader])
+        self._await_reply(inward)
+        self._cluster.note(f"the replies of {listed(followers)} reach {leader}")
+        self._release(inward)
+        self._run_hop()
+        # A repeated Accept would repair a value that a follower has wrongly overwritten.
+        self._await_arrivals()
+        self._drop(links_from([leader], self._names))
+
+    def _await_arrivals(self) -> None:
+        """Wait until every message is held or delivered. Waits often end just as one is sent."""
+        self._cluster.run(self._hop_s, lambda: self._network.next_arrival() == math.inf)
+
+    @contextlib.contextmanager
+    def _reelected_after_power_loss(
+        self, leader: str, voters: Nodes, others: Nodes
+    ) -> Iterator[list[Packet]]:
+        """Cut the leader's power as it sends a write, re-elect it, and hold its next writes.
+
+        Yields:
+            Its messages to ``others`` from before. These nodes are paused until the block ends.
+        """
+        self._connect([], [leader])
+        with self._paused([*voters, *others]) as paused:
+            late = self._send_last_writes(leader, others)
+            self._drop(self._all_links)
+            self._power_cycle(leader)
+            self._aim(leader)
+            self._await_election(links_from([leader], voters))
+            self._cluster.note(f"messages from {leader} reach only {listed(voters)}")
+            self._drop(links_from([leader], others))
+            self._release(links_from([leader], voters))
+            self._resume(voters, paused)
+            self._await_reply(links_from(voters, [leader]))
+            # Once the leader leads again, further messages could only depose it.
+            for packet in self._network.take(links_from(voters, [leader])):
+                if self._network.is_holding_any(links_from([leader], others)):
+                    self._lose([packet])
+                else:
+                    self._deliver([packet])
+                    self._await_reply(links_from([leader], others))
+            self._aim_at_each([leader], 1)
+            yield late
+
     def _elect_unnoticed(self, *, is_lagging: bool = False) -> tuple[list[str], str, list[str]]:
         """Let the pivot vote for a new leader, and hold all that this leader sends afterwards.
 
@@ -88,6 +155,7 @@ class VoterSteps(Elections):
     def _write_through(self, side: Nodes, pivot: str) -> bool:
         """Send a write to a side's first node, and return whether the pivot helped it to succeed."""
         # The pivot's refusal of an earlier heartbeat would depose the leader.
+        self._await_arrivals()
         self._drop(links_from(side, [pivot]) | links_from([pivot], side))
         return bool(self._serve_once([*side, pivot], side[:1], self._few_hops_s))
 

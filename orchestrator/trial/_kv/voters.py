@@ -111,34 +111,22 @@ class Voters(VoterSteps):
     def lose_leaders_power(self) -> None:
         """Let a leader lose power as it sends a write, and deliver that write after a newer one."""
         leader, (voters, others) = self._last_leader, self._halves()
-        self._connect([], [leader])
-        for _ in range(2):
-            self._aim(leader)
-            self._await_reply(links_from([leader], others))
-        late = self._network.take(links_from([leader], others))
-        with self._paused([*voters, *others]) as paused:
-            self._drop(self._all_links)
-            self._power_cycle(leader)
-            self._aim(leader)
-            self._await_election(links_from([leader], voters))
-            self._cluster.note(f"messages from {leader} reach only {listed(voters)}")
-            self._drop(links_from([leader], others))
-            self._release(links_from([leader], voters))
-            self._resume(voters, paused)
-            self._await_reply(links_from(voters, [leader]))
-            # Once the leader leads again, further messages could only depose it.
-            for packet in self._network.take(links_from(voters, [leader])):
-                if self._network.is_holding_any(links_from([leader], others)):
-                    self._lose([packet])
-                else:
-                    self._deliver([packet])
-                    self._await_reply(links_from([leader], others))
-            self._aim_at_each([leader], 1)
+        with self._reelected_after_power_loss(leader, voters, others) as late:
             self._cluster.note(f"new messages from {leader} reach {listed(others)}")
             self._release(links_from([leader], others))
             self._release_late(late)
+        self._pass_replies_only(others, leader)
         if self._serve_once([leader, *others], [leader], self._few_hops_s):
             self._lead(voters, others[0])
+
+    def delay_accepted(self) -> None:
+        """Let a leader lose power as it sends a write, and get the replies when it leads again."""
+        leader, (voters, others) = self._last_leader, self._halves()
+        with self._reelected_after_power_loss(leader, voters, others) as late:
+            self._drop(self._all_links)
+            self._release_late(late)
+        self._pass_replies_only(others, leader)
+        self._lead(voters, others[0])
 
     def delay_promise(self) -> None:
         """Hold a vote until its candidate has tried again, and another leader has served one write."""

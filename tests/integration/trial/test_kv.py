@@ -26,6 +26,7 @@ from tests.support.web.nodejs import node_path
 EXAMPLE = [sys.executable, str(EXAMPLES / "lin_kv_node.py")]
 FAULTY = [sys.executable, "-S", str(HERE / "faulty_store.py")]
 RAFT = [sys.executable, "-S", str(HERE / "raft.py")]
+MULTI_PAXOS = [sys.executable, "-S", str(HERE / "multi_paxos.py")]
 PAXOS_LAB = [sys.executable, "-m", "orchestrator"]
 
 
@@ -139,6 +140,15 @@ def test_raft_mistake_is_found_on_real_processes(mistake):
     [part] = _report(*words)["parts"]
     assert part["outcome"] == "broken", part
     assert len(part["story"]) <= 12
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(300)
+def test_mistake_that_needs_a_leaders_unsynced_vote_is_found_on_real_processes():
+    _needs_strace()
+    words = ["--only=kv.power", "--time=200", "--", *MULTI_PAXOS, "--mistake", "reuses-ballot"]
+    [part] = _report(*words)["parts"]
+    assert part["outcome"] == "broken", part
 
 
 @pytest.mark.slow

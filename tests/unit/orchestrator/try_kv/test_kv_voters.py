@@ -16,6 +16,7 @@ FOUND_BY = {
     "promise-not-synced": "kv.power",
     "reuses-ballot": "kv.power",
     "accept-does-not-promise": "kv.power",
+    "counts-old-accepted": "kv.power",
     "counts-old-promises": "kv.elections",
     "takes-first-report": "kv.elections",
     "takes-last-report": "kv.elections",
