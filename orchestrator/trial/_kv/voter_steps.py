@@ -74,7 +74,8 @@ class VoterSteps(Elections):
     def _send_last_writes(self, leader: str, followers: Nodes) -> list[Packet]:
         """Send the leader writes until no heartbeat follows one, and take its held messages.
 
-        Power fails at a node's last message, so a heartbeat would save what was synced before it.
+        A simulated power loss keeps everything that a node synced before its last message.
+        A later heartbeat would therefore preserve the leader's own vote for the write.
         """
         links = links_from([leader], followers)
         packets = self._network.take(links)
@@ -111,8 +112,10 @@ class VoterSteps(Elections):
     ) -> Iterator[list[Packet]]:
         """Cut the leader's power as it sends a write, re-elect it, and hold its next writes.
 
+        The nodes in ``others`` stay paused until the block ends.
+
         Yields:
-            Its messages to ``others`` from before. These nodes are paused until the block ends.
+            The messages that the leader sent to ``others`` before the power loss.
         """
         self._connect([], [leader])
         with self._paused([*voters, *others]) as paused:
