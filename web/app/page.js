@@ -19,7 +19,7 @@ import { acceptors, choice, meters } from "../details/acceptors.js";
 import { controls } from "../details/controls.js";
 import { events } from "../details/events.js";
 import { header, latestRun } from "./header.js";
-import { stage } from "../ring/view.js";
+import { loadingStage, stage } from "../ring/view.js";
 import { chooser, help, runBar, sheetCard } from "./frame.js";
 import { eventPanel, sentenceAt } from "../details/event_panel.js";
 import { inForce } from "../details/network.js";
@@ -88,7 +88,7 @@ const SHEETS = {
 /** A placeholder for a run that is loading, with any text that does not depend on it. @param {App} app @param {unknown} aside */
 function waits(app, aside) {
   if (app.busy === null || change.tabOf(app.mode) !== "replay") return aside;
-  return html`<section class="show waits"><div class="ring" aria-hidden="true"></div><div class="says">${aside}</div></section>`;
+  return loadingStage(aside);
 }
 
 /** The details of the current event. @param {App} app @param {PageActs} act */

@@ -39,8 +39,9 @@ import { stage as texts } from "./words.js";
  *   `clients` is beside the buttons, `headline` replaces the caption's text unless it is null, `aside` replaces the caption, `challenge` is above it, `menu` opens at the selection, `disk` replaces the algorithm panel and the grid beside the ring, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
  */
 export function stage(app, act, { picker, grid, gridPlace, clients, headline, aside, challenge, menu, disk, controls, hint, beside }) {
-  return html`
-    <section class="show" aria-label=${texts.label}>
+  return layout({
+    isLoading: false,
+    ring: html`
       <div class="ring">
         <svg id="ring" role="group" aria-label=${words.ringLabel} @pointerdown=${act.down} @keydown=${entered}></svg>
         ${picker}
@@ -48,8 +49,30 @@ export function stage(app, act, { picker, grid, gridPlace, clients, headline, as
         ${controls}
       </div>
       ${gridPlace === "below" && grid !== nothing ? html`<div class="below-ring">${grid}</div>` : nothing}
-      <div class="says">${aside === nothing ? challenge : nothing}${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside} ${gridPlace === "beside" && disk === nothing ? grid : nothing} ${disk === nothing ? act.algorithm(app) : disk} <div class="beside">${guessed(app.timeline)}${quorumSizes(app.timeline)}${beside}</div></div>
-      <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
+    `,
+    aboveCaption: aside === nothing ? challenge : nothing,
+    caption: aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside,
+    belowCaption: html`${gridPlace === "beside" && disk === nothing ? grid : nothing} ${disk === nothing ? act.algorithm(app) : disk} <div class="beside">${guessed(app.timeline)}${quorumSizes(app.timeline)}${beside}</div>`,
+    foot: html`<div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>`,
+  });
+}
+
+/** Render the stage of a run that is still loading. @param {unknown} caption any text that does not depend on the run */
+export function loadingStage(caption) {
+  return layout({ isLoading: true, ring: html`<div class="ring" aria-hidden="true"></div>`, caption });
+}
+
+/**
+ * Both stages use this one template, so that a guide's elements survive when its run arrives.
+ * Replacing them would lose the keyboard focus, and any click that is in progress.
+ * @param {{isLoading: boolean, ring: unknown, aboveCaption?: unknown, caption: unknown, belowCaption?: unknown, foot?: unknown}} parts
+ */
+function layout({ isLoading, ring, aboveCaption = nothing, caption, belowCaption = nothing, foot = nothing }) {
+  return html`
+    <section class=${isLoading ? "show waits" : "show"} aria-label=${isLoading ? nothing : texts.label}>
+      ${ring}
+      <div class="says">${aboveCaption}${caption} ${belowCaption}</div>
+      ${foot}
     </section>
   `;
 }
