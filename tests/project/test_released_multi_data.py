@@ -7,6 +7,8 @@ run to take another course. ``test_released_data.py`` also lists and serves the 
 import json
 import shutil
 from contextlib import ExitStack
+from hashlib import sha256
+from itertools import chain
 
 import pytest
 
@@ -17,7 +19,7 @@ from paxos.events._multi.slots import parse_slot
 from paxos.judging import judge_path
 from tests.released import library
 from tests.released.lab_home import install_runs, lab, live_cluster
-from tests.released.played import as_released, recorded
+from tests.released.played import as_released, lines_of, recorded
 from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
 from tests.support.multi.etcdctl import etcdctl, need_etcd
 from tests.support.multi.nodes import get, multi_cluster, put, state, verdict_of
@@ -27,6 +29,7 @@ from tests.support.web.nodejs import ask_node
 FOLDERS = sorted(RELEASED.glob("[0-9]*/multi/"))
 since_0_4 = pytest.mark.parametrize("release", FOLDERS[1:], ids=lambda path: path.parent.name)
 since_0_5 = pytest.mark.parametrize("release", FOLDERS[2:], ids=lambda path: path.parent.name)
+since_0_6 = pytest.mark.parametrize("release", FOLDERS[3:], ids=lambda path: path.parent.name)
 COMPLETE_LIVE_RUNS = ("live-new", "live-leases", "live-revisions", "live-outside-docker")
 
 
@@ -161,6 +164,26 @@ def test_library_replicas_serve_the_stored_keys_and_keep_a_new_write(
             store["fruit"] = "quince"
 
 
+@since_0_6
+@pytest.mark.parametrize("name", ["machine-votes", "machine-checkpoint"])
+@pytest.mark.parametrize("storage", ["records", "directories"])
+def test_machines_continue_from_disks_of_format_6(release, name, storage, tmp_path):
+    """One session of these disks has a result that was too large to keep."""
+    data, nodes = b"".join(chain(*library.MACHINE_STARTS)), (3, 1)
+    records = library.read_records(release, name, nodes)
+    unpack_disks(release, f"library-{name}", tmp_path)
+    assert b'"version":6' in b"".join(one.read_bytes() for one in tmp_path.glob("n1/segment-*"))
+    for node in nodes:
+        with ExitStack() as stack:
+            if storage == "records":
+                cluster = library.on_records(records, machine=library.Journal)
+            else:
+                cluster = library.on_disks(stack, tmp_path, nodes, machine=library.Journal)
+            assert cluster.reply(node, "submit", b"").result == sha256(data).hexdigest().encode()
+            assert cluster.reply(node, "submit", b"quince").result == b"quince"
+            data += b"quince"
+
+
 # --- runs ----------------------------------------------------------------------------------
 
 
@@ -190,6 +213,13 @@ def test_runs_get_the_same_verdict(runs):
     assert seen == {"ok", "violated"}
 
 
+@since_0_6
+def test_runs_include_ping_and_pong(release, tmp_path):
+    shutil.unpack_archive(release / "runs" / "flow-control-local.zip", tmp_path)
+    events = {line["event"] for line in lines_of((tmp_path / "events.jsonl").read_bytes())}
+    assert events >= {"multi_ping_sent", "multi_ping_received", "multi_pong_received"}
+
+
 def test_exported_logs_get_the_same_verdict(release):
     for name, then in recorded(release, "exported").items():
         now = judge_path(release / "exported" / name).as_json()
@@ -201,6 +231,15 @@ def test_exported_logs_get_the_same_verdict(release):
 @pytest.mark.parametrize(("name", "exit_code"), [("passed", 0), ("failed", 1)])
 def test_histories_get_the_same_verdict(release, name, exit_code, tmp_path):
     lab(tmp_path, "check", str(release / "histories" / f"{name}.edn"), exit_codes=(exit_code,))
+
+
+@since_0_6
+def test_failed_store_trial_is_listed_and_checked(release, tmp_path):
+    (archive,) = (release / "trials").iterdir()
+    shutil.unpack_archive(archive, tmp_path / "logs" / archive.stem)
+    (listed,) = json.loads(lab(tmp_path, "runs", "--json"))
+    assert (listed["run"], listed["verdict"]) == (archive.stem, "VIOLATED")
+    lab(tmp_path, "check", str(tmp_path / "logs" / archive.stem), exit_codes=(1,))
 
 
 def test_web_ui_shows_every_chosen_slot_and_violation(runs):

@@ -192,12 +192,32 @@ LOCKS: Final[Scenario] = {
     "notice": "The write with the old fencing token fails.",
 }
 
+FLOW_CONTROL: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "A large Accept is repeated only after a Pong",
+    "nodes": 3,
+    "settings": {"election_timeout_ms": 5_000},
+    "steps": [
+        {"drop": {"name": "loss", "to": ["n2", "n3"], "kinds": "accept", "percent": 100}},
+        _put("fruit", "apple" * 1_000, name="large", background=True),
+        {"wait": {"event": "multi_pong_received", "node": "n1"}},
+        {"heal": "all"},
+        {"await": ["large"]},
+        {"applied": {}},
+    ],
+    "expectations": [{"answer": {"of": "large", "outcome": ["ok"]}}],
+    "must_happen": [{"fact": "n1 sent a Ping", "lines": {"event": "multi_ping_sent"}}],
+    "notice": "The Pong shows that the Accept was lost.",
+}
+
 SCENARIOS: Final = {
     "store": STORE,
     "faults": FAULTS,
     "manual": MANUAL,
     "broken": BROKEN,
     "locks": LOCKS,
+    "flow-control": FLOW_CONTROL,
 }
 """The scenarios, by file name."""
 

@@ -111,7 +111,7 @@ def main() -> None:
         _write_played(made, home)
         found = [path for path in made.rglob("*") if path.is_file() and _has_local_path(path, home)]
         assert not found, f"these files contain a path of this machine: {found}"
-        for pattern in ("runs/*", "multi/runs/*", "multi/disks/*"):
+        for pattern in ("runs/*", "multi/runs/*", "multi/disks/*", "multi/trials/*"):
             for large in sorted(made.glob(pattern)):
                 _archive(large)
         shutil.copytree(made, folder)

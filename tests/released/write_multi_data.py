@@ -156,7 +156,7 @@ def _copy_disks(home: Path, target: Path) -> None:
 
 
 def _write_histories(made: Path, home: Path) -> None:
-    """Record the histories of a passed and a failed ``try --kv``."""
+    """Record the histories of a passed and a failed ``try --kv``, and the latter's directory."""
     (made / "histories").mkdir()
     example = (sys.executable, str(PROJECT / "examples" / "lin_kv_node.py"))
     for name, exit_code, part, flags in (
@@ -167,6 +167,8 @@ def _write_histories(made: Path, home: Path) -> None:
         lab(home / name, *words, exit_codes=(exit_code,))
         (history,) = (home / name / "logs").rglob("history.edn")
         shutil.copy(history, made / "histories" / f"{name}.edn")
+    (run,) = (home / "failed" / "logs").glob("[0-9]*")
+    shutil.copytree(run, made / "trials" / run.name)
 
 
 def _write_recipes_and_links(made: Path, logs: Path) -> None:
