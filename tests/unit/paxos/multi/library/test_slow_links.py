@@ -85,6 +85,14 @@ def test_burst_survives_the_loss_of_the_leader(size, seed):
     assert cluster.sent_bytes.total() <= 3.5 * size * 100 * LARGE_BYTES
 
 
+def test_leader_that_restarts_after_one_large_write_answers_again():
+    """Each follower has sent it an empty Promise, and must now send a large one for that slot."""
+    cluster = SlowCluster(0, 3, 100, 2)
+    assert cluster.wait_for(cluster.put(1, 5_000)) == {"ok"}
+    cluster.start(1)
+    assert cluster.wait_for(cluster.put(1, 1, 3_000)) == {"ok"}
+
+
 def test_burst_ends_on_links_that_carry_200_messages_a_second():
     """The 400 Forwards alone take 2 s."""
     cluster = SlowCluster(0, 3, 100, 2, message_ms=5).elect()
