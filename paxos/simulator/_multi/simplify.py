@@ -20,6 +20,7 @@ def without_features(best: Callable[[], MultiPlan]) -> Iterator[MultiPlan]:
     yield replace(best(), lasting=())
     yield replace(best(), conditions=CALM)
     yield replace(best(), limits=LIMITS)
+    yield replace(best(), reports_links=True)
 
 
 def simpler_plans(best: Callable[[], MultiPlan]) -> Iterator[MultiPlan]:
