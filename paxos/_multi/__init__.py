@@ -17,8 +17,9 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``election``: decides when to start an *election*, in which this node runs phase 1 as a
   *candidate* for leader.
 - ``clients``: keeps a command until it is applied, and gets it to the leader.
-- ``links``, ``admission``: flow control, which bounds what is on its way to each peer and the leader.
 - ``replica``: one node with all of these roles; the driver's entry point.
+- ``outbox``, ``link``, ``admission``: flow control, which bounds what is on its way to each peer
+  and to the leader. It surrounds the roles, and none of them calls it.
 - ``messages``, ``effects``, ``records``, ``commands``: data types.
 - ``context``, ``limits``: settings and limits.
 - ``invariants``: what must hold after every step.

@@ -9,7 +9,7 @@ slot.
 
 from paxos._multi.context import Context
 from paxos._multi.effects import Persist
-from paxos._multi.messages import Accept, Accepted, Nack, Prepare, Promise, payload_bytes
+from paxos._multi.messages import Accept, Accepted, Nack, Prepare, Promise
 from paxos._multi.records import Checkpoint, Pairs
 from paxos.protocol import AcceptorRecord, NodeId, Proposal
 
@@ -35,10 +35,7 @@ class Acceptor:
         if message.ballot > self.promised:
             self.promised = message.ballot
             self._persist(message.slot)
-        promise = self.promise(message)
-        # A Promise that is withheld need not be remembered, because the candidate asks again.
-        if self.context.links.try_send(source, ("promise", promise.slot), payload_bytes(promise)):
-            self.context.send(source, promise)
+        self.context.send(source, self.promise(message))
 
     def promise(self, request: Prepare) -> Promise:
         """Return the reply to a Prepare.

@@ -9,11 +9,16 @@ On a slow link, even one window takes longer than an election timeout. This modu
 decides when a timeout means only that the links are busy.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Final
 
+from paxos._multi.acceptor import Acceptor
+from paxos._multi.clients import Clients
 from paxos._multi.commands import Command, Name, decode_batch, encoded_bytes
 from paxos._multi.context import Context
+from paxos._multi.data import byte_count
+from paxos._multi.effects import Timer
+from paxos._multi.outbox import Outbox
 
 _MAX_STALLED_EXCUSE_COUNT: Final = 8
 """At 2 Mbit/s, a Commit or an Accepted can wait behind a window for this many default timeouts."""
@@ -28,8 +33,13 @@ class Admission:
             abandoned command stays, because it still takes up the links.
     """
 
-    def __init__(self, context: Context) -> None:
+    def __init__(
+        self, context: Context, acceptor: Acceptor, clients: Clients, outbox: Outbox
+    ) -> None:
         self.context = context
+        self.acceptor = acceptor
+        self.clients = clients
+        self.outbox = outbox
         self.held_back: dict[Name, Command] = {}
         self.admitted: dict[Name, int] = {}
         self.admitted_bytes = 0
@@ -39,8 +49,39 @@ class Admission:
         self._applied_bytes = 0
         self._stalled_excuse_count = 0
 
-    def admit(self) -> list[Command]:
-        """Return the commands that fit in the window now."""
+    # --- the window -------------------------------------------------------------------
+
+    def on_requested(self, commands: Sequence[Command]) -> None:
+        """Take new commands, and pass on those that fit in the window."""
+        self.held_back.update({command.name: command for command in commands})
+        self._admit()
+        for command in commands if self.held_back else ():
+            if command.name in self.clients.waiting:
+                # A client has repeated it. Held back, the copy would outlast the answer.
+                self.held_back.pop(command.name, None)
+
+    def on_abandoned(self, name: Name) -> None:
+        """Forget a command for which no client waits."""
+        self.held_back.pop(name, None)
+        self.clients.waiting.pop(name, None)
+
+    def submit(self) -> None:
+        """Resubmit commands if the leader may have dropped them, and admit those that fit now."""
+        if self.clients.must_resubmit:
+            self._shrink()
+            self.clients.resubmit()
+        if self.held_back:
+            self._admit()
+
+    def _admit(self) -> None:
+        while commands := self._take_fitting():
+            self.clients.on_requested(commands)
+            self._release_ended([command.name for command in commands])
+        if self.held_back and Timer.ELECTION not in self.context.timers:
+            # Abandoned commands fill the window. If they are lost, only a timeout releases them.
+            self.clients.elector.restart_timer()
+
+    def _take_fitting(self) -> list[Command]:
         commands = []
         while self.held_back and self.admitted_bytes < self.window_bytes:
             command = self.held_back.pop(next(iter(self.held_back)))
@@ -50,33 +91,37 @@ class Admission:
                 self.admitted_bytes += size_bytes
         return commands
 
-    def release(self, names: Iterable[Name]) -> None:
+    def _release(self, names: Iterable[Name]) -> None:
         """Free the room of commands that are no longer on their way."""
         for name in names:
             self.admitted_bytes -= self.admitted.pop(name, 0)
         if not self.admitted:
             self._overtaken, self._excused_bytes = None, 0
 
-    def shrink(self, waiting: dict[Name, Command]) -> None:
+    def _release_ended(self, names: Iterable[Name]) -> None:
+        self._release([name for name in names if name not in self.clients.waiting])
+
+    def _shrink(self) -> None:
         """Hold back all but one batch again, before the waiting commands are sent a second time.
 
         Otherwise each timeout or election would put a whole window on every link. The window grows
         again by the size of each command that is applied.
         """
-        batch_bytes = self.context.limits.batch_bytes
+        batch_bytes, waiting = self.context.limits.batch_bytes, self.clients.waiting
         if self.admitted_bytes <= batch_bytes:
             return
         self.window_bytes = batch_bytes
-        self.release([name for name in self.admitted if name not in waiting])
+        self._release_ended(self.admitted)
         commands = {name: waiting.pop(name) for name in self.admitted}
-        self.release(commands)
+        self._release(commands)
         self.held_back = commands | self.held_back
-        waiting.update({command.name: command for command in self.admit()})
+        waiting.update({command.name: command for command in self._take_fitting()})
 
-    def take_chosen(self, value: str) -> dict[Name, Command]:
-        """Remove and return the held-back commands of a batch, which were sent before a shrink."""
-        names = (one.name for one in decode_batch(value)) if self.held_back else ()
-        return {name: self.held_back.pop(name) for name in names if name in self.held_back}
+    def on_chosen(self, value: str) -> None:
+        """Let the held-back commands of a batch get their results. They were sent before a shrink."""
+        for command in decode_batch(value) if self.held_back else ():
+            if command.name in self.held_back:
+                self.clients.waiting[command.name] = self.held_back.pop(command.name)
 
     def on_applied(self, value: str) -> None:
         """Release a batch's commands, and note whether they overtook an older command."""
@@ -92,20 +137,30 @@ class Admission:
             self.window_bytes = min(
                 self.window_bytes + size_bytes, self.context.limits.window_bytes
             )
-            self.release(names)
+            self._release(names)
 
-    def excuses_timeout(self, unapplied_bytes: int) -> bool:
+    # --- timeouts ---------------------------------------------------------------------
+
+    def on_election_timer(self) -> None:
+        """Let the node act on the commands that have no result, unless busy links explain that."""
+        if self._excuses_timeout():
+            self.clients.extend_timeout()
+            return
+        if self.clients.is_overdue:
+            self._shrink()
+        self.clients.on_election_timer()
+        self._release_ended(self.admitted)
+
+    def _excuses_timeout(self) -> bool:
         """Return whether busy links explain why commands have no result after an election timeout.
 
         They do if data has moved during the timeout, and half a batch or more is either in phase 2
         or was applied for this node's clients. But a command is probably lost if a later one has
         overtaken it, or if it has waited for more data than all nodes together can have admitted.
-
-        Args:
-            unapplied_bytes: the size of the values that this node has accepted, but not applied.
         """
         context, limits = self.context, self.context.limits
-        moved_bytes = context.links.moved_bytes
+        moved_bytes = self.outbox.moved_bytes
+        unapplied_bytes = sum(byte_count(one.value) for one in self.acceptor.accepted.values())
         work_bytes, self._applied_bytes = unapplied_bytes + self._applied_bytes, 0
         is_busy = moved_bytes > limits.small_bytes and work_bytes >= limits.batch_bytes // 2
         # Nodes without a majority also exchange data, so it cannot excuse a stalled log for long.

@@ -19,7 +19,7 @@ Which client gets which result affects safety. The route of a command affects on
 
 from collections.abc import Iterable, Sequence
 
-from paxos._multi.commands import WRITES, Command, Name, Result, decode_batch, encoded_bytes
+from paxos._multi.commands import WRITES, Command, Name, Result, decode_batch
 from paxos._multi.context import Context
 from paxos._multi.effects import Answer, Timer
 from paxos._multi.election import Elector
@@ -57,8 +57,6 @@ class Clients:
         # client's node may be sent again at one timeout; the others map to ``None``, and are
         # dropped at their timeout.
         self._held: dict[Name, Command | None] = {}
-        # The waiting commands that flow control has withheld from each peer.
-        self._deferred: dict[NodeId, set[Name]] = {}
 
     @property
     def is_overdue(self) -> bool:
@@ -133,34 +131,17 @@ class Clients:
     def forward(
         self, commands: Iterable[Command], peers: Iterable[NodeId], *, relayed: bool = False
     ) -> None:
-        """Send commands to peers, as far as flow control allows, in messages of one batch each.
-
-        :meth:`on_pong` sends this node's other commands later. Relayed ones are dropped, because
-        their own node repeats them.
-        """
-        context = self.context
-        sized = [(command, encoded_bytes(command)) for command in commands]
-        total_bytes = sum(size_bytes for _, size_bytes in sized)
+        """Send commands to peers, in messages of one batch each."""
+        batches = self.context.batches(commands)
+        messages = [Forward(self.learner.applied, batch, relayed) for batch in batches]
         for peer in peers:
-            allowed, deferred = [], self._deferred.pop(peer, set())
-            for command, size_bytes in sized:
-                if context.links.try_send(peer, command.name, size_bytes, total_bytes):
-                    allowed.append(command)
-                    deferred.discard(command.name)
-                else:
-                    deferred.add(command.name)
-            if deferred := {name for name in deferred if name in self.waiting}:
-                self._deferred[peer] = deferred
-            for batch in context.batches(allowed):
-                context.send(peer, Forward(self.learner.applied, batch, relayed))
+            for message in messages:
+                self.context.send(peer, message)
 
-    def on_pong(self, peer: NodeId) -> None:
-        """Send the commands that were withheld from a peer, if they still have no result."""
+    def on_round_trip(self, peer: NodeId) -> None:
+        """End a detour if the link to the leader has just worked in both directions."""
         if peer == self.elector.leading_peer:
-            # The link to the leader works in both directions, so a detour would only add traffic.
             self._detour_count = 0
-        if deferred := self._deferred.pop(peer, None):
-            self.forward([one for name, one in self.waiting.items() if name in deferred], [peer])
 
     def on_forward(self, source: NodeId, message: Forward) -> None:
         """Treat a peer's commands like this node's own, but pass each on only once."""

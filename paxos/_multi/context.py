@@ -7,7 +7,6 @@ from paxos._multi.commands import Command, split_into_batches
 from paxos._multi.data import byte_count
 from paxos._multi.effects import Effect, Send, SetTimer, Timer
 from paxos._multi.limits import LIMITS, Limits
-from paxos._multi.links import Links
 from paxos._multi.messages import Message
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import Ignore, NodeId
@@ -48,7 +47,6 @@ class Context:
         members: all nodes, sorted.
         disk: the name of this node's disk.
         timers: the timers that are running.
-        links: what is in flight to each peer.
     """
 
     node_id: NodeId
@@ -58,10 +56,6 @@ class Context:
     limits: Limits = LIMITS
     timers: set[Timer] = field(default_factory=set)
     effects: list[Effect] = field(default_factory=list)
-    links: Links = field(init=False)
-
-    def __post_init__(self) -> None:
-        self.links = Links(self.node_id, self.limits)
 
     @property
     def quorum(self) -> int:

@@ -19,7 +19,7 @@ class Timer(StrEnum):
     ELECTION = "election"
     """The election timeout is over, so the node checks for commands that still have no result."""
     RESEND = "resend"
-    """The leader repeats the messages that were not answered."""
+    """The leader repeats the messages that were not answered. It also times lost snapshots."""
     LEASE = "lease"
     """A second has passed, which counts towards the age of each lease."""
 

@@ -157,7 +157,6 @@ class Elector:
     def restart_timer(self) -> None:
         """Start the election timeout again."""
         self.applied_before, self._is_timer_moved = self.learner.applied, False
-        self.context.links.moved_bytes = 0
         # The timeout is random and doubles with each election, so that candidates do not keep
         # pre-empting each other, even if their disks are slow.
         doubling_count = min(max(self.attempt_count, 1), _MAX_ATTEMPT_COUNT) - 1

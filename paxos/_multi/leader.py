@@ -15,7 +15,6 @@ from paxos._multi.context import Context
 from paxos._multi.data import byte_count
 from paxos._multi.effects import Elected, Learned, Opened, Origin, Persist, Resigned, Timer
 from paxos._multi.learner import Learner
-from paxos._multi.links import HEADER_BYTES
 from paxos._multi.messages import Accept, Accepted, Commit, Prepare, Promise
 from paxos._multi.records import Checkpoint
 from paxos.protocol import Ballot, NodeId, Proposal, RoundRecord
@@ -49,14 +48,12 @@ class OpenSlot:
         senders: the nodes from which the leader got these commands, for their own clients or
             relayed for a peer.
         acceptors: the nodes that have accepted ``value``.
-        deferred: the peers from which flow control has withheld the Accept.
     """
 
     value: str
     names: frozenset[Name]
     senders: set[NodeId]
     acceptors: set[NodeId] = field(default_factory=set)
-    deferred: set[NodeId] = field(default_factory=set)
 
 
 class Leader:
@@ -83,9 +80,10 @@ class Leader:
         self.open: dict[int, OpenSlot] = {}
         self.next_slot = 0
         self.peers_applied: dict[NodeId, int] = {}
+        # The size of the queue's first commands, as many as a batch may have.
+        self._front_bytes = 0
         self._resend_below = 0
         self._resend_count = 0
-        self._resend_delay_ms = 0
 
     @property
     def leads(self) -> bool:
@@ -163,6 +161,7 @@ class Leader:
             self.context.emit(Resigned(self.ballot, reason))
         self.ballot, self.election = None, None
         self.backlog, self.queue, self.open = deque(), {}, {}
+        self._front_bytes = 0
 
     # --- phase 2 ----------------------------------------------------------------------
 
@@ -179,8 +178,15 @@ class Leader:
                     slot.senders.add(sender)
                     break
             else:
-                if len(self.queue) < self.context.limits.queued_command_count:
-                    self.queue[name] = command, sender, encoded_bytes(command)
+                self._append(command, sender)
+
+    def _append(self, command: Command, sender: NodeId) -> None:
+        context, queue = self.context, self.queue
+        if len(queue) < context.limits.queued_command_count:
+            size_bytes = encoded_bytes(command)
+            if command.name not in queue and len(queue) < context.settings.batch_command_count:
+                self._front_bytes += size_bytes
+            queue[command.name] = command, sender, size_bytes
 
     def propose(self) -> None:
         """Open as many slots as the window allows.
@@ -197,24 +203,33 @@ class Leader:
             self._open_slot(*self.backlog.popleft(), senders=set())
         most_count = _FULL_BATCH_WINDOW_FACTOR * settings.window_slot_count
         while self.queue and not self.backlog and len(self.open) < most_count:
-            batch, is_full = self._next_batch()
             # A full batch cannot grow, so holding it back would only leave a long link idle.
+            is_full = self._front_bytes >= limits.batch_bytes
             if len(self.open) >= settings.window_slot_count and not is_full:
                 break
-            senders = {self.queue.pop(command.name)[1] for command in batch}
+            batch = self._next_batch()
+            senders = self._dequeue(command.name for command in batch)
             self._open_slot(encode_batch(batch), Origin.CLIENTS, senders)
 
-    def _next_batch(self) -> tuple[list[Command], bool]:
-        """Return the first commands of the queue, and whether their size keeps out the next one."""
+    def _next_batch(self) -> list[Command]:
+        """Return as many of the queue's first commands as fit in one slot."""
         batch: list[Command] = []
         room_bytes = self.context.limits.batch_bytes - 1  # The opening bracket takes one.
-        max_count = self.context.settings.batch_command_count
-        for command, _, size_bytes in islice(self.queue.values(), max_count):
+        for command, _, size_bytes in self._front():
             if batch and size_bytes > room_bytes:
-                return batch, True
+                break
             batch.append(command)
             room_bytes -= size_bytes
-        return batch, False
+        return batch
+
+    def _dequeue(self, names: Iterable[Name]) -> set[NodeId]:
+        """Remove these commands from the queue, and return the senders of those that were in it."""
+        senders = {self.queue.pop(name)[1] for name in names if name in self.queue}
+        self._front_bytes = sum([size_bytes for _, _, size_bytes in self._front()])
+        return senders
+
+    def _front(self) -> Iterable[tuple[Command, NodeId, int]]:
+        return islice(self.queue.values(), self.context.settings.batch_command_count)
 
     def _open_slot(self, value: str, origin: Origin, senders: set[NodeId]) -> None:
         assert self.ballot is not None, "only the leader may open a slot"
@@ -224,31 +239,16 @@ class Leader:
         self.context.emit(Opened(slot, self.ballot, value, origin))
         accept = Accept(slot, self.ballot, value, chosen=self.learner.applied)
         for member in self.context.members:
-            self._send_accepts(member, [accept])
+            self.context.send(member, accept)
         self._expect_replies()
         if origin is Origin.REPORTED:
             # Nodes resubmit their commands to a new leader, so this batch's commands may be in the
             # queue too. Remove them, so that they are not proposed in a second slot.
-            for name in names:
-                if queued := self.queue.pop(name, None):
-                    senders.add(queued[1])
-
-    def _send_accepts(self, member: NodeId, accepts: list[Accept]) -> None:
-        """Send those Accepts that flow control allows. :meth:`on_pong` sends the others later."""
-        sizes = [HEADER_BYTES + byte_count(accept.value) for accept in accepts]
-        for accept, size_bytes in zip(accepts, sizes, strict=True):
-            if self.context.links.try_send(member, accept.slot, size_bytes, sum(sizes)):
-                self.context.send(member, accept)
-                self.open[accept.slot].deferred.discard(member)
-            else:
-                self.open[accept.slot].deferred.add(member)
+            senders |= self._dequeue(names)
 
     def on_accepted(self, source: NodeId, message: Accepted) -> None:
         """Count a vote. The slot's value is chosen when a quorum has accepted it."""
-        self.context.links.confirm_item(source, message.slot)
         slot = self.open.get(message.slot)
-        if slot is not None and self.counts(message):
-            slot.deferred.discard(source)
         if slot is None or self._is_chosen(slot):
             self.context.ignore("this node is not waiting for votes in that slot")
         elif not self.counts(message):
@@ -286,8 +286,7 @@ class Leader:
         slot ends the epoch, all peers get the Commit now.
         """
         if self.queue:
-            for command in decode_batch(value):
-                self.queue.pop(command.name, None)
+            self._dequeue(command.name for command in decode_batch(value))
         slot = self.open.pop(number, None)
         if slot is None or self.ballot is None:
             return
@@ -301,24 +300,21 @@ class Leader:
     def on_resend_timer(self, reachable: tuple[NodeId, ...]) -> None:
         """Repeat unanswered messages, less often each time. Stop when all are answered."""
         context, is_unanswered = self.context, False
-        longest_ms = context.settings.resend_interval_ms << _MAX_RESEND_DOUBLING_COUNT
         for member in (context.node_id, *reachable):
-            # An Accept is repeated only when its slot has been open for a full interval.
-            accepts = [one for one in self._unanswered(member) if one.slot < self._resend_below]
-            reminder = self._reminder(member)
-            if not accepts and reminder is None:
-                continue
-            is_unanswered = True
-            if context.links.try_resend(member, self._resend_delay_ms, longest_ms):
-                self._send_accepts(member, accepts)
-                if reminder is not None:
-                    context.send(member, reminder)
+            for accept in self.unanswered_accepts(member):
+                # An Accept is repeated only when its slot has been open for a full interval.
+                if accept.slot < self._resend_below:
+                    context.send(member, accept)
+                    is_unanswered = True
+            if reminder := self._reminder(member):
+                context.send(member, reminder)
+                is_unanswered = True
         if is_unanswered or (self.open and self._resend_below < self.next_slot):
             self._set_resend_timer(min(self._resend_count, _MAX_RESEND_DOUBLING_COUNT))
             self._resend_count += 1
         self._resend_below = self.next_slot
 
-    def _unanswered(self, member: NodeId) -> list[Accept]:
+    def unanswered_accepts(self, member: NodeId) -> list[Accept]:
         """Return the Accepts of the open slots in which a member has not voted."""
         if self.ballot is None:
             return []
@@ -339,11 +335,6 @@ class Leader:
         is_behind = member != self.context.node_id and self.peers_applied.get(member, 0) < applied
         return Commit(applied, ballot) if is_behind else None
 
-    def on_pong(self, peer: NodeId) -> None:
-        """Send the Accepts that were withheld from a peer, and that it has not answered since."""
-        accepts = [one for one in self._unanswered(peer) if peer in self.open[one.slot].deferred]
-        self._send_accepts(peer, accepts)
-
     def on_link_up(self, peer: NodeId) -> None:
         """Resume resending to a peer. It may have restarted, so forget which slots it applied."""
         self.peers_applied.pop(peer, None)
@@ -357,5 +348,5 @@ class Leader:
         self._resend_count = 0
 
     def _set_resend_timer(self, doubling_count: int) -> None:
-        self._resend_delay_ms = self.context.settings.resend_interval_ms << doubling_count
-        self.context.set_timer(Timer.RESEND, self._resend_delay_ms, self._resend_delay_ms)
+        delay_ms = self.context.settings.resend_interval_ms << doubling_count
+        self.context.set_timer(Timer.RESEND, delay_ms, delay_ms)

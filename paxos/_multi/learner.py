@@ -13,7 +13,7 @@ from paxos._multi.commands import READS, Name, Result, decode_batch
 from paxos._multi.context import Context
 from paxos._multi.data import byte_count
 from paxos._multi.effects import Applied, EpochStarted, Installed
-from paxos._multi.messages import EPOCH_SLOT_COUNT, Entries, Snapshot, epoch_of, payload_bytes
+from paxos._multi.messages import EPOCH_SLOT_COUNT, Entries, Snapshot, epoch_of
 from paxos._multi.records import Checkpoint
 from paxos._multi.store import Store
 from paxos.protocol import NodeId, node_name
@@ -37,7 +37,6 @@ class Learner:
         self.log: dict[int, str] = {}
         self.snapshot = Snapshot(stored.slot, stored.store)
         self._bytes_since_checkpoint = 0
-        self._deferred_peers: set[NodeId] = set()
 
     @property
     def votes(self) -> bool:
@@ -79,31 +78,17 @@ class Learner:
 
         Return the last slot that the peer will have applied once the values or the snapshot arrive.
         """
-        self._deferred_peers.discard(peer)
         if peer_applied >= self.applied:
             return peer_applied
         context, first = self.context, peer_applied + 1
-        message: Entries | Snapshot
-        if first in self.log:
-            slots = takewhile(self.log.__contains__, count(first))
-            last = peer_applied + context.fitting_count(self.log[slot] for slot in slots)
-            carried = range(first, last + 1)
-            message = Entries(first, tuple(map(self.log.__getitem__, carried)), last < self.applied)
-        else:
-            message, last, carried = self.snapshot, self.snapshot.slot, range(0)
-        if not context.links.try_send(
-            peer, first if carried else "snapshot", payload_bytes(message)
-        ):
-            self._deferred_peers.add(peer)
-            return peer_applied
-        context.links.add_items(peer, carried)
-        context.send(peer, message)
+        if first not in self.log:
+            context.send(peer, self.snapshot)
+            return self.snapshot.slot
+        slots = takewhile(self.log.__contains__, count(first))
+        last = peer_applied + context.fitting_count(self.log[slot] for slot in slots)
+        values = tuple(self.log[slot] for slot in range(first, last + 1))
+        context.send(peer, Entries(first, values, more=last < self.applied))
         return last
-
-    def on_pong(self, peer: NodeId, peer_applied: int) -> None:
-        """Answer a request that flow control deferred, if the peer is still behind."""
-        if peer in self._deferred_peers:
-            self.catch_up(peer, peer_applied)
 
     def is_ahead(self, snapshot: Snapshot) -> bool:
         """Return whether a snapshot is newer than the store. An older one would undo writes."""

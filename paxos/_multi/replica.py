@@ -1,6 +1,5 @@
 """One Multi-Paxos node. It routes each input to a role, and coordinates the roles."""
 
-from collections.abc import Iterable
 from typing import ClassVar
 
 from paxos._multi import effects
@@ -9,7 +8,6 @@ from paxos._multi.admission import Admission
 from paxos._multi.clients import Clients
 from paxos._multi.commands import Name
 from paxos._multi.context import Context
-from paxos._multi.data import byte_count
 from paxos._multi.election import Elector
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
@@ -29,8 +27,8 @@ from paxos._multi.messages import (
     Promise,
     Snapshot,
     epoch_of,
-    payload_bytes,
 )
+from paxos._multi.outbox import Outbox
 from paxos._multi.records import Checkpoint
 from paxos._multi.watches import Watch
 from paxos.protocol import Ballot, NodeId, Proposal
@@ -54,28 +52,26 @@ class Replica:
         self.leader = self.leader_class(context, self.learner, stored)
         self.elector = Elector(context, self.learner, self.leader, stored.promised)
         self.clients = self.clients_class(context, self.learner, self.leader, self.elector)
-        self.admission = Admission(context)
         self.lease_clock = self.lease_clock_class(context, self.learner, self.leader, self.clients)
+        # Flow control surrounds the roles: clients' commands enter through the admission, and all
+        # effects leave through the outbox.
+        self.outbox = Outbox(context, self.learner, self.leader, self.clients)
+        self.admission = Admission(context, self.acceptor, self.clients, self.outbox)
 
     def step(self, given: effects.Input) -> list[effects.Effect]:
         """Handle one input, and return the effects in the order in which they must happen."""
-        context = self.context
+        self.outbox.on_input(given)
         match given:
             case effects.Received(source, message):
-                context.links.on_heard(source, is_pong=isinstance(message, Pong))
-                if source != context.node_id:
-                    context.links.moved_bytes += payload_bytes(message)
                 self.on_message(source, message)
             case effects.Requested(commands):
-                self.admission.held_back.update({one.name: one for one in commands})
-                self._admit_commands()
+                self.admission.on_requested(commands)
             case effects.Abandoned(name):
-                self.admission.held_back.pop(name, None)
-                self.clients.waiting.pop(name, None)
+                self.admission.on_abandoned(name)
             case effects.TimerFired(timer, reachable):
-                context.timers.discard(timer)
+                self.context.timers.discard(timer)
                 if timer is effects.Timer.ELECTION:
-                    self.on_election_timer()
+                    self.admission.on_election_timer()
                 elif timer is effects.Timer.LEASE:
                     self.lease_clock.on_tick()
                 else:
@@ -84,21 +80,14 @@ class Replica:
                 self.elector.on_link_changed(peer, is_up=is_up)
                 self.clients.on_link_changed(peer, is_up=is_up)
                 if is_up:
-                    context.links.on_link_up(peer)
                     self.leader.on_link_up(peer)
                     self._ask_for_entries(peer)
         self._apply_chosen_slots()
         self.lease_clock.keep_running()
         self.restart_outdated_election()
-        if self.clients.must_resubmit:
-            self.admission.shrink(self.clients.waiting)
-        self.clients.resubmit()
-        self._admit_commands()
+        self.admission.submit()
         self.leader.propose()
-        for peer, offset in context.links.take_pings():
-            context.send(peer, Ping(self.learner.applied, offset))
-        done, context.effects = context.effects, []
-        return done
+        return self.outbox.take_effects()
 
     def is_waiting(self, name: Name) -> bool:
         """Return whether this node has a client's command that has no result yet."""
@@ -114,8 +103,7 @@ class Replica:
         few_count = self.context.limits.recovery_window_slot_count // 2
         if self.learner.applied - self.learner.snapshot.slot > few_count:
             self.write_checkpoint()
-        done, self.context.effects = self.context.effects, []
-        return done
+        return self.outbox.take_effects()
 
     def on_message(self, source: NodeId, message: Message) -> None:
         """Pass a message to its handler."""
@@ -140,42 +128,8 @@ class Replica:
                 self.on_snapshot(source, message)
             case Forward():
                 self.clients.on_forward(source, message)
-            case Ping():
-                self.context.send(source, Pong(self.learner.applied, message.offset))
-            case Pong():
-                self.on_pong(source, message)
-
-    # --- flow control -----------------------------------------------------------------
-
-    def on_pong(self, source: NodeId, message: Pong) -> None:
-        """Send what was withheld from a peer. Catch-up goes first, so that Accepts cannot starve it."""
-        self.context.links.confirm(source, message.offset)
-        self.learner.on_pong(source, message.slot)
-        self.leader.on_pong(source)
-        self.clients.on_pong(source)
-
-    def _admit_commands(self) -> None:
-        while commands := self.admission.admit():
-            self.clients.on_requested(commands)
-            self._release_ended(command.name for command in commands)
-        if self.admission.held_back and effects.Timer.ELECTION not in self.context.timers:
-            # Abandoned commands fill the window. If they are lost, only a timeout releases them.
-            self.elector.restart_timer()
-
-    def _release_ended(self, names: Iterable[Name]) -> None:
-        self.admission.release([name for name in names if name not in self.clients.waiting])
-
-    def on_election_timer(self) -> None:
-        """Act on the commands that have no result, unless busy links explain the delay."""
-        accepted = self.acceptor.accepted.values()
-        if self.admission.excuses_timeout(sum(byte_count(one.value) for one in accepted)):
-            self.clients.extend_timeout()
-        else:
-            self.context.links.on_timeout()
-            if self.clients.is_overdue:
-                self.admission.shrink(self.clients.waiting)
-            self.clients.on_election_timer()
-            self._release_ended(self.admission.admitted)
+            case Ping() | Pong():
+                pass  # The outbox has handled it.
 
     # --- voting -----------------------------------------------------------------------
 
@@ -317,7 +271,7 @@ class Replica:
             self._apply(value)
 
     def _apply(self, value: str) -> None:
-        self.clients.waiting |= self.admission.take_chosen(value)
+        self.admission.on_chosen(value)
         results = self.learner.apply(value, self.clients.waiting)
         self.acceptor.accepted.pop(self.learner.applied, None)
         self.clients.answer(results)

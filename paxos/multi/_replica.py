@@ -1,5 +1,6 @@
 """One node without I/O: a driver of the core that leaves disk, network and clock to its caller."""
 
+import heapq
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
@@ -126,6 +127,8 @@ class Replica:
         self._request_count = 0
         # The deadline and the command of each request that has no reply yet.
         self._open: dict[int, tuple[float, Command]] = {}
+        # A heap of deadlines with their requests, some of which may have ended.
+        self._deadlines: list[tuple[float, int]] = []
         # Each start is recorded, so that commands never reuse the names of an earlier start's.
         self._records: list[Record | IncarnationRecord] = [
             IncarnationRecord(self._incarnation) if stored.record_count else Checkpoint()
@@ -184,13 +187,12 @@ class Replica:
     def tick(self, now_ms: float) -> None:
         """Handle the timers and request timeouts that are due. An early call does no harm."""
         self._set_clock(now_ms)
-        for request in [one for one, (due_ms, _) in self._open.items() if due_ms <= now_ms]:
-            # Abandoning one request is a step of the core, which may have answered another.
-            if request in self._open:
-                _, command = self._open.pop(request)
-                self._calls.close(command.name)
-                self._replies.append(Reply(request, "unknown", reason="the request timed out"))
-                self._step(effects.Abandoned(command.name))
+        while (first := self._first_deadline()) and first[0] <= now_ms:
+            _, request = first
+            _, command = self._open.pop(request)
+            self._calls.close(command.name)
+            self._replies.append(Reply(request, "unknown", reason="the request timed out"))
+            self._step(effects.Abandoned(command.name))
         for timer in effects.Timer:
             if timer in self._timers and self._timers[timer] <= now_ms:
                 del self._timers[timer]
@@ -206,7 +208,9 @@ class Replica:
     @property
     def next_tick_ms(self) -> float | None:
         """The time at which to call :meth:`tick`, or ``None``. Any input can change it."""
-        times = [*self._timers.values(), *(due_ms for due_ms, _ in self._open.values())]
+        times = list(self._timers.values())
+        if first := self._first_deadline():
+            times.append(first[0])
         return max(self._now_ms, min(times)) if times else None
 
     def to_sync(self) -> Write:
@@ -268,8 +272,18 @@ class Replica:
             self._replies.append(Reply(request, "failed", reason=str(refusal)))
         else:
             self._open[request] = now_ms + timeout_ms, command
+            if len(self._deadlines) < 2 * len(self._open):
+                heapq.heappush(self._deadlines, (now_ms + timeout_ms, request))
+            else:
+                self._deadlines = sorted((due_ms, one) for one, (due_ms, _) in self._open.items())
             self._step(effects.Requested((command,)))
         return request
+
+    def _first_deadline(self) -> tuple[float, int] | None:
+        """Return the earliest deadline of an open request, and that request."""
+        while self._deadlines and self._deadlines[0][1] not in self._open:
+            heapq.heappop(self._deadlines)
+        return self._deadlines[0] if self._deadlines else None
 
     def _step(self, given: effects.Input) -> None:
         inputs = deque([given])

@@ -9,6 +9,7 @@ from paxos._multi import effects
 from paxos._multi.context import Context, Settings
 from paxos._multi.effects import Timer
 from paxos._multi.leader import Election, OpenSlot
+from paxos._multi.outbox import Outbox
 from paxos._multi.records import Checkpoint, Record, recover
 from paxos._multi.replica import Replica
 from paxos.explorer._multi.models import MEMBERS, Model
@@ -18,7 +19,7 @@ MAX_OWN_MESSAGE_COUNT: Final = 100
 """How many messages a node may send to itself because of one input."""
 
 _ROLES: Final = ("acceptor", "learner", "leader", "elector", "clients", "admission", "lease_clock")
-_LINKS: Final = frozenset({"context", "store", *_ROLES})
+_LINKS: Final = frozenset({"context", "store", "outbox", *_ROLES})
 _CONTAINERS: Final = frozenset({dict, set, deque, list, Election, OpenSlot})
 _ORDERED: Final = frozenset({"waiting", "queue", "open", "_held"})
 """The dictionaries whose order can affect a step."""
@@ -31,8 +32,8 @@ TIMING_FIELDS: Final = frozenset(
         "peers_applied",
         "_resend_below",
         "_resend_count",
-        "_resend_delay_ms",
         # The models' commands are too small for flow control to withhold anything.
+        "_front_bytes",
         "admitted",
         "admitted_bytes",
         "_applied_bytes",
@@ -93,6 +94,8 @@ def copied(replica: Replica) -> Replica:
     originals = {name: getattr(replica, name) for name in _ROLES}
     originals |= {"store": replica.learner.store, "replica": replica}
     links |= {name: object.__new__(type(one)) for name, one in originals.items()}
+    # Each copy starts with nothing in flight, so flow control never withholds a message.
+    links["outbox"] = Outbox(links["context"], links["learner"], links["leader"], links["clients"])
     for name, original in originals.items():
         fields = links[name].__dict__ = vars(original).copy()
         for key, value in fields.items():

@@ -3,7 +3,7 @@
 import pytest
 
 from paxos._multi.commands import Command
-from paxos._multi.effects import Abandoned, LinkChanged, Received, Requested, Timer
+from paxos._multi.effects import Abandoned, LinkChanged, Received, Requested, Timer, TimerFired
 from paxos._multi.limits import LIMITS
 from paxos._multi.messages import (
     Accept,
@@ -82,6 +82,36 @@ def test_snapshot_is_repeated_only_after_a_pong_or_on_a_new_link():
     assert len(cluster.take(Snapshot)) == 1
 
 
+@pytest.mark.parametrize("sender", [1, 2], ids=["leader", "follower"])
+def test_snapshot_that_keeps_getting_lost_is_sent_with_a_growing_delay(sender):
+    cluster = led_by_n1(checkpoint_slot_count=1)
+
+    def write_without_n3():
+        for _ in range(4):
+            cluster.request(2, "put", "k", LARGE)
+            cluster.flush(among(1, 2))
+
+    def is_sent(applied=0):
+        cluster.step(sender, Received(3, Have(applied, lacks=True)))
+        exchange_ping(cluster, sender, 3)
+        return bool(cluster.take(Snapshot, sender))
+
+    def intervals_until_sent():
+        for count in range(100):
+            if is_sent():
+                return count
+            # Without reachable peers the leader repeats nothing, so its own timer ends.
+            assert Timer.RESEND in cluster[sender].context.timers
+            cluster.step(sender, TimerFired(Timer.RESEND, ()))
+        raise AssertionError("the snapshot is never sent again")
+
+    write_without_n3()
+    assert [intervals_until_sent() for _ in range(11)] == [0, 0, 1, 2, 4, 8, 16, 32, 64, 64, 64]
+    installed = cluster[sender].learner.snapshot.slot
+    write_without_n3()
+    assert is_sent(installed)
+
+
 def test_large_promise_is_not_repeated_while_it_is_in_flight():
     cluster = led_by_n1()
     request_large(cluster, 1, 1)
@@ -142,6 +172,14 @@ def test_abandoned_commands_that_were_lost_do_not_block_the_window():
     assert cluster.take(Forward) == []
     cluster.settle()
     assert name in cluster.results
+
+
+def test_repeated_command_is_not_held_back_beside_its_waiting_copy():
+    cluster = led_by_n1()
+    first, *_ = request_large(cluster, 2, 40)
+    request_large(cluster, 2, 1)
+    assert first in cluster[2].clients.waiting
+    assert first not in cluster[2].admission.held_back
 
 
 def test_new_leader_gets_one_batch_at_first():

@@ -25,6 +25,8 @@ DAMAGE = [
     ("a candidate has not", CANDIDATE, "leader.election.first", 1),
     ("a leader's open slots", LEADER, "leader.open", {}),
     ("the leader's queue", LEADER, "leader.queue", dict.fromkeys(range(4097))),
+    ("once a peer has confirmed", LEADER, "outbox.links.2.end_offsets", {"empty": 0}),
+    ("once a peer has confirmed", LEADER, "outbox.links.2.end_offsets", {"unsent": 10**6}),
     ("only a leader proposes", LEADER, "leader.ballot", None),
     ("the leader applies", LEADER, "leader.open.2.acceptors", {1, 2}),
     ("the log has every slot", FOLLOWER, "learner.log", {}),

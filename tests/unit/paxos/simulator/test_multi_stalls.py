@@ -1,0 +1,88 @@
+"""The fuzzer finds mistakes in flow control as a lack of progress, without help from invariants."""
+
+import pytest
+
+from paxos._multi import outbox
+from paxos._multi.link import Link
+from paxos._multi.messages import payload_bytes
+from paxos.simulator._multi import liveness, node
+from paxos.simulator._multi.fuzz import run_seed
+from paxos.simulator._multi.plan import make_plan
+
+
+def count_no_header(patch):
+    """An empty Promise then ends at an offset that is already confirmed."""
+    patch.setattr(outbox, "_size_bytes", payload_bytes)
+
+
+def count_no_header_without_backstop(patch):
+    count_no_header(patch)
+    confirm = Link.confirm
+    patch.setattr(
+        Link, "confirm", lambda link, end: end > link.confirmed_offset and confirm(link, end)
+    )
+
+
+def never_repeat_a_ping(patch):
+    end_step = Link.end_step
+
+    def without_repeat(link):
+        link.may_repeat_ping = False
+        return end_step(link)
+
+    patch.setattr(Link, "end_step", without_repeat)
+
+
+def never_end_a_snapshot_delay(patch):
+    def pass_time(link, elapsed_ms):
+        link.waited_ms += elapsed_ms
+
+    patch.setattr(Link, "pass_time", pass_time)
+
+
+def give_up_on_a_silent_peer(patch):
+    patch.setattr("paxos._multi.link._SILENT_INTERVAL_COUNT", 10**9)
+
+
+FIRST_SEEDS = {
+    count_no_header_without_backstop: 53,
+    never_repeat_a_ping: 83,
+    never_end_a_snapshot_delay: 397,
+    give_up_on_a_silent_peer: 191,
+}
+"""Where each search starts. Seeds shift with the plans, so a search goes on for a while."""
+
+
+def first_failure(first, count=400):
+    outcomes = map(run_seed, range(first, first + count))
+    return next(outcome for outcome in outcomes if outcome.rule)
+
+
+@pytest.fixture
+def patch(monkeypatch):
+    monkeypatch.setattr(node, "broken_invariants", lambda *_: [])
+    monkeypatch.setattr(liveness, "LIVENESS_EVENT_COUNT", 5_000)
+    return monkeypatch
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("plant", FIRST_SEEDS)
+def test_planted_stall_violates_liveness(patch, plant):
+    with patch.context() as planted:
+        plant(planted)
+        found = first_failure(FIRST_SEEDS[plant])
+    assert found.rule == "liveness"
+    assert run_seed(found.plan.seed).rule is None
+
+
+def test_backstop_turns_a_mistake_in_the_accounts_into_a_delay(patch):
+    with patch.context() as planted:
+        count_no_header_without_backstop(planted)
+        seed = first_failure(FIRST_SEEDS[count_no_header_without_backstop]).plan.seed
+    count_no_header(patch)
+    assert run_seed(seed).rule is None
+
+
+def test_plans_are_short_or_long_with_or_without_reports_of_links():
+    plans = map(make_plan, range(1, 100))
+    assert len({(len(plan.commands) < 10, plan.reports_links) for plan in plans}) == 4
