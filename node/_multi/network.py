@@ -86,7 +86,7 @@ class Network:
             return Connection(peer, config, self, refusals)
 
         self.peers = {
-            peer: StreamPeer(peer, address, config, identity, connect)
+            peer: StreamPeer(peer, address, config, identity, connect, refusals)
             for peer, address in config.peers
         }
         self.incoming = IncomingStreams(config, identity, connect, refusals, tasks)

@@ -27,10 +27,20 @@ from node.rpc.stream import Stream
 from node.runtime.inputs import mark_done
 from node.runtime.shutdown import Tasks
 from node.wire.peers_pb2 import Batch, OneWay, Parcel, Receipt
+from paxos._multi.messages import MESSAGE_VERSION, version_mismatch
 from paxos.events._wording import display_text
 from paxos.protocol import NodeId, node_name
 
 _EXCHANGE: Final = f"/{PEERS.full_name}/Exchange"
+
+
+def _check_version(peer: NodeId, first: Batch) -> None:
+    """Raise ``Refused`` unless a peer's first batch names this node's version of the messages."""
+    version = first.message_version or 1
+    if version != MESSAGE_VERSION:
+        name = node_name(peer)
+        status = grpc.StatusCode.FAILED_PRECONDITION
+        raise Refused(status, f"another release at {name}", version_mismatch(name, version))
 
 
 class Receiver(Protocol):
@@ -59,7 +69,7 @@ class Connection:
     ) -> None:
         self.outbox = Outbox()
         self.heard_s = -math.inf
-        self._peer = peer
+        self.peer = peer
         self._timeout_s = config.call_timeout_ms / 1000
         self._receiver = receiver
         self._refusals = refusals
@@ -116,10 +126,10 @@ class Connection:
                 raise WireError(  # noqa: TRY301 - rejected like an invalid message
                     "another protocol", f"this node runs Multi-Paxos, but the parcel holds {what}"
                 )
-            self._receiver.receive(self._peer, parcel.one_way, handled)
+            self._receiver.receive(self.peer, parcel.one_way, handled)
         except WireError as error:
             # The stream stays open, because its other messages may be valid.
-            text = f"invalid message from {node_name(self._peer)}: {error}"
+            text = f"invalid message from {node_name(self.peer)}: {error}"
             self._refusals.note("Exchange", refusal_of(WireError(error.rule, text)))
             if handled is not None:
                 mark_done(handled)
@@ -146,8 +156,10 @@ class OutgoingStream(Stream):
         config: Config,
         identity: str,
         connect: Callable[[], Connection],
+        refusals: Refusals,
     ) -> None:
         super().__init__(channel, config, identity)
+        self._refusals = refusals
         self.connection: Connection | None = None
         self.on_change: Callable[[], None] = lambda: None
         self._connect = connect
@@ -159,11 +171,16 @@ class OutgoingStream(Stream):
         tasks.spawn(connection.outbox.write_all(call.write))
         try:
             with contextlib.suppress(WireError, *STREAM_ENDED):
-                await call.write(Batch(source=self._config.node))
+                await call.write(Batch(source=self._config.node, message_version=MESSAGE_VERSION))
                 if isinstance(data := await call.read(), bytes):
+                    _check_version(connection.peer, first := parse_batch(data))
                     self.connection = connection
                     self.on_change()
-                    await connection.read_all(call.read, parse_batch(data))
+                    await connection.read_all(call.read, first)
+        except Refused as refused:
+            # A node of version 1 checks no version, so it has accepted the stream.
+            self._refusals.note("Exchange", refused)
+            return refused.status
         finally:
             self.connection = None
             connection.close()
@@ -177,10 +194,18 @@ class StreamPeer(Peer):
     """A peer that gets its messages through an :class:`OutgoingStream`."""
 
     def __init__(
-        self, node_id: NodeId, address: Address, config: Config, identity: str, connect: Connect
+        self,
+        node_id: NodeId,
+        address: Address,
+        config: Config,
+        identity: str,
+        connect: Connect,
+        refusals: Refusals,
     ) -> None:
         super().__init__(node_id, address, config, identity)
-        self.outgoing = OutgoingStream(self._channel, config, identity, partial(connect, node_id))
+        self.outgoing = OutgoingStream(
+            self._channel, config, identity, partial(connect, node_id), refusals
+        )
         self.stream = self.outgoing
 
 
@@ -238,6 +263,7 @@ class IncomingStreams:
                 "unknown node",
                 f"source is {source}, but only a peer of this node may open a stream",
             )
+        _check_version(source, first)
         # After a network cut, a new stream is the only sign that the previous one is dead.
         if older := self.connections.get(source):
             older.close()
@@ -253,7 +279,7 @@ class IncomingStreams:
 
         reading = self._tasks.begin(read())
         try:
-            await context.write(Batch())
+            await context.write(Batch(message_version=MESSAGE_VERSION))
             await connection.outbox.write_all(context.write)
         finally:
             reading.cancel()

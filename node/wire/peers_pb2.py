@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from node.wire import paxos_pb2 as node_dot_wire_dot_paxos__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x15node/wire/peers.proto\x12\x08paxos.v1\x1a\x15node/wire/paxos.proto\":\n\x05\x42\x61tch\x12!\n\x07parcels\x18\x01 \x03(\x0b\x32\x10.paxos.v1.Parcel\x12\x0e\n\x06source\x18\x02 \x01(\r\"\xb6\x03\n\x06Parcel\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12+\n\x07prepare\x18\x02 \x01(\x0b\x32\x18.paxos.v1.PrepareRequestH\x00\x12)\n\x06\x61\x63\x63\x65pt\x18\x03 \x01(\x0b\x32\x17.paxos.v1.AcceptRequestH\x00\x12\'\n\x05learn\x18\x04 \x01(\x0b\x32\x16.paxos.v1.LearnRequestH\x00\x12/\n\rprepare_reply\x18\x05 \x01(\x0b\x32\x16.paxos.v1.PrepareReplyH\x00\x12-\n\x0c\x61\x63\x63\x65pt_reply\x18\x06 \x01(\x0b\x32\x15.paxos.v1.AcceptReplyH\x00\x12+\n\x0blearn_reply\x18\x07 \x01(\x0b\x32\x14.paxos.v1.LearnReplyH\x00\x12$\n\x07refusal\x18\x08 \x01(\x0b\x32\x11.paxos.v1.RefusalH\x00\x12$\n\x07receipt\x18\t \x01(\x0b\x32\x11.paxos.v1.ReceiptH\x00\x12#\n\x07one_way\x18\x0b \x01(\x0b\x32\x10.paxos.v1.OneWayH\x00\x12\x15\n\rwants_receipt\x18\n \x01(\x08\x42\x06\n\x04what\")\n\x07Refusal\x12\x0e\n\x06status\x18\x01 \x01(\r\x12\x0e\n\x06reason\x18\x02 \x01(\t\"\t\n\x07Receipt\"\'\n\x06OneWay\x12\x0c\n\x04line\x18\x01 \x01(\t\x12\x0f\n\x07message\x18\x02 \x01(\x0c\x32\x39\n\x05Peers\x12\x30\n\x08\x45xchange\x12\x0f.paxos.v1.Batch\x1a\x0f.paxos.v1.Batch(\x01\x30\x01\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x15node/wire/peers.proto\x12\x08paxos.v1\x1a\x15node/wire/paxos.proto\"S\n\x05\x42\x61tch\x12!\n\x07parcels\x18\x01 \x03(\x0b\x32\x10.paxos.v1.Parcel\x12\x0e\n\x06source\x18\x02 \x01(\r\x12\x17\n\x0fmessage_version\x18\x03 \x01(\r\"\xb6\x03\n\x06Parcel\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12+\n\x07prepare\x18\x02 \x01(\x0b\x32\x18.paxos.v1.PrepareRequestH\x00\x12)\n\x06\x61\x63\x63\x65pt\x18\x03 \x01(\x0b\x32\x17.paxos.v1.AcceptRequestH\x00\x12\'\n\x05learn\x18\x04 \x01(\x0b\x32\x16.paxos.v1.LearnRequestH\x00\x12/\n\rprepare_reply\x18\x05 \x01(\x0b\x32\x16.paxos.v1.PrepareReplyH\x00\x12-\n\x0c\x61\x63\x63\x65pt_reply\x18\x06 \x01(\x0b\x32\x15.paxos.v1.AcceptReplyH\x00\x12+\n\x0blearn_reply\x18\x07 \x01(\x0b\x32\x14.paxos.v1.LearnReplyH\x00\x12$\n\x07refusal\x18\x08 \x01(\x0b\x32\x11.paxos.v1.RefusalH\x00\x12$\n\x07receipt\x18\t \x01(\x0b\x32\x11.paxos.v1.ReceiptH\x00\x12#\n\x07one_way\x18\x0b \x01(\x0b\x32\x10.paxos.v1.OneWayH\x00\x12\x15\n\rwants_receipt\x18\n \x01(\x08\x42\x06\n\x04what\")\n\x07Refusal\x12\x0e\n\x06status\x18\x01 \x01(\r\x12\x0e\n\x06reason\x18\x02 \x01(\t\"\t\n\x07Receipt\"\'\n\x06OneWay\x12\x0c\n\x04line\x18\x01 \x01(\t\x12\x0f\n\x07message\x18\x02 \x01(\x0c\x32\x39\n\x05Peers\x12\x30\n\x08\x45xchange\x12\x0f.paxos.v1.Batch\x1a\x0f.paxos.v1.Batch(\x01\x30\x01\x62\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -33,15 +33,15 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'node.wire.peers_pb2', _glob
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
   _globals['_BATCH']._serialized_start=58
-  _globals['_BATCH']._serialized_end=116
-  _globals['_PARCEL']._serialized_start=119
-  _globals['_PARCEL']._serialized_end=557
-  _globals['_REFUSAL']._serialized_start=559
-  _globals['_REFUSAL']._serialized_end=600
-  _globals['_RECEIPT']._serialized_start=602
-  _globals['_RECEIPT']._serialized_end=611
-  _globals['_ONEWAY']._serialized_start=613
-  _globals['_ONEWAY']._serialized_end=652
-  _globals['_PEERS']._serialized_start=654
-  _globals['_PEERS']._serialized_end=711
+  _globals['_BATCH']._serialized_end=141
+  _globals['_PARCEL']._serialized_start=144
+  _globals['_PARCEL']._serialized_end=582
+  _globals['_REFUSAL']._serialized_start=584
+  _globals['_REFUSAL']._serialized_end=625
+  _globals['_RECEIPT']._serialized_start=627
+  _globals['_RECEIPT']._serialized_end=636
+  _globals['_ONEWAY']._serialized_start=638
+  _globals['_ONEWAY']._serialized_end=677
+  _globals['_PEERS']._serialized_start=679
+  _globals['_PEERS']._serialized_end=736
 # @@protoc_insertion_point(module_scope)

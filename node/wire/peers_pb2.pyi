@@ -29,8 +29,13 @@ class Batch(_message.Message):
 
     PARCELS_FIELD_NUMBER: _builtins.int
     SOURCE_FIELD_NUMBER: _builtins.int
+    MESSAGE_VERSION_FIELD_NUMBER: _builtins.int
     source: _builtins.int
     """Set in the first batch: the member that opens the stream."""
+    message_version: _builtins.int
+    """Set by Multi-Paxos nodes in the first batch of each direction: the version of their
+    OneWay messages. Nodes of version 1 leave it out.
+    """
     @_builtins.property
     def parcels(self) -> _containers.RepeatedCompositeFieldContainer[Global___Parcel]: ...
     def __init__(
@@ -38,10 +43,11 @@ class Batch(_message.Message):
         *,
         parcels: _abc.Iterable[Global___Parcel] | None = ...,
         source: _builtins.int = ...,
+        message_version: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["parcels", b"parcels", "source", b"source"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["message_version", b"message_version", "parcels", b"parcels", "source", b"source"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -46,7 +46,7 @@ class PeersServicer:
 
     def Exchange(self, request_iterator, context):
         """Carries the requests of the member that opens the stream, and their replies.
-        The first batch identifies that member and is answered with an empty batch.
+        The first batch identifies that member and is answered with a batch without parcels.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -35,7 +35,7 @@ class PeersStub:
     def __new__(cls, channel: _aio.Channel) -> PeersAsyncStub: ...
     Exchange: _grpc.StreamStreamMultiCallable[_peers_pb2.Batch, _peers_pb2.Batch]
     """Carries the requests of the member that opens the stream, and their replies.
-    The first batch identifies that member and is answered with an empty batch.
+    The first batch identifies that member and is answered with a batch without parcels.
     """
 
 @_typing.type_check_only
@@ -43,7 +43,7 @@ class PeersAsyncStub(PeersStub):
     def __init__(self, channel: _aio.Channel) -> None: ...
     Exchange: _aio.StreamStreamMultiCallable[_peers_pb2.Batch, _peers_pb2.Batch]  # type: ignore[assignment]
     """Carries the requests of the member that opens the stream, and their replies.
-    The first batch identifies that member and is answered with an empty batch.
+    The first batch identifies that member and is answered with a batch without parcels.
     """
 
 class PeersServicer(metaclass=_abc_1.ABCMeta):
@@ -54,7 +54,7 @@ class PeersServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_abc.Iterator[_peers_pb2.Batch], _abc.AsyncIterator[_peers_pb2.Batch]]:
         """Carries the requests of the member that opens the stream, and their replies.
-        The first batch identifies that member and is answered with an empty batch.
+        The first batch identifies that member and is answered with a batch without parcels.
         """
 
 def add_PeersServicer_to_server(servicer: PeersServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

@@ -8,12 +8,27 @@ from paxos._multi.data import byte_count
 from paxos._multi.records import Pairs
 from paxos.protocol import Ballot
 
+MESSAGE_VERSION: Final = 2
+"""The version of these messages and of the commands in them. Raise it with any change to either.
+
+Nodes refuse a peer with another version at once. If they refused only the messages that they do not
+know, a mixed cluster would work until one of those is needed.
+"""
+
 EPOCH_SLOT_COUNT: Final = 1_000_000_000
 """The number of slots in an *epoch*, a range of slots in which each node votes with one fixed disk.
 
 A replacement disk lacks the old disk's promises and votes, so it may vote only in later slots. When
 the nodes apply the ``admit`` command for the new disk, they all skip ahead to the next epoch.
 """
+
+
+def version_mismatch(peer: str, version: object) -> str:
+    """Return why a node refuses a peer whose messages have another version, and the remedy."""
+    return (
+        f"{peer} runs another release, whose messages have version {version!r:.40} instead of "
+        f"{MESSAGE_VERSION}; stop all nodes, and start them with the same release"
+    )
 
 
 def epoch_of(slot: int) -> int:
@@ -117,7 +132,7 @@ class Forward:
 
 @dataclass(frozen=True, slots=True)
 class Ping:
-    """A marker behind the first ``offset`` bytes for the receiver; see ``links``.
+    """A marker behind the first ``offset`` bytes for the receiver; see ``outbox``.
 
     ``slot`` is the sender's last applied slot, as it is in a ``Pong``.
     """

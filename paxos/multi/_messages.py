@@ -11,19 +11,19 @@ from typing import Any, Final
 from paxos._multi.commands import Command
 from paxos._multi.data import to_json
 from paxos._multi.effects import Received
-from paxos._multi.messages import KINDS, Message
+from paxos._multi.messages import KINDS, MESSAGE_VERSION, Message, version_mismatch
 from paxos.multi._arguments import check_node
 from paxos.protocol import Ballot, Proposal
 from paxos.storage.records import FormatRecord
 
-_VERSION: Final = 1
 _CHECKSUM_BYTES: Final = 8
 _TYPES: Final[dict[str, Any]] = {kind.__name__: kind for kind in (*KINDS, Ballot, Proposal)}
 
 
 def encode_message(sender: FormatRecord, to: int, message: Message) -> bytes:
     """Encode a message for a peer."""
-    body = to_json([_VERSION, sender.identity, sender.node_id, to, _to_data(message)]).encode()
+    parts = [MESSAGE_VERSION, sender.identity, sender.node_id, to, _to_data(message)]
+    body = to_json(parts).encode()
     return _checksum(body) + body
 
 
@@ -42,8 +42,8 @@ def _decode(receiver: FormatRecord, data: bytes) -> Received:
     if data[:_CHECKSUM_BYTES] != _checksum(body):
         raise ValueError("its checksum is wrong; deliver each message complete and unchanged")
     version, *rest = json.loads(body)
-    if version != _VERSION:
-        raise ValueError(f"it has version {version!r:.40}; run the same release on all nodes")
+    if version != MESSAGE_VERSION:
+        raise ValueError(version_mismatch("its sender", version))
     identity, sender, to, content = rest
     if identity != receiver.identity:
         raise ValueError(

@@ -8,6 +8,7 @@ from node._multi.etcd_api import kv_names
 from node.wire import _kv_pb2 as kv
 from node.wire import control_pb2
 from node.wire.peers_pb2 import Batch, OneWay, Parcel
+from paxos._multi.messages import MESSAGE_VERSION
 from paxos.checker import check_lines
 from tests.support.node_cluster import PATIENCE_S, cluster
 
@@ -92,14 +93,14 @@ def configure(node, *, restore=False, **settings):
 class FakePeer:
     """A stream to a node, opened in the name of a member that is not running."""
 
-    def __init__(self, node, source):
+    def __init__(self, node, source, version=MESSAGE_VERSION):
         self._source = source
         self._batches = queue.SimpleQueue()
         self._count = 0
         exchange = node.channel(node.address).stream_stream(
             "/paxos.v1.Peers/Exchange", Batch.SerializeToString, Batch.FromString
         )
-        self._batches.put(Batch(source=source))
+        self._batches.put(Batch(source=source, message_version=version))
         self.call = exchange(iter(self._batches.get, None), timeout=PATIENCE_S, wait_for_ready=True)
 
     def send(self, message):

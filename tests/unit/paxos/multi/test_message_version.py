@@ -1,0 +1,59 @@
+"""Nodes that cannot understand each other refuse the first message."""
+
+from dataclasses import fields
+
+import pytest
+
+from node._multi import codec
+from paxos import multi
+from paxos._multi import commands, transactions
+from paxos._multi.messages import KINDS, MESSAGE_VERSION
+
+VOCABULARIES = {
+    2: {
+        "prepare": "slot ballot",
+        "promise": "slot ballot accepted last",
+        "accept": "slot ballot value chosen",
+        "accepted": "slot ballot",
+        "nack": "slot ballot promised",
+        "commit": "slot ballot",
+        "have": "slot lacks",
+        "entries": "slot values more",
+        "snapshot": "slot store",
+        "forward": "slot commands relayed",
+        "ping": "slot offset",
+        "pong": "slot offset",
+        "gRPC fields": "accepted ballot chosen lacks last more offset promised relayed",
+        "command": "session number op key value compare expected end txn lease ttl_s",
+        "ops": "put delete cas get range admit txn query grant renew revoke expire leases",
+        "comparison": "key field relation expected",
+        "compared": "value created modified version lease = != < >",
+        "operation": "op key value end lease revision ignore_value ignore_lease",
+    },
+}
+"""What the messages of each version can say. Never change a row: add one, with a new version."""
+
+FIRST_MESSAGE_OF_0_6_0 = b'0d8adc6c[1,"5296451d9379a821",2,1,{"type":"Have","slot":0,"lacks":true}]'
+
+
+def test_messages_change_only_with_their_version():
+    words = {name: [one.name for one in fields(kind)] for kind, name in KINDS.items()} | {
+        "gRPC fields": sorted(set().union(*codec._FIELDS.values())),
+        "command": commands.Command._fields,
+        "ops": commands._ARGUMENTS,
+        "comparison": transactions.Comparison._fields,
+        "compared": [*transactions.FIELDS, *transactions.RELATIONS],
+        "operation": transactions.Operation._fields,
+    }
+    vocabulary = {name: " ".join(parts) for name, parts in words.items()}
+    assert vocabulary == VOCABULARIES[MESSAGE_VERSION], "raise MESSAGE_VERSION, and add a row"
+
+
+def test_replica_refuses_the_first_message_of_an_earlier_release_and_names_the_remedy():
+    replica = multi.Replica(1, 2, [])
+    replica.synced(replica.to_sync())
+    with pytest.raises(
+        ValueError, match=r"version 1 instead of .* start them with the same release"
+    ):
+        replica.receive(0, FIRST_MESSAGE_OF_0_6_0)
+    assert replica.synced(replica.to_sync()).messages == ()
