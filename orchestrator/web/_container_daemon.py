@@ -19,10 +19,10 @@ from orchestrator.admin.live_client import DaemonPlan, complaints_of
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker._lab import exec_socket, lab_service
 from orchestrator.backends.topology import Layout
+from orchestrator.live.terminal_api import SharedWorld
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.web._daemon_server import run_daemon
-from orchestrator.web.live.terminal_api import SharedWorld
 
 _RESTART_LIMIT_S: Final = 5.0
 """The run continues if a node starts within this time, as in `docker compose restart`."""

@@ -1,19 +1,10 @@
 """The checks that every POST passes, with or without a token; see ``security``."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 from starlette.datastructures import Headers
 
-
-# This dataclass is not frozen, because ``contextlib`` assigns to the traceback of an exception that
-# passes through a context manager.
-@dataclass(slots=True, unsafe_hash=True)
-class Refusal(Exception):
-    """A rejected request: the HTTP status and a message for the user."""
-
-    status: int
-    sentence: str
+from orchestrator.live._refusal import Refusal
 
 
 def check_origin(headers: Headers, host_names: Sequence[str]) -> None:

@@ -17,16 +17,16 @@ from starlette.responses import JSONResponse, PlainTextResponse, Response
 from starlette.routing import Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
+from orchestrator.live._disk_route import read_live_disk
+from orchestrator.live.controller import STREAM_LIMIT_COUNT, LiveController, NoWorld
+from orchestrator.live.terminal_api import SharedWorld
 from orchestrator.utils._renamed import old_keywords
 from orchestrator.web import files, security
 from orchestrator.web._sandbox import ServerSandbox
 from orchestrator.web.derived import NAMES, CannotMake, Derived
 from orchestrator.web.generated import Made, on_thread
-from orchestrator.web.live._disk_route import read_live_disk
-from orchestrator.web.live.controller import STREAM_LIMIT_COUNT, LiveController, NoWorld
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.sse import EventStream
-from orchestrator.web.live.terminal_api import SharedWorld
 from paxos.events.lines import CATALOGUE
 from paxos.scenario._multi.protocols import page_verbs
 

@@ -35,8 +35,9 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from orchestrator.admin import live_client
 from orchestrator.admin._clients import http_client
+from orchestrator.live._refusal import Refusal as Refusal
+from orchestrator.live._refusal import sentence as sentence
 from orchestrator.utils.command_hints import typed
-from orchestrator.web._request_checks import Refusal as Refusal
 from orchestrator.web._request_checks import check_json_type, check_origin
 from orchestrator.web.files import PageError
 from paxos._limits import LimitError, check_json
@@ -204,12 +205,6 @@ def _is_cross_site(headers: Headers, method: str) -> bool:
         and headers.get("sec-fetch-dest") == "document"
     )
     return site not in {"same-origin", "none"} and not followed
-
-
-def sentence(text: str) -> str:
-    """Return the text with exactly one full stop at its end, unless it is a question."""
-    text = text.rstrip(". ")
-    return text if text.endswith("?") else f"{text}."
 
 
 def said(status: int, *, sentence: str, **more: Any) -> Response:

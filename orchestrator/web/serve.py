@@ -11,13 +11,13 @@ from typing import Final
 import uvicorn
 from starlette.applications import Starlette
 
+from orchestrator.live.controller import LiveController
+from orchestrator.live.terminal_api import SharedWorld
 from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.signals import interruptible_once, undisturbed
 from orchestrator.web.app import create_app
 from orchestrator.web.files import PageError
-from orchestrator.web.live.controller import LiveController
 from orchestrator.web.live.proxy import Relay
-from orchestrator.web.live.terminal_api import SharedWorld
 
 _END_LIMIT_S: Final = 10.0
 _TOKEN_BYTES: Final = 24

@@ -19,8 +19,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.web.live.controller import AtWork, Live, LiveController, Offer
-from orchestrator.web.live.feed import Bells, Feed
+from orchestrator.live.controller import AtWork, Live, LiveController, Offer
+from orchestrator.live.feed import Bells, Feed
 from orchestrator.web.security import Refusal
 from tests.support.core.big_log import write_log
 from tests.support.web.server import Listener, Page, serving

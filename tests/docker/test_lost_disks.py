@@ -12,9 +12,9 @@ from orchestrator.backends.docker.provision import start_majority
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.state_directory import corrupt_directory
 from orchestrator.backends.topology import Layout
+from orchestrator.live.backend import LabWorld
+from orchestrator.live.feed import Bells
 from orchestrator.utils.paths import HOME_VARIABLE, Places
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.feed import Bells
 from paxos.storage.segments import segment_name
 from tests.support.docker_lab import lab_that_is_up
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from orchestrator.live.containers import MadeContainers
 from orchestrator.utils.paths import Places
-from orchestrator.web.live.containers import MadeContainers
 from tests.support.docker_lab import lab_of
 from tests.support.multi.etcdctl import needs_etcdctl
 from tests.support.multi.stale_read import PART_SIZE, UNSAFE, assert_stale_reads_are_caught

@@ -5,13 +5,13 @@ from dataclasses import asdict, replace
 
 from orchestrator.admin import live_client, live_session
 from orchestrator.admin.discovery import FoundCluster
+from orchestrator.live.backend import LabWorld
+from orchestrator.live.controller import LiveController, NoWorld
+from orchestrator.live.terminal_api import SharedWorld
 from orchestrator.utils.paths import Places
 from orchestrator.web import create_app, serve
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import LiveController, NoWorld
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.sse import EventStream
-from orchestrator.web.live.terminal_api import SharedWorld
 
 DAEMON = live_client.LiveClient(
     "run", "local", 3, None, is_keeper=True, process=1, port=1, token=""

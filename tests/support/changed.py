@@ -22,6 +22,7 @@ TESTS_OF = {
     "orchestrator/harness/_outside/": "docker/test_outside_faults.py",
     "orchestrator/trial/": "unit/orchestrator/try_kv integration/trial",
     "orchestrator/verification/": "unit/orchestrator integration/cli integration/verification",
+    "orchestrator/live/": "unit/orchestrator integration/server integration/cli browser/live",
     "orchestrator/web/": "unit/orchestrator integration/server browser/live",
     "orchestrator/web/assets/": "unit/orchestrator integration/server integration/cli",
     "web/": "unit/web browser",

@@ -8,6 +8,9 @@ from typing import Final
 import click
 
 from orchestrator.admin.live_client import LiveClient
+from orchestrator.live.backend import LabWorld
+from orchestrator.live.controller import LiveController
+from orchestrator.live.terminal_api import SharedWorld
 from orchestrator.results.staging import clear_leftovers
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.command_hints import typed
@@ -17,10 +20,7 @@ from orchestrator.utils.wrapping import text_width, wrapped
 from orchestrator.web.assets._background_download import ANNOUNCEMENT, BackgroundDownload
 from orchestrator.web.files import list_runs
 from orchestrator.web.generated import sandbox_state
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import LiveController
 from orchestrator.web.live.proxy import Relay
-from orchestrator.web.live.terminal_api import SharedWorld
 from orchestrator.web.security import host_name
 from orchestrator.web.serve import serve
 from paxos._protocols import SINGLE

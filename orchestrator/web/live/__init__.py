@@ -1,1 +1,5 @@
-"""Live runs: a real cluster that the web UI and the terminal control step by step."""
+"""The HTTP side of live runs: the event stream, and the proxy to a daemon."""
+
+from paxos import _compat
+
+_compat.install(__name__)

@@ -16,12 +16,12 @@ from starlette.responses import Response, StreamingResponse
 
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon, run_owners
 from orchestrator.admin.live_session import as_seen_here
+from orchestrator.live._choice import check_containers_run, read_choice
+from orchestrator.live.feed import BATCH_BYTES
+from orchestrator.live.terminal_api import SharedWorld
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live._choice import check_containers_run, read_choice
-from orchestrator.web.live.feed import BATCH_BYTES
-from orchestrator.web.live.terminal_api import SharedWorld
 from orchestrator.web.security import Refusal, said, sentence
 
 

@@ -13,10 +13,10 @@ from typing import Final
 from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
+from orchestrator.live.controller import Live, LiveController
+from orchestrator.live.feed import Bell
 from orchestrator.utils import json_io
 from orchestrator.utils._renamed import old_keywords
-from orchestrator.web.live.controller import Live, LiveController
-from orchestrator.web.live.feed import Bell
 
 BATCH_S: Final = 0.016
 HEARTBEAT_S: Final = 10.0

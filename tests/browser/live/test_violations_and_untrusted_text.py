@@ -9,8 +9,8 @@ from typing import Any
 from playwright.sync_api import Browser, expect
 from playwright.sync_api import Page as Tab
 
-from orchestrator.web.live.controller import LiveController, Offer
-from orchestrator.web.live.feed import Bells
+from orchestrator.live.controller import LiveController, Offer
+from orchestrator.live.feed import Bells
 from paxos.checker import VIOLATED, check_lines
 from paxos.events import Line, encode, line_id, narrate
 from tests.benchmarks.feed_load import Simulated, serving_controller
@@ -30,7 +30,7 @@ class Told(Simulated):
 
 
 class World:
-    """A fake ``orchestrator.web.live.controller.World`` that starts such runs."""
+    """A fake ``orchestrator.live.controller.World`` that starts such runs."""
 
     def __init__(self, folder: Path, lines: list[Line], said: Mapping[str, Any]) -> None:
         self._folder = folder

@@ -6,8 +6,8 @@ from click.testing import CliRunner
 from orchestrator.backends import selection
 from orchestrator.cli.commands.steps import command_of, step_of
 from orchestrator.cli.main import app
+from orchestrator.live._not_sent import was_not_sent
 from orchestrator.results._latest import newer_unfinished_run
-from orchestrator.web.live._not_sent import was_not_sent
 from orchestrator.web.security import sentence
 from paxos.scenario.verbs import VERBS
 

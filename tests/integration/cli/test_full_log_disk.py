@@ -8,11 +8,11 @@ import subprocess
 
 import pytest
 
+from orchestrator.live import feed
+from orchestrator.live.backend import LabWorld
+from orchestrator.live.feed import Bells
 from orchestrator.results import writer
 from orchestrator.utils.paths import Places
-from orchestrator.web.live import feed
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.feed import Bells
 from tests.support.terminal import UP, terminal
 
 __all__ = ["terminal"]

@@ -9,10 +9,10 @@ import sys
 
 import pytest
 
+from orchestrator.live.scenario_export import as_yaml
 from orchestrator.results.index.file import ColumnsError, encode_columns
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live.scenario_export import as_yaml
 from paxos import _limits
 from paxos.checker import LogFormatError, check_path, whole_lines
 from paxos.sandbox.border import answer

@@ -11,13 +11,13 @@ from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
 from orchestrator.cli.main import app
+from orchestrator.live.scenario_export import as_yaml
 from orchestrator.results.index import file as index_file
 from orchestrator.scenarios import _yaml_limits, _yaml_outline, yaml_parser
 from orchestrator.scenarios.catalog import FOLDER
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.verification import whatif
-from orchestrator.web.live.scenario_export import as_yaml
 from paxos.checker import LogFormatError, check_path, collector, reader, table
 from paxos.checker._input import blocks, loading
 from paxos.checker.sources import raw_lines

@@ -19,9 +19,9 @@ from orchestrator.admin.live_client import LiveClient, noted, run_owners
 from orchestrator.backends.docker import teardown
 from orchestrator.cli.commands.steps import command_of, in_own_words, step_of
 from orchestrator.cli.main import app
+from orchestrator.live.terminal_api import _describe
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
-from orchestrator.web.live.terminal_api import _describe
 from paxos.scenario import Names, ScenarioError, read_step, verbs
 from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.verb import Place

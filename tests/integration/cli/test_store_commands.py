@@ -16,8 +16,8 @@ from orchestrator.backends.docker import teardown
 from orchestrator.cli.commands._kept_volumes import describe_kept_volumes
 from orchestrator.cli.commands.steps import command_of, step_of
 from orchestrator.cli.main import app
+from orchestrator.live._kv_commands import _describe
 from orchestrator.utils.paths import HOME_VARIABLE, Places
-from orchestrator.web.live._kv_commands import _describe
 from paxos._multi.commands import Command, encode_batch
 from paxos._multi.store import Store
 from paxos._multi.transactions import Operation, Txn

@@ -15,11 +15,11 @@ from orchestrator.backends.membership import Absence, Membership
 from orchestrator.backends.rpc import Clients
 from orchestrator.cli.main import run
 from orchestrator.harness.preflight import NodesUnavailable, cast
+from orchestrator.live.feed import Bells
+from orchestrator.live.run import LiveRun
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.paths import HOME_VARIABLE, Places
-from orchestrator.web.live.feed import Bells
-from orchestrator.web.live.run import LiveRun
 from orchestrator.web.security import Refusal
 from paxos.storage.segments import PREPARED, segment_name
 from tests.support.web.disks import compare_with_disks

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
+from orchestrator.live.controller import LiveController
+from orchestrator.live.feed import BATCH_BYTES, Bell, Bells, Feed
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live.controller import LiveController
-from orchestrator.web.live.feed import BATCH_BYTES, Bell, Bells, Feed
 from orchestrator.web.live.sse import EventStream, message
 from tests.benchmarks.feed_load import Simulated, SimulatedWorld, serving_controller, serving_feed
 from tests.support.thorough import THOROUGH

@@ -11,13 +11,13 @@ from click.testing import CliRunner
 from starlette.types import ASGIApp, Message, Scope
 
 from orchestrator.__main__ import app as command_line
+from orchestrator.live.controller import LiveController, NoWorld
 from orchestrator.results.index.file import ColumnsError, encode_columns
 from orchestrator.utils.errors import LabError
 from orchestrator.verification.explore import accused_of
 from orchestrator.verification.whatif import run_whatif
 from orchestrator.web.app import create_app
 from orchestrator.web.assets.stories import story_files
-from orchestrator.web.live.controller import LiveController, NoWorld
 from paxos.checker import LogFormatError, check_lines, check_path
 from paxos.events import Line, decode, problems
 from paxos.events.fold import NO_BALLOT, empty, fold

@@ -10,12 +10,12 @@ from typing import Any, Final
 
 import pytest
 
+from orchestrator.live.backend import LabWorld
+from orchestrator.live.controller import Live, LiveController, NoWorld
+from orchestrator.live.feed import Feed
 from orchestrator.utils.paths import Places
 from orchestrator.web import serve
 from orchestrator.web.generated import Made
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import Live, LiveController, NoWorld
-from orchestrator.web.live.feed import Feed
 from orchestrator.web.live.sse import BATCH_S, EventStream
 from paxos.scenario.steps import VERBS
 from paxos.scenario.verbs import WAITS

@@ -15,13 +15,13 @@ from ruamel.yaml import YAML
 from orchestrator.__main__ import main
 from orchestrator.cli.commands.web import run_web
 from orchestrator.harness.network import Network
+from orchestrator.live import backend
+from orchestrator.live.backend import LabWorld
+from orchestrator.live.controller import AtWork, Live, LiveController
+from orchestrator.live.feed import Bells, Feed
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
-from orchestrator.web.live import backend
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import AtWork, Live, LiveController
-from orchestrator.web.live.feed import Bells, Feed
 from paxos.checker import OK
 from paxos.events import Line
 from paxos.judging import judge_path
@@ -434,7 +434,7 @@ class TestInternalErrors:
 
     @pytest.mark.parametrize(
         ("broken", "is_collected"),
-        [("results.writer.judge_and_explain", False), ("web.live._ending.write_scenario", True)],
+        [("results.writer.judge_and_explain", False), ("live._ending.write_scenario", True)],
     )
     def test_run_directory_is_complete_or_has_the_events_so_far(
         self,
@@ -570,9 +570,9 @@ class TestCommand:
         world = LabWorld(Places(tmp_path), None, None)
         assert (world.offer().world, len(world.offer().members)) == ("docker", 3)
         with (
-            patch("orchestrator.web.live.containers.OwnContainers") as containers,
+            patch("orchestrator.live.containers.OwnContainers") as containers,
             patch("orchestrator.backends.rpc.Clients"),
-            patch("orchestrator.web.live.run.LiveRun") as started,
+            patch("orchestrator.live.run.LiveRun") as started,
         ):
             world.begin(Bells())
         assert started.call_args.args[1] is containers.return_value

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
+from orchestrator.live.backend import LabWorld
+from orchestrator.live.controller import LiveController
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.paths import Places
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import LiveController
 from paxos.checker import OK
 from paxos.events import Line
 from paxos.judging import judge_path

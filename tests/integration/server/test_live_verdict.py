@@ -8,8 +8,8 @@ import pytest
 
 from orchestrator.admin.live_client import run_owners
 from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.live._recording import recorder
 from orchestrator.utils.paths import Places
-from orchestrator.web.live._recording import recorder
 from paxos.judging import judge_path
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
 from tests.support.multi.stale_read import (

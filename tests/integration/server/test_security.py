@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from orchestrator.live.controller import LiveController
 from orchestrator.utils.command_hints import typed
 from orchestrator.web.files import PageError
-from orchestrator.web.live.controller import LiveController
 from orchestrator.web.security import BODY_LIMIT_BYTES, host_name, policy_of, said
 from tests.support.web.recorded_commands import commands, served, site
 from tests.support.web.server import Listener, Page, lab_web
@@ -240,7 +240,7 @@ def _has_place(site: Page) -> bool:
 
 
 def test_live_run_cannot_start_without_a_cluster(tmp_path: Path) -> None:
-    from orchestrator.web.live.controller import NoWorld  # noqa: PLC0415
+    from orchestrator.live.controller import NoWorld  # noqa: PLC0415
     from tests.benchmarks.feed_load import serving_controller  # noqa: PLC0415
 
     with serving_controller(tmp_path, LiveController(NoWorld("No cluster is up"))) as site:

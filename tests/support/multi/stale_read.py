@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.readiness import make_whole
 from orchestrator.backends.rpc import Clients
+from orchestrator.live.feed import Bells
+from orchestrator.live.run import LiveRun
 from orchestrator.utils.paths import Places
-from orchestrator.web.live.feed import Bells
-from orchestrator.web.live.run import LiveRun
 from tests.support.multi.etcdctl import etcdctl
 
 VARIANT = "leader-reads-alone"

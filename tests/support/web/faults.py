@@ -7,9 +7,9 @@ from typing import Any, Final
 import pytest
 from playwright.sync_api import Page, expect
 
+from orchestrator.live.backend import LabWorld
+from orchestrator.live.controller import LiveController
 from orchestrator.utils.paths import Places
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import LiveController
 from paxos.events import Line
 from tests.benchmarks.feed_load import serving_controller
 from tests.support.web.server import Page as Site

@@ -17,9 +17,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Self
 
+from orchestrator.live.controller import LiveController
 from orchestrator.utils.paths import HOME_VARIABLE
 from orchestrator.web import configuration, create_app
-from orchestrator.web.live.controller import LiveController
 from orchestrator.web.serve import Server
 from paxos.checker import check_lines
 from paxos.events import Line, encode

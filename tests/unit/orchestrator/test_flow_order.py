@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
+from orchestrator.live import scenario_export
 from orchestrator.scenarios._multi_catalog import MULTI_DEMO
 from orchestrator.scenarios.files import read_scenario
-from orchestrator.web.live import scenario_export
 from paxos.events import narrate
 from tests.support.multi.transcripts import events_of, run_of, scenario_of, transcript_of, unmet
 

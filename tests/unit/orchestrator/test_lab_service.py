@@ -17,11 +17,11 @@ from orchestrator.backends.docker._lab import lab_service
 from orchestrator.backends.docker._names import LAB_LABEL, lab_subnet
 from orchestrator.backends.docker.compose_file import document_of
 from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
+from orchestrator.live.controller import Live, LiveController
 from orchestrator.utils import _container
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.web.live.controller import Live, LiveController
 
 
 def parsed(layout):

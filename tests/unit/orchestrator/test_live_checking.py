@@ -15,12 +15,12 @@ from typing import Any
 
 import pytest
 
+from orchestrator.live._recording.packed_lines import PackedLines
+from orchestrator.live.feed import Bells, Feed
 from orchestrator.results.checking import Judge
 from orchestrator.results.consistent_cut import At, ConsistentCut, pieces_of
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.worker import Judgement, serve
-from orchestrator.web.live._recording.packed_lines import PackedLines
-from orchestrator.web.live.feed import Bells, Feed
 from paxos.checker import check_lines, explain
 from paxos.events import Line, encode
 from tests.support.web.server import recorded, scripted

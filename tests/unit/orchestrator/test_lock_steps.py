@@ -7,7 +7,7 @@ from rich.console import Console
 
 from orchestrator.admin.logs import Printer
 from orchestrator.console._multi.transcript import multi_transcript_of
-from orchestrator.web.live._kv_commands import answer_of
+from orchestrator.live._kv_commands import answer_of
 from paxos.checker import OK, check_lines
 from paxos.events import problems
 from paxos.lab._multi import locks

@@ -13,12 +13,12 @@ from orchestrator.backends import selection
 from orchestrator.backends.docker import _containers
 from orchestrator.cli.commands import steps
 from orchestrator.harness.log_watcher import Start
+from orchestrator.live._recording import closer
+from orchestrator.live._recording.outcomes import outcome_of, summary
+from orchestrator.live._recording.watch import LiveWatch
 from orchestrator.results.store import kept_runs
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
-from orchestrator.web.live._recording import closer
-from orchestrator.web.live._recording.outcomes import outcome_of, summary
-from orchestrator.web.live._recording.watch import LiveWatch
 from paxos.checker import check_lines
 from tests.support.multi.logs import steady_run
 

@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
 from orchestrator.backends.base import Condition
-from orchestrator.web.live.scenario_export import Notes, as_yaml
-from orchestrator.web.live.wait_conditions import Seen, Sight, Waits, cut_off
+from orchestrator.live.scenario_export import Notes, as_yaml
+from orchestrator.live.wait_conditions import Seen, Sight, Waits, cut_off
 from paxos.scenario import Lines, learners
 from paxos.scenario import model as do
 from tests.support.web.server import recorded

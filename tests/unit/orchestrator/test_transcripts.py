@@ -17,9 +17,9 @@ from orchestrator.admin.live_client import LiveClient, noted
 from orchestrator.admin.status import show_status
 from orchestrator.backends.membership import Membership
 from orchestrator.harness.session import Session
+from orchestrator.live._recording.outcomes import outcome_of, summary
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.paths import Places
-from orchestrator.web.live._recording.outcomes import outcome_of, summary
 from paxos.checker import check_lines
 from paxos.variants._multi import VARIANTS
 from tests.support.multi.logs import check_part, edited, first, steady_run

@@ -22,6 +22,23 @@ from orchestrator.harness._multi.replacement_actions import RealReplacing
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.runner import RealRun, Runner
 from orchestrator.harness.world import RealWorld, write_disk_read
+from orchestrator.live._ending import Ending
+from orchestrator.live._kv_commands import answer_of, answer_of_replacement, await_applied
+from orchestrator.live._recording.closer import NO_SPACE
+from orchestrator.live._recording.fault_record import KEEPS_DOWN
+from orchestrator.live._recording.part import FEED as FEED  # noqa: PLC0414 - it was released here
+from orchestrator.live._recording.recorder import Recorder
+from orchestrator.live._refusal import Refusal, sentence
+from orchestrator.live.commands import (
+    InForce,
+    Order,
+    Situation,
+    read_orders,
+    read_wait,
+    said_of,
+)
+from orchestrator.live.feed import Bells
+from orchestrator.live.wait_conditions import Seen, cut_off
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
@@ -31,23 +48,6 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import refusal
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import undisturbed
-from orchestrator.web.live._ending import Ending
-from orchestrator.web.live._kv_commands import answer_of, answer_of_replacement, await_applied
-from orchestrator.web.live._recording.closer import NO_SPACE
-from orchestrator.web.live._recording.fault_record import KEEPS_DOWN
-from orchestrator.web.live._recording.part import FEED as FEED  # noqa: PLC0414 - it was released here
-from orchestrator.web.live._recording.recorder import Recorder
-from orchestrator.web.live.commands import (
-    InForce,
-    Order,
-    Situation,
-    read_orders,
-    read_wait,
-    said_of,
-)
-from orchestrator.web.live.feed import Bells
-from orchestrator.web.live.wait_conditions import Seen, cut_off
-from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import protocol_info
 from paxos.events import narrate
 from paxos.events._faults import DONE_OUTSIDE
@@ -62,7 +62,7 @@ from paxos.scenario._multi.actions import Applied, NewDisk, Replace, Request, Re
 
 if TYPE_CHECKING:
     from orchestrator.harness._outside.reconciler import Reconciler
-    from orchestrator.web.live._outside.earlier import EarlierFaults
+    from orchestrator.live._outside.earlier import EarlierFaults
 
 FIRST: Final = "live-1"
 _DRAIN_LIMIT_S: Final = 5.0
@@ -163,7 +163,7 @@ class LiveRun(Runner):
         """Start recording what Docker's own commands do to the containers."""
         from orchestrator.backends.docker.logs import ContainerFollower  # noqa: PLC0415
         from orchestrator.harness._outside import reconciler  # noqa: PLC0415
-        from orchestrator.web.live._outside.record import LiveRecord  # noqa: PLC0415
+        from orchestrator.live._outside.record import LiveRecord  # noqa: PLC0415
 
         assert isinstance(self._follower, ContainerFollower), "containers have their own follower"
         run = self._clients, self._follower, self._world, self._faults, self._log_exit
@@ -586,6 +586,6 @@ def _earlier_faults(cluster: Cluster) -> "EarlierFaults | None":
     if cluster.world != "docker":
         return None
     from orchestrator.backends.docker._tracked_cluster import TrackedCluster  # noqa: PLC0415
-    from orchestrator.web.live._outside.earlier import EarlierFaults  # noqa: PLC0415
+    from orchestrator.live._outside.earlier import EarlierFaults  # noqa: PLC0415
 
     return EarlierFaults(cluster) if isinstance(cluster, TrackedCluster) else None

@@ -4,8 +4,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from orchestrator.live.scenario_export import as_yaml
 from orchestrator.scenarios.files import schema_comment
-from orchestrator.web.live.scenario_export import as_yaml
 from paxos.checker import Verdict
 
 

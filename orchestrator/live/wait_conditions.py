@@ -13,9 +13,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from orchestrator.backends.base import Condition
-from orchestrator.web.live._recording.progress import Place as Place
-from orchestrator.web.live._recording.progress import ProgressReader
-from orchestrator.web.live._recording.progress import Seen as Seen
+from orchestrator.live._recording.progress import Place as Place
+from orchestrator.live._recording.progress import ProgressReader
+from orchestrator.live._recording.progress import Seen as Seen
 from paxos.protocol import majority
 from paxos.scenario import model as do
 

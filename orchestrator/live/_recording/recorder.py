@@ -8,18 +8,18 @@ from typing import Any, Final
 
 from orchestrator.harness.log_watcher import Start
 from orchestrator.harness.runner import RealRun
+from orchestrator.live._recording.closer import Closer
+from orchestrator.live._recording.fault_record import FaultRecord
+from orchestrator.live._recording.outcomes import Outcome, worst_verdict
+from orchestrator.live._recording.part import MULTI_PART_BYTES, Part, part_size
+from orchestrator.live._recording.progress import ProgressReader, Seen
+from orchestrator.live._recording.watch import LiveWatch
+from orchestrator.live.commands import Situation
+from orchestrator.live.feed import Bells
+from orchestrator.live.scenario_export import Notes
 from orchestrator.results._run_folder import ALL_UNDONE, LONG_COUNT
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.web.live._recording.closer import Closer
-from orchestrator.web.live._recording.fault_record import FaultRecord
-from orchestrator.web.live._recording.outcomes import Outcome, worst_verdict
-from orchestrator.web.live._recording.part import MULTI_PART_BYTES, Part, part_size
-from orchestrator.web.live._recording.progress import ProgressReader, Seen
-from orchestrator.web.live._recording.watch import LiveWatch
-from orchestrator.web.live.commands import Situation
-from orchestrator.web.live.feed import Bells
-from orchestrator.web.live.scenario_export import Notes
 from paxos._protocols import MULTI
 from paxos.checker._multi.start import Start as InitialState
 from paxos.lab._multi.kv_operations import KvOperation

@@ -8,8 +8,8 @@ from typing import Any, Final
 
 from orchestrator.backends._multi.client import replica_state
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
-from orchestrator.web.live._not_sent import was_not_sent
-from orchestrator.web.security import sentence
+from orchestrator.live._not_sent import was_not_sent
+from orchestrator.live._refusal import sentence
 from paxos.events._multi.slots import slot_name
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._multi.kv_operations import KvOperation

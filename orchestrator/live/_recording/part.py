@@ -8,13 +8,13 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.live.controller import Live
+from orchestrator.live.feed import Bells, Feed
 from orchestrator.results._truncated import mark_truncated
 from orchestrator.results.checking import Judge
 from orchestrator.results.staging import aside_of, held, rename_held
 from orchestrator.utils import json_io
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live.controller import Live
-from orchestrator.web.live.feed import Bells, Feed
 from paxos.events import Line, encode
 
 FEED: Final = "events.jsonl"

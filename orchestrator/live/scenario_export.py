@@ -2,16 +2,16 @@
 
 A user watches the cluster before giving a command, but a scenario must wait explicitly. So
 before each command, and at the end, the file waits for the progress that was visible at that
-point (see :mod:`orchestrator.web.live.wait_conditions`).
+point (see :mod:`orchestrator.live.wait_conditions`).
 """
 
 import io
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
+from orchestrator.live.commands import BESIDE
+from orchestrator.live.wait_conditions import Seen, Waits
 from orchestrator.utils._terminal import escaped
-from orchestrator.web.live.commands import BESIDE
-from orchestrator.web.live.wait_conditions import Seen, Waits
 from paxos._protocols import MULTI, SINGLE
 from paxos.scenario import Scenario, Step
 from paxos.scenario import model as do

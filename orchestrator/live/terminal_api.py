@@ -13,16 +13,16 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
+from orchestrator.live._kv_commands import CLIENT_VERBS
+from orchestrator.live._not_sent import was_not_sent
+from orchestrator.live._outdated import code_check
+from orchestrator.live._refusal import Refusal, sentence
+from orchestrator.live.backend import LabWorld
+from orchestrator.live.controller import AtWork, LiveController, Offer
+from orchestrator.live.feed import Bells
 from orchestrator.utils._renamed import old_attribute
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.web.live._kv_commands import CLIENT_VERBS
-from orchestrator.web.live._not_sent import was_not_sent
-from orchestrator.web.live._outdated import code_check
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import AtWork, LiveController, Offer
-from orchestrator.web.live.feed import Bells
-from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import SINGLE
 from paxos.events._multi.slots import slot_name
 from paxos.events._wording import display_text
@@ -32,7 +32,7 @@ from paxos.scenario import verbs
 from paxos.scenario._multi.actions import Applied
 
 if TYPE_CHECKING:
-    from orchestrator.web.live.run import LiveRun
+    from orchestrator.live.run import LiveRun
 
 Answer = dict[str, Any]
 

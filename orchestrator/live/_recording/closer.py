@@ -12,14 +12,14 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.live._recording.outcomes import Outcome, unwritten
+from orchestrator.live._recording.part import Part
 from orchestrator.results._run_folder import point_latest
 from orchestrator.results.staging import made, part_of, rename_held
 from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live._recording.outcomes import Outcome, unwritten
-from orchestrator.web.live._recording.part import Part
 
-_WORKER: Final = "orchestrator.web.live._recording.close_part"
+_WORKER: Final = "orchestrator.live._recording.close_part"
 _JOB: Final = ".closing.json"
 NO_SPACE: Final = frozenset({errno.ENOSPC, errno.EDQUOT})
 """The errors of a full disk. The worker exits with such an error's number."""

@@ -16,9 +16,9 @@ from node.codec import VALUE_LIMIT_BYTES
 from orchestrator.backends.base import Condition
 from orchestrator.backends.membership import NO_CONTAINER, Membership
 from orchestrator.harness.preflight import ONLY_VIRTUAL, commanded, is_virtual
+from orchestrator.live._kv_commands import CLIENT_VERBS
+from orchestrator.live._refusal import Refusal, sentence
 from orchestrator.utils.command_hints import typed
-from orchestrator.web.live._kv_commands import CLIENT_VERBS
-from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events._faults import DONE_OUTSIDE
 from paxos.lab.operations import Operation

@@ -17,11 +17,11 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
 
+from orchestrator.live._choice import Choice, Chooser, read_choice
+from orchestrator.live._refusal import Refusal, sentence
+from orchestrator.live.feed import Bell, Bells, Feed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
-from orchestrator.web.live._choice import Choice, Chooser, read_choice
-from orchestrator.web.live.feed import Bell, Bells, Feed
-from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import SINGLE, protocol_info
 
 if TYPE_CHECKING:

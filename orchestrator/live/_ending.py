@@ -16,15 +16,15 @@ from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.harness._lost_log import write_log_lost
 from orchestrator.harness.runner import Runner
+from orchestrator.live._recording.closer import NO_SPACE
+from orchestrator.live._recording.outcomes import Outcome, outcome_of, summary, unwritten
+from orchestrator.live._recording.recorder import Recorder
+from orchestrator.live._recording.scenario_file import write_scenario
+from orchestrator.live._undo import NOT_UNDONE, Conditions, faults_left, undo_faults
+from orchestrator.live.commands import Situation
 from orchestrator.results.writer import collect
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.web.live._recording.closer import NO_SPACE
-from orchestrator.web.live._recording.outcomes import Outcome, outcome_of, summary, unwritten
-from orchestrator.web.live._recording.recorder import Recorder
-from orchestrator.web.live._recording.scenario_file import write_scenario
-from orchestrator.web.live._undo import NOT_UNDONE, Conditions, faults_left, undo_faults
-from orchestrator.web.live.commands import Situation
 
 if TYPE_CHECKING:
     from orchestrator.harness._outside.reconciler import Reconciler

@@ -14,20 +14,20 @@ from orchestrator.backends.base import SAFE, Cluster, Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.selection import clusters_up, engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.live._choice import Choice, check_containers_run
+from orchestrator.live.controller import Offer
+from orchestrator.live.feed import Bells
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.web.live._choice import Choice, check_containers_run
-from orchestrator.web.live.controller import Offer
-from orchestrator.web.live.feed import Bells
 from paxos._protocols import MULTI, SINGLE, protocol_info
 
 if TYPE_CHECKING:
     from orchestrator.admin._records.disks import Disks
-    from orchestrator.web.live.run import LiveRun
+    from orchestrator.live.run import LiveRun
 
 # Slow imports are deferred until a run starts.
 # ruff: noqa: PLC0415
@@ -145,7 +145,7 @@ class LabWorld:
         """Start a live run."""
         from orchestrator.admin._records.disks import disks_in_use
         from orchestrator.backends.rpc import Clients
-        from orchestrator.web.live.run import LiveRun
+        from orchestrator.live.run import LiveRun
 
         up = self.containers_up()
         unsafe, protocol = self._unsafe, self._protocol
@@ -181,11 +181,11 @@ class LabWorld:
     def _cluster(self, containers_up: int | None, unsafe: Unsafe, protocol: str) -> Cluster:
         count = self._count or DEFAULT_NODE_COUNT
         if containers_up is not None:
-            from orchestrator.web.live.containers import OwnContainers
+            from orchestrator.live.containers import OwnContainers
 
             return OwnContainers(self._places, containers_up)
         if self._world != "local" and self._disk_faults:
-            from orchestrator.web.live.containers import MadeContainers
+            from orchestrator.live.containers import MadeContainers
 
             return MadeContainers(self._places, count, unsafe)
         from orchestrator.backends.local.cluster import LocalCluster

@@ -7,8 +7,8 @@ from typing import Any
 
 from orchestrator.backends.base import Pair
 from orchestrator.harness._outside.record import Record
-from orchestrator.web.live.commands import Order, Situation, read_orders
-from orchestrator.web.security import Refusal
+from orchestrator.live._refusal import Refusal
+from orchestrator.live.commands import Order, Situation, read_orders
 from paxos.scenario import model as do
 
 

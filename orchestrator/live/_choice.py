@@ -4,9 +4,9 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple, Protocol, runtime_checkable
 
 from orchestrator.backends.docker._containers import containers_protocol
+from orchestrator.live._refusal import Refusal
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
-from orchestrator.web.security import Refusal
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
 
 

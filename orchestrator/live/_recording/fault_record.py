@@ -7,7 +7,7 @@ replayed without the earlier parts.
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from orchestrator.web.live.commands import Order, Situation
+from orchestrator.live.commands import Order, Situation
 from paxos.events import HEADER, Line
 from paxos.scenario import model as do
 

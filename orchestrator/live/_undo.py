@@ -7,8 +7,8 @@ from typing import Final
 
 from orchestrator.backends.base import Condition
 from orchestrator.backends.rpc import NodeSilent
+from orchestrator.live._recording.fault_record import KEEPS_DOWN
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live._recording.fault_record import KEEPS_DOWN
 from paxos.lab.faults import Faults
 
 NOT_UNDONE: Final = "not everything could be undone: "

@@ -4,9 +4,9 @@ import threading
 from collections.abc import Mapping
 from typing import Any, Final
 
+from orchestrator.live._refusal import Refusal, sentence
+from orchestrator.live.controller import LiveController
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live.controller import LiveController
-from orchestrator.web.security import Refusal, sentence
 
 _PAGE_COUNT: Final = 50
 _RAW_BYTES: Final = 2000

@@ -6,9 +6,9 @@ from typing import Final
 
 from orchestrator.backends.base import Sink
 from orchestrator.harness.log_watcher import Start, Watch
+from orchestrator.live._recording.packed_lines import PackedLines
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.web.live._recording.packed_lines import PackedLines
 from paxos.events import Line, ends_together, node_key
 from paxos.scenario import Lines
 from paxos.scenario.model import Learned

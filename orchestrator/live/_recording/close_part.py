@@ -1,6 +1,6 @@
 """The process that turns a part of a live run into a run directory, and checks it.
 
-``python -m orchestrator.web.live._recording.close_part JOB STAGING`` prints the results as JSON.
+``python -m orchestrator.live._recording.close_part JOB STAGING`` prints the results as JSON.
 
 A long live run is split into consecutive parts. An instance that started in a part is checked on
 that part's log, which holds all of the instance's events so far. An instance that started earlier,
@@ -17,6 +17,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.live._recording.closer import NO_SPACE
+from orchestrator.live._recording.outcomes import outcome_of
+from orchestrator.live._recording.scenario_file import write_scenario
 from orchestrator.results._gc import collect_rarely
 from orchestrator.results._run_folder import write_verdict
 from orchestrator.results._streaming.long_log import check_long_run
@@ -31,9 +34,6 @@ from orchestrator.results._streaming.part_logs import (
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.utils import json_io
-from orchestrator.web.live._recording.closer import NO_SPACE
-from orchestrator.web.live._recording.outcomes import outcome_of
-from orchestrator.web.live._recording.scenario_file import write_scenario
 from paxos._judging import check_part
 from paxos._protocols import MULTI
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
