@@ -17,6 +17,7 @@ import click
 
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT
+from orchestrator.utils.signals import interruptible_once, undisturbed
 from orchestrator.utils.wrapping import print_error
 from orchestrator.web.assets import pyodide_snapshot
 from orchestrator.web.assets._npm import LIMIT_S, staged_packages
@@ -81,7 +82,12 @@ def fetch(folder: Path = FOLDER, *, _cancelled: threading.Event | None = None) -
     if npm is None:
         return f"npm is not installed, so Pyodide cannot be fetched; {_NEEDED_FOR}"
     try:
-        with staged_packages(npm, folder, _cancelled or threading.Event()) as staging:
+        # npm has its own session, so a closed terminal does not stop it. This process must do that.
+        with (
+            undisturbed(),
+            interruptible_once(),
+            staged_packages(npm, folder, _cancelled or threading.Event()) as staging,
+        ):
             _verify_download(folder, staging)
     except (LabError, OSError) as error:
         return f"npm could not fetch Pyodide {version(folder)} ({error}); {_NEEDED_FOR}"
@@ -121,9 +127,13 @@ def main() -> None:
     if trouble is not None:
         print_error(trouble)
         sys.exit(2)
-    start_ahead()
+    with undisturbed(), interruptible_once():
+        start_ahead()
     print(sandbox_json()["why"])
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except KeyboardInterrupt:
+        sys.exit(130)

@@ -6,10 +6,12 @@ import json
 import os
 import queue
 import re
+import signal
 import subprocess
 import sys
 import zipfile
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from click.testing import CliRunner
@@ -285,6 +287,30 @@ class TestPin:
         BackgroundDownload(reports.put, folder).start()
         (line,) = reports.get(timeout=60).splitlines()
         assert reason in line
+        assert set(folder.rglob("*")) == before
+
+    def test_closed_terminal_stops_npm_and_removes_the_download(
+        self, folder, monkeypatch, tmp_path
+    ) -> None:
+        (folder / "node_modules/pyodide/pyodide.mjs").unlink()
+        before = set(folder.rglob("*"))
+        (tmp_path / "npm").write_text("#!/bin/sh\nexec /bin/sleep 600\n", "utf-8")
+        (tmp_path / "npm").chmod(0o755)
+        monkeypatch.setenv("PATH", str(tmp_path))
+        started, start = [], subprocess.Popen
+
+        def start_npm(*args, **options):
+            started.append(start(*args, **options))
+            return started[0]
+
+        def hang_up(_limit_s):
+            assert callable(signal.getsignal(signal.SIGHUP)), "SIGHUP would end this process"
+            signal.raise_signal(signal.SIGHUP)
+
+        monkeypatch.setattr(subprocess, "Popen", start_npm)
+        with pytest.raises(KeyboardInterrupt):
+            pyodide.fetch(folder, _cancelled=SimpleNamespace(wait=hang_up))
+        assert started[0].returncode == -signal.SIGKILL
         assert set(folder.rglob("*")) == before
 
     def test_the_pin_is_exact_and_names_no_registry(self) -> None:
