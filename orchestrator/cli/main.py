@@ -264,6 +264,12 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
     link = Places.from_environment().logs / "latest"
     # A run of `try --kv` has no events that --why could explain.
     given = path or (latest_run(link) if why is None else link,)
+    if given[0].absolute() == link and not link.exists():
+        what = "the latest run was deleted" if link.is_symlink() else "no run has finished yet"
+        raise LabError(
+            f"{what}, so there is nothing to check. Run `make demo`, end a live run with "
+            "`make down`, or give the path of a log"
+        )
     if newer := newer_unfinished_run(given[0]):
         print(
             "Warning: this checks an older run. The newest run is still open or was aborted:\n"

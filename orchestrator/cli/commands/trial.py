@@ -55,7 +55,16 @@ class _DashAwareCommand(click.Command):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         ctx.meta["dashes"] = "--" in args
-        return super().parse_args(ctx, args)
+        try:
+            return super().parse_args(ctx, args)
+        except click.NoSuchOption as error:
+            if error.option_name == "--protocol":  # The root command explains this option.
+                raise
+            raise click.UsageError(
+                f"{error.format_message()}\nTo pass it to your program, put '--' before the "
+                "command: try [OPTIONS] -- COMMAND...",
+                ctx,
+            ) from error
 
 
 @click.command("try", cls=_DashAwareCommand)
