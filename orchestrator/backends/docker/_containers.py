@@ -3,7 +3,7 @@
 import contextlib
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Final
 
 from orchestrator.backends.base import Endpoints
 from orchestrator.backends.docker._names import BEING_REPLACED
@@ -11,6 +11,9 @@ from orchestrator.backends.topology import CONTROL_PORT, PAXOS_PORT, Layout
 from orchestrator.utils.errors import LabError
 from paxos._protocols import PROTOCOL_LABEL, SINGLE
 from paxos.events import node_key
+
+_LOOPBACK_OF: Final = {"": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104
+"""The address to connect to if a port is published on all of the host's addresses."""
 
 
 @dataclass(frozen=True)
@@ -92,7 +95,13 @@ def published_endpoints(
     bindings = container["HostConfig"]["PortBindings"]
 
     def published(port: int) -> str:
-        place = bindings[f"{port}/tcp"][0]
-        return f"{place['HostIp']}:{place['HostPort']}"
+        for place in (bindings or {}).get(f"{port}/tcp") or ():
+            if place["HostPort"].isdecimal():
+                host = _LOOPBACK_OF.get(place["HostIp"], place["HostIp"])
+                return f"{f'[{host}]' if ':' in host else host}:{place['HostPort']}"
+        raise LabError(
+            f"port {port} of {node} has no fixed host port: give it one in your Compose override "
+            "file, and run `make up`"
+        )
 
     return Endpoints(published(PAXOS_PORT), published(CONTROL_PORT))

@@ -5,6 +5,7 @@ import re
 import shutil
 import subprocess
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import Final
 
 import docker
@@ -12,13 +13,13 @@ import docker
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.docker._names import BEING_REPLACED
 from orchestrator.backends.docker._override import override_in
+from orchestrator.backends.docker._ports import default_ports, merged_ports, need_free, other_ports
 from orchestrator.backends.docker.compose_file import compose_file
 from orchestrator.backends.docker.engine import containers_of, missing_limits
 from orchestrator.backends.docker.teardown import remove_container
 from orchestrator.backends.rpc import at_once
 from orchestrator.backends.topology import (
     IDENTITY_VARIABLE,
-    PORT_BASE_VARIABLE,
     SUBNET_PREFIX_VARIABLE,
     Layout,
 )
@@ -32,7 +33,7 @@ _REPLACES_SINCE: Final = (2, 0)
 _HASH: Final = "com.docker.compose.config-hash"
 """The label in which Compose stores the hash of a container's configuration."""
 _PLUGIN: Final = "install Docker's plugin `docker compose`"
-OTHER_PORTS: Final = f"choose other ports: set {PORT_BASE_VARIABLE}=9000 for `make up`"
+OTHER_PORTS: Final = other_ports()
 # Fragments of Docker's errors, with advice for each. The first match wins.
 _HINTS: Final = {
     "forbidden by its access permissions": "Windows has reserved a port (`netsh interface ipv4 "
@@ -89,10 +90,7 @@ def compose_up(
     Without ``start``, the containers are only created.
     """
     program, version = compose
-    file = compose_file(PROJECT, layout, missing_limits(api))
-    command = [*program, "-p", layout.project, "-f", str(file)]
-    if file.parent == PROJECT and (override := override_in(PROJECT)):
-        command += ["-f", str(override)]
+    command, override = _command(api, layout, program)
     variables = {**os.environ, IDENTITY_VARIABLE: identity}
     wanted = {}
     there = containers_of(api, layout)
@@ -110,8 +108,44 @@ def compose_up(
         return
     output = (done.stderr + done.stdout).strip()
     hint = next((f"; {hint}" for text, hint in _HINTS.items() if text in output.lower()), "")
+    hint = hint.replace(OTHER_PORTS, other_ports(override))
     last = "\n".join(output.splitlines()[-8:])
     raise LabError(f"`{' '.join(program)} … up` exited with code {done.returncode}{hint}:\n{last}")
+
+
+def _command(
+    api: docker.APIClient, layout: Layout, program: Sequence[str]
+) -> tuple[list[str], Path | None]:
+    """Return the Compose command with a cluster's files, and the override file that it applies."""
+    file = compose_file(PROJECT, layout, missing_limits(api))
+    override = override_in(PROJECT) if file.parent == PROJECT else None
+    command = [*program, "-p", layout.project, "-f", str(file)]
+    return [*command, "-f", str(override)] if override else command, override
+
+
+def need_ports(api: docker.APIClient, layout: Layout, compose: Compose) -> None:
+    """Check that no other program uses the ports of the nodes that are not running.
+
+    If containers fail to start, they can leave behind a network that some engines cannot remove
+    until the engine is restarted.
+
+    Raises:
+        LabError: a port is in use, or the override file is unusable.
+    """
+    command, override = _command(api, layout, compose[0])
+    ports = default_ports(layout)
+    if override:
+        done = _run([*command, "config"], _ASK_LIMIT_S)
+        if done.returncode != 0:
+            last = "\n".join(done.stderr.strip().splitlines()[-8:])
+            hint = "; `!override` needs Compose 2.24.4 or newer" if "!override" in last else ""
+            raise LabError(f"Compose cannot apply {override.name}{hint}:\n{last}")
+        ports = merged_ports(done.stdout, layout.members, override)
+    there = containers_of(api, layout)
+    for node, needed in ports.items():
+        if there.get(f"{layout.project}_{node}", {}).get("State") != "running":
+            for port in needed:
+                need_free(node, port, override)
 
 
 def _remove_old(api: docker.APIClient, layout: Layout, wanted: Mapping[str, str]) -> None:

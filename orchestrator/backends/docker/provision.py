@@ -1,7 +1,6 @@
 """Start-up of container clusters: a persistent one, or an unsafe one for a single run."""
 
 import contextlib
-import socket
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
@@ -16,10 +15,10 @@ from orchestrator.backends.docker._containers import (
     as_named,
     protocol_of,
 )
-from orchestrator.backends.docker._override import override_notice
+from orchestrator.backends.docker._override import override_notices
 from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker.cluster import DockerCluster, need_answer
-from orchestrator.backends.docker.compose_cli import OTHER_PORTS, Compose, compose_up, find_compose
+from orchestrator.backends.docker.compose_cli import Compose, compose_up, find_compose, need_ports
 from orchestrator.backends.docker.images import Say, build_images
 from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
@@ -28,6 +27,7 @@ from orchestrator.backends.membership import Membership
 from orchestrator.backends.readiness import await_serving, make_whole
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.topology import Layout
+from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import need_host
 from orchestrator.utils._protocol_errors import other_is_running
 from orchestrator.utils.errors import LabError
@@ -134,10 +134,10 @@ def _remove_stranded(api: docker.APIClient, layout: Layout) -> None:
 
 
 def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> None:
-    _need_ports(api, layout)
-    compose = find_compose()
-    if notice := override_notice(PROJECT, layout, engine.missing_limits(api)):
+    for notice in override_notices(PROJECT, layout, engine.missing_limits(api)):
         say(notice)
+    compose = find_compose()
+    need_ports(api, layout, compose)
     is_new = not engine.containers_of(api, layout) and not engine.volumes_of(api, layout)
     claim(api, places, layout)
     try:
@@ -181,7 +181,11 @@ def make_disks_ready(
         if _LOST in str(error):
             clean = f"make clean NODES={layout.node_count}"
             raise LabError(f"{error}. `{clean}` deletes all disks") from error
-        raise LabError(f"cannot prepare the disks of {layout.project}: {error}") from error
+        message = f"cannot prepare the disks of {layout.project}: {error}"
+        if "Fix those disks" in message:
+            state = ClusterHints("docker", layout.node_count, layout.protocol).make("state")
+            message += f". `{state}` checks who owns them"
+        raise LabError(message) from error
 
 
 def _need_supported_engine(api: docker.APIClient) -> None:
@@ -203,31 +207,6 @@ def _need_supported_engine(api: docker.APIClient) -> None:
                 "or on Linux DOCKER_HOST=unix:///run/podman/podman.sock as root), Docker, or "
                 "local processes (WORLD=local)"
             )
-
-
-def _need_ports(api: docker.APIClient, layout: Layout) -> None:
-    """Check that no other program uses the cluster's ports.
-
-    If containers fail to start, they can leave behind a network that some engines cannot remove
-    until the engine is restarted.
-
-    Raises:
-        LabError: a port is in use.
-    """
-    found = engine.containers_of(api, layout)
-    for number in layout.node_ids:
-        if found.get(layout.container_name(number), {}).get("State") == "running":
-            continue
-        for port in (layout.control_port(number), layout.paxos_port(number)):
-            with contextlib.closing(socket.socket()) as probe:
-                probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-                try:
-                    probe.bind(("127.0.0.1", port))
-                except OSError as error:
-                    raise LabError(
-                        f"port {port} of 127.0.0.1 is needed for n{number} but is not available "
-                        f"({error.strerror}): {OTHER_PORTS}"
-                    ) from error
 
 
 class UnsafeDockerCluster(DockerCluster):

@@ -8,7 +8,7 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.console.spinner import waiting
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.paths import Places
+from orchestrator.utils.paths import PROJECT, Places
 from paxos._protocols import MULTI
 from paxos.events import node_key
 
@@ -106,9 +106,14 @@ def up_local(places: Places, count: int, port_base: int | None, protocol: str) -
 def up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) -> None:
     """Start nodes on throwaway disks; ``flag`` is the value of ``DaemonPlan.unsafe``."""
     from orchestrator.backends.base import Unsafe
+    from orchestrator.backends.docker._override import override_notices
     from orchestrator.backends.docker.engine import layout_of, unsafe_layout_of
     from orchestrator.backends.local.cluster import PORT_BASE
 
+    if world == "docker":
+        # The daemon starts the containers, and its progress is not shown.
+        for notice in override_notices(PROJECT, unsafe_layout_of(count, Unsafe.live(flag)), ()):
+            print(notice)
     base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
     with waiting(f"Starting {count} nodes ..."):
         daemon = live_client.ensure_daemon(
@@ -145,6 +150,28 @@ def _print_next_commands(running: Sequence[str], flag: str = "") -> None:
     _print_hints(hints | {"make web": "open the web UI"})
 
 
+def _describe_ports(layout: Layout) -> str:
+    """Return the range of the nodes' ports, or a line per node if an override file moved any."""
+    from orchestrator.backends.docker._containers import published_endpoints
+    from orchestrator.backends.docker._override import override_in
+
+    count = layout.node_count
+    if override_in(PROJECT) and layout == Layout(DEFAULT_NODE_COUNT):
+        from orchestrator.admin.discovery import inside
+
+        with inside(count) as cluster:
+            found = {n: published_endpoints(layout, n, it) for n, it in cluster.containers.items()}
+        if any(it != published_endpoints(layout, node, None) for node, it in found.items()):
+            return "\n".join(
+                f"{n}: client {it.paxos}, control {it.control}" for n, it in found.items()
+            )
+    return (
+        f"Client ports of n1 to n{count}: 127.0.0.1:{layout.paxos_port(1)} to "
+        f"{layout.paxos_port(count)}. Control ports: {layout.control_port(1)} to "
+        f"{layout.control_port(count)}."
+    )
+
+
 def print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float) -> None:
     """Print the state and the ports of a cluster of containers, and commands to try."""
     count = layout.node_count
@@ -161,12 +188,7 @@ def print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float)
     if roster.protocol == MULTI.name:
         _print_endpoints([layout.paxos_port(number) for number in layout.node_ids], roster.present)
         return
-    print(
-        f"Client ports of n1 to n{count}: 127.0.0.1:{layout.paxos_port(1)} to "
-        f"{layout.paxos_port(count)}. Control ports: {layout.control_port(1)} to "
-        f"{layout.control_port(count)}.\n"
-        "\nTry next:"
-    )
+    print(f"{_describe_ports(layout)}\n\nTry next:")
     commands = {
         f"scenario-{scenario}": "",
         "state": "show each acceptor's state, on disk and in memory",

@@ -1,6 +1,7 @@
 """``fuzz --world``: starts a throwaway cluster, runs the faults and checks the log."""
 
 import contextlib
+import sys
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -113,9 +114,14 @@ def _start_cluster(options: Options, places: Places, stack: contextlib.ExitStack
         stack.callback(local.close)
         local.open()
         return local
+    from orchestrator.backends.docker._override import NOT_APPLYING  # noqa: PLC0415
     from orchestrator.backends.docker.provision import UnsafeDockerCluster  # noqa: PLC0415 - slow
 
-    containers = UnsafeDockerCluster(places, options.node_count, unsafe, lambda _text: None)
+    def say(progress: str) -> None:
+        if progress.startswith(NOT_APPLYING):
+            print(progress, file=sys.stderr)
+
+    containers = UnsafeDockerCluster(places, options.node_count, unsafe, say)
     stack.callback(containers.close)
     return containers
 

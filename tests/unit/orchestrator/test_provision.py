@@ -15,7 +15,8 @@ from node.state.formatting import make_ready
 from node.state.inspection import Finding, Health, Survey
 from orchestrator.__main__ import app
 from orchestrator.admin.discovery import inside
-from orchestrator.backends.docker import _start_lock, compose_cli, provision, teardown
+from orchestrator.backends.docker import _override, _start_lock, compose_cli, provision, teardown
+from orchestrator.backends.docker._containers import published_endpoints
 from orchestrator.backends.docker._disk_commands import survey_copies
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.engine import connect, layout_of
@@ -26,7 +27,7 @@ from orchestrator.backends.docker.volumes import survey_volumes
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.selection import choose_world
-from orchestrator.backends.topology import TAKE_OVER_VARIABLE
+from orchestrator.backends.topology import TAKE_OVER_VARIABLE, Layout
 from orchestrator.cli.commands.cluster import _Progress
 from orchestrator.cli.commands.scenario import run_scenarios
 from orchestrator.harness.session import Session
@@ -144,28 +145,79 @@ def test_container_on_a_recreated_network_is_removed_before_compose_runs(engine,
 
 
 @pytest.mark.parametrize(
-    ("count", "protocol", "info", "is_applied"),
+    ("count", "protocol", "info", "base", "reason"),
     [
-        (5, "single", {}, True),
-        (5, "single", {"PidsLimit": False}, False),
-        (5, "multi", {}, False),
-        (3, "single", {}, False),
+        (5, "single", {}, "", None),
+        (5, "single", {}, "17500", "PAXOS_LAB_PORT_BASE"),
+        (5, "single", {"PidsLimit": False}, "", "pids_limit"),
+        (5, "multi", {}, "", "Multi-Paxos"),
+        (3, "single", {}, "", "3 nodes"),
     ],
 )
 def test_override_file_is_applied_or_reported_as_not_applied(
-    tmp_path, engine, programs, monkeypatch, count, protocol, info, is_applied
+    tmp_path, engine, programs, monkeypatch, count, protocol, info, base, reason
 ):
     monkeypatch.delenv("PAXOS_LAB_PROJECT")
-    monkeypatch.delenv("PAXOS_LAB_PORT_BASE")
-    monkeypatch.setattr(provision, "_need_ports", lambda *_: None)
+    monkeypatch.setenv("PAXOS_LAB_PORT_BASE", base)
+    monkeypatch.setattr(provision, "need_ports", lambda *_: None)
     add_compose(programs, "exit 1")
     engine.info, progress = info, []
     (override := tmp_path / "docker-compose.override.yml").touch()
     with pytest.raises(LabError, match="exited with code 1"):
         provision.start_majority(Places(tmp_path), count, progress.append, protocol=protocol)
-    assert (f"-f {override} up" in programs.calls[-1]) == is_applied
-    (notice,) = (text for text in progress if override.name in text)
-    assert notice.startswith("applying" if is_applied else "not applying")
+    assert (f"-f {override} up" in programs.calls[-1]) == (reason is None)
+    (notice,) = (text for text in progress if f"applying {override.name}" in text)
+    assert notice.startswith("not applying" if reason else "applying")
+    assert (reason or "") in notice
+
+
+def test_override_files_that_compose_never_sees_are_reported(tmp_path, monkeypatch):
+    (clone := tmp_path / "clone").mkdir()
+    for name in ("compose.override.yml", "docker-compose.override.yml"):
+        (clone / name).touch()
+    monkeypatch.setattr(_override, "standing_in", lambda: clone)
+    applied, ignored = _override.override_notices(clone, Layout(5), ())
+    assert applied == "applying compose.override.yml"
+    assert "Compose prefers compose.override.yml" in ignored
+    (installed,) = _override.override_notices(tmp_path, Layout(5), ())
+    assert installed.startswith(f"not applying {clone}/compose.override.yml, because")
+
+
+@pytest.mark.parametrize(
+    ("mapping", "error"),
+    [
+        ("127.0.0.1:{free}:7000/tcp", "exited with code 1"),
+        ("127.0.0.1:{busy}:7000/tcp", "port {busy} .* move the port in compose.override.yml"),
+        ("{{published: {busy}, target: 7000}}", "port {busy} "),
+        ('{{host_ip: 127.0.0.1, published: "{free}", target: 7000}}', "exited with code 1"),
+        ("{{target: 7000}}", "port 7000 of n1 no fixed host port"),
+    ],
+)
+@pytest.mark.usefixtures("engine")
+def test_ports_come_from_the_merged_configuration(tmp_path, programs, monkeypatch, mapping, error):
+    monkeypatch.delenv("PAXOS_LAB_PROJECT")
+    monkeypatch.delenv("PAXOS_LAB_PORT_BASE")
+    (tmp_path / "compose.override.yml").touch()
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        ports = {"busy": server.getsockname()[1], "free": 17_501}
+        monkeypatch.setattr(Layout, "control_port", lambda *_: ports["busy"])
+        config = f"services: {{n1: {{ports: [{mapping.format(**ports)}, 17601:7100]}}}}"
+        cases = f"*version*) echo 2.40.0;; *config) echo '{config}';; *) exit 1;;"
+        programs.add("docker-compose", f'case "$*" in {cases} esac')
+        with pytest.raises(LabError, match=error.format(**ports)):
+            bring_up(Places(tmp_path), 5, print)
+
+
+@pytest.mark.parametrize(
+    ("host", "address"), [("", "127.0.0.1"), ("::", "[::1]"), ("127.0.0.2", "127.0.0.2")]
+)
+def test_port_published_on_all_addresses_is_reached_on_loopback(host, address):
+    bindings = {f"{port}/tcp": [{"HostIp": host, "HostPort": "24701"}] for port in (7000, 7100)}
+    container = {"HostConfig": {"PortBindings": bindings}}
+    assert published_endpoints(Layout(5), "n1", container).control == f"{address}:24701"
+    del bindings["7000/tcp"]
+    with pytest.raises(LabError, match="no fixed host port"):
+        published_endpoints(Layout(5), "n1", container)
 
 
 @pytest.mark.parametrize("is_one_off", [False, True])
