@@ -14,6 +14,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, Final, Self
 
+from node.state._foreign import wrong_identity, wrong_owner
 from node.state._multi.voting_disks import Claim, voters_among
 from node.state.files import LOCK, RealFiles
 from paxos import storage
@@ -111,10 +112,7 @@ def survey(
     identity = max(counts, key=counts.__getitem__, default="")
     for place, found in enumerate(findings):
         if found.identity not in {"", identity}:
-            reason = (
-                "its disk is of another cluster of the same name "
-                f"(identity {found.identity}, not {identity})"
-            )
+            reason = wrong_identity(found.identity, identity)
             findings[place] = replace(found, health=Health.FOREIGN, reason=reason, votes=False)
             claims.pop(found.node_id, None)
     if protocol == "multi":
@@ -166,16 +164,10 @@ def _inspect(
         if isinstance(error, StrayFile):
             what += "; if somebody put it there, moving it away is enough"
         return Finding(node_id, health, f"its disk is {health} ({what})")
-    if (found.cluster, found.node_id, found.members) != whose:
-        theirs = ", ".join(map(node_name, found.members))
-        reason = (
-            f"its disk is the state of {node_name(found.node_id)} of the cluster "
-            f"{found.cluster!r} with the members {theirs}"
-        )
-        return Finding(node_id, Health.FOREIGN, reason)
-    if found.protocol != protocol:
-        actual, configured = protocol_info(found.protocol), protocol_info(protocol)
-        reason = f"its disk is for {actual.title}, not {configured.title}"
+    if reason := wrong_owner(
+        (found.cluster, node_name(found.node_id), [*map(node_name, found.members)], found.protocol),
+        (whose[0], node_name(node_id), [*map(node_name, whose[2])], protocol),
+    ):
         return Finding(node_id, Health.FOREIGN, reason)
     if isinstance(found, FormatRecord):
         return Finding(node_id, Health.PREPARED, "its format was not finished", found.identity)

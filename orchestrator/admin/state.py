@@ -1,7 +1,8 @@
 """The ``state`` command's output: each acceptor's state on disk and in memory."""
 
 import contextlib
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -11,11 +12,12 @@ from rich.console import Console
 from rich.table import Column, Table
 from rich.text import Text
 
-from node.state.inspection import Health, survey
+from node.state._foreign import wrong_identity, wrong_owner
 from node.wire import control_pb2, paxos_pb2
 from orchestrator.admin._multi.replicas import KEY_LIMIT
 from orchestrator.admin.discovery import IN_A_RUN, NO_PROCESS, FoundCluster, inside
 from orchestrator.backends._ballots import ballot_text, promise_text
+from orchestrator.backends._disk_owner import OWNER_PROBLEM, directory_problem
 from orchestrator.backends._multi.client import replica_state
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
@@ -24,13 +26,14 @@ from orchestrator.console._layout import new_table, paragraph, show_table
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
-from paxos._protocols import MULTI
+from paxos._protocols import MULTI, SINGLE
 from paxos.events import logged_value, show
 
 # The Docker backend is slow to import, and local clusters do not need it.
 # ruff: noqa: PLC0415
 
 _VALUE_WIDTH: Final = 18
+_SHOWN_DISAGREEMENT_COUNT: Final = 5
 _COMPARED: Final = ("promised", "accepted", "learned")
 
 
@@ -105,7 +108,22 @@ class ClusterState:
                 }
                 for number in instances
             ],
+            "disagreements": _disagreements(self),
         }
+
+
+def _disagreements(state: ClusterState) -> list[dict[str, Any]]:
+    """List every instance in which the disks have learned different values."""
+    found = []
+    for number in state.instances():
+        groups: dict[str, dict[str, Any]] = {}
+        for node in state.nodes:
+            if learned := node.disk.get(number, {}).get("learned"):
+                empty = {"value": learned["value"], "nodes": []}
+                groups.setdefault(repr(learned["value"]), empty)["nodes"].append(node.node)
+        if len(groups) > 1:
+            found.append({"instance": number, "learned": [*groups.values()]})
+    return found
 
 
 def read_cluster(places: Places, found: FoundCluster) -> ClusterState:
@@ -123,9 +141,12 @@ def _of_local(places: Places, found: FoundCluster) -> ClusterState:
     # Without a daemon, local nodes exist only during a run, and only that run knows their ports.
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
     nodes = [NodeState(node, condition, folder / node) for node in cluster.members]
+    disks = {}
     for node in nodes:
-        _take_disk(node, partial(read_state_directory, folder / node.node))
-    _leave_out_foreign(folder, name, nodes, found.protocol)
+        place = folder / node.node
+        node.remark = directory_problem(place)
+        disks[node.node] = _take_disk(node, partial(read_state_directory, place))
+    _leave_out_foreign(disks, name, nodes, found.protocol)
     if found.daemon is not None:
         conditions = found.daemon.look()["conditions"]
         for node in nodes:
@@ -139,6 +160,7 @@ def _of_docker(places: Places, found: FoundCluster) -> ClusterState:
 
     with inside(found.node_count, found.unsafe, protocol=found.protocol) as cluster:
         folder = disk_folder(places, cluster.layout)
+        disks = {}
 
         def look(name: str) -> NodeState:
             node = NodeState(name, cluster.condition(name))
@@ -147,31 +169,51 @@ def _of_docker(places: Places, found: FoundCluster) -> ClusterState:
                     node.remark = "it has no volume"
                     return node
                 node.place = folder / name
-                _take_disk(node, partial(copy_steadily, cluster.api, *source, node.place))
+                copy = partial(copy_steadily, cluster.api, *source, node.place)
+                disks[name] = _take_disk(node, copy)
             return node
 
         nodes = at_once(look, cluster.members)
         name = cluster.layout.project
-    _leave_out_foreign(folder, name, nodes, found.protocol)
+    _leave_out_foreign(disks, name, nodes, found.protocol)
     if cluster.runs:
         _ask(DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout), nodes)
     return ClusterState(found, name, nodes)
 
 
-def _leave_out_foreign(folder: Path, cluster: str, nodes: list[NodeState], protocol: str) -> None:
+def _leave_out_foreign(
+    disks: Mapping[str, Mapping[str, Any]], cluster: str, nodes: list[NodeState], protocol: str
+) -> None:
     """Drop disks of other clusters, because their values would look like a disagreement."""
-    disks = survey(folder, cluster, tuple(range(1, len(nodes) + 1)), protocol=protocol)
-    for node, found in zip(nodes, disks.findings, strict=True):
-        if found.health is Health.FOREIGN and not node.remark:
-            node.disk, node.incarnation, node.remark = {}, None, found.reason
+    members = [node.node for node in nodes]
+    reasons, identities = {}, {}
+    for name in filter(disks.get, members):
+        disk = disks[name]
+        owner = disk["cluster"], disk["node"], disk["members"], disk.get("protocol", SINGLE.name)
+        if reason := wrong_owner(owner, (cluster, name, members, protocol)):
+            reasons[name] = reason
+        else:
+            identities[name] = disk["identity"]
+    for usual, _ in Counter(identities.values()).most_common(1):
+        reasons |= {
+            name: wrong_identity(it, usual) for name, it in identities.items() if it != usual
+        }
+    for node in nodes:
+        if node.node in reasons:
+            node.disk, node.incarnation, node.remark = {}, None, reasons[node.node]
             node.disk_contents = {}
 
 
-def _take_disk(node: NodeState, read: Any) -> None:
+def _take_disk(node: NodeState, read: Callable[[], dict[str, Any]]) -> dict[str, Any]:
+    """Read a node's disk into ``node``. Return its contents, which are empty after an error."""
     try:
-        node.take_disk(read())
+        disk = read()
     except LabError as error:
         node.remark = str(error).rstrip(".")
+        return {}
+    node.take_disk(disk)
+    node.remark = disk.get(OWNER_PROBLEM, node.remark)
+    return disk
 
 
 def _ask(cluster: Cluster, nodes: list[NodeState]) -> None:
@@ -218,7 +260,7 @@ def _proposal(found: Any) -> dict[str, Any]:
 
 
 def show_state(console: Console, state: ClusterState, instances: list[int]) -> None:
-    """Print remarks about the nodes, then one table for each of these instances."""
+    """Print remarks about the nodes, a table for each instance, and any disagreement."""
     folders = [node.place.parent for node in state.nodes if node.place is not None]
     if folders:
         place = f"{Places.shown(folders[0])}/n1 to n{len(state.nodes)}"
@@ -234,6 +276,13 @@ def show_state(console: Console, state: ClusterState, instances: list[int]) -> N
         console.print()
         console.print(Text(f"instance {number}", "bold") + Text(_learned_of(state, number), "dim"))
         show_table(console, _table(state, number))
+    disagreements = _disagreements(state)
+    for one in disagreements[:_SHOWN_DISAGREEMENT_COUNT]:
+        values = (f"{' '.join(it['nodes'])} learned {_value(it['value'])}" for it in one["learned"])
+        text = f"Agreement is violated in instance {one['instance']}: {'; '.join(values)}."
+        console.print(Text(text, "bold red"))
+    if len(disagreements) > _SHOWN_DISAGREEMENT_COUNT:
+        paragraph(console, f"--json lists all {len(disagreements):,} such instances.", "red")
 
 
 def _remark(node: NodeState) -> str:

@@ -3,6 +3,7 @@
 import contextlib
 import io
 import shutil
+import subprocess
 
 import pytest
 
@@ -61,6 +62,23 @@ def test_control_answers_the_orchestrator_but_not_a_peer_container(lab):
     cluster = DockerCluster(Places(lab.home), 3)
     with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
         assert clients.info("n2").node_id == 2
+
+
+def test_volume_that_root_owns_is_reported_with_a_command_that_repairs_it(lab, tmp_path):
+    name = lab.layout.container_name(3)
+    lab.api.stop(name)
+    for source, target in ((f"{name}:/state/.", tmp_path), (f"{tmp_path}/.", f"{name}:/state")):
+        subprocess.run(["docker", "cp", source, target], check=True)
+    remark = lab.json("state")["nodes"][2]["remark"]
+    assert "belongs to root" in remark
+    assert not lab.json("state", "--records", "n3")["can_start"]
+    assert "make state" in _said(lab, "status", *HERE)
+    with contextlib.closing(DockerCluster(Places(lab.home), 3)) as cluster:
+        cluster.start(["n3"])
+        assert cluster.wait_exit("n3", 60).code == 3
+        assert cluster.complaint("n3") == remark
+    subprocess.run(remark.split("`")[1].split(), check=True)
+    assert ": 3 nodes are healthy" in _said(lab, "up", *SIZE)
 
 
 def test_node_without_a_container_stays_out_and_the_others_serve(lab):

@@ -41,7 +41,7 @@ def describe(state: ClusterState, last: int, slot: int | None) -> Data:
         if one.remark and not one.disk_contents:
             one.remark = typed(with_replace_advice(one.remark, one.node)).rstrip(".")
     data = state.as_json([])
-    del data["instances"]
+    del data["instances"], data["disagreements"]
     for node in data["nodes"]:
         disk = disks.get(node["node"])
         node["on_disk"] = disk and reports.on_disk(disk)

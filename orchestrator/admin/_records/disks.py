@@ -1,6 +1,7 @@
 """Read-only access to the files on a cluster's disks: local directories or Docker volumes."""
 
 import contextlib
+import stat
 import tempfile
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -8,6 +9,7 @@ from pathlib import Path
 
 from node.state.files import LOCK
 from orchestrator.admin.discovery import FoundCluster, inside
+from orchestrator.backends._disk_owner import directory_problem
 from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.utils.errors import LabError
@@ -17,11 +19,15 @@ from paxos.events import node_key
 
 @dataclass(frozen=True, slots=True)
 class DiskCopy:
-    """The files of one disk, the place they came from, and the cluster they should belong to."""
+    """The files of one disk, the place they came from, and the cluster they should belong to.
+
+    ``owner_problem`` says why the node may not use the files, if they belong to another user.
+    """
 
     place: str
     cluster: str
     files: dict[str, bytes]
+    owner_problem: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +58,8 @@ def directories(cluster: LocalCluster) -> Disks:
     folder, name, _ = cluster.disks
 
     def copy(node: str) -> DiskCopy:
-        return DiskCopy(f"directory {Places.shown(folder / node)}", name, files_in(folder / node))
+        place = f"directory {Places.shown(folder / node)}"
+        return DiskCopy(place, name, files_in(folder / node), directory_problem(folder / node))
 
     return Disks(cluster.members, cluster.roster.protocol, copy)
 
@@ -69,10 +76,9 @@ def volumes(node_count: int, unsafe: Unsafe, protocol: str) -> Disks:
             cluster.reader(node) as source,
             tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder,
         ):
-            if source is not None:
-                copy_state(cluster.api, *source, Path(folder, node))
+            problem = copy_state(cluster.api, *source, Path(folder, node)) if source else ""
             place = f"volume {cluster.layout.volume_name(node_key(node))}"
-            return DiskCopy(place, cluster.layout.project, files_in(Path(folder, node)))
+            return DiskCopy(place, cluster.layout.project, files_in(Path(folder, node)), problem)
 
     return Disks(tuple(f"n{number + 1}" for number in range(node_count)), protocol, copy)
 
@@ -85,11 +91,25 @@ def files_in(folder: Path) -> dict[str, bytes]:
             # A running node may rename or remove a segment at any moment.
             with contextlib.suppress(FileNotFoundError):
                 if path.name not in {LOCK, "lost+found"}:
-                    is_log = path.name.startswith("segment") and path.is_file()
-                    files[path.name] = path.read_bytes() if is_log else b""
+                    is_log = path.name.startswith("segment") and path.suffix == ".jsonl"
+                    files[path.name] = _read_segment(path) if is_log else b""
     except OSError as error:
         raise LabError(
             f"cannot read {Places.shown(folder)}: {error.strerror}; "
             "check that it is a directory that you may read"
         ) from error
     return files
+
+
+def _read_segment(path: Path) -> bytes:
+    try:
+        if stat.S_ISREG(path.stat().st_mode):
+            return path.read_bytes()
+        problem = "it is not a regular file; restore the segment"
+    except FileNotFoundError:
+        if not path.is_symlink():
+            raise
+        problem = f"it is a link to {path.readlink()}, which does not exist; restore that file"
+    except OSError as error:
+        problem = f"{error.strerror}; check the file's owner and permissions"
+    raise LabError(f"cannot read {Places.shown(path)}: {problem}")

@@ -59,6 +59,8 @@ def list_records(
     records = [_record(line, verdict, disks.protocol, raw_bytes) for line in lines[start:end]]
     if isinstance(verdict, SoundDirectory):
         verdict = _foreign(disks, node, copy, verdict.recovered) or verdict
+    if copy.owner_problem and isinstance(verdict, SoundDirectory):
+        verdict = StorageError(f"{copy.owner_problem}.")
     return {
         "node": node,
         "place": copy.place,

@@ -20,6 +20,7 @@ from docker.types import LogConfig
 
 from node.state.files import LOCK
 from node.state.inspection import Finding, Health, Survey, survey
+from orchestrator.backends._disk_owner import denied_file, volume_problem
 from orchestrator.backends._uninspected import Uninspected
 from orchestrator.backends.docker.engine import COUNT_LABEL, LABEL, doing, inspect, volumes_of
 from orchestrator.backends.membership import Membership
@@ -174,12 +175,15 @@ def run_disk_command(api: docker.APIClient, layout: Layout, image: str, argv: Se
             api.remove_container(name, force=True)
 
 
-def copy_state(api: docker.APIClient, container: str, folder: str, target: Path) -> None:
+def copy_state(api: docker.APIClient, container: str, folder: str, target: Path) -> str:
     """Copy a state directory out of a container, which need not be running.
 
     Args:
         folder: the path of the state directory in the container.
         target: the directory to create or replace.
+
+    Returns:
+        The problem and its fix if the files have the wrong owner, and otherwise "".
 
     Raises:
         LabError: the engine refused, or the copy cannot be written.
@@ -192,6 +196,7 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
         shutil.rmtree(fresh, ignore_errors=True)
         fresh.mkdir(parents=True)
         with tarfile.open(fileobj=data) as archive:
+            denied = denied_file(archive.getmembers())
             for member in archive:
                 # Copy only the top-level files. A subdirectory holds an old disk that `recover`
                 # set aside, and its files have the same names as the current ones.
@@ -204,3 +209,4 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
         fresh.rename(target)
     except OSError as error:
         raise LabError(f"{Places.shown(target)} cannot be written: {error.strerror}") from error
+    return volume_problem(denied, inspect(api, container), folder) if denied else ""

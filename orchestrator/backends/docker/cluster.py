@@ -20,6 +20,8 @@ import requests
 from docker.errors import APIError
 
 from orchestrator.backends._connectivity import is_reachable
+from orchestrator.backends._disk_owner import NODE_USER as NODE_USER
+from orchestrator.backends._disk_owner import OWNER_PROBLEM
 from orchestrator.backends._multi.volume_swapper import VolumeSwapper
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
@@ -50,9 +52,6 @@ from paxos._limits import shortened
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import node_key
 from paxos.lab._outcomes import Exit
-
-NODE_USER: Final = 10_001
-"""The user ID that owns a node's files in its container."""
 
 _END_LIMIT_S: Final = WAIT_LIMIT_S
 _REACH_LIMIT_S: Final = 5.0
@@ -125,9 +124,11 @@ class DockerCluster:
             protocol = protocol_of(self._layout, there) or self._layout.protocol
             self._layout = replace(self._layout, protocol=protocol)
             self.roster = Membership(self.world, self.members, protocol=protocol)
-            self._endpoints = {node: self._endpoints_of(node) for node in self.members}
-            if IN_CONTAINER:
-                self._endpoints = self._join_control()
+            self._endpoints = (
+                self._join_control()
+                if IN_CONTAINER
+                else {node: self._endpoints_of(node) for node in self.members}
+            )
             self.cables: Cables | None = DockerCables(self._api, self._layout, self._removed)
             if not only_look:
                 self._need_answer()
@@ -231,6 +232,10 @@ class DockerCluster:
                 self._container(node), stdout=False, stderr=True, since=since.timestamp()
             )
             text = data.decode("utf-8", errors="replace").strip()
+            if "Permission denied" in text:
+                with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
+                    place = Path(folder, node)
+                    text = copy_state(self._api, self._container(node), STATE_FOLDER, place) or text
             # Start at the beginning of a line, because that is where an error names its cause.
             return shortened(text[text[:-500].rfind("\n") + 1 :])
         return ""
@@ -460,9 +465,12 @@ def copy_steadily(
     Raises:
         LabError: the engine refused, or the copy is damaged.
     """
+
+    def read(problem: str) -> dict[str, Any]:
+        return read_state_directory(target) | ({OWNER_PROBLEM: problem} if problem else {})
+
     for _ in range(_COPY_COUNT - 1):
-        copy_state(api, container, folder, target)
+        problem = copy_state(api, container, folder, target)
         with contextlib.suppress(LabError):
-            return read_state_directory(target)
-    copy_state(api, container, folder, target)
-    return read_state_directory(target)
+            return read(problem)
+    return read(copy_state(api, container, folder, target))

@@ -377,7 +377,8 @@ def state(
 ) -> None:
     """Show each acceptor's state, on disk and in memory.
 
-    For Multi-Paxos, it shows the leader, the slots of the replicated log and the store.
+    It reports every instance in which the disks have learned different values. For Multi-Paxos,
+    it shows the leader, the slots of the replicated log and the store.
     """
     from orchestrator.admin._multi import state_report
     from orchestrator.admin.discovery import find

@@ -120,7 +120,9 @@ def test_released_disks_are_listed_and_left_unchanged(release, tmp_path):
         found = list_records(disks, folder.name, 0)
         if state["torn"]:
             assert found["records"].pop()["status"] == "torn"
-        assert (found["can_start"], set(column(found, "status"))) == (True, {"ok"}), folder
+        # A node cannot start from the checkpoint of a state machine that is not the store.
+        is_store = not (folder.parent.name.startswith("library-machine") and state["checkpoint"])
+        assert (found["can_start"], set(column(found, "status"))) == (is_store, {"ok"}), folder
         assert column(found, "number")[-1] == state["record_count"]
         assert column(found, "text")[0].startswith("checkpoint") == bool(state.get("checkpoint"))
         assert files_in(folder) == before
@@ -135,3 +137,17 @@ def test_the_disk_of_a_state_machine_is_refused_as_a_node_would(tmp_path):
         assert list_records(disks, "n1", 0)["can_start"]
         own.sync(multi.Replica(1, 1, own.records, cluster="lab", machine=machine).to_sync())
     assert not list_records(disks, "n1", 0)["can_start"]
+
+
+@pytest.mark.parametrize(
+    ("make", "problem"),
+    [
+        (lambda path: path.symlink_to("gone"), "it is a link to gone, which does not exist"),
+        (lambda path: path.symlink_to(path.name), "Too many levels"),
+        (lambda path: path.mkdir(), "it is not a regular file"),
+    ],
+)
+def test_unreadable_segment_is_named(tmp_path, make, problem):
+    make(tmp_path / "segment-000001.jsonl")
+    with pytest.raises(LabError, match=f"segment-000001.jsonl: {problem}"):
+        files_in(tmp_path)

@@ -3,6 +3,7 @@
 import contextlib
 import io
 import json
+import os
 import re
 from pathlib import Path
 
@@ -22,6 +23,7 @@ from orchestrator.backends.rpc import Clients
 from orchestrator.backends.topology import PROJECT_VARIABLE
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
+from paxos import storage
 from paxos.events import Line, decode, encode
 from tests.support.web.server import recorded
 
@@ -55,6 +57,33 @@ def test_state_shows_the_disks_of_stopped_nodes(places: Places) -> None:
     told = " ".join(out.file.getvalue().split())
     assert "n1, n2, n3: no process; memory is gone" in told
     assert re.search(rf"n1 .*{re.escape(accepted['n1']['ballot'])} .*'apple'", told)
+
+
+def test_state_reads_each_disk_once(places, monkeypatch):
+    reads, read = [], storage.read_storage
+    monkeypatch.setattr(storage, "read_storage", lambda it: reads.append(str(it)) or read(it))
+    read_cluster(places, FOUND)
+    assert [Path(place).name for place in reads] == ["n1", "n2", "n3"]
+
+
+def test_state_flags_different_learned_values_even_in_an_instance_that_it_does_not_list(places):
+    state = read_cluster(places, FOUND)
+    assert state.as_json([1])["disagreements"] == []
+    for node, value in zip(state.nodes, ("apple", "pear", "apple"), strict=True):
+        node.disk[7] = {"learned": {"value": value}}
+    learned = [{"value": "apple", "nodes": ["n1", "n3"]}, {"value": "pear", "nodes": ["n2"]}]
+    assert state.as_json([1])["disagreements"] == [{"instance": 7, "learned": learned}]
+    out = Console(file=io.StringIO(), width=80)
+    show_state(out, state, [1])
+    assert "instance 7: n1 n3 learned 'apple'; n2 learned 'pear'." in out.file.getvalue()
+
+
+def test_state_names_the_owner_of_a_directory_that_a_node_may_not_write(places, monkeypatch):
+    user = os.geteuid() + 1
+    monkeypatch.setattr(os, "geteuid", lambda: user)
+    monkeypatch.setattr(os, "access", lambda at, mode: mode != os.W_OK or Path(at).name != "n2")
+    remarks = [node.remark for node in read_cluster(places, FOUND).nodes]
+    assert [f"chown -R {user} " in remark for remark in remarks] == [False, True, False]
 
 
 def test_status_of_stopped_local_nodes_is_read_from_disk(places: Places) -> None:
