@@ -16,7 +16,7 @@ steps:
   - await: apple
   - say: n1 restarts.
     start: n1
-  - say: A client asks n1 to propose pear; n1, n2 and n3 promise.
+  - say: n1 is asked for pear, and uses a higher ballot. n1, n2 and n3 promise.
     hold: {name: prepares, from: n1, to: [n4, n5], kinds: prepare}
   - propose: {name: pear, at: n1, value: pear}
   - release: {name: prepares}

@@ -16,7 +16,7 @@ steps:
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: accepted_received, node: n1, source: n1, count: 3}
   - wait: {event: accepted_received, node: n1, source: n2, cause: $reply, count: 3}
-  - say: The Accepts to the other three acceptors are released.
+  - say: Repeats count once, so n1 has only two. The other Accepts are released.
     release: {name: accepts}
   - await: apple
   - learned: {by: all, value: apple}

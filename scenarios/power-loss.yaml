@@ -9,7 +9,7 @@ nodes: 5
 instances: [killed, unsynced, synced]
 settings: {patience_ms: 60000, own_ballots: false}
 steps:
-  - say: n1 proposes apple, and n3 is killed between its write and its sync.
+  - say: n1 proposes apple. n3 is killed before its sync, but keeps the write.
     failpoint: {node: n3, point: before_sync, kind: accept, instance: killed}
   - propose: {name: apple, at: n1, value: apple, instance: killed}
   - exits: n3
@@ -19,7 +19,7 @@ steps:
   - propose: {name: pear, at: n1, value: pear, instance: unsynced}
   - exits: n3
   - start: n3
-  - say: In a third instance, n3 loses power after its sync and before its reply.
+  - say: In a third instance, n3 loses power after its sync, and keeps the write.
     failpoint: {node: n3, point: after_sync, kind: accept, instance: synced, power: true}
   - hold: {name: news, kinds: learn, instance: synced}
   - propose: {name: kiwi, at: n1, value: kiwi, instance: synced}

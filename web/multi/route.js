@@ -8,6 +8,9 @@ import { countWhile } from "../log/lists.js";
 
 /** @typedef {{at: number, slot: number}} Stop from this position on, playback shows this slot */
 
+/** How the names of the lab's clients begin, unless they belong to a workload. */
+const SINGLE_CALL_CLIENT = "lab-";
+
 export class Route {
   constructor() {
     /** In log order. Neighbours have different slots. @type {Stop[]} */
@@ -17,14 +20,16 @@ export class Route {
     /** The positions of the scenario's steps. @type {number[]} */
     this.steps = [];
     /**
-     * The positions of the key moments that belong to no single slot: snapshots, new epochs, resignations and timeouts
-     * of leases.
+     * The positions of the key moments that belong to no single slot: snapshots, new epochs, resignations, timeouts
+     * of leases, and the replies that say more than "ok".
      * @type {number[]}
      */
     this.notes = [];
     /** The highest epoch so far, and the nodes that lead. */
     this.epoch = 0;
     this.leaders = new Set();
+    /** The pending calls of a step or of the user, each with whether it is a read. @type {Map<number, boolean>} */
+    this.calls = new Map();
     /** The position of the last step with a caption, unless an event has led to a slot since. */
     this.openStep = -1;
     /** The last Prepare of each node, which is logged once for each receiver. @type {Map<string, string>} */
@@ -38,7 +43,7 @@ export class Route {
    */
   add(line, at, isDecisive, isUpkeep) {
     const { event, slot } = line;
-    if (this.#isNote(line)) this.notes.push(at);
+    if (this.#isNote(line) || this.#isNotableReply(line)) this.notes.push(at);
     if (event === "step_started") {
       this.steps.push(at);
       if (line.say) this.openStep = at;
@@ -62,6 +67,22 @@ export class Route {
       return event === "snapshot_installed" || event === "leases_timed_out";
     this.epoch = epoch;
     return true;
+  }
+
+  /**
+   * Return whether a client gets the result of a read, or anything other than a plain success. The many calls of a
+   * workload do not count.
+   * @param {Line} line
+   */
+  #isNotableReply({ event, client, operation, op, outcome, status, results }) {
+    if (event === "command_invoked" && client.startsWith(SINGLE_CALL_CLIENT)) this.calls.set(operation, op === "get");
+    if (event === "commands_answered")
+      return results.some((/** @type {Line} */ one) => one.repeated && one.session.startsWith(SINGLE_CALL_CLIENT));
+    if (event !== "command_completed") return false;
+    const isRead = this.calls.get(operation);
+    if (!this.calls.delete(operation)) return false;
+    // A step that cuts a call short has its own caption.
+    return outcome === "ok" ? isRead || status !== "ok" : this.openStep < 0;
   }
 
   /** @param {Line} line */

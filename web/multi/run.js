@@ -19,7 +19,7 @@ import { headlineViews } from "./headline.js";
 import { inOrder } from "./log.js";
 import { citedBy, conflictAt } from "./operations/conflicts.js";
 import { clientViews } from "./operations/index.js";
-import { answerText } from "./operations/labels.js";
+import { answerText, callLabel, replyLabel } from "./operations/labels.js";
 import { followRoute, selectSlot, slotPicker } from "./picker.js";
 import { NOTE, noteOf, project } from "./project.js";
 import { instanceOfSlot, parseSlot, slotName } from "../log/slots.js";
@@ -33,7 +33,7 @@ import { CAPTIONS, SENTENCES, multiWords as words } from "./words.js";
 
 /** The event that directly results from a kind of key moment, and is shown with it. @type {Record<string, string>} */
 const RESULTS = { quorum: "leader_elected", learned: "slot_applied", all_learned: "slot_applied" };
-const FAULTS = new Set(["kill", "restart", "pause", "resume", "wall", "heal", "disk"]);
+const FAULTS = new Set(["kill", "restart", "pause", "resume", "wall", "heal", "disk", "refused"]);
 /** The most events to number as the proof of one violation. */
 const MAX_PROOF_COUNT = 3;
 
@@ -449,6 +449,14 @@ export class SlotView {
     return replaced === "new" ? null : replaced;
   }
 
+  /** Return the facts about the operation that ends at a position. @param {number} position */
+  #replyFacts(position) {
+    const operation = this.run.log.history.operations.findLast(({ end }) => end === position);
+    if (operation === undefined) return {};
+    const { node, outcome, status, found } = operation;
+    return { node: [node], outcome, status, found, wanted: callLabel(operation), value: replyLabel(operation) };
+  }
+
   /** Return the facts that the captions of a slot need, besides the usual ones. @param {Turn} turn */
   facts({ kind, at }) {
     const common = { slot: this.name, empty: this.run.log.slots.length === 0 };
@@ -459,6 +467,7 @@ export class SlotView {
     if (kind === "snapshot_installed") return { ...common, last: slotName(real.slot) };
     if (kind === "epoch_started") return { ...common, first: slotName(real.slot + 1) };
     if (kind === "leader_resigned") return { ...common, ballot: real.ballot };
+    if (kind === "command_completed") return { ...common, ...this.#replyFacts(position) };
     if (kind === "restart") return { ...common, disk: this.#otherDisk(real.targets?.[0] ?? real.node, position) };
     if (kind === "propose") return { ...common, ballot: line.ballot, origin: line.origin };
     if (kind !== "violation") return { ...common, informed: line.informed };

@@ -202,6 +202,40 @@ export const CAPTIONS = {
       why: "Each node times every lease. The expiry must go through the log, so that all nodes delete the lease's keys in the same slot.",
     },
   ],
+  command_completed: [
+    {
+      when: { status: "mismatch" },
+      text: "{node} replies to {wanted} that a comparison has failed.",
+      label: "comparison failed",
+    },
+    {
+      when: { outcome: "ok", found: false },
+      text: "{node} replies to {wanted} that the key does not exist.",
+      label: "not found",
+    },
+    {
+      when: { outcome: "ok" },
+      text: "{node} replies to {wanted} with {value}.",
+      label: "reply {value}",
+    },
+    {
+      when: { outcome: "failed" },
+      text: "The call {wanted} at {node} fails, without any effect.",
+      label: "call fails",
+    },
+    {
+      text: "The call {wanted} at {node} gets no result, so its outcome is unknown.",
+      label: "outcome unknown",
+      why: "The command may be chosen already, later or never.",
+    },
+  ],
+  commands_answered: [
+    {
+      text: "{node} recognises a repeated write, and replies with its first result.",
+      label: "retry recognised",
+      why: "The store keeps the number and the result of each session's last write, so a retry does not write again.",
+    },
+  ],
   leader_resigned: [
     {
       text: "{node} stops leading with ballot {ballot}.",

@@ -1,7 +1,7 @@
 // The key moments ("turns") of a run. Each has the event at which it happens, the event at which
 // playback stops to show it, and a caption.
 //
-// The indexer finds most of them. This module adds scenario steps, replies to clients and timeouts.
+// The indexer finds most of them. This module adds scenario steps, replies to clients, timeouts and refusals.
 // Captions come from `turns` in the event catalogue, unless the scenario's step has its own text.
 
 /** @import {App} from "../state/app.js" */
@@ -20,6 +20,7 @@ import { words } from "../words.js";
 import { withFaultMoments } from "./fault_moments.js";
 import { FLIGHT_MS, paceOf } from "./pace.js";
 import { proposersOf } from "./proposers.js";
+import { refusalsOf } from "./refusals.js";
 import { waitsOf } from "./waits.js";
 
 /**
@@ -46,6 +47,7 @@ const WEIGHTS = {
   quorum: 5,
   propose: 4,
   disk: 4,
+  refused: 5,
   answered: 2,
   step: 1,
 };
@@ -132,7 +134,7 @@ function found(timeline, instance, after) {
   const { points, steps, stepTexts, length } = timeline;
   const fits = (/** @type {number | null} */ about) => instance === 0 || !about || about === instance;
   const turn = (/** @type {number} */ at, /** @type {string} */ kind, say = "") => ({ at, kind, say, rest: at });
-  const waits = waitsOf(timeline);
+  const [waits, refusals] = [waitsOf(timeline), refusalsOf(timeline)];
   const turns = [
     ...points
       .slice(pointsUpTo(points, after))
@@ -142,6 +144,10 @@ function found(timeline, instance, after) {
       .slice(pointsUpTo(waits, after), pointsUpTo(waits, length - 1))
       .filter(({ at }) => timeline.ours[at] && fits(timeline.instanceOf(at)))
       .map(({ at, kind, yours }) => ({ ...turn(at, kind), yours })),
+    ...refusals
+      .slice(pointsUpTo(refusals, after), pointsUpTo(refusals, length - 1))
+      .filter(({ at }) => timeline.ours[at] && fits(timeline.instanceOf(at)))
+      .map(({ at, kind }) => turn(at, kind)),
     ...diskChanges(timeline)
       .filter(({ at, condition }) => at > after && at < length && isStateGone(condition))
       .map(({ at }) => turn(at, "disk")),
@@ -303,6 +309,9 @@ function makeCaption(app, turn) {
   };
 }
 
+/** The reason that a node logs when a write or sync has failed. */
+const DISK_FAILED = /Nothing is tried again/;
+
 /** These placeholders are styled as values, so that a user's text cannot pass for ours. */
 const VALUES = new Set(["value", "wanted"]);
 const HOLE = /\{([A-Za-z_]+)\}/;
@@ -388,6 +397,7 @@ function factsOf(timeline, turn) {
     case "heal":
       return {
         ...common,
+        one_way: line.fault === "cut one way",
         partly: timeline.faults !== null && state.cuts.length + (state.changing?.healing.length ?? 0) > 0,
       };
     case "resume":
@@ -398,11 +408,20 @@ function factsOf(timeline, turn) {
       return { ...common, source: line.source, message: words.kinds[timeline.flight(timeline.flightAt[at]).kind] };
     case "stuck":
       return { ...common, have: line.have?.length };
+    case "rejected":
+      return { ...common, ballot: line.ballot, promised: line.promised };
+    case "wall":
+      return { ...common, one_way: line.fault === "cut one way" };
+    case "refused":
     case "disk":
     case "restart":
       return { ...common, disk: diskCondition(timeline, nodes[0], at) };
     case "kill":
-      return { ...common, ended_by: state.nodes[nodes[0]]?.ended_by };
+      return {
+        ...common,
+        ended_by: state.nodes[nodes[0]]?.ended_by,
+        disk_failed: DISK_FAILED.test(line.reason ?? ""),
+      };
     case "violation": {
       const broken = timeline.verdict?.violations.find((one) => one.at === at);
       return {

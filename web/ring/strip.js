@@ -16,7 +16,9 @@ import { stage as texts } from "./words.js";
 /** How many key moments are visible at once. */
 const IN_SIGHT = 11;
 /** The key moments that only a Multi-Paxos slot has, and whose signs they borrow. @type {Record<string, string>} */
-const SLOT_SIGNS = { prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "yield", leases_timed_out: "yield" };
+const SLOT_SIGNS = { prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "yield", leases_timed_out: "yield", command_completed: "answered", commands_answered: "answered" };
+/** The same for the key moments of both protocols that have no sign. @type {Record<string, string>} */
+const BORROWED_SIGNS = { disk: "kill", refused: "kill", rejected: "stuck" };
 /** The same for the key moments that only real nodes have. @type {Record<string, string>} */
 const REAL_SIGNS = { cutting: "wall", leaking: "wall", healing: "heal", crashing: "kill", stopping: "kill", restarting: "restart", pausing: "pause", resuming: "resume", delayed: "step" };
 
@@ -50,7 +52,7 @@ function point(app, turn, place, now, act) {
   const value = caption.label.find((part) => typeof part !== "string");
   const colour = turn.kind === "violation" ? "bad" : turn.kind === "chosen" && value !== undefined ? `v${styleOf(timeline.values, value.value).index}` : "";
   const label = place === now && isAsking(app) ? texts.asking : text(caption.label);
-  const sign = TURN_SIGNS[turn.kind === "disk" ? "kill" : SLOT_SIGNS[turn.kind] ?? REAL_SIGNS[turn.change ?? turn.kind] ?? turn.kind];
+  const sign = TURN_SIGNS[BORROWED_SIGNS[turn.kind] ?? SLOT_SIGNS[turn.kind] ?? REAL_SIGNS[turn.change ?? turn.kind] ?? turn.kind];
   return html`
     <button aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(caption.parts) : label} @click=${() => act.turn(turn)}>
       <svg class="sign" viewBox="-7.5 -7.5 15 15" aria-hidden="true">

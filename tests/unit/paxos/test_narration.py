@@ -59,7 +59,7 @@ SENTENCES: list[tuple[Line, str]] = [
     ),
     (
         sent("promise", "n2", ballot="2.n2", accepted=None),
-        "n1 sends Promise(2.n2) to n2; it has accepted nothing yet.",
+        "n1 sends Promise(2.n2) to n2 and reports no accepted value.",
     ),
     (
         sent("promise", "n3", ballot="2.n3", accepted=APPLE),

@@ -26,7 +26,7 @@ export function callLabel({ op, key, value, texts }, most) {
 
 /** @param {Operation} operation */
 export const resultLabel = (operation) =>
-  operation.outcome === "ok" ? `→ ${reply(operation)}` : words.outcomes[operation.outcome];
+  operation.outcome === "ok" ? `→ ${replyLabel(operation)}` : words.outcomes[operation.outcome];
 
 /** Describe an operation in full. @param {Operation} operation @param {boolean} hasEnded whether to give its result */
 export function described(operation, hasEnded) {
@@ -41,10 +41,10 @@ export function described(operation, hasEnded) {
 }
 
 /** Describe a node's answer by its operation, which the event itself does not name. @param {Operation} operation */
-export const answerText = (operation) => words.answers(operation.node, callLabel(operation), reply(operation));
+export const answerText = (operation) => words.answers(operation.node, callLabel(operation), replyLabel(operation));
 
 /** @param {Operation} operation @param {number} [most] characters of a value */
-function reply({ op, status, found, seen, keyCount, texts, answered }, most) {
+export function replyLabel({ op, status, found, seen, keyCount, texts, answered }, most) {
   if (status === "mismatch") return texts === null ? words.replies.mismatch : words.replies.comparison;
   if (op === "grant" && seen !== null) return words.granted(seen);
   // Only the node's event has the counts.
@@ -62,7 +62,7 @@ function ending(operation) {
   const reason = status === "" ? "" : ` (${status.replaceAll("_", " ")})`;
   if (outcome === "pending") return words.waits;
   if (outcome === "unknown") return words.unknown(reason, !READS.has(op));
-  return outcome === "failed" ? words.failed(reason) : words.replied(reply(operation, Infinity));
+  return outcome === "failed" ? words.failed(reason) : words.replied(replyLabel(operation, Infinity));
 }
 
 /** @param {Operation} operation */
