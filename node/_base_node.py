@@ -12,8 +12,8 @@ from grpc_health.v1 import health, health_pb2
 
 from node.config import Config
 from node.log import STANDARD_OUTPUT, Log, Output
+from node.rpc._pending_rules import PollingGate
 from node.rpc.control_service import CONTROL
-from node.rpc.message_filter import Gate
 from node.rpc.paxos_service import PAXOS
 from node.rpc.peer_client import Links, Peer
 from node.rpc.rejections import Refusals
@@ -53,7 +53,9 @@ class BaseNode(ABC):
         self._log = Log(config.node, recovered.incarnation, Output(STANDARD_OUTPUT))
         self._tasks = Tasks(self._log)
         loop.set_exception_handler(self._tasks.on_loop_error)
-        self._gate = Gate(self._log.write, self._chance, config.held_limit_count)
+        self._gate = PollingGate(
+            self._log.write, self._chance, config.held_limit_count, Path(config.state_dir)
+        )
         self._files = files
         self._failpoints = Failpoints(self._log.write, self._log.write_last, files)
         self._refusals = Refusals(self._log, config.refusal_interval_ms)
@@ -89,6 +91,8 @@ class BaseNode(ABC):
             )
         allow_stop_signals()
         self._driving = self._tasks.begin(self._drive())
+        # No task runs before the first await, so the Control service installs any pending filter
+        # rules before the driver sends a message.
         self._add_services(public, with_control=False)
         self._add_services(control, with_control=True)
         await public.start()

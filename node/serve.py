@@ -24,6 +24,7 @@ from node._multi.unsafe import select_replica
 from node.codec import Codec
 from node.config import Address, BadConfiguration, Config
 from node.rpc._etcd_refusal import EtcdRefusal
+from node.rpc._pending_rules import discard_pending_rules
 from node.rpc.catchup import Catchup
 from node.rpc.control_service import CONTROL, ControlService
 from node.rpc.manual_transport import Hand
@@ -47,6 +48,7 @@ from paxos.storage import (
     NotFormatted,
     Recovered,
     Storage,
+    StorageError,
     StorageFailed,
     open_storage,
 )
@@ -103,7 +105,12 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
     public = _server(peer_config, config.listen, "PAXOS_LISTEN", stream_count=len(config.peers))
     control = _server(config, (config.control_listen,), "PAXOS_CONTROL_LISTEN")
     files = RealFiles(Path(config.state_dir))
-    storage, recovered = _open(files, config, played.keeping)
+    try:
+        storage, recovered = _open(files, config, played.keeping)
+    except StorageError:
+        # The rules were meant for this start only.
+        discard_pending_rules(Path(config.state_dir))
+        raise
     node = (
         MultiNode(peer_config, replica_class, files, storage, recovered)
         if is_multi

@@ -12,6 +12,7 @@ from node.codec import NUMBER_LIMIT, WireError
 from node.config import Config
 from node.log import Log
 from node.rpc._mailbox import Mailbox
+from node.rpc._pending_rules import PollingGate
 from node.rpc.deny_list import closed_to
 from node.rpc.message_filter import Gate, wire_rule
 from node.rpc.paxos_service import Behaviour, Context, behaviours_of
@@ -66,6 +67,8 @@ class BaseControl:
         self._files = files
         self._manual_transport = hand
         self._stop = stop
+        if isinstance(gate, PollingGate):
+            gate.start_polling(self._rules)
 
     def behaviours(self) -> dict[str, Behaviour]:
         """Return the handler of each method, guarded by the deny list."""
@@ -92,6 +95,15 @@ class BaseControl:
 
     async def set_gate(self, request: wire.SetGateRequest, _context: Context) -> wire.SetGateReply:
         """Replace all rules of the message filter."""
+        rules = self._rules(request)
+        if len(request.identity) > IDENTITY_LIMIT_COUNT:
+            raise WireError("bad identity", f"it has more than {IDENTITY_LIMIT_COUNT} characters")
+        self._gate.set_rules(rules, request.identity)
+        seq = self._log.seq
+        self._links.look_again()
+        return wire.SetGateReply(seq=seq)
+
+    def _rules(self, request: wire.SetGateRequest) -> list[Rule]:
         limit_count = self._config.rule_limit_count
         if len(request.rules) > limit_count:
             raise WireError(
@@ -103,12 +115,7 @@ class BaseControl:
         for name in names:
             if names.count(name) > 1:
                 raise WireError("bad rule", f"two rules are named {name!r}")
-        if len(request.identity) > IDENTITY_LIMIT_COUNT:
-            raise WireError("bad identity", f"it has more than {IDENTITY_LIMIT_COUNT} characters")
-        self._gate.set_rules(rules, request.identity)
-        seq = self._log.seq
-        self._links.look_again()
-        return wire.SetGateReply(seq=seq)
+        return rules
 
     async def held(self, _request: wire.HeldRequest, _context: Context) -> wire.HeldReply:
         """List the messages that the message filter holds."""

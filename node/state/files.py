@@ -22,6 +22,7 @@ from node.state.fsync import sync_content, sync_names
 from paxos.storage import StorageError
 
 LOCK: Final = "lock"
+PENDING_RULES: Final = "pending-rules"
 """Name of the file that the directory's owner locks. It contains no state."""
 
 OTHER_DISK: Final = "take a folder on a disk of this machine"
@@ -302,8 +303,9 @@ class RealFiles:
             os.close(self._locks.pop())
 
     def names(self) -> list[str]:
-        """Return the names of all directory entries except the lock file and ext4's lost+found."""
-        return [name for name in os.listdir(self._folder) if name not in {LOCK, "lost+found"}]  # noqa: PTH208 - faster
+        """Return the names of all directory entries except those that are not state."""
+        others = {LOCK, PENDING_RULES, "lost+found"}
+        return [name for name in os.listdir(self._folder) if name not in others]  # noqa: PTH208 - faster
 
     def read(self, name: str) -> bytes:
         """Return the content of a file."""

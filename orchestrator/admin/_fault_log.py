@@ -1,44 +1,74 @@
-"""The fault events of a live run, which ``logs`` prints between the nodes' events."""
+"""The fault events of a live run or a scenario, which ``logs`` prints between the nodes' events."""
 
 import contextlib
+import os
 import re
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Final
+from typing import IO, Final
 
 from orchestrator.admin.discovery import FoundCluster
 from orchestrator.admin.live_client import run_owners
+from orchestrator.results._scenario_faults import SHARED_EVENTS, open_shared_faults
 from orchestrator.utils.paths import Places
+from paxos._protocols import SINGLE
 from paxos.events import Line, LogFormatError, decode
 
-_WANTED: Final = re.compile(rb'"event": ?"(fault_applied|fault_undone|faults_restored|log_lost)"')
+_WANTED: Final = re.compile(f'"event": ?"({"|".join(SHARED_EVENTS)})"'.encode())
 
 
 class FaultLog:
-    """An incremental reader of the log of a cluster's live run, which may start later."""
+    """An incremental reader of the faults of a cluster's run, which may start later."""
 
     def __init__(self, places: Places, found: FoundCluster) -> None:
         self._places = places
         self._found = found
         self._folder: Path | None = None
         self._offset = 0
+        self._scenario: IO[bytes] | None = None
 
     def read(self) -> list[Line]:
-        """Return the fault events that the run's current part has gained since the last call."""
+        """Return the fault events that are new since the last call."""
+        return self._read_live_run() + self._read_scenario()
+
+    def close(self) -> None:
+        """Close the file of a scenario. It stays open between reads, because its run deletes it."""
+        if self._scenario is not None:
+            self._scenario.close()
+            self._scenario = None
+
+    def _read_scenario(self) -> list[Line]:
+        found = self._found
+        if self._scenario is None and found.protocol == SINGLE.name and not found.unsafe:
+            self._scenario = open_shared_faults(self._places, found.world, found.node_count)
+        if self._scenario is None:
+            return []
+        has_ended = os.fstat(self._scenario.fileno()).st_nlink == 0
+        events = list(_fault_events(self._scenario))
+        if has_ended:
+            self.close()
+        return events
+
+    def _read_live_run(self) -> list[Line]:
         logs, found = self._places.logs, self._found
-        events = []
+        events: list[Line] = []
         for owner in run_owners(self._places, found.world, found.node_count, tidies=False)[:1]:
             parts = [logs / owner.run, *logs.glob(f"{owner.run}-part-*[0-9]")]
             folder = max(parts, key=lambda path: (len(path.name), path.name))
             if folder != self._folder:
                 self._folder, self._offset = folder, 0
             # The file is replaced when its part ends.
-            with (
-                contextlib.suppress(OSError, LogFormatError),
-                (folder / "events.jsonl").open("rb") as file,
-            ):
+            with contextlib.suppress(OSError), (folder / "events.jsonl").open("rb") as file:
                 file.seek(self._offset)
-                while (row := file.readline()).endswith(b"\n"):
-                    self._offset += len(row)
-                    if _WANTED.search(row):
-                        events.append(decode(row))
+                events += _fault_events(file)
+                self._offset = file.tell()
         return events
+
+
+def _fault_events(file: IO[bytes]) -> Iterator[Line]:
+    """Yield the fault events in the rest of a file, and stop before an incomplete last line."""
+    while (row := file.readline()).endswith(b"\n"):
+        if _WANTED.search(row):
+            with contextlib.suppress(LogFormatError):
+                yield decode(row)
+    file.seek(-len(row), os.SEEK_CUR)

@@ -113,9 +113,14 @@ def follow(
     opened = _of_docker if found.world == "docker" else _of_local
     # Not every event produces a sentence, so read more events than will be printed.
     looked_at = last_count * _LINES_PER_SENTENCE + _FEW_LINES
+    faults = FaultLog(places, found)
     # The JSON output has only the nodes' own events.
-    read_faults = list if printer._raw else FaultLog(places, found).read
-    with contextlib.suppress(KeyboardInterrupt), opened(places, found, printer.put, looked_at):
+    read_faults = list if printer._raw else faults.read
+    with (
+        contextlib.suppress(KeyboardInterrupt),
+        contextlib.closing(faults),
+        opened(places, found, printer.put, looked_at),
+    ):
         printer.put(read_faults())
         printer.print_all(last_count)
         printer._is_following = on

@@ -8,6 +8,7 @@ from orchestrator.console._fault_phases import (
     FAULT_EVENTS,
     IS_DELAYED,
     IS_EARLIER,
+    IS_LEAKED,
     TRANSITIONS,
     fault_key,
 )
@@ -53,7 +54,7 @@ def sentences(shown: Sequence[Line]) -> Iterator[Bundle]:
             continue
         for bundle in bundled(run):
             first, text = bundle.lines[0], bundle.text
-            if IS_DELAYED in first:
+            if IS_DELAYED in first or IS_LEAKED in first:
                 text += f" [{delay_text(first)}]"
             if IS_EARLIER in first:
                 text += " [from before the fault above; its log was read late]"

@@ -6,6 +6,10 @@ event contradicts it. Before and after that, it is shown as starting or ending.
 
 A *transition* marks where starting or ending begins. It is a copy of the fault's event, with the
 type ``STARTING`` or ``ENDING``, and is never logged. Simulated faults are instant and have none.
+
+If message filters make a cut, a node that starts or resumes without the lab has open links until
+its filter is set. Such a *leak* does not end the cut. A ``LEAKING`` transition precedes the first
+message that gets through. ``web/log/fault_phases.js`` follows the same rules.
 """
 
 from collections.abc import Iterator, Sequence
@@ -17,7 +21,8 @@ from paxos.events._faults import LINK_FAULTS
 
 STARTING: Final = "fault_starting"
 ENDING: Final = "fault_ending"
-TRANSITIONS: Final = frozenset({STARTING, ENDING})
+LEAKING: Final = "fault_leaking"
+TRANSITIONS: Final = frozenset({STARTING, ENDING, LEAKING})
 FAULT_EVENTS: Final = frozenset({"fault_applied", "fault_undone"})
 
 IS_DELAYED: Final = "is_delayed"
@@ -25,6 +30,8 @@ IS_DELAYED: Final = "is_delayed"
 
 It is true only if the message is known to have been sent before the repair began.
 """
+IS_LEAKED: Final = "is_leaked"
+"""An added field of an arrival: the message crossed a cut because a node lacked its filter."""
 IS_OBSERVED: Final = "is_observed"
 """An added field of a transition: an event contradicts the fault, and no repair is known yet."""
 IS_EARLIER: Final = "is_earlier"
@@ -32,8 +39,8 @@ IS_EARLIER: Final = "is_earlier"
 
 _MAX_LAG_NS: Final = 2_000_000_000
 """How late a node's log may be read. An older timestamp is taken for a clock that is behind."""
-_ROUNDING_NS: Final = 1_000_000
-"""The precision of ``elapsed_ms``."""
+_ROUNDING_NS: Final = 500_000
+"""``elapsed_ms`` is rounded to whole milliseconds."""
 _MAX_SENT_COUNT: Final = 100_000
 
 
@@ -68,12 +75,21 @@ class _Fault:
 
 
 @dataclass(slots=True)
+class _Leak:
+    node: str
+    is_shown: bool = False
+
+
+@dataclass(slots=True)
 class FaultPhases:
     """The faults of a log, which may arrive in several batches."""
 
     _faults: list[_Fault] = field(default_factory=list)
-    # The messages that were sent over cut links and have not arrived, with the faults on the link.
-    _sent: dict[str, tuple[Line, list[_Fault]]] = field(default_factory=dict)
+    # The messages that were sent over cut links and have not arrived, with the faults on the link
+    # and the leak at either end, if any.
+    _sent: dict[str, tuple[Line, list[_Fault], _Leak | None]] = field(default_factory=dict)
+    # The nodes that may lack their filter rules.
+    _leaks: dict[str, _Leak] = field(default_factory=dict)
     _shown: list[Line] = field(default_factory=list)
 
     def arrange(self, events: Sequence[Line]) -> list[Line]:
@@ -120,19 +136,35 @@ class FaultPhases:
         is_simulated = "behind" not in event and not event["elapsed_ms"]
         if is_applied and not is_simulated and event["fault"] != "disk_fault":
             self._faults.append(_Fault(event))
+        if is_applied and event["mechanism"] == "gate" and event["fault"] in LINK_FAULTS:
+            paused = (one.applied for one in self._faults if one.applied["fault"] == "pause")
+            self._leaks |= {node: _Leak(node) for one in paused for node in one["targets"]}
 
     def _arrive(self, event: Line) -> None:
-        sent, faults = self._sent.pop(event["cause"])
+        sent, faults, leak = self._sent.pop(event["cause"])
         for fault in faults:
-            if not (fault.is_in_force and fault.is_later_than(sent)):
+            if fault.is_in_force and fault.is_later_than(sent):
+                if not self._postpone(fault, sent):
+                    event = {**event, IS_EARLIER: True}
+            elif fault.is_in_force and leak and fault.applied["mechanism"] == "gate":
+                if not leak.is_shown:
+                    fields = {"event": LEAKING, "at_ns": event["at_ns"], "of": leak.node}
+                    self._shown.append(fault.applied | fields)
+                leak.is_shown = True
+                # One message can have several arrivals, such as one for each instance.
+                self._sent[event["cause"]] = sent, faults, leak
+                event = {**event, IS_LEAKED: True}
+            else:
                 self._contradict(fault, event)
                 event = {**event, IS_DELAYED: sent["at_ns"] < fault.repair_ns}
-            elif not self._postpone(fault, sent):
-                event = {**event, IS_EARLIER: True}
         self._act(event)
 
     def _act(self, event: Line) -> None:
         node = event["node"]
+        if event["event"] == "node_started":
+            self._leaks[node] = _Leak(node)
+        elif event["event"] == "gate_changed":
+            self._leaks.pop(node, None)
         in_force = [one for one in self._faults if one.is_in_force]
         stop = next(
             (f for f in in_force if node in f.applied["targets"] and _stops_node(f.applied)), None
@@ -145,7 +177,8 @@ class FaultPhases:
         if event["event"].endswith("_sent") and (
             cuts := [one for one in in_force if _cuts(one.applied, node, event["to"])]
         ):
-            self._sent[line_id(event)] = event, cuts
+            leak = self._leaks.get(node) or self._leaks.get(event["to"])
+            self._sent[line_id(event)] = event, cuts, leak
             if len(self._sent) > _MAX_SENT_COUNT:
                 self._sent = dict(list(self._sent.items())[_MAX_SENT_COUNT // 2 :])
 

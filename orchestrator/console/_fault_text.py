@@ -2,11 +2,12 @@
 
 from typing import Final
 
-from orchestrator.console._fault_phases import ENDING, IS_DELAYED, IS_OBSERVED
+from orchestrator.console._fault_phases import ENDING, IS_DELAYED, IS_LEAKED, IS_OBSERVED, LEAKING
 from paxos.events import Line
 from paxos.events._faults import LINK_FAULTS
 from paxos.events.narration import show
 
+LEAKED: Final = "leaked through the cut"
 _RESTARTING: Final = "{targets} is restarting."
 _SENTENCES: Final = {
     "kill": ("{targets} is being killed.", _RESTARTING),
@@ -34,6 +35,8 @@ _OTHER: Final = (
 
 def delay_text(arrival: Line) -> str:
     """Return the remark on a message that was sent while its link was shown as cut."""
+    if IS_LEAKED in arrival:
+        return LEAKED
     return (
         "sent while the link was cut"
         if arrival[IS_DELAYED]
@@ -43,8 +46,12 @@ def delay_text(arrival: Line) -> str:
 
 def transition_text(transition: Line) -> str:
     """Describe a transition of :mod:`._fault_phases`."""
+    if transition["event"] == LEAKING:
+        return (
+            f"{transition['of']} runs again, and messages cross its cut links until its message "
+            "filter is set."
+        )
     if IS_OBSERVED in transition and transition["fault"] in LINK_FAULTS:
-        # This need not be a repair: a restarted node lacks its message filter for a moment.
         return "A message gets through: at least one of the cut links works again."
     text = _SENTENCES.get(transition["fault"], _OTHER)[transition["event"] == ENDING]
     return text.format(**{name: show(name, transition[name]) for name in ("fault", "targets")})

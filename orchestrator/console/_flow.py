@@ -9,14 +9,14 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
-from orchestrator.console._fault_phases import IS_DELAYED, STARTING, TRANSITIONS
+from orchestrator.console._fault_phases import IS_DELAYED, IS_LEAKED, STARTING, TRANSITIONS
 from orchestrator.console._fault_text import delay_text
 from orchestrator.console._rows import (
     CRASHES,
     NEVER_REACHED,
-    REACHED_LATE,
     Kind,
     Row,
+    crossings,
     fault_row,
     must_follow,
     names,
@@ -68,7 +68,7 @@ class Flow:
         events = [one for one in events if one.get("instance", 0) in {0, *instances}]
         self._sent = {line_id(one): one for one in events if _kind_of(one, "_sent")}
         self._received = {one.get("cause") for one in events if _kind_of(one, "_received")}
-        self._delayed = {one["cause"] for one in events if IS_DELAYED in one}
+        self._crossings = crossings(events)
         causes = {one.get("cause") for one in events}
         self._unreceived = {
             one["operation"]: one["to"]
@@ -233,8 +233,8 @@ class Flow:
         row.messages.add(name)
         if self._may_lose and name not in self._received and name not in self._fated:
             row.remarks.setdefault(NEVER_REACHED, set()).add(sent["to"])
-        elif name in self._delayed:
-            row.remarks.setdefault(REACHED_LATE, set()).add(sent["to"])
+        elif name in self._crossings:
+            row.remarks.setdefault(self._crossings[name], set()).add(sent["to"])
         return row
 
     def _receipt(self, event: Line) -> Row | None:
@@ -247,7 +247,7 @@ class Flow:
             new.text += ", ignored"
         row = self._group(new, moves=new.is_reply and not is_ignored)
         row.messages |= {event["cause"]} if "cause" in event else set()
-        if IS_DELAYED in event:
+        if IS_DELAYED in event or IS_LEAKED in event:
             row.remarks.setdefault(delay_text(event), set()).update(new.peers)
         if kind in {"promise", "accepted"} and not is_ignored:
             self._count_towards_majority(event, row)

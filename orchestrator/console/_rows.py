@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Final, TypeVar
 
-from orchestrator.console._fault_phases import TRANSITIONS, fault_key
+from orchestrator.console._fault_phases import IS_DELAYED, IS_LEAKED, TRANSITIONS, fault_key
 from orchestrator.console._fault_text import transition_text
 from paxos.events import Line, narrate
 from paxos.events._faults import DONE_OUTSIDE, OUTSIDE
@@ -13,6 +13,7 @@ from paxos.events._faults import DONE_OUTSIDE, OUTSIDE
 CRASHES: Final = {"kill": "killed with SIGKILL", "stop": "stopped", "power_loss": "lost power"}
 NEVER_REACHED: Final = "never reached {peers}"
 REACHED_LATE: Final = "reached {peers} after the link returned"
+LEAKED_TO: Final = "leaked through the cut to {peers}"
 
 _Row = TypeVar("_Row", bound="Row")
 
@@ -62,6 +63,12 @@ class Row:
 def names(nodes: Collection[str]) -> str:
     """Return node names in order, separated by spaces."""
     return " ".join(sorted(nodes, key=lambda name: (len(name), name)))
+
+
+def crossings(events: Iterable[Line]) -> dict[str, str]:
+    """Return the remark on each message that was sent over a cut link and arrived, by its ID."""
+    marked = (one for one in events if IS_DELAYED in one or IS_LEAKED in one)
+    return {one["cause"]: LEAKED_TO if IS_LEAKED in one else REACHED_LATE for one in marked}
 
 
 def fault_row(row_type: type[_Row], event: Line) -> _Row:

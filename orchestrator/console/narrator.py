@@ -22,7 +22,7 @@ from rich.text import Text
 
 from orchestrator.console._console import make_console as make_console
 from orchestrator.console._event_stream import CauseWait, sentences
-from orchestrator.console._fault_phases import ENDING, STARTING, TRANSITIONS, FaultPhases
+from orchestrator.console._fault_phases import ENDING, LEAKING, STARTING, TRANSITIONS, FaultPhases
 from orchestrator.utils.wrapping import WIDTH as WIDTH
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
@@ -56,6 +56,7 @@ _STYLES: Final = {
     "fault_undone": "yellow",
     STARTING: "yellow",
     ENDING: "yellow",
+    LEAKING: "yellow",
     "failpoint_hit": "bold yellow",
     "power_lost": "bold yellow",
     "timeout_fired": "magenta",

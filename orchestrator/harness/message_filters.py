@@ -2,7 +2,7 @@
 
 A node's filter has one list of rules, which is always replaced as a whole. The orchestrator
 keeps all active rules in a :class:`GateTable` and builds the list from that table. It cannot rely
-on a node's own list, because a restarted node comes back with an empty filter.
+on a node's own list, because a node forgets its rules when it exits.
 """
 
 from collections.abc import Iterable, Mapping

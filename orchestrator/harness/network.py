@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any, Final
 
 from orchestrator.backends._connectivity import disconnected_links
+from orchestrator.backends._pending_rules import leave_rules
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cluster, Pair
 from orchestrator.backends.readiness import await_links, pair_of, running
@@ -125,6 +126,10 @@ class Network:
 
     def _probe_once(self, timeout_ms: int, way: Way) -> bool:
         return self._clients.probe(*way, timeout_ms).answered
+
+    def prepare_to_run(self, nodes: Sequence[str]) -> None:
+        """Leave the active rules for nodes that are about to start or resume."""
+        leave_rules(self._cluster, nodes, self._gates.flat())
 
     def bring_up_to_date(self, nodes: Iterable[str]) -> None:
         """Send the active rules to nodes that were paused or have restarted."""

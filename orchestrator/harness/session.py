@@ -8,7 +8,7 @@ from typing import Final
 from rich.status import Status
 from rich.text import Text
 
-from orchestrator.backends.base import Cluster, Unsafe
+from orchestrator.backends.base import Cluster, Sink, Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.readiness import make_whole
 from orchestrator.backends.rpc import Clients, NodeSilent
@@ -20,6 +20,7 @@ from orchestrator.console.narrator import Narrator, make_console
 from orchestrator.harness._errors import RunAborted
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
 from orchestrator.harness.runner import Runner
+from orchestrator.results._scenario_faults import sharing_faults
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.writer import Result, collect, new_run_name
 from orchestrator.utils._protocol_errors import need_single
@@ -193,8 +194,8 @@ class Session:
         unsafe = Unsafe.of(scenario)
         cluster, clients = self._open(world, node_count, unsafe)
         scenario = cast(scenario, cluster.roster)
-        runner = _runner_class(world)(cluster, clients, self._on_events)
-        with braked() as brake:
+        with braked() as brake, self._event_sink(world, node_count, unsafe) as sink:
+            runner = _runner_class(world)(cluster, clients, sink)
             try:
                 record, aborted = runner.play(scenario, run, self._begin, brake), None
             except RunAborted as error:
@@ -276,6 +277,21 @@ class Session:
             self._narrator.begin(named, began_ns=min(line["at_ns"] for line in lines))
             self._narrator.put(lines)
         return result, record
+
+    @contextlib.contextmanager
+    def _event_sink(self, world: str, node_count: int, unsafe: Unsafe) -> Iterator[Sink]:
+        """Yield the receiver of a run's events, which also passes its faults to ``logs``."""
+        if unsafe:
+            # The run has a cluster of its own, which `logs` does not follow.
+            yield self._on_events
+            return
+        with sharing_faults(self.places, world, node_count) as share:
+
+            def receive(lines: list[Line]) -> None:
+                share(lines)
+                self._on_events(lines)
+
+            yield receive
 
     def _on_events(self, lines: list[Line]) -> None:
         if self._narrator is not None:

@@ -175,6 +175,7 @@ class RealWorld(WatchedWorld):
         return replace(exit_, lost_power=True)
 
     def start(self, nodes: Sequence[str]) -> list[int]:
+        self._network.prepare_to_run(nodes)
         self._cluster.start(nodes)
         at_once(self._configure_after_start, nodes)
         infos = at_once(self._clients.info, nodes)
@@ -187,8 +188,8 @@ class RealWorld(WatchedWorld):
         return [info.incarnation for info in infos]
 
     def _configure_after_start(self, node: str) -> None:
-        # Each node is configured as soon as it serves, because it must apply the run's filter
-        # rules and settings even while the other nodes are still starting.
+        # Each node is configured as soon as it serves, because it must apply the run's settings
+        # even while the other nodes are still starting. An older node ignores pending rules.
         await_serving(self._cluster, self._clients, [node], SERVE_LIMIT_S)
         self._network.bring_up_to_date([node])
         self.give_settings(node)
@@ -210,6 +211,7 @@ class RealWorld(WatchedWorld):
         return at_once(self._cluster.pause, nodes)
 
     def resume(self, nodes: Sequence[str], tell: Callable[[str, str], None]) -> None:
+        self._network.prepare_to_run(nodes)
         proofs = at_once(self._cluster.resume, nodes)
         reachable = [node for node in nodes if is_reachable(self._cluster, node)]
         self._network.bring_up_to_date(reachable)
@@ -282,6 +284,7 @@ class RealWorld(WatchedWorld):
         return False
 
     def refusal(self, node: str, limit_s: float) -> Exit | None:
+        self._network.prepare_to_run([node])
         self._cluster.start([node])
         until_ns = self.deadline(limit_s)
         poll_s = min(limit_s, _REFUSAL_POLL_S)

@@ -16,6 +16,7 @@ from orchestrator.admin.live_client import run_owners
 from orchestrator.backends import _node_code
 from orchestrator.backends.docker.engine import layouts_of
 from orchestrator.harness._outside import player
+from orchestrator.harness.network import Network
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.paths import Places
@@ -188,6 +189,37 @@ class TestSingleDecree:
             result.failure == "step 1: stopped waiting after 0.5 s; done outside the lab: kill n2"
         )
         assert (faults, result.exit_code, user.inspect()) == (["+kill n2"], 1, HEALTHY)
+
+    def test_failure_names_the_restart_policy(self, user, monkeypatch):
+        monkeypatch.setattr(player, "SHORT_LIMIT_S", 2)
+        user.docker("update --restart unless-stopped n3")
+        try:
+            result, _ = run_disturbed(
+                user,
+                monkeypatch,
+                {"failpoint": {"node": "n3", "point": "after_sync", "kind": "accept"}},
+                {"propose": {"at": "n1", "value": "apple"}},
+                {"exits": "n3"},
+                {"wait": {"event": "node_ready", "node": "n3", "count": 2}},
+            )
+        finally:
+            user.docker("update --restart no n3")
+        assert "restart policy 'unless-stopped'" in result.failure
+
+    def test_node_has_a_message_fault_before_set_gate_arrives(self, user, monkeypatch):
+        monkeypatch.setattr(Network, "bring_up_to_date", lambda _network, _nodes: None)
+        result, _ = run_disturbed(
+            user,
+            monkeypatch,
+            {"pause": "n2"},
+            {"kill": "n3"},
+            {"hold": {"name": "all", "kinds": "prepare"}},
+            {"resume": "n2"},
+            {"start": "n3"},
+            *({"propose": {"at": at, "value": at, "background": True}} for at in ("n2", "n3")),
+            {"wait": {"event": "message_held", "count": 2, "each": "node"}},
+        )
+        assert (result.failure, result.exit_code) == (None, 0)
 
     def test_older_code_is_reported_also_for_a_renamed_container(self, user, monkeypatch, capsys):
         user.docker("rename n2 paxos-test-renamed")

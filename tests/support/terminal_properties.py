@@ -1,6 +1,7 @@
 """Properties of what the terminal shows of a run, checked at every row.
 
-- ``link``: no message crosses a link that is shown as cut from its sending to its arrival.
+- ``link``: no message crosses a link that is shown as cut from its sending to its arrival,
+  unless it is marked as a leak.
 - ``node``: no node acts while it is shown as down or paused.
 - ``reply``: no reply appears before its request.
 
@@ -12,6 +13,7 @@ from collections import Counter
 
 from orchestrator.console._event_stream import sentences
 from orchestrator.console._fault_phases import FaultPhases
+from orchestrator.console._fault_text import LEAKED
 from orchestrator.console._flow import Flow
 from orchestrator.console._multi.facts import Facts
 from orchestrator.console._multi.flow import MultiFlow
@@ -94,7 +96,7 @@ def read_transcript(events, rows):
                     # Without a remark, the row says that the message arrived at once.
                     is_true = row.fate or any(peer in peers for peers in row.remarks.values())
                 else:
-                    is_true = sent["at_ns"] < cut["at_ns"]
+                    is_true = sent["at_ns"] < cut["at_ns"] or peer in row.remarks.get(LEAKED, ())
                 was_sent_before = reader.positions[name] < reader.positions[line_id(cut)]
                 holds = is_true or was_sent_before or name not in reader.arrived
                 reader.check("link", holds, f"{name} {row.text}")
@@ -148,7 +150,8 @@ def read_stream(events, rows):
             if name.endswith("_received") and cause in reader.events:
                 reader.check("reply", cause in sent_over, f"{cause} {row.text}")
                 for cut in sent_over.get(cause, ()):
-                    reader.check("link", is_marked or cut not in reader.cuts, f"{cause} {row.text}")
+                    holds = is_marked or LEAKED in row.text or cut not in reader.cuts
+                    reader.check("link", holds, f"{cause} {row.text}")
     return reader
 
 

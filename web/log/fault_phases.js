@@ -10,8 +10,9 @@
 // The merged log may put an event after a verification that it preceded. Such an event postpones the
 // phase in force instead of ending it.
 //
-// The orchestrator can set a node's message filter only while the node runs. If filters make a cut, a
-// node that restarts or resumes may have open links until then. Such a *leak* does not end the cut.
+// If message filters make a cut, a node that starts or resumes without the lab has open links until its
+// filter is set. Such a *leak* does not end the cut, and is shown only if a message gets through.
+// orchestrator/console/_fault_phases.py follows the same rules.
 //
 // The phases are for display only, and later events can change earlier ones. So they are no part of the
 // reducer or of a stored index. shown_faults.js applies them to a timeline.
@@ -59,6 +60,12 @@ function faultOf(line) {
   const { targets, mechanism = "", detail = {} } = line;
   const fault = line.power === true ? "power_loss" : (EXITS[line.event] ?? line.fault);
   return { fault, targets, mechanism, detail, line: lineId(line) };
+}
+
+/** @param {Course["effect"]} effect @param {Fault} fault @param {number} at @returns {TimedFault} */
+function timed(effect, fault, at) {
+  const course = { logged: at, verified: -1, start: at, from: at, until: OPEN, end: OPEN, isTimed: false };
+  return { ...fault, effect, links: [], ...course };
 }
 
 export class FaultPhases {
@@ -173,9 +180,8 @@ export class FaultPhases {
     const cut = this.network.flatMap(({ mechanism, links }) => (mechanism === "gate" ? links : []));
     const links = cut.filter((link) => link.split(">").includes(node));
     if (links.length === 0) return;
-    const leak = this.#add("leak", { fault: "leak", targets: [node], mechanism: "gate", detail: {}, line: "" }, at);
-    this.#change(leak, { links, from: OPEN });
-    this.leaks.set(node, leak);
+    const leak = timed("leak", { fault: "leak", targets: [node], mechanism: "gate", detail: {}, line: "" }, at);
+    this.leaks.set(node, { ...leak, links, from: OPEN });
   }
 
   /** @param {string} node @param {number} at */
@@ -208,15 +214,24 @@ export class FaultPhases {
     const sent = events.cause(at);
     if (sent < 0) return;
     const link = `${events.node(sent)}>${events.node(at)}`;
-    if ([...this.leaks.values()].some(({ links, end }) => end > sent && links.includes(link))) return;
     for (const cut of this.network) {
       if (cut.until !== OPEN || !cut.links.includes(link)) continue;
       if (this.#precedes(at, cut)) this.#change(cut, { from: at });
       else if (sent < cut.from) continue;
       // Such a message may wait in a socket until the repair, so only its sending postpones the cut.
       else if (this.#precedes(sent, cut)) this.#change(cut, { from: sent + 1 });
-      else this.#change(cut, { until: at });
+      else if (cut.mechanism !== "gate" || !this.#showLeak(link, sent)) this.#change(cut, { until: at });
     }
+  }
+
+  /** Show the leak through which a message crossed a link, and return whether there is one. @param {string} link @param {number} sent */
+  #showLeak(link, sent) {
+    const leak = [...this.leaks.values()].find(({ links, end }) => end > sent && links.includes(link));
+    if (leak !== undefined && !this.faults.includes(leak)) {
+      this.faults.push(leak);
+      this.revision += 1;
+    }
+    return leak !== undefined;
   }
 
   /** Return whether an event happened before a fault was verified. @param {number} at @param {TimedFault} fault */
@@ -243,8 +258,7 @@ export class FaultPhases {
 
   /** @param {Course["effect"]} effect @param {Fault} fault @param {number} at @returns {TimedFault} */
   #add(effect, fault, at) {
-    const course = { logged: at, verified: -1, start: at, from: at, until: OPEN, end: OPEN, isTimed: false };
-    const added = { ...fault, effect, links: [], ...course };
+    const added = timed(effect, fault, at);
     this.faults.push(added);
     this.revision += 1;
     return added;

@@ -19,6 +19,7 @@ import docker
 import requests
 from docker.errors import APIError
 
+from node.state.files import PENDING_RULES
 from orchestrator.backends._connectivity import is_reachable
 from orchestrator.backends._disk_owner import NODE_USER as NODE_USER
 from orchestrator.backends._disk_owner import OWNER_PROBLEM
@@ -190,6 +191,12 @@ class DockerCluster:
     def _start(self, node: str) -> None:
         with engine.doing(f"starting {node}"):
             self._api.start(self._container(node))
+
+    def write_pending_rules(self, node: str, request: bytes) -> None:
+        """Leave a serialized ``SetGate`` request for a node that is down or paused."""
+        with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
+            Path(folder, PENDING_RULES).write_bytes(request)
+            write_state(self._api, self._container(node), STATE_FOLDER, Path(folder))
 
     def pause(self, node: str) -> str:
         """Pause a container, and confirm it with the engine."""

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import IO, Any, Final
 
-from node.state.files import OTHER_DISK, NoLock
+from node.state.files import OTHER_DISK, PENDING_RULES, NoLock
 from node.state.formatting import DiskLost, make_ready
 from orchestrator.backends import base
 from orchestrator.backends._multi.directory_swapper import DirectorySwapper
@@ -176,6 +176,12 @@ class LocalCluster:
                 self._processes[node] = TETHER.start(
                     self._settings(node), out.fileno(), complaints.fileno()
                 )
+
+    def write_pending_rules(self, node: str, request: bytes) -> None:
+        """Leave a serialized ``SetGate`` request for a node that is down or paused."""
+        # If the directory is missing or cannot be written, the node itself reports that.
+        with contextlib.suppress(OSError):
+            (self._folder / node / PENDING_RULES).write_bytes(request)
 
     def pause(self, node: str) -> str:
         """Send SIGSTOP and wait until the kernel shows the process as stopped."""

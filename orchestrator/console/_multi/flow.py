@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from itertools import takewhile
 from typing import Final
 
-from orchestrator.console._fault_phases import ENDING, IS_DELAYED, STARTING, TRANSITIONS
+from orchestrator.console._fault_phases import ENDING, IS_DELAYED, IS_LEAKED, STARTING, TRANSITIONS
 from orchestrator.console._fault_text import delay_text
 from orchestrator.console._multi import labels
 from orchestrator.console._multi.facts import (
@@ -32,9 +32,9 @@ from orchestrator.console._multi.texts import (
 from orchestrator.console._rows import (
     CRASHES,
     NEVER_REACHED,
-    REACHED_LATE,
     Kind,
     Row,
+    crossings,
     fault_row,
     must_follow,
     names,
@@ -75,7 +75,7 @@ def _is_routine(opened: Line) -> bool:
 
 def _add_arrival(row: SlotRow, event: Line) -> None:
     row.messages |= {event["cause"]} if "cause" in event else set()
-    if IS_DELAYED in event:
+    if IS_DELAYED in event or IS_LEAKED in event:
         peer = event["source"] if row.is_reply else event["node"]
         row.remarks.setdefault(delay_text(event), set()).add(peer)
 
@@ -98,7 +98,7 @@ class MultiFlow:
         self._groups: dict[tuple[int, str, str, str], SlotRow] = {}
         # No row may be moved above a repair or the start of a cut, whose effect it could be.
         self._first_open_section = 0
-        self._delayed = {one["cause"] for one in events if IS_DELAYED in one}
+        self._crossings = crossings(events)
         self._is_fault_starting = False
         self._fault_count = 0
         self._down: set[str] = set()
@@ -230,7 +230,7 @@ class MultiFlow:
         if not fate and may_lose and name not in facts.received and peer not in self._down:
             fate = NEVER_REACHED
         fates = self._unreached.setdefault(row, {})
-        fates[peer] = REACHED_LATE if name in self._delayed else fate and fates.get(peer, fate)
+        fates[peer] = self._crossings.get(name) or (fate and fates.get(peer, fate))
         return row
 
     def _is_new_forward(self, sent: Line) -> bool:

@@ -24,12 +24,14 @@ class Processes:
         removed: the nodes whose containers were removed during the run.
         restarted: the nodes that were started from outside. The caller removes entries.
         losses: for each node whose log may lack events, a sentence that says why.
+        policy_restarts: for each node that Docker restarted by itself, a sentence that says why.
     """
 
     def __init__(self, record: Record) -> None:
         self.removed: set[str] = set()
         self.restarted: set[str] = set()
         self.losses: dict[str, str] = {}
+        self.policy_restarts: dict[str, str] = {}
         self._record = record
         self._tracker = record.cluster.tracker
         # Each node's last process whose log was read to the end.
@@ -39,6 +41,8 @@ class Processes:
         """Record what has happened to a node, and return its container, which may be a new one."""
         record = self._record
         is_new = container is not None and process_of(container) != self._tracker.processes[node]
+        if container is not None and (is_new or container["State"].get("Restarting")):
+            self._note_policy(node, container)
         has_ended = container is None or is_new or not container["State"]["Running"]
         if has_ended and node not in record.faults.down:
             self._note_exit(node, container, is_restarted=is_new)
@@ -74,6 +78,15 @@ class Processes:
         if not is_drained and self._last_event(node).get("event") != "node_stopped":
             world = self._record.world
             self.losses[node] = narrate(write_log_lost(world.journal, world.watch, node, reason))
+
+    def _note_policy(self, node: str, container: Container) -> None:
+        # Docker counts only the restarts that a policy has made since the last `docker start`.
+        if container.get("RestartCount"):
+            policy = container["HostConfig"]["RestartPolicy"]["Name"]
+            self.policy_restarts[node] = (
+                f"Docker restarted {node} because of its restart policy '{policy}': remove "
+                "`restart:` from docker-compose.override.yml, and run `make up`"
+            )
 
     def _note_exit(self, node: str, container: Container | None, *, is_restarted: bool) -> None:
         record = self._record

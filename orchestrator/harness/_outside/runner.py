@@ -39,6 +39,7 @@ class ReconcilingRunner(Runner):
             causes = list(self._player.crashes)
             if changes := self._player.changes:
                 causes.append(f"{DONE_OUTSIDE}: {shortened(', '.join(changes))}")
+            causes += self._player.reconciler.processes.policy_restarts.values()
             record.is_disturbed = bool(causes)
             if causes and record.failure is not None:
                 record.failure = "; ".join([record.failure, *causes])

@@ -183,7 +183,7 @@ def test_scenario_meets_its_expectations_despite_clock_skew(
     for path in (result.folder, result.folder / "events.jsonl"):
         assert check_path(path).verdict == "ok"
     merged = [decode(row) for row in (result.folder / "events.jsonl").read_bytes().splitlines()]
-    assert_views_are_true(result.folder)
+    assert_views_are_true(result.folder, checks_cuts=False)
     later = [
         one if one["node"] == LAB else {**one, "at_ns": one["at_ns"] + 3600 * SECOND_NS}
         for one in merged

@@ -9,7 +9,10 @@ from typing import Final
 
 import pytest
 
+from orchestrator.console._fault_phases import IS_LEAKED, LEAKING, FaultPhases
 from paxos.events import Line, line_id
+from tests.support.cut_properties import crossings
+from tests.support.fault_phases import terminal_phases, web_phases
 from tests.support.paths import ROOT
 from tests.support.web.export_rules import trace_faults
 from tests.support.web.tools import ask
@@ -20,8 +23,9 @@ PARTITION: Final = RUNS / "docker-partition.jsonl"
 PAUSE: Final = RUNS / "docker-pause.jsonl"
 FAULTS: Final = RUNS / "local-faults.jsonl"
 MULTI: Final = RUNS / "local-multi-partition.jsonl"
+LEAK: Final = RUNS / "local-leak.jsonl"
 each_log = pytest.mark.parametrize(
-    "log", [PARTITION, PAUSE, FAULTS, MULTI], ids=lambda log: log.stem
+    "log", [PARTITION, PAUSE, FAULTS, MULTI, LEAK], ids=lambda log: log.stem
 )
 
 
@@ -53,6 +57,23 @@ def kinds(playback: Playback) -> list[str]:
 @each_log
 def test_views_of_a_real_run_have_no_violation(log: Path) -> None:
     assert web_violations(log) == []
+
+
+@each_log
+def test_terminal_shows_the_same_phases_and_leaks(log: Path) -> None:
+    playback = play(log)
+    events = playback.events
+    terminal, web = terminal_phases(events), web_phases(playback)
+    assert any(terminal.values())
+    assert terminal == {name: phases for name, (phases, _) in web.items()}
+
+    arranged = FaultPhases().arrange(events)
+    leaked = [one for one in arranged if IS_LEAKED in one]
+    assert list(map(line_id, leaked)) == list(map(line_id, crossings(events)))
+    assert all(f"{one['source']}>{one['node']}" in web[one["cause"]][1] for one in leaked)
+    web_count = sum(is_leaking for is_leaking, _ in groupby(bool(s) for _, s in web.values()))
+    assert web_count == sum(one["event"] == LEAKING for one in arranged)
+    assert bool(leaked) == (log in {LEAK, MULTI})
 
 
 @pytest.mark.slow
@@ -90,6 +111,14 @@ def test_fault_passes_through_its_phases(log: Path, subject: str, expected: list
     playback = play(log)
     assert looks(playback, subject) == looks(playback, subject, "spacetime") == expected
     assert expected[-1] in kinds(playback)
+
+
+def test_restart_is_not_shown_as_a_leak_if_no_message_gets_through(tmp_path: Path) -> None:
+    events = events_of(LEAK)
+    started = step_of(events, "node_started", node="n3", incarnation=2)
+    crossed = started + step_of(events[started:], "status_received")
+    assert looks(played(tmp_path, events[:crossed]), "n3>n2")[-1] == "cut"
+    assert looks(played(tmp_path, events[: crossed + 1]), "n3>n2")[-2:] == ["cut", "cutting"]
 
 
 def test_partition_is_in_force_from_its_verification_until_its_repair_begins() -> None:

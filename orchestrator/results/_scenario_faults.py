@@ -1,0 +1,56 @@
+"""The file through which a running scenario passes its fault events to ``logs``."""
+
+import contextlib
+import fcntl
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import IO, Final
+
+from orchestrator.utils.locks import lock, writing
+from orchestrator.utils.paths import Places
+from paxos.events import Line, encode
+
+SHARED_EVENTS: Final = ("fault_applied", "fault_undone", "faults_restored", "log_lost")
+
+
+def _path(places: Places, world: str, node_count: int) -> Path:
+    return places.state / f"faults-{world}-{node_count}.jsonl"
+
+
+@contextlib.contextmanager
+def sharing_faults(
+    places: Places, world: str, node_count: int
+) -> Iterator[Callable[[list[Line]], None]]:
+    """Yield a function that appends fault events to the file, which exists during the block."""
+    path = _path(places, world, node_count)
+    with writing(places, path.parent):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        # A reader may still have the file of a killed run open.
+        path.unlink(missing_ok=True)
+        file = path.open("wb", buffering=0)
+
+    def share(events: list[Line]) -> None:
+        # A full disk must not keep a fault from being undone.
+        with contextlib.suppress(OSError):
+            for event in events:
+                if event["event"] in SHARED_EVENTS:
+                    file.write(encode(event))
+
+    with file:
+        lock(file, fcntl.LOCK_EX)
+        try:
+            yield share
+        finally:
+            path.unlink(missing_ok=True)
+
+
+def open_shared_faults(places: Places, world: str, node_count: int) -> IO[bytes] | None:
+    """Open the file of a running scenario. A scenario that was killed no longer locks its file."""
+    with contextlib.suppress(OSError), contextlib.ExitStack() as closing:
+        file = closing.enter_context(_path(places, world, node_count).open("rb"))
+        try:
+            lock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            closing.pop_all()
+            return file
+    return None

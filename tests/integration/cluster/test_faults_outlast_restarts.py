@@ -1,0 +1,104 @@
+"""A node that the lab starts or resumes has the active message faults from its first message."""
+
+import contextlib
+import io
+import json
+
+import pytest
+from rich.console import Console
+
+from node.state.files import PENDING_RULES
+from orchestrator.admin._fault_log import FaultLog
+from orchestrator.admin.discovery import FoundCluster
+from orchestrator.admin.logs import Printer, follow
+from orchestrator.harness.network import Network
+from orchestrator.harness.session import Session
+from orchestrator.scenarios.files import read_scenario
+from orchestrator.utils.paths import Places
+from paxos.events import decode
+from tests.support.cut_properties import crossings
+from tests.support.views import assert_views_are_true
+
+pytestmark = pytest.mark.timeout(300)
+
+ISOLATE = {"isolate": "n3"}
+ABSENCES = {
+    "restart": ([ISOLATE, {"kill": "n3"}], {"start": "n3"}),
+    "resume": ([{"pause": "n3"}, ISOLATE], {"resume": "n3"}),
+}
+REQUESTS = {
+    "single": {"propose": {"at": "n3", "value": "fig", "background": True}},
+    "multi": {"put": {"at": "n3", "key": "a", "value": "fig", "background": True}},
+}
+ARRIVALS = {"single": "prepare_received", "multi": "multi_prepare_received"}
+
+
+def play(home, steps, **fields):
+    file = home / "test.yaml"
+    file.write_text(json.dumps({"version": 1, "title": "T", "nodes": 3, "steps": steps, **fields}))
+    with contextlib.closing(Session(Places(home), silent=True)) as session:
+        result = session.play(read_scenario(file), "local", 3)
+    assert result.failure is None
+    rows = (result.folder / "events.jsonl").read_bytes().splitlines()
+    return result, [decode(row) for row in rows]
+
+
+def play_absence(home, monkeypatch, protocol, absence, **fate):
+    """Let n3 return behind a cut and send requests. `SetGate` loses the race: it never arrives."""
+    before, back = ABSENCES[absence]
+    monkeypatch.setattr(Network, "bring_up_to_date", lambda _network, _nodes: None)
+    outcome = {"wait": {"source": "n3", "count": 2, **fate}}
+    steps = [*before, back, REQUESTS[protocol], outcome]
+    return play(home, steps, protocol=protocol)
+
+
+@pytest.mark.parametrize("absence", ABSENCES)
+@pytest.mark.parametrize("protocol", REQUESTS)
+def test_nothing_crosses_a_cut_when_a_node_returns(tmp_path, monkeypatch, protocol, absence):
+    result, events = play_absence(
+        tmp_path,
+        monkeypatch,
+        protocol,
+        absence,
+        event="message_dropped",
+        node="n3",
+        to=["n1", "n2"],
+    )
+    assert not crossings(events)
+    assert_views_are_true(result.folder)
+    assert result.verdict.verdict == "ok"
+    assert not list(tmp_path.rglob(PENDING_RULES))
+
+
+@pytest.mark.parametrize("protocol", REQUESTS)
+def test_property_catches_a_node_that_restarts_without_its_rules(tmp_path, monkeypatch, protocol):
+    monkeypatch.setattr(Network, "prepare_to_run", lambda _network, _nodes: None)
+    result, events = play_absence(
+        tmp_path, monkeypatch, protocol, "restart", event=ARRIVALS[protocol], node=["n1", "n2"]
+    )
+    assert crossings(events)
+    with pytest.raises(AssertionError, match="cut: n3/"):
+        assert_views_are_true(result.folder)
+    assert_views_are_true(result.folder, checks_cuts=False)
+
+
+def test_refused_start_leaves_no_rules_behind(tmp_path):
+    lose = {"disk_fault": {"node": "n3", "fault": "lose"}}
+    play(tmp_path, [ISOLATE, {"kill": "n3"}, lose, {"refuses": "n3"}])
+    assert not list(tmp_path.rglob(PENDING_RULES))
+
+
+def test_logs_prints_the_faults_of_a_running_scenario(tmp_path, monkeypatch):
+    places, found, out = Places(tmp_path), FoundCluster("local", 3, ""), io.StringIO()
+    follower, mend, seen = FaultLog(places, found), Network.mend, []
+
+    def mend_after_logs(network, *arguments):
+        follow(places, found, Printer(Console(file=out), 0, raw=False), 100, on=False)
+        seen.extend(follower.read())
+        return mend(network, *arguments)
+
+    monkeypatch.setattr(Network, "mend", mend_after_logs)
+    play(tmp_path, [{"partition": [["n1", "n2"], ["n3"]]}])
+    assert "partitioned" in out.getvalue()
+    assert [one["event"] for one in seen + follower.read()] == ["fault_applied", "fault_undone"]
+    assert FaultLog(places, found).read() == []
