@@ -21,7 +21,8 @@ from orchestrator.harness._listed_network import ListedNetwork
 from orchestrator.harness._multi.replacement_actions import RealReplacing
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.runner import RealRun, Runner
-from orchestrator.harness.world import RealWorld, write_disk_read
+from orchestrator.harness.world import write_disk_read
+from orchestrator.live._earlier_state import latest_instance, log_position
 from orchestrator.live._ending import Ending
 from orchestrator.live._kv_commands import answer_of, answer_of_replacement, await_applied
 from orchestrator.live._recording.closer import NO_SPACE
@@ -29,6 +30,7 @@ from orchestrator.live._recording.fault_record import KEEPS_DOWN
 from orchestrator.live._recording.part import FEED as FEED  # noqa: PLC0414 - it was released here
 from orchestrator.live._recording.recorder import Recorder
 from orchestrator.live._refusal import Refusal, sentence
+from orchestrator.live._world import LiveWorld
 from orchestrator.live.commands import (
     InForce,
     Order,
@@ -138,7 +140,7 @@ class LiveRun(Runner):
         made.callback(recorder.part.discard)
         opened.callback(recorder.stop_checking)
         self._recorder, self._watch, self.live = recorder, recorder.watch, recorder.part.live
-        self._world = RealWorld(
+        self._world = LiveWorld(
             self._cluster, self._clients, self._watch, manual=self._situation.manual
         )
         if self._replacing is not None:
@@ -155,7 +157,13 @@ class LiveRun(Runner):
         self._began = time.monotonic()
         self._begin(self._record)
         infos = at_once(self._clients.info, self._present)
-        recorder.begin(max(info.highest_instance for info in infos))
+        highest = max(info.highest_instance for info in infos)
+        recorder.begin(highest)
+        self._before = (
+            latest_instance(self._clients, self._present, highest)
+            if instances
+            else log_position(self._clients, self._present)
+        )
         if failure := recorder.log_failure:
             raise LabError(f"{failure}; make room in {Places.shown(self._places.logs)}")
 
@@ -228,7 +236,8 @@ class LiveRun(Runner):
             "faults": [fault.as_json() for fault in self._situation.in_force.values()],
             "commands": list(self._situation.verbs),
             **self._held_fields(),
-            **self._recorder.state(),
+            # A later part does not begin with that state.
+            **(self._recorder.state() or ({"before": self._before} if self._before else {})),
         }
 
     def _held_fields(self) -> dict[str, Any]:

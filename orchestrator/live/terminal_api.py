@@ -41,6 +41,7 @@ _RETRIED: Final = (
     "A write takes effect only once: if an earlier attempt got through, this is its stored result."
 )
 _LONGEST_WAIT_S: Final = 600
+_CHECK_CODE_EVERY_S: Final = 3.0
 
 
 class SharedWorld:
@@ -64,6 +65,8 @@ class SharedWorld:
         self._owner_pid = plan.session_owner if plan else 0
         self._is_cluster_stopped = False
         self._check_code: Callable[[], str] = lambda: ""
+        self._code_warning: Answer = {}
+        self._next_code_check_s = 0.0
 
     # --- called by the controller ---------------------------------------------
 
@@ -81,6 +84,7 @@ class SharedWorld:
         self.disks = self.world.disks
         self._run.notify_changes(self.controller.poll_soon)
         self.live = self._run.live
+        self._code_warning = {}
         try:
             state, plan = self.state(), self.plan
             cluster = (state["world"], len(state["members"]), plan.port_base if plan else None)
@@ -102,7 +106,7 @@ class SharedWorld:
 
     def state(self) -> Answer:
         """Return the fields of ``live.json`` that describe this run."""
-        return self._run.state()
+        return self._run.state() | self._code_warning
 
     def command(self, data: Mapping[str, Any]) -> str:
         """Carry out one step."""
@@ -116,6 +120,10 @@ class SharedWorld:
         if self.plan and (not self._note.exists() or self._owner_pid not in {0, os.getppid()}):
             self.controller.stop()
         is_changed = self._run.look()
+        if time.monotonic() >= self._next_code_check_s:
+            self._next_code_check_s = time.monotonic() + _CHECK_CODE_EVERY_S
+            before, self._code_warning = self._code_warning, self._warning()
+            is_changed |= before != self._code_warning
         if self.plan and self._run.has_lost_cluster:
             self.controller.stop()
         self.live = self._run.live

@@ -15,7 +15,6 @@ import { remembering } from "../log/lists.js";
  * @typedef {object} DiskEvents
  * @property {number[]} positions
  * @property {number[]} resets the events that discard all earlier records
- * @property {number[]} starts the node's `node_ready` events
  * @property {Condition | null} condition after the last event; null if no event has shown it
  */
 
@@ -31,6 +30,7 @@ const LISTED = new Set([
   "power_lost",
   "failpoint_hit",
 ]);
+const KEEPS_RECORDS = new Set(["healthy", "damaged", "refused"]);
 const MAX_LOADED_COUNT = 2000;
 
 /** The events that were requested from a long Multi-Paxos log. */
@@ -74,7 +74,7 @@ export function diskEvents(timeline, node) {
   const source = sourceOf(timeline);
   const index = indexOf(timeline.multi?.run.log ?? timeline.core);
   const diskOf = (/** @type {string} */ name) => {
-    const disk = index.disks.get(name) ?? { positions: [], resets: [], starts: [], condition: null };
+    const disk = index.disks.get(name) ?? { positions: [], resets: [], condition: null };
     index.disks.set(name, disk);
     return disk;
   };
@@ -86,10 +86,12 @@ export function diskEvents(timeline, node) {
       disk.positions.push(at);
       if (event === "checkpoint_persisted") disk.resets.push(at);
       if (event === "state_persisted") disk.condition ??= "healthy";
-      if (event === "node_ready") disk.starts.push(at);
     } else if (CONDITION_EVENTS.has(event)) {
       const line = source.lineAt(at);
       if (line === undefined) break;
+      // A failpoint has its own event.
+      if (line.fault === "kill" && line.mechanism !== "failpoint")
+        for (const target of line.targets) diskOf(target).positions.push(at);
       const found = conditionIn(line);
       if (found !== null) addCondition(diskOf(found.node), found.condition, event, at);
     }
@@ -102,7 +104,7 @@ function addCondition(disk, condition, event, at) {
   const isNew = condition !== disk.condition;
   if (isNew || event === "node_started") disk.positions.push(at);
   // A non-voting node may have got its disk before this run.
-  if (isNew && (condition === "recovered" ? disk.condition !== null : !["healthy", "damaged"].includes(condition)))
+  if (isNew && (condition === "recovered" ? disk.condition !== null : !KEEPS_RECORDS.has(condition)))
     disk.resets.push(at);
   disk.condition = condition;
 }

@@ -66,14 +66,14 @@ export function makeDiskPanel(acts, readReal) {
   /** @param {App} app @param {Timeline} timeline @param {string} node */
   function fromLog(app, timeline, node) {
     const { rows, page, hasEarlier, beginning } = diskAt(timeline, node, app.cursor, app.disk.page);
-    const isDamaged = diskCondition(timeline, node, app.cursor) === "damaged";
+    const statuses = { ...words.statuses, ...words.statusesOn[diskCondition(timeline, node, app.cursor)] };
     const styled = (/** @type {Row["parts"][number]} */ part) =>
       typeof part === "string" ? part : styledValue(timeline, part.value, MAX_BATCH_CHARS);
     const item = (/** @type {Row} */ row) => html`<li data-status=${row.status}>
       <button class="disk-row" title=${words.goToCause} @click=${() => select(timeline, row)}>
         <span class="muted">${row.number}</span>
         <span>${row.parts.map(styled)}</span>
-        <small>${isDamaged && row.status === "synced" ? words.beforeDamage : words.statuses[row.status]}</small>
+        <small>${statuses[row.status]}</small>
       </button>
     </li>`;
     return {

@@ -1,18 +1,22 @@
 // A node's disk at one moment, as far as the event log shows it. No DOM access.
 //
 // A record counts as synced only if the node reported that. A learned value is written without a
-// sync, so only the next restart shows whether it reached the disk.
+// sync, and a crash may come between a write and its sync. Only the next restart shows whether such a
+// record reached the disk.
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Line} from "../log/types.d.ts" */
 /** @import {Part} from "../ring/key_moments.js" */
+/** @import {Incarnation} from "../log/incarnations.js" */
 
 import { conditionIn } from "../log/disk_conditions.js";
+import { afterRecovery, incarnationsOf } from "../log/incarnations.js";
 import { equal } from "../log/lines.js";
 import { countWhile } from "../log/lists.js";
 import { slotName } from "../log/slots.js";
-import { neighbours, stateAt } from "../log/timeline.js";
+import { neighbours } from "../log/timeline.js";
 import { diskEvents, sourceOf } from "./events.js";
+import { REACH, isRecovered, requestedWrites, unsyncedWrites } from "./unsynced.js";
 import { diskWords as words } from "./words.js";
 
 /**
@@ -26,8 +30,6 @@ import { diskWords as words } from "./words.js";
 const PAGE_COUNT = 50;
 /** How many instances the note about a restart describes. */
 const RECOVERED_COUNT = 2;
-/** How many events before a sync are searched for its cause. */
-const REACH = 2000;
 
 /**
  * Return a page of rows.
@@ -35,21 +37,27 @@ const REACH = 2000;
  */
 export function diskAt(timeline, node, cursor, wanted) {
   const source = sourceOf(timeline);
-  const { positions, resets, starts } = diskEvents(timeline, node);
-  const now = timeline.multi?.momentAt(cursor) ?? cursor;
+  const { positions, resets } = diskEvents(timeline, node);
+  const incarnations = incarnationsOf(source, node, timeline.multi?.run.log ?? timeline.core);
+  const now = afterRecovery(incarnations, timeline.multi?.momentAt(cursor) ?? cursor);
+  const restartAfter = (/** @type {number} */ at) => incarnations.find(({ ready }) => ready > at && ready <= now);
   const countUpTo = (/** @type {number} */ at) => countWhile(positions.length, (index) => positions[index] <= at);
   const reset = resets.findLast((at) => at <= now);
   const [first, last] = [countUpTo((reset ?? 0) - 1), countUpTo(now)];
   const page = Math.max(Math.min(wanted, Math.ceil((last - first) / PAGE_COUNT) - 1), 0);
   const end = last - page * PAGE_COUNT;
   const start = Math.max(end - PAGE_COUNT, first);
-  const rows = positions.slice(start, end).flatMap((at) => {
-    const restart = starts.find((ready) => ready > at && ready <= now);
-    return rowOf(timeline, source.lineAt(at), at, restart) ?? [];
-  });
+  const rows = positions
+    .slice(start, end)
+    .flatMap((at) => rowOf(timeline, source.lineAt(at), at, restartAfter(at)) ?? []);
+  const [from, to] = [start > first ? positions[start] : (reset ?? 0), page === 0 ? now : positions[end] - 1];
+  const unsynced = incarnations
+    .filter((one) => one.first <= to && one.last >= from)
+    .flatMap((one) => unsyncedRows(timeline, node, Math.min(one.last, now), restartAfter(one.last)))
+    .filter(({ at }) => at >= from && at <= to);
   const opening = first < positions.length ? source.lineAt(positions[first]) : undefined;
   return {
-    rows: page === 0 ? [...rows, ...unsynced(timeline, node, cursor)] : rows,
+    rows: [...rows, ...unsynced].sort((one, other) => one.at - other.at),
     page,
     hasEarlier: start > first,
     beginning: beginningOf(opening, reset !== undefined),
@@ -68,7 +76,7 @@ function beginningOf(line, isReset) {
 
 /**
  * @param {Timeline} timeline @param {Line | undefined} line @param {number} at
- * @param {number | undefined} restart the node's next `node_ready`, if playback has reached it @returns {Row | null}
+ * @param {Incarnation | undefined} restart the node's next start, if playback has reached it @returns {Row | null}
  */
 function rowOf(timeline, line, at, restart) {
   /** @type {(...parts: Part[]) => Row} */
@@ -81,20 +89,15 @@ function rowOf(timeline, line, at, restart) {
     case "node_started":
       return record(words.started(line.incarnation));
     case "state_persisted":
-      return record(words.instance(line.instance), ...(line.record === "round" ? words.round(line) : words.vote(line)));
     case "multi_round_persisted":
-      return record(words.allSlots, ...words.round(line));
-    case "multi_persisted": {
-      if (!line.accepted) return record(words.allSlots, ...words.vote(line));
-      const value = timeline.multi?.run.log.replicas.nameOf(line.slot, line.accepted.value) ?? line.accepted.value;
-      return record(words.slot(slotName(line.slot)), ...words.vote({ ...line, accepted: { ...line.accepted, value } }));
-    }
+    case "multi_persisted":
+      return record(...described(timeline, line));
     case "checkpoint_persisted":
       return record(words.checkpoint, words.replica(line, slotName(line.slot)));
     case "value_learned":
       return {
         at,
-        status: fateOf(timeline, line.instance, restart),
+        status: fateOf(timeline, line, restart?.ready),
         parts: [words.instance(line.instance), ...words.learned(line)],
       };
     case "multi_recovered":
@@ -104,12 +107,24 @@ function rowOf(timeline, line, at, restart) {
     case "power_lost":
       return note(words.powerLost(line.bytes, line.names));
     case "failpoint_hit":
-      return line.power ? note(words.powerFailed) : null;
+      return note(line.power ? words.powerFailed : words.killed);
     case "tail_cut":
       return note(words.tailCut(line.number, line.bytes));
     default:
-      return note(words.changes[conditionIn(line)?.condition ?? ""]);
+      if (line.fault === "kill") return note(words.killed);
+      return note(line.error ? words.refused(line.error) : words.changes[conditionIn(line)?.condition ?? ""]);
   }
+}
+
+/** Describe a promise, a vote or a round. @param {Timeline} timeline @param {Record<string, any>} record @returns {Part[]} */
+function described({ multi }, record) {
+  const { instance, slot, round, accepted } = record;
+  if (multi === null || !accepted) {
+    const scope = multi === null ? words.instance(instance) : words.allSlots;
+    return [scope, ...(round === undefined ? words.vote(record) : words.round(round))];
+  }
+  const value = multi.run.log.replicas.nameOf(slot, accepted.value);
+  return [words.slot(slotName(slot)), ...words.vote({ ...record, accepted: { ...accepted, value } })];
 }
 
 /** Return the `state_recovered` events before a `node_ready`, newest first. @param {Timeline} timeline @param {number} ready */
@@ -131,32 +146,51 @@ function recovery(timeline, ready) {
 }
 
 /**
- * Return the status of a learned value's record.
- * @param {Timeline} timeline @param {number} instance @param {number | undefined} restart @returns {Row["status"]}
+ * Return the status of a single-decree record that has no reported sync.
+ * @param {Timeline} timeline @param {Record<string, any>} record
+ * @param {number | undefined} restart the position of the next `node_ready` @returns {Row["status"]}
  */
-function fateOf(timeline, instance, restart) {
+function fateOf(timeline, record, restart) {
   if (restart === undefined || timeline.line(restart).guessed) return "unsynced";
   const all = recoveredBefore(timeline, restart);
-  const at = all.find((one) => timeline.instanceOf(one) === instance);
+  const at = all.find((one) => timeline.instanceOf(one) === record.instance);
   if (at === undefined) return all.length === timeline.line(restart).instance_count ? "lost" : "unsynced";
-  const { pending, learned } = timeline.line(at);
-  return pending ? "unsynced" : learned ? "survived" : "lost";
+  const found = timeline.line(at);
+  return found.pending ? "unsynced" : isRecovered(found, record) ? "survived" : "lost";
 }
 
 /**
- * Return a row for each acceptor state that has changed in memory since its last sync.
- * @param {Timeline} timeline @param {string} node @param {number} cursor @returns {Row[]}
+ * Return the rows of an incarnation's records that have no reported sync.
+ * @param {Timeline} timeline @param {string} node @param {number} end its last event so far
+ * @param {Incarnation | undefined} restart @returns {Row[]}
  */
-function unsynced(timeline, node, cursor) {
-  // A Multi-Paxos node does not log its memory.
-  if (timeline.multi) return [];
-  return Object.entries(stateAt(timeline, cursor).instances).flatMap(([key, { acceptors }]) => {
-    const { memory, disk } = acceptors[node] ?? {};
-    if (!memory || equal(memory, disk)) return [];
-    const instance = Number(key);
-    const at = requestOf(timeline, { ...memory, node, instance }, cursor);
-    return [{ at, status: "unsynced", parts: [words.instance(instance), ...words.vote(memory)] }];
+function unsyncedRows(timeline, node, end, restart) {
+  const source = sourceOf(timeline);
+  /** @type {(write: import("./unsynced.js").Write, status: Row["status"]) => Row} */
+  const row = (write, status) => ({ at: write.at, status, parts: described(timeline, write) });
+  if (timeline.multi === null)
+    return unsyncedWrites(source, node, end).map((write) => row(write, fateOf(timeline, write, restart?.ready)));
+  const { positions } = diskEvents(timeline, node);
+  /** @type {(at: number, events: RegExp) => Line | undefined} */
+  const latest = (at, events) => {
+    const position = positions.findLast((one) => one <= at && events.test(source.eventAt(one)));
+    return position === undefined ? undefined : source.lineAt(position);
+  };
+  const found = restart && latest(restart.ready, /^multi_recovered$/);
+  const rows = requestedWrites(source, node, end).flatMap((write) => {
+    // A repeated Prepare needs no record.
+    if (!write.accepted && write.promised === latest(end, /^multi_(recovered|persisted)$/)?.promised) return [];
+    if (found && isRecovered(found, write)) {
+      // The record of a promise repeats the earlier vote in its first slot.
+      const earlier = found.accepted.find(
+        (/** @type {Line} */ { slot, ballot }) => slot === write.slot && ballot !== write.promised,
+      );
+      return row({ ...write, accepted: write.accepted ?? earlier }, "survived");
+    }
+    return write.isWritten ? row(write, found ? "lost" : "unsynced") : [];
   });
+  const reported = found && latest(end, /^(multi_recovered|multi_round_persisted|checkpoint_persisted)$/);
+  return reported && found.round > reported.round ? [...rows, row({ at: end, round: found.round }, "survived")] : rows;
 }
 
 /**

@@ -8,6 +8,9 @@ const count = (number, noun) => `${number.toLocaleString("en")} ${noun}${number 
 /** A ballot of n0 stands for no promise. @param {string} [ballot] */
 const promise = (ballot) => `promised ${!ballot || ballot.endsWith(".n0") ? "nothing" : ballot}`;
 
+/** The logged names of two failpoints, as in paxos/events/failpoints.py. */
+export const [BEFORE_WRITE, BEFORE_SYNC] = ["before the write", "between the write and its sync"];
+
 export const diskWords = {
   open: "Open its disk",
   title: (/** @type {string} */ node) => `${node}'s disk`,
@@ -26,7 +29,8 @@ export const diskWords = {
     restored: "Records from before the disk was set aside are not listed.",
     checkpoint: "A checkpoint has replaced all earlier records.",
   },
-  beforeDamage: "synced before the damage",
+  /** The marks that differ on a disk in these conditions. @type {Record<string, {synced: string}>} */
+  statusesOn: { damaged: { synced: "synced before the damage" }, refused: { synced: "synced earlier" } },
   goToCause: "Go to the event that caused this",
   statuses: {
     synced: "✓ synced",
@@ -46,11 +50,13 @@ export const diskWords = {
   allSlots: "all slots: ",
   checkpoint: "checkpoint: ",
   recovered: "The restart recovered ",
+  killed: "The process was killed. A kill discards no write, synced or not.",
+  refused: (/** @type {string} */ error) => `The node refused to start: ${error}.`,
   powerFailed: "Power loss. The log does not say how much was discarded.",
   instance: (/** @type {number} */ number) => `instance ${number}: `,
   slot: (/** @type {string} */ name) => `slot ${name}: `,
   started: (/** @type {number} */ incarnation) => `started (incarnation ${incarnation})`,
-  round: (/** @type {Line} */ { round }) => [`reserved round ${round} for its own ballot`],
+  round: (/** @type {number} */ round) => [`reserved round ${round} for its own ballot`],
   learned: (/** @type {Line} */ { value, ballot }) => ["learned ", { value }, `, chosen at ${ballot}`],
   /** @param {Record<string, any>} state @returns {Part[]} */
   vote({ promised, accepted }) {

@@ -85,6 +85,7 @@ export function makeLive(acts, catalogue) {
     const meta = {
       members: info?.members ?? [],
       world: info?.world,
+      before: now.live.before,
       title: texts.title(info?.world, info?.members ?? []),
     };
     // The first events of a Multi-Paxos run need not show its protocol.
@@ -184,10 +185,11 @@ export function makeLive(acts, catalogue) {
   window.setTimeout(() => void poll(), LOOK_EVERY_MS);
 
   /** Resume the feed of the shown run, or open that of a new run. @param {LiveInfo} info */
-  function listen({ run, epoch }) {
+  function listen({ run, epoch, before }) {
     const { source } = get();
     if (source?.kind === "live" && source.name === run) return feed.resume();
     forget();
+    set({ before: before ?? null });
     feed.open(epoch ?? "");
   }
 

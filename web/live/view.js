@@ -33,6 +33,7 @@ export function liveBeside(app, act) {
       : going
         ? live.token ? html`<button data-action="end-run" @click=${act.end}>${texts.end}</button>` : nothing
         : live.info?.available && live.token ? html`<button class="primary" data-action="begin-run" @click=${act.begin}>${beginLabel(live.info)}</button>` : nothing}
+    ${going && live.info?.warning ? html`<p class="small notice outdated" role="status">${prose(live.info.warning)}</p>` : nothing}
     ${app.details || live.ended !== null ? nothing : partNotice(live.info?.part, "small")}
   `;
 }

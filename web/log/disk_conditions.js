@@ -9,7 +9,8 @@ import { remembering } from "./lists.js";
 
 /**
  * A Multi-Paxos disk is "replaced" or "restored" until its node starts; multi/replicas.js follows it from there.
- * @typedef {"lost" | "damaged" | "replaced" | "restored" | "recovered" | "healthy"} Condition
+ * A disk is "refused" if its node would not start from it, and no event says what happened to it.
+ * @typedef {"lost" | "damaged" | "refused" | "replaced" | "restored" | "recovered" | "healthy"} Condition
  */
 /** @typedef {{at: number, node: string, condition: Condition}} Change */
 
@@ -24,6 +25,7 @@ export function conditionIn(line) {
     return { node, condition: line.change === "restored" ? "restored" : "replaced" };
   if (event === "fault_applied" && line.fault === "disk_fault" && ["lose", "corrupt"].includes(line.detail?.fault))
     return { node: line.targets[0], condition: line.detail.fault === "lose" ? "lost" : "damaged" };
+  if (event === "node_exited" && line.error !== undefined) return { node, condition: "refused" };
   const found = event === "node_exited" ? /its disk is (lost|damaged)/.exec(line.reason) : null;
   return found && { node, condition: /** @type {Condition} */ (found[1]) };
 }
@@ -43,8 +45,10 @@ export function diskChanges({ core }) {
     const line = core.lineAt(at);
     if (line === undefined) break;
     const found = conditionIn(line);
-    if (found !== null && found.condition !== conditionAfter(index.changes, found.node, at))
-      index.changes.push({ ...found, at });
+    if (found === null) continue;
+    const before = conditionAfter(index.changes, found.node, at);
+    const isExplained = found.condition === "refused" && (before === "lost" || before === "damaged");
+    if (found.condition !== before && !isExplained) index.changes.push({ ...found, at });
   }
   return index.changes;
 }

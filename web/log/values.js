@@ -73,7 +73,10 @@ export class ValueColours {
 
 /** @param {ValueStyles} styles @param {Value} value @returns {ValueStyle} */
 export function styleOf(styles, value) {
-  return styles.get(valueKey(value)) ?? { index: 0, colour: VALUE_COLOURS[0], letter: "?", text: valueText(value) };
+  const known = styles.get(valueKey(value));
+  if (known !== undefined) return known;
+  const index = colourOf(valueText(value));
+  return { index, colour: VALUE_COLOURS[index], letter: "?", text: valueText(value) };
 }
 
 /** @param {Value} value */

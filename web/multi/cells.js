@@ -85,7 +85,7 @@ export function columnsAt(log, members, at, { selected, count, start }) {
  * @param {MultiLog} log @param {string[]} members @param {number} at @param {Column[]} columns
  */
 export function rowsAt({ replicas, stores }, members, at, columns) {
-  const nodes = members.map((node) => ({ node, ...replicas.nodeAt(node, at) }));
+  const nodes = members.map((node) => ({ node, ...replicas.nodeAt(node, replicas.afterRecovery(node, at)) }));
   const highest = replicas.highestChosenAt(at);
   const slots = columns.map((column) => {
     const batches = replicas.batchesOf(column.slot);
@@ -118,7 +118,8 @@ export function rowsAt({ replicas, stores }, members, at, columns) {
     const cells = slots.map(
       /** @returns {Cell} */ ({ slot, marks, shown }) => {
         if (slot <= state.compacted) return { state: "snapshot", batches: [] };
-        const own = marks.filter((mark) => mark.node === state.node && mark.at > state.startedAt);
+        const all = state.at > at ? replicas.marksOf(slot, state.at) : marks;
+        const own = all.filter((mark) => mark.node === state.node && mark.at > state.startedAt);
         const mark = own.findLast((one) => one.state !== "accepted") ?? own.at(-1);
         return mark === undefined
           ? { state: "empty", batches: [] }

@@ -21,6 +21,10 @@ const MAX_STOPS_BEHIND = 12;
  */
 export function startRun(catalogue, lines, meta, { verdict, why }) {
   const run = new MultiRun(catalogue, new MultiLog(), meta);
+  if (meta?.before) {
+    run.log.route.firstSlot = meta.before.slot + 1;
+    run.log.replicas.startFrom(meta.before);
+  }
   for (const line of lines) run.log.add(line);
   run.judge(verdict, why);
   return run.openNow(run.log.route.slotAt(Infinity));

@@ -126,6 +126,20 @@ export class Replicas {
     return false;
   }
 
+  /** Set the promises and the leader from before a live run. @param {import("../state/live.js").Before} before */
+  startFrom({ slot = 0, nodes }) {
+    for (const [node, { promised, leads = null }] of Object.entries(nodes))
+      this.#change(node, -1, { promised, promisedFrom: slot + 1, leads });
+  }
+
+  /** Return the position at which a node that is just starting reports its disk, or else `at`. @param {string} node @param {number} at */
+  afterRecovery(node, at) {
+    const states = this.nodes.get(node) ?? [];
+    const count = countWhile(states.length, (index) => states[index].at <= at);
+    const [now, next] = [states[count - 1], states[count]];
+    return now?.at >= 0 && now.at === now.startedAt && next?.startedAt === now.at ? next.at : at;
+  }
+
   /** @param {Line} line @param {number} at */
   #started({ node, disk = ORIGINAL_DISK }, at) {
     const { disks } = this.#now(node);

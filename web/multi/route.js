@@ -25,6 +25,8 @@ export class Route {
      * @type {number[]}
      */
     this.notes = [];
+    /** The slot that is shown until there is a stop. */
+    this.firstSlot = 1;
     /** The highest epoch so far, and the nodes that lead. */
     this.epoch = 0;
     this.leaders = new Set();
@@ -104,7 +106,7 @@ export class Route {
 
   /** Return the slot that playback shows at a position. @param {number} at */
   slotAt(at) {
-    return this.stops[this.#indexAt(at)]?.slot ?? 1;
+    return this.stops[this.#indexAt(at)]?.slot ?? this.firstSlot;
   }
 
   /** Return whether two positions belong to the same stop. @param {number} one @param {number} other */

@@ -84,6 +84,13 @@ export const multiWords = {
 export const CAPTIONS = {
   start: [
     {
+      when: { earlier_slot: "*" },
+      text: "From before this run, the nodes hold a replicated log up to slot {earlier_slot}.",
+      label: "start",
+      why: "The nodes keep their disks between runs. The events that led to this state are not in this run.",
+    },
+    { when: { empty: true, continued: true }, text: "This part of the run has no command yet.", label: "start" },
+    {
       when: { empty: true },
       text: "The replicated log is empty: no command has been proposed yet.",
       label: "start",
@@ -168,6 +175,12 @@ export const CAPTIONS = {
     },
   ],
   restart: [
+    {
+      when: { earlier_slot: "*" },
+      text: "The nodes start, and read a replicated log up to slot {earlier_slot} from before this run.",
+      label: "disks read",
+      why: "The nodes keep their disks between runs. The events that led to this state are not in this run.",
+    },
     {
       when: { disk: "waiting", several: false },
       text: "{node} starts on a new disk, which cannot vote yet.",

@@ -20,6 +20,7 @@ import { words } from "../words.js";
 import { withFaultMoments } from "./fault_moments.js";
 import { FLIGHT_MS, paceOf } from "./pace.js";
 import { proposersOf } from "./proposers.js";
+import { earlierFacts } from "./recovered.js";
 import { refusalsOf } from "./refusals.js";
 import { waitsOf } from "./waits.js";
 
@@ -149,7 +150,7 @@ function found(timeline, instance, after) {
       .filter(({ at }) => timeline.ours[at] && fits(timeline.instanceOf(at)))
       .map(({ at, kind }) => turn(at, kind)),
     ...diskChanges(timeline)
-      .filter(({ at, condition }) => at > after && at < length && isStateGone(condition))
+      .filter(({ at, condition }) => at > after && at < length && isStateGone(condition) && condition !== "refused")
       .map(({ at }) => turn(at, "disk")),
     ...steps.flatMap((at, step) => (at <= after || stepTexts[step] === "" ? [] : [turn(at, "step", stepTexts[step])])),
   ];
@@ -291,6 +292,7 @@ function makeCaption(app, turn) {
   const facts = Object.assign(factsOf(timeline, turn), timeline.multi?.facts(turn));
   // A sandbox or a live cluster is idle until the user gives a command.
   if (turn.at < 0) facts.idle = (app.mode === "sandbox" || app.mode === "live") && turnsOf(app).length === 1;
+  if (turn.at < 0 || opensLog(timeline, turn)) Object.assign(facts, earlierFacts(app));
   const { kinds, numbers } = timeline.catalogue.turns;
   const entry = kinds[turn.kind].find(({ when = {} }) =>
     Object.entries(when).every(([name, want]) => (want === "*" ? facts[name] != null : facts[name] === want)),
@@ -311,6 +313,10 @@ function makeCaption(app, turn) {
 
 /** The reason that a node logs when a write or sync has failed. */
 const DISK_FAILED = /Nothing is tried again/;
+
+/** Return whether a turn is a start of nodes that preceded the run. @param {Timeline} timeline @param {Turn} turn */
+const opensLog = (timeline, { kind, at }) =>
+  kind === "restart" && timeline.run?.begins?.[timeline.nodeOf(at)] === timeline.core.nameOf(at);
 
 /** These placeholders are styled as values, so that a user's text cannot pass for ours. */
 const VALUES = new Set(["value", "wanted"]);
@@ -415,7 +421,7 @@ function factsOf(timeline, turn) {
     case "refused":
     case "disk":
     case "restart":
-      return { ...common, disk: diskCondition(timeline, nodes[0], at) };
+      return { ...common, disk: diskCondition(timeline, nodes[0], at), error: line.error };
     case "kill":
       return {
         ...common,

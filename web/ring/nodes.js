@@ -60,13 +60,14 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = (
     const above = badge?.text ?? role?.leader ?? role?.disk ?? null;
     // A batch's name is too long for a tag, so it is not repeated if the node shows it already.
     const isRepeated = geo.batches && learned === disk.accepted?.value;
+    const hasNewVote = memory.accepted?.ballot !== disk.accepted?.ballot;
     const below = /** @type {[boolean, string, string][]} */ ([
       [condition !== null, change === undefined ? "halted" : "changing", condition],
       [shared.includes(name), "shared", texts.inBoth],
       [
-        memory.promised !== disk.promised || memory.accepted?.ballot !== disk.accepted?.ballot,
+        memory.promised !== disk.promised || hasNewVote,
         "volatile",
-        texts.notOnDisk,
+        texts.notOnDisk(disk.accepted === null ? null : hasNewVote ? "vote" : "promise"),
       ],
       [learned !== null, "learned", texts.learned(isRepeated ? "" : valueIn(learned ?? "", geo)).trim()],
     ]).find(([applies]) => applies);

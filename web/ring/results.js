@@ -45,12 +45,13 @@ export function drawResults(timeline, cursor, instance, view, geo, decider) {
   const { shown, more } = otherResults(timeline, cursor, instance);
   const end = right.x + right.width / 2;
   const noChoice = line("minor", decider === undefined ? texts.nothingChosen : texts.decidesAlone(decider), 2.2, font);
+  const isEarlier = !timeline.core.isMine(instance);
   const chosenBy = () =>
     line("minor", texts.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor);
   const violation = () => line("violated", texts.twoChosen, 3.5, minor);
   const result =
-    first === undefined
-      ? svg`<g class="result-empty">${noChoice}</g>`
+    first === undefined || isEarlier
+      ? svg`<g class="result-empty">${isEarlier ? line("minor", texts.earlier, 2.2, font) : noChoice}</g>`
       : second === undefined
         ? svg`<g class="result-chosen">${chosen(first)}${chosenBy()}</g>`
         : svg`<g class="result-broken">${chosen(first, texts.and, second)}${violation()}</g>`;

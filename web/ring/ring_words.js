@@ -14,6 +14,7 @@ export const ring = {
   // Instances
   /** @param {number} number 0 before the first client request */
   instance: (number) => (number === 0 ? "No instance yet" : `Instance ${number}`),
+  earlier: "from before this run",
   nothingChosen: "nothing chosen yet",
   /** @param {string} node */
   decidesAlone: (node) => `${node} decides alone`,
@@ -40,7 +41,8 @@ export const ring = {
     if (status === "down") return ended_by === "stop" ? "stopped" : "crashed";
     return status === "paused" ? "paused" : null;
   },
-  notOnDisk: "not on disk yet",
+  /** Below a durable vote, the tag must name the record that it means. @param {"vote" | "promise" | null} record */
+  notOnDisk: (record) => (record === null ? "not on disk yet" : `new ${record} not on disk`),
   /** @param {string} value */
   learned: (value) => `learned ${value}`,
 

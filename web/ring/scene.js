@@ -21,6 +21,7 @@ import { measured, messageRows } from "./labels.js";
 import { lossesOf, messagesOf } from "./messages.js";
 import { nodesOf } from "./nodes.js";
 import { restMs } from "./pace.js";
+import { earlierInstance, withRecovered } from "./recovered.js";
 import { ring as texts } from "./ring_words.js";
 import { Space, crossings } from "./space.js";
 import { partitionsOf } from "./partitions.js";
@@ -39,7 +40,7 @@ const DOT_SHIFTS = Array.from({ length: 41 }, (_, index) => Math.ceil(index / 2)
  */
 export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const instance = currentInstance(app);
+  const instance = earlierInstance(app) ?? currentInstance(app);
   const state = stateAt(timeline, app.cursor, instance);
   const view = instanceOf(state, instance);
   const moving = app.playing || Math.abs(clock.now - restMs(clock.ms, app.cursor)) > 60;
@@ -61,7 +62,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const hidesTimeouts = beat?.timeouts === false;
   const badges = badgesOf(timeline, app.cursor, state, instance, geo).map((badge) => (hidesTimeouts && badge.timer?.timer === "patience" ? { ...badge, timer: null } : badge));
   const shared = majorities.length === 2 ? majorities[0].nodes.filter((node) => majorities[1].nodes.includes(node)) : [];
-  const nodes = nodesOf(state, instance, geo, badges, shared, (node) => timeline.multi?.roleOf(node, app.cursor), (node) => diskCondition(timeline, node, app.cursor));
+  const nodes = nodesOf(withRecovered(app, state, instance), instance, geo, badges, shared, (node) => timeline.multi?.roleOf(node, app.cursor), (node) => diskCondition(timeline, node, app.cursor));
   const cuts = partitionsOf(state, geo);
   const space = new Space(geo, [...geo.corners, ...nodes.flatMap(({ tags }) => tags.map(({ box }) => box))]);
   space.circles.push(...cuts.flatMap(({ ends }) => ends).map((end) => ({ ...end, r: geo.r * 0.1 })));

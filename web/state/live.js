@@ -1,6 +1,12 @@
 // The state of the Live cluster section: the available cluster, and the status of the feed.
 
 /**
+ * @typedef {object} Before what the nodes held when the run started
+ * @property {number} [instance] the latest instance
+ * @property {number} [slot] in Multi-Paxos: the highest slot that a node had accepted or applied
+ * @property {Record<string, {promised: string, accepted?: any, learned?: any, leads?: string | null}>} nodes
+ */
+/**
  * @typedef {object} LiveInfo the content of `live.json`
  * @property {boolean} available
  * @property {string} why a description of the cluster, the reason why there is none, or the progress of ending a run
@@ -14,6 +20,8 @@
  * @property {string[]} [commands] the commands that this cluster supports
  * @property {string[]} [down] nodes that are down, as far as the lab knows
  * @property {string[]} [paused]
+ * @property {Before} [before]
+ * @property {string} [warning] says that the nodes run older code
  * @property {any[]} [held] with manual delivery: the oldest waiting messages and the timers, each with the step that releases it
  * @property {number} [held_count] with manual delivery: the number of waiting messages
  * @property {Record<string, number>} [instances] instance numbers by name, in order of creation
@@ -24,6 +32,7 @@
 export const LIVE_FIRST = {
   /** @type {LiveInfo | null} */ info: null, // null until the server has answered
   /** @type {"off" | "connecting" | "open" | "lost"} */ feed: "off",
+  /** @type {Before | null} */ before: null, // of the run that is shown, which may have ended
   following: true, // whether the cursor stays at the newest event
   /** @type {string | null} */ busy: null, // the progress message of a pending request
   /** @type {string | null} */ ended: null, // the name of the run that has just ended

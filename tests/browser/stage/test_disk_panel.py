@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 from orchestrator.web.assets.stories import story_files
 from paxos.events import decode, line_id
 from tests.support.web.page import Visit
-from tests.support.web.stage import CALM, ready
+from tests.support.web.stage import CALM, open_at, ready
 
 LAPTOP = {"width": 1366, "height": 650}
 
@@ -41,6 +41,20 @@ def test_a_multi_paxos_record_leads_to_its_slot(visit: Visit) -> None:
     page.get_by_role("button", name="Open its disk").click()
     page.locator(".disk-panel li", has_text="slot 2:").click()
     expect(page.locator("#slot")).to_have_value("2")
+
+
+def test_a_restart_shows_the_vote_that_survived_without_a_sync(visit: Visit) -> None:
+    page = open_at(visit, "crash-after-accept", "node_started", node="n3", incarnation=3)
+    expect(page.locator("#say")).to_have_attribute("data-kind", "restart")
+    expect(page.locator("#ring .node[data-node=n3]")).to_contain_text("kiwi")
+    page.locator("#ring .node[data-node=n3]").click()
+    page.get_by_role("button", name="Open its disk").click()
+    expect(page.locator(".disk-panel [data-status=survived]").last).to_contain_text("kiwi")
+
+
+def test_a_durable_vote_is_not_labelled_as_unsynced(visit: Visit) -> None:
+    page = open_at(visit, "crash-after-accept", "accept_received", node="n3", ballot="1.n5")
+    expect(page.locator("#ring .node[data-node=n3] .tag.volatile")).to_contain_text("new vote")
 
 
 def test_the_ring_marks_a_replaced_disk(visit: Visit) -> None:

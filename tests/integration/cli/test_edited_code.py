@@ -9,6 +9,7 @@ from orchestrator.backends import _node_code
 from orchestrator.backends._node_code import current_code, outdated_warning
 from tests.support.paths import ROOT
 from tests.support.terminal import UP, latest_verdict, terminal_in
+from tests.support.web.server import Listener, lab_web
 
 
 def test_edit_is_reported_by_old_nodes_and_lets_new_nodes_choose_two_values(tmp_path, monkeypatch):
@@ -26,6 +27,10 @@ def test_edit_is_reported_by_old_nodes_and_lets_new_nodes_choose_two_values(tmp_
         file.write_text(file.read_text("utf-8").replace(old, new), "utf-8")
         for command in ("propose n1 apple", "status", UP):
             assert "older code: paxos/protocol/acceptor.py" in terminal.done(command)
+        with lab_web(tmp_path, "--world", "local") as (site, _), Listener(site) as stream:
+            while "warning" not in site.live():
+                stream.message("live")
+            assert "paxos/protocol/acceptor.py" in site.live()["warning"]
         printed = terminal.done("scenario late-proposer --world local", 1)
         assert "n5 has learned pear, not apple" in printed
         assert "Notice:" not in printed

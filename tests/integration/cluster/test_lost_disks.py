@@ -65,7 +65,28 @@ def test_records_that_the_web_ui_shows_as_synced_are_on_the_real_disks(lab, tmp_
     log = (tmp_path / "logs" / "latest" / "events.jsonl").read_text()
     lines = [json.loads(row) for row in log.splitlines()]
     seen = compare_with_disks(lines, directories(LocalCluster(Places(tmp_path), 5)))
-    assert {"synced row", "power_lost"} <= set(seen)
+    assert {"synced row", "survived row", "lost row", "power_lost", "read back"} <= set(+seen)
+
+
+@pytest.mark.parametrize(("power", "status"), [(False, "survived"), (True, "lost")])
+def test_the_web_ui_shows_whether_an_unsynced_slot_survived(tmp_path, power, status):
+    places = Places(tmp_path)
+    with contextlib.closing(LocalCluster(places, 3, protocol="multi")) as cluster:
+        cluster.open()
+        live = LiveRun(places, cluster, Clients(cluster), Bells(), hurts_disks=False)
+        with contextlib.closing(live.live.feed):
+            live.command({"put": {"name": "first", "at": "n1", "key": "a", "value": "1"}})
+            live.wait({"await": "first"})
+            live.wait({"applied": {"by": "all"}})
+            failpoint = {"node": "n3", "point": "before_sync", "kind": "accept", "power": power}
+            live.command({"failpoint": failpoint})
+            live.command({"put": {"at": "n1", "key": "b", "value": "2"}})
+            live.wait({"exits": "n3"})
+            live.command({"start": "n3"})
+            live.end()
+    log = (tmp_path / "logs" / "latest" / "events.jsonl").read_text()
+    seen = compare_with_disks([json.loads(row) for row in log.splitlines()], directories(cluster))
+    assert {f"{status} row", "read back"} <= set(+seen)
 
 
 def _swap(disk):

@@ -1,6 +1,7 @@
 """A comparison of the web UI's disk panel with the disks themselves."""
 
 import json
+import re
 from collections import Counter
 
 from orchestrator.admin._records.listing import list_records
@@ -15,7 +16,13 @@ def panels(lines, protocol="single"):
 
 
 def compare_with_disks(lines, disks):
-    """Assert that each record shown as durable is on its disk. Count the rows' kinds."""
+    """Assert that each record shown as durable is on its disk, and the reverse.
+
+    The log must have everything that was written to the disks.
+
+    Returns:
+        How often each kind of row occurred.
+    """
     seen = Counter()
     for node, panel in panels(lines, disks.protocol).items():
         listing = list_records(disks, node, 0)
@@ -30,6 +37,8 @@ def compare_with_disks(lines, disks):
             seen["unreported checkpoint"] += 1
             newer = (row for row in panel["rows"] if row.get("number", 0) > min(stored))
             panel["rows"] = list(newer)
+        elif set(panel["conditions"]) <= {"healthy"}:
+            seen["read back"] += _compare_read_back(lines, node, stored, panel["rows"])
         for row in panel["rows"]:
             line = row["line"]
             seen.update([f"{row['status']} row", line["event"]])
@@ -41,5 +50,25 @@ def compare_with_disks(lines, disks):
             elif "number" in row:
                 assert stored[row["number"]]["text"] == row["text"], (node, row)
             elif row["status"] in {"synced", "survived"}:
-                assert row["text"] in texts, (node, row)
+                assert _key(row["text"]) in set(map(_key, texts)), (node, row)
     return seen
+
+
+def _key(text):
+    """Drop a slot's batch, which the panel and the terminal abbreviate differently."""
+    return re.sub(r"^(slot .*?accepted \S+) .*", r"\1", text)
+
+
+def _compare_read_back(lines, node, stored, rows):
+    """Assert that the panel has each record that precedes the node's last logged restart."""
+    ready = [one for one in lines if (one["node"], one["event"]) == (node, "node_ready")]
+    start = f"started (incarnation {ready[-1]['incarnation'] if ready else 1})"
+    last = next((number for number, one in stored.items() if one["text"] == start), 0)
+    shown = {_key(row["text"]) for row in rows if row["status"] in {"synced", "survived"}}
+    read = [
+        one["text"]
+        for number, one in stored.items()
+        if number < last and one["text"].startswith(("instance", "slot", "all slots"))
+    ]
+    assert [text for text in read if _key(text) not in shown] == [], node
+    return len(read)

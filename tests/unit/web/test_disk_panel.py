@@ -5,6 +5,8 @@ from collections import Counter
 import pytest
 
 from orchestrator.admin._records.disks import DiskCopy, Disks
+from orchestrator.web.assets.stories import story_files
+from paxos.events import decode
 from paxos.simulator import World, fuzz
 from paxos.simulator._multi import fuzz as multi_fuzz
 from paxos.simulator.disk import CLUSTER, SimulatedDisk
@@ -12,15 +14,14 @@ from tests.support.web.disks import compare_with_disks, panels
 
 
 @pytest.mark.parametrize(
-    ("protocol", "seed_count", "expected"),
+    ("protocol", "seeds", "expected"),
     [
-        ("single", 20, {"survived row", "lost row", "unsynced row", "recovered"}),
-        ("multi", 6, {"checkpoint_persisted", "multi_persisted", "replaced"}),
+        ("single", range(20), {"survived row", "lost row", "unsynced row", "recovered"}),
+        # In seeds 23 and 26, a node crashes before it answers a Prepare.
+        ("multi", [*range(6), 23, 26], {"checkpoint_persisted", "multi_persisted", "replaced"}),
     ],
 )
-def test_every_record_shown_as_synced_survives_a_power_loss(
-    protocol, seed_count, expected, monkeypatch
-):
+def test_every_record_shown_as_synced_survives_a_power_loss(protocol, seeds, expected, monkeypatch):
     disks, create = {}, SimulatedDisk.__init__
 
     def remember(disk, keeping, node_id, *more, **named):
@@ -34,14 +35,31 @@ def test_every_record_shown_as_synced_survives_a_power_loss(
 
     monkeypatch.setattr(SimulatedDisk, "__init__", remember)
     seen = Counter()
-    for seed in range(seed_count):
+    for seed in seeds:
         disks.clear()
         if protocol == "multi":
             lines = multi_fuzz.run_seed(seed, replaces=seed % 4 == 0).lines
         else:
             lines = fuzz.run_seed(seed, recovers=seed % 4 == 0).lines
         seen += compare_with_disks(lines, Disks(tuple(disks), protocol, copy))
-    assert {"synced row", "power_lost", *expected} <= set(seen)
+    assert {"synced row", "power_lost", "read back", *expected} <= set(+seen)
+
+
+def test_an_unsynced_vote_stays_until_the_restart_reads_or_misses_it():
+    lines = [decode(row) for row in story_files("power-loss")["events.jsonl"].splitlines()]
+    own = [(at, line["event"]) for at, line in enumerate(lines, 1) if line["node"] == "n3"]
+    found = []
+    for hit in (at for at, event in own if event == "failpoint_hit"):
+        start = next(at for at, event in own if at > hit and event == "node_ready")
+        down, up = (panels(lines[:end])["n3"]["rows"] for end in (hit, start))
+        vote = down[-2]
+        (after,) = (row["status"] for row in up if row["at"] == vote["at"])
+        found.append((vote["text"], vote["status"], after))
+    assert found == [
+        ("instance 1: accepted 1.n1 'apple'", "unsynced", "survived"),
+        ("instance 2: accepted 1.n1 'pear'", "unsynced", "lost"),
+        ("instance 3: accepted 1.n1 'kiwi'", "synced", "synced"),
+    ]
 
 
 def decided(instance_count):

@@ -1,0 +1,54 @@
+"""What the nodes hold when a live run starts.
+
+It is for display only. It is no part of the run's log, so the checker never sees it.
+"""
+
+from collections.abc import Sequence
+from functools import partial
+from typing import Any
+
+from node.wire.paxos_pb2 import LearnedValue, Proposal
+from orchestrator.backends._ballots import ballot_text
+from orchestrator.backends._multi.client import replica_state
+from orchestrator.backends.rpc import Clients, at_once
+from paxos.events import logged_value
+
+Data = dict[str, Any]
+
+
+def latest_instance(clients: Clients, nodes: Sequence[str], instance: int) -> Data:
+    """Return each node's state in the highest instance so far, or nothing if that is 0."""
+    if not instance:
+        return {}
+    replies = at_once(partial(clients.status, instance=instance), nodes)
+    held = {
+        node: {
+            "promised": ballot_text(one.promised),
+            "accepted": _proposal(one.accepted) if one.HasField("accepted") else None,
+            "learned": _proposal(one.learned) if one.HasField("learned") else None,
+        }
+        for node, found in zip(nodes, replies, strict=True)
+        for one in found
+    }
+    return {"instance": instance, "nodes": held}
+
+
+def log_position(clients: Clients, nodes: Sequence[str]) -> Data:
+    """Return the highest slot in use and each node's promise, or nothing for unused nodes."""
+    replies = at_once(partial(replica_state, clients), nodes)
+    if not any(one.promised.node_id or one.applied_slot for one in replies):
+        return {}
+    held = {
+        node: {
+            "promised": ballot_text(one.promised),
+            "leads": ballot_text(one.highest) if one.role == "leader" else None,
+        }
+        for node, one in zip(nodes, replies, strict=True)
+    }
+    slot = max(slot for one in replies for slot in (one.applied_slot, *one.accepted_slots))
+    return {"slot": slot, "nodes": held}
+
+
+def _proposal(found: Proposal | LearnedValue) -> Data:
+    value = logged_value(found.value.decode(errors="replace"))
+    return {"ballot": ballot_text(found.ballot), "value": value}

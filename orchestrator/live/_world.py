@@ -1,0 +1,38 @@
+"""The world of a live run, which continues after a node has refused to start."""
+
+import contextlib
+from collections.abc import Sequence
+from typing import Any, Final
+
+from orchestrator.backends.base import Condition
+from orchestrator.harness.world import RealWorld
+from orchestrator.utils.errors import LabError
+from paxos.lab.world import REFUSED
+
+_EXIT_LIMIT_S: Final = 1.0
+
+
+class LiveWorld(RealWorld):
+    """A world that logs every refused start, with the node's error message."""
+
+    def write(self, event: str, **fields: Any) -> str:
+        is_refusal = event == "node_exited" and fields["exit_code"] == REFUSED
+        if is_refusal and (text := self.complaint(fields["of"])):
+            fields["error"] = " ".join(text.rpartition("error: ")[2].split()).rstrip(".")
+        return super().write(event, **fields)
+
+    def start(self, nodes: Sequence[str]) -> list[int]:
+        try:
+            return super().start(nodes)
+        except LabError:
+            for node in nodes:
+                # The caller reports the first error, which another one must not hide.
+                with contextlib.suppress(LabError):
+                    self._log_refusal(node)
+            raise
+
+    def _log_refusal(self, node: str) -> None:
+        if self._cluster.condition(node) is Condition.EXITED:
+            exit_ = self._cluster.wait_exit(node, _EXIT_LIMIT_S)
+            if exit_ is not None and exit_.code == REFUSED:
+                self.write("node_exited", of=node, exit_code=exit_.code, reason=exit_.reason)
