@@ -36,7 +36,7 @@ from paxos.simulator.player import play
 from paxos.variants._clauses import contradiction
 from paxos.variants._multi import VARIANTS
 
-SEED_LIMIT: Final = 300
+SEED_LIMIT: Final = 1_000
 """The fuzzer gives up on a variant after this many seeds."""
 SCENARIO_SEED: Final = 1
 

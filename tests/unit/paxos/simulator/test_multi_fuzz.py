@@ -58,9 +58,10 @@ class TestCorrectProtocol:
 
     def test_a_queued_duplicate_of_a_refused_write_breaks_no_invariant(self):
         """In this seed, it shares the refusal of a full session table with the first call."""
-        assert run_seed(102).rule is None
+        assert run_plan(replace(make_plan(102), reports_links=True)).rule is None
 
-    def test_transactions_with_the_largest_values_stay_within_their_limit(self):
+    def test_transactions_with_the_largest_values_stay_within_their_limit(self, monkeypatch):
+        monkeypatch.setattr("paxos.simulator._multi.plan._SHORT_PERCENT", 0)
         assert run_seed(930).rule is None
 
     def test_a_seed_always_gives_the_same_valid_log(self):
