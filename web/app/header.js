@@ -5,6 +5,7 @@
 
 import { guideTitle } from "../learn/guide.js";
 import { showsWelcome } from "../state/welcome.js";
+import { isSimplified } from "../state/challenges.js";
 import { tabOf } from "../state/app.js";
 import { hasLatency } from "../latency/index.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -37,6 +38,13 @@ export function header(app, act, headline) {
   const latest = latestRun(app);
   const sheet = (/** @type {Sheet} */ name, /** @type {unknown} */ label) =>
     html`<button class="wide" aria-expanded=${app.sheet === name} @click=${() => act.sheet(name)}>${label}</button>`;
+  const runTools = html`
+    ${headline !== undefined && guideTitle(app) === null && marksAt(app).mark === "violated" ? headline : nothing}
+    ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
+    ${verdict(app, act)}
+    <button aria-pressed=${app.details} @click=${act.details}>${texts.details} <kbd>d</kbd></button>
+    ${hasLatency(app) ? sheet("latency", texts.latency) : nothing} ${hasTools(app) ? [sheet("share", texts.export), sheet("compare", texts.compare)] : nothing}
+  `;
   return html`
     <header class="line">
       <div class="site-row">
@@ -49,12 +57,8 @@ export function header(app, act, headline) {
         <button class="wide" aria-label=${theme} title=${theme} @click=${act.theme}>◐</button>
       </div>
       <div class="run-row">
-        <p class="title" data-run=${app.source?.name ?? ""} title=${title}><span class="run-title">${title}</span></p>
-        ${headline !== undefined && guideTitle(app) === null && marksAt(app).mark === "violated" ? headline : nothing}
-        ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
-        ${verdict(app, act)}
-        <button aria-pressed=${app.details} @click=${act.details}>${texts.details} <kbd>d</kbd></button>
-        ${hasLatency(app) ? sheet("latency", texts.latency) : nothing} ${hasTools(app) ? [sheet("share", texts.export), sheet("compare", texts.compare)] : nothing}
+        <p class="title" data-run=${app.source?.name ?? ""} title=${title}><span class="run-title">${isSimplified(app) ? nothing : title}</span></p>
+        ${isSimplified(app) ? nothing : runTools}
         <div class="menu-place">
           <button aria-haspopup="true" aria-expanded=${app.menu} @click=${act.menu}>${texts.more} <span aria-hidden="true">▾</span></button>
           ${app.menu ? menu(app, act, theme) : nothing}

@@ -41,6 +41,7 @@ export function page(app, act) {
       <main class="stack listing">${app.sheet === null ? nothing : sheetCard(app.sheet, SHEETS[app.sheet](app, act), () => acts.sheet(null))} ${aside}</main>`;
   }
   const menu = act.menu(app);
+  const toolbar = act.controls(app);
   const welcome = welcomeCard(app, act);
   const greeting = welcome === nothing ? nothing : [welcome, latestRunOffer(app, act)];
   return html`
@@ -56,8 +57,8 @@ export function page(app, act) {
       ${timeline === null || timeline.core.trouble === null ? nothing : html`<p class="card notice" role="status">${timeline.core.trouble}</p>`}
       ${act.stage(app)}
       ${timeline === null
-        ? [waits(app, aside), aside === nothing ? act.challenge(app) : nothing]
-        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, headline: timeline.multi?.headline.caption(app, acts) ?? null, aside: aside || nothing, challenge: act.challenge(app), menu: menu === nothing ? nothing : [menu, act.disk.opener(app)], disk: act.disk.view(app), controls: act.controls(app), hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
+        ? [waits(app, aside), aside === nothing ? act.challenge(app, nothing) : nothing]
+        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, headline: timeline.multi?.headline.caption(app, acts) ?? null, aside: aside || nothing, challenge: act.challenge(app, toolbar), menu: menu === nothing ? nothing : [menu, act.disk.opener(app)], disk: act.disk.view(app), controls: toolbar, hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
     </main>
     <div class="toast-place" role="status">${app.toast === null ? nothing : html`<p class="toast">${app.toast}</p>`}</div>
   `;

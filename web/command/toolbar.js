@@ -6,7 +6,7 @@
 /** @import {Step} from "../state/command.js" */
 /** @import {CommandActs, World} from "./steps.js" */
 
-import { shownChallenge } from "../state/challenges.js";
+import { isSimplified, shownChallenge } from "../state/challenges.js";
 import { healStep, releaseSteps } from "./held.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { asking, reply } from "./panel.js";
@@ -61,7 +61,8 @@ export function applyTool(app, state, world, act, node) {
  * @param {unknown} status shown instead of the hint while no tool is open
  */
 export function toolbar(app, state, world, act, status) {
-  const tools = TOOLS.filter((tool) => world.knows(tool) && isNeeded(tool, app, world));
+  const isOffered = (/** @type {string} */ tool) => world.knows(tool) && isNeeded(tool, app, world);
+  const tools = TOOLS.filter(isOffered);
   const open = openTool(app);
   const isDown = (/** @type {string} */ node) => state.nodes[node]?.status === "down";
   const isUsable = (/** @type {string} */ tool) =>
@@ -69,7 +70,7 @@ export function toolbar(app, state, world, act, status) {
     tool in REQUESTS ||
     world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
   // Only Multi-Paxos can return to automatic delivery, so only its toolbar has the switch.
-  const switches = world.protocol === "multi" ? ["by_hand", "automatic"].filter(world.knows) : [];
+  const switches = world.protocol === "multi" ? ["by_hand", "automatic"].filter(isOffered) : [];
   const canHeal = (state.cuts.length > 0 || world.faults.length > 0) && healStep(app, world.faults) !== null;
 
   // aria-disabled, because a disabled button would lose the keyboard focus after its command.
@@ -85,6 +86,7 @@ export function toolbar(app, state, world, act, status) {
     if (open === "release") return heldPicker(app, world, act);
     if (open !== undefined) return nodePicker(app, world, act, open, isDown);
     const latest = reply(app);
+    if (isSimplified(app)) return latest;
     const [gesture, hint] = world.knows("partition") ? ["drag", texts.dragHint] : ["click", texts.clickHint];
     if (status === nothing && latest === nothing) return html`<p class="muted" data-hint=${gesture}>${hint}</p>`;
     return html`${latest} ${status}`;
@@ -93,17 +95,17 @@ export function toolbar(app, state, world, act, status) {
   return html`
     <div class="toolbar" role="group" aria-label=${texts.toolbar}>
       ${tools.map((tool) => button(tool, isUsable(tool), () => act.tool(formOf(tool))))}
-      ${world.knows("heal") ? button("heal", canHeal, () => act.give(AT_ONCE.heal)) : nothing}
+      ${isOffered("heal") ? button("heal", canHeal, () => act.give(AT_ONCE.heal)) : nothing}
       ${switches.map((tool) => button(tool, true, () => act.give(AT_ONCE[tool])))}
     </div>
     <div class="toolbar-row">${secondRow()}</div>
   `;
 }
 
-/** Most runs need neither Release nor CAS. @param {string} tool @param {App} app @param {World} world */
+/** Most runs need neither Release nor CAS, and a challenge needs only the tools of its solution. @param {string} tool @param {App} app @param {World} world */
 function isNeeded(tool, app, world) {
-  if (tool === "release") return app.mode === "sandbox" && world.faults.some(({ held }) => held);
-  return tool !== "cas" || (shownChallenge(app)?.solution.some((step) => tool in step) ?? false);
+  if (tool === "cas" || isSimplified(app)) return shownChallenge(app)?.solution.some((step) => tool in step) ?? false;
+  return tool !== "release" || (app.mode === "sandbox" && world.faults.some(({ held }) => held));
 }
 
 /** @param {App} app @param {World} world @param {CommandActs} act */

@@ -9,6 +9,7 @@
 import { narrate } from "../log/narration.js";
 import { overlapWarning, sizesText } from "../log/quorum_wording.js";
 import { slotExit } from "../state/app.js";
+import { isSimplified } from "../state/challenges.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 import { styledParts } from "./parts.js";
@@ -39,21 +40,23 @@ import { stage as texts } from "./words.js";
  *   `clients` is beside the buttons, `headline` replaces the caption's text unless it is null, `aside` replaces the caption, `challenge` is above it, `menu` opens at the selection, `disk` replaces the algorithm panel and the grid beside the ring, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
  */
 export function stage(app, act, { picker, grid, gridPlace, clients, headline, aside, challenge, menu, disk, controls, hint, beside }) {
+  // A challenge's card then has the toolbar.
+  const unlessSimplified = (/** @type {unknown} */ part) => (isSimplified(app) ? nothing : part);
   return layout({
     isLoading: false,
     ring: html`
       <div class="ring">
         <svg id="ring" role="group" aria-label=${words.ringLabel} @pointerdown=${act.down} @keydown=${entered}></svg>
-        ${picker}
+        ${unlessSimplified(picker)}
         ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${texts.commands} tabindex="-1">${menu}</div>`}
-        ${controls}
+        ${unlessSimplified(controls)}
       </div>
       ${gridPlace === "below" && grid !== nothing ? html`<div class="below-ring">${grid}</div>` : nothing}
     `,
     aboveCaption: aside === nothing ? challenge : nothing,
     caption: aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside,
-    belowCaption: html`${gridPlace === "beside" && disk === nothing ? grid : nothing} ${disk === nothing ? act.algorithm(app) : disk} <div class="beside">${guessed(app.timeline)}${quorumSizes(app.timeline)}${beside}</div>`,
-    foot: html`<div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>`,
+    belowCaption: html`${gridPlace === "beside" && disk === nothing ? grid : nothing} ${disk === nothing ? act.algorithm(app) : disk} <div class="beside">${unlessSimplified([guessed(app.timeline), quorumSizes(app.timeline), beside])}</div>`,
+    foot: unlessSimplified(html`<div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>`),
   });
 }
 
@@ -112,8 +115,10 @@ function sentence(app, act, hint, clients, headline) {
   // A sandbox or a live cluster has nothing to play until the user gives a command.
   const own = app.mode === "live" || app.mode === "sandbox";
   const asks = place === 0 && predict && !own && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
+  const say = html`<p class="say" id="say" aria-live="polite" data-kind=${turns[place].kind}><span>${partitionPreview(app, timeline.members) ?? headline ?? styledParts(timeline, caption.parts)}</span></p>`;
+  if (isSimplified(app)) return say;
   return html`
-    <p class="say" id="say" aria-live="polite" data-kind=${turns[place].kind}><span>${partitionPreview(app, timeline.members) ?? headline ?? styledParts(timeline, caption.parts)}</span></p>
+    ${say}
     <div class="go" ?hidden=${own && turns.length === 1}>
       <button ?disabled=${first} @click=${act.back}>${texts.back}</button>
       <button class="primary" @click=${act.play}>${app.playing ? texts.pause : last ? texts.again : violation === null ? texts.play : texts.goOn}</button>

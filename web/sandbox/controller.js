@@ -14,10 +14,13 @@ import { loadMulti } from "../open/protocol.js";
 import { sentenceOf } from "../state/actions.js";
 import { compareWith } from "../compare/actions.js";
 import { challengeCard, partAfter } from "./challenge_card.js";
-import { solvedRecipe } from "./challenge_solution.js";
+import { moveFocus } from "./challenge_focus.js";
+import { remainingSteps, solvedRecipe } from "./challenge_solution.js";
 import {
   beginsLike,
   canUndo,
+  challengeOf,
+  isFormerRun,
   offersFirstChallenge,
   rememberFirstClosed,
   shownChallenge,
@@ -25,7 +28,7 @@ import {
 } from "../state/challenges.js";
 import { readVariants } from "../learn/list.js";
 import { openPart } from "../learn/progress.js";
-import { recordResult } from "../state/progress.js";
+import { movesOf, recordMoves, recordResult } from "../state/progress.js";
 import { guided, learned, placeOf as guidePlace } from "../state/learn.js";
 import * as change from "../state/app.js";
 import { branchBar, branchRows } from "./branches.js";
@@ -93,12 +96,12 @@ export function makeSandbox(acts, catalogue, give) {
 
   /**
    * Compute the run of a recipe.
-   * @param {Recipe} recipe @param {string} busy the status text to show meanwhile
+   * @param {Recipe} recipe @param {string | null} busy the status text to show meanwhile; null to work in the background
    * @param {Pick<Branch, "parent" | "at"> & {name: string}} place
    * @returns {Promise<{branch: Branch, refused: {command: number, sentence: string}[]}>}
    */
   async function computeBranch(recipe, busy, { parent, at, name }) {
-    set({ busy });
+    if (busy !== null) set({ busy });
     try {
       const result = await (await engine()).run(recipe);
       const files = new Map([["events.jsonl", result.lines]]);
@@ -116,7 +119,7 @@ export function makeSandbox(acts, catalogue, give) {
       };
       return { branch, refused };
     } finally {
-      set({ busy: null });
+      if (busy !== null) set({ busy: null });
     }
   }
 
@@ -203,7 +206,12 @@ export function makeSandbox(acts, catalogue, give) {
       const place = typeof at === "string" ? Math.max(positionOfEvent(branch.timeline, at), 0) : at;
       // A challenge starts after its set-up, even if that already violates a rule.
       const isSetUp = equal(recipe, shownChallenge(get())?.recipe);
-      const cursor = place ?? (isSetUp ? lengthOf(branch) - 1 : firstMoment(branch));
+      const isResumed = isStored(recipe);
+      const cursor = place ?? (isSetUp || isResumed ? lengthOf(branch) - 1 : firstMoment(branch));
+      if (isResumed) {
+        attempts.add(recipe);
+        furthest = { run: runOf(branch.timeline), cursor };
+      }
       const ofViolation = place === undefined ? branch.timeline.multi?.run.opening()?.slot : undefined;
       const slot = multi?.parseSlot(slotName ?? "") || ofViolation;
       if (mode !== "sandbox") return void arrive(branch, cursor, branch.id, slot);
@@ -215,6 +223,33 @@ export function makeSandbox(acts, catalogue, give) {
     } finally {
       if (ticket === latest) set({ opening: null });
     }
+  }
+
+  /**
+   * Open a run. A challenge that its lesson opens continues after the student's stored moves.
+   * @param {Recipe} recipe @param {string | number} [at] @param {string} [slotName]
+   */
+  async function openOrResume(recipe, at, slotName) {
+    const challenge = challengeOf(get().learn.challenge);
+    const commands = challenge?.guide && challenge.recipe === recipe ? movesOf(challenge.guide.id) : [];
+    if (commands.length > 0 && beginsLike({ ...recipe, commands }, recipe)) {
+      await open({ ...recipe, commands });
+      // Moves that the engine rejects must not lock the student out of the challenge.
+      if (get().trouble === null) return;
+    }
+    await open(recipe, at, slotName);
+  }
+
+  /** Whether a recipe has the stored moves of the current challenge. @param {Recipe} recipe */
+  function isStored({ commands }) {
+    const guide = shownChallenge(get())?.guide;
+    return guide != null && commands.length > 0 && equal(commands, movesOf(guide.id));
+  }
+
+  /** @param {Recipe["commands"]} commands */
+  function storeMoves(commands) {
+    const guide = shownChallenge(get())?.guide;
+    if (guide && !isFormerRun(get())) recordMoves(guide.id, commands);
   }
 
   /** Go back to the run that was open before this one. */
@@ -313,6 +348,7 @@ export function makeSandbox(acts, catalogue, give) {
     const replacesCommand = recipe.commands.length <= parent.recipe.commands.length;
     if (attempts.has(parent.recipe) || replacesCommand || solvedAt(get(), parent) === Infinity) {
       attempts.add(recipe);
+      storeMoves(recipe.commands);
       hideSolution();
     }
     // The first event that the command changed. Events that were already in progress come before it.
@@ -490,6 +526,7 @@ export function makeSandbox(acts, catalogue, give) {
     update((now) => ({ ...now, playing: false, command: { ...now.command, sent: [] } }));
     hideSolution();
     const recipe = { ...old.recipe, commands: old.recipe.commands.slice(0, -1) };
+    if (isStored(old.recipe)) storeMoves(recipe.commands);
     const { after } = old.recipe.commands[recipe.commands.length];
     const momentIn = (/** @type {Branch} */ one) => Math.max(Math.min(after, lengthOf(one)) - 1, 0);
     const parent = branchOf(old.parent);
@@ -516,6 +553,28 @@ export function makeSandbox(acts, catalogue, give) {
     if (guide) recordResult(guide.id, "solved");
   }
 
+  /** Keep an open hint up to date with the moves before the cursor. @param {App} app */
+  async function advise(app) {
+    const [challenge, branch] = [shownChallenge(app), shownBranch(app)];
+    const commands = branch !== null && app.sandbox.help === "hint" ? kept(branch, positionOf(app) + 1) : [];
+    const { advice } = get().sandbox;
+    // The first challenge is offered for clusters of any size, but its solution is for one size.
+    if (
+      !challenge ||
+      branch?.recipe.nodes !== challenge.recipe.nodes ||
+      commands.length <= challenge.recipe.commands.length
+    )
+      return advice === null ? undefined : set({ advice: null });
+    if (advice?.branch === branch && advice.count === commands.length) return;
+    const search = { branch, count: commands.length, steps: undefined };
+    const isWanted = () => get().sandbox.advice === search;
+    set({ advice: search });
+    const steps = await remainingSteps(challenge, { ...branch.recipe, commands }, async (recipe) =>
+      isWanted() ? computeBranch(recipe, null, { parent: null, at: -1, name: "" }) : null,
+    );
+    if (isWanted()) set({ advice: { ...search, steps } });
+  }
+
   /** @type {import("./challenge_card.js").ChallengeActs} */
   const challengeActs = {
     undo() {
@@ -524,7 +583,16 @@ export function makeSandbox(acts, catalogue, give) {
     next: (challenge) => openPart(/** @type {any} */ (acts), partAfter(challenge)),
     hint: () => set({ help: get().sandbox.help === "hint" ? null : "hint" }),
     show: (challenge) => void showSolution(challenge).catch((error) => acts.trouble(sentenceOf(error))),
-    restart: ({ recipe }) => void open(recipe),
+    restart({ recipe }) {
+      storeMoves([]);
+      void open(recipe);
+    },
+    controls: ({ id }) => set({ allControlsIn: get().sandbox.allControlsIn === id ? "" : id }),
+    resume() {
+      const branch = shownBranch(get());
+      if (branch !== null) goOn(branch);
+      document.getElementById("challenge-title")?.focus();
+    },
     back: ({ guide }) => guide && update((now) => guided(now, guide.page, guide.id, guide.place)),
     close({ guide }) {
       if (guide === null) rememberFirstClosed();
@@ -586,7 +654,7 @@ export function makeSandbox(acts, catalogue, give) {
 
   return {
     engine,
-    open,
+    open: openOrResume,
     fork,
     command,
     go,
@@ -599,6 +667,11 @@ export function makeSandbox(acts, catalogue, give) {
     /** Called after each render. Tracks the cursor, and clears `turn` and `rest` once it has moved. @param {App} app */
     drawn(app) {
       recordSolved(app);
+      moveFocus(app);
+      advise(app).catch((error) => {
+        set({ help: null });
+        acts.trouble(sentenceOf(error));
+      });
       if (guidePlace(app) !== null && app.learn.arrived !== "") preload();
       if (furthest !== null && furthest.run === runOf(app.timeline))
         furthest.cursor = Math.max(furthest.cursor, positionOf(app));
@@ -622,8 +695,8 @@ export function makeSandbox(acts, catalogue, give) {
     branches: (app) => branchRows(app, branchActs),
     /** @param {App} app */
     branchBar: (app) => branchBar(app, branchActs),
-    /** @param {App} app */
-    challenge: (app) => challengeCard(app, challengeActs),
+    /** @param {App} app @param {unknown} controls */
+    challenge: (app, controls) => challengeCard(app, challengeActs, controls),
     /** @param {App} app */
     held: (app) => heldList(app, { give, rewind }),
     /** @param {App} app @param {number} flight */

@@ -23,6 +23,7 @@ import { TOUR_KEY, placesOf } from "../lessons/guides.js";
  * @property {Goal} goal
  * @property {import("../lessons/challenge/dead_ends.js").DeadEnd} [deadEnd]
  * @property {import("../lessons/challenge/setbacks.js").Setback} [setback]
+ * @property {number[]} [quorums] the sizes of phase 1 and phase 2, if the variant changes them
  * @property {Step[]} solution steps that the toolbar can give
  * @property {{key: string, value?: string, expected?: string}} [inputs] what the fields of a request offer
  */
@@ -77,6 +78,12 @@ function runsFrom({ sandbox: { opening, branches } }, first) {
 
 /** Whether the run comes from an older link, so that the challenge's goal does not apply to it. @param {App} app */
 export const isFormerRun = (app) => runsFrom(app, shownChallenge(app)?.formerRecipe);
+
+/** Whether the stage shows only what a lesson's challenge needs. @param {App} app */
+export function isSimplified(app) {
+  const challenge = app.details || app.learn.page !== null ? undefined : shownChallenge(app);
+  return challenge?.guide != null && app.sandbox.allControlsIn !== challenge.id && !isFormerRun(app);
+}
 
 /** Return the names of the holds in a challenge's set-up. @param {Challenge} [challenge] @returns {string[]} */
 export const holdsOf = (challenge) => challenge?.recipe.commands.flatMap((one) => one.do.hold?.name ?? []) ?? [];

@@ -2,6 +2,7 @@
 // each other's results. An entry with an unknown value counts as missing.
 
 /** @import {App} from "./app.js" */
+/** @import {Recipe} from "./sandbox.js" */
 
 import { LESSONS, TOUR_KEY, placesOf } from "../lessons/guides.js";
 import { keep, kept } from "../utils/storage.js";
@@ -29,6 +30,22 @@ export const resultOf = (id) => RESULTS.find((result) => result === kept("localS
 export function recordResult(id, result) {
   const old = resultOf(id);
   if (old === undefined || RESULTS.indexOf(old) < RESULTS.indexOf(result)) keep("localStorage", keyOf(id), result);
+}
+
+/** @param {string} id the tour's key or a lesson's ID */
+const movesKeyOf = (id) => `moves-of-${id}`;
+
+/** Store the commands of the student's attempt at a challenge. @param {string} id @param {Recipe["commands"]} commands */
+export const recordMoves = (id, commands) => keep("localStorage", movesKeyOf(id), JSON.stringify(commands));
+
+/** Return the stored commands, which include the challenge's set-up. @param {string} id @returns {Recipe["commands"]} */
+export function movesOf(id) {
+  try {
+    const commands = JSON.parse(kept("localStorage", movesKeyOf(id)) ?? "[]");
+    return commands.every((/** @type {any} */ one) => one.do) ? commands : [];
+  } catch {
+    return [];
+  }
 }
 
 /** Remember the open guide's place, and whether its question was answered and not skipped. @param {App} app */
@@ -60,6 +77,7 @@ export function placeToContinue() {
 
 /** @param {Pick<import("./store.js").Store, "update">} store */
 export function resetProgress({ update }) {
-  for (const key of [PLACE_KEY, ...COURSE.map(({ id }) => keyOf(id))]) keep("localStorage", key, "");
+  for (const key of [PLACE_KEY, ...COURSE.flatMap(({ id }) => [keyOf(id), movesKeyOf(id)])])
+    keep("localStorage", key, "");
   update((now) => learned(now, { answers: {}, place: 0 }));
 }

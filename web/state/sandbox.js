@@ -60,6 +60,8 @@ export const SANDBOX_FIRST = {
   current: -1, // the id of the branch that is shown; -1 for none
   challenge: false, // whether the first challenge is shown
   /** @type {"hint" | "solution" | null} */ help: null, // what a challenge's card shows below its goal
+  /** @type {{branch: Branch, count: number, steps: Step[] | null | undefined} | null} */ advice: null, // the steps that reach the goal after `count` commands; null if none is known, and undefined during the search
+  allControlsIn: "", // the challenge in which the user has asked for all controls
   making: false, // whether the form for a new run is open
   /** @type {Recipe | null} */ opening: null, // the recipe of the run that is being computed
   /** @type {{branches: Branch[], current: number, cursor: number} | null} */ before: null, // the previous run, which the user can return to

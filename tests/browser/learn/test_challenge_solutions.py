@@ -41,6 +41,19 @@ def card_button(page, action):
     return page.locator(f".challenge-card [data-action={action}]")
 
 
+def show_all_controls(page, *, wanted=True):
+    toggle = card_button(page, "controls")
+    if toggle.count() and (toggle.get_attribute("aria-expanded") == "true") != wanted:
+        click(toggle)
+
+
+def click_among_all_controls(page, action):
+    """Click a button that the simplified stage hides, and simplify the stage again."""
+    show_all_controls(page)
+    click(card_button(page, action))
+    show_all_controls(page, wanted=False)
+
+
 def open_challenge(page, name, linked=None):
     link = packed(linked or definitions()[name]["recipe"])
     field = "" if name == "first" else f"&challenge={name}"
@@ -48,6 +61,7 @@ def open_challenge(page, name, linked=None):
     page.evaluate("hash => { location.hash = hash; }", f"#sandbox={link}{field}")
     expect(page.locator(".challenge-card")).to_have_attribute("data-challenge", name)
     computed(page)
+    show_all_controls(page, wanted=False)
 
 
 def perform(page, step):
@@ -68,7 +82,8 @@ def perform(page, step):
 
 
 def expect_card_caption_and_play(page):
-    for selector in (".challenge-card", "#say", ".go .primary"):
+    is_simplified = page.locator(".challenge-card[data-simplified]").count() > 0
+    for selector in (".challenge-card", "#say", *([] if is_simplified else [".go .primary"])):
         expect(page.locator(selector)).to_be_in_viewport(ratio=0.99)
 
 
@@ -78,14 +93,19 @@ def test_challenge_is_solved_through_the_toolbar_and_by_show_me(page, name):
     page.keyboard.press("End")
     settled(page)
     expect(page.locator(SOLVED)).to_have_count(0)
-    click(card_button(page, "restart"))
+    click_among_all_controls(page, "restart")
     click(card_button(page, "hint"))
     expect(page.locator("p.challenge-help")).not_to_be_empty()
-    for step in definitions()[name]["solution"]:
+    for index, step in enumerate(definitions()[name]["solution"]):
         expect(page.locator(SOLVED)).to_have_count(0)
+        if index > 0:
+            expect(page.locator("[data-advice=step]")).to_contain_text(
+                next(iter(step)), ignore_case=True
+            )
         perform(page, step)
         expect_card_caption_and_play(page)
-    expect(page.locator(SOLVED)).to_be_visible()
+    expect(page.locator(f"{SOLVED} .success")).to_be_visible()
+    show_all_controls(page)
     expect(page.locator(".branch-bar")).to_have_count(0)
 
     click(card_button(page, "restart"))
@@ -106,6 +126,7 @@ def test_student_undoes_a_dead_end_solves_reloads_and_continues(visit):
     expect_card_caption_and_play(page)
     click(card_button(page, "undo"))
     expect(page.locator("[data-wrong]")).to_have_count(0)
+    show_all_controls(page)
     # Heal must leave the challenge's holds, or there would be nothing to release.
     for step in ({"partition": [["n2"]]}, {"heal": "all"}, propose, release):
         perform(page, step)
@@ -113,6 +134,7 @@ def test_student_undoes_a_dead_end_solves_reloads_and_continues(visit):
     expect(page).to_have_url(re.compile("#exhibit=binding$"))
     page.locator(".guide > .guide-ways button").last.click()  # Skip the question.
     open_challenge(page, "schemes")
+    click(card_button(page, "hint"))
     click(card_button(page, "show"))
     expect(page.locator(SOLVED)).to_be_visible()
 
@@ -150,6 +172,7 @@ def test_why_shows_its_explanation_between_the_card_and_the_slot_grid(page):
     open_challenge(page, "reads")
     for step in definitions()["reads"]["solution"][:-1]:
         perform(page, step)
+    show_all_controls(page)
     why = page.locator(".go > button[aria-expanded]")
     click(why)
     try:
@@ -161,6 +184,7 @@ def test_why_shows_its_explanation_between_the_card_and_the_slot_grid(page):
 
 def test_animation_plays_past_the_first_violation_to_the_goal(page):
     open_challenge(page, "two-phases")
+    show_all_controls(page)
     page.emulate_media(reduced_motion="no-preference")
     try:
         for _ in range(2):
@@ -187,6 +211,7 @@ def test_ring_shows_held_accepts_and_releases_one(page):
 
 def test_release_works_for_a_hold_on_several_links(page):
     open_challenge(page, "minority")
+    show_all_controls(page)
     perform(page, {"release": {"from": ["n1"], "kinds": ["accept"]}})
     expect(page.locator("#ring .flight.held.accept")).to_have_count(0)
 
@@ -207,7 +232,70 @@ def test_sandbox_offers_no_way_back_to_a_run_that_only_a_lesson_opened(page):
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     page.locator("[data-learn=sandbox]").click()
     expect(page.locator(".challenge-card")).to_have_attribute("data-challenge", "degradation")
-    expect(page.get_by_role("button", name="Back to the recorded run")).to_have_count(0)
     computed(page)
+    show_all_controls(page)
+    expect(page.get_by_role("button", name="Back to the recorded run")).to_have_count(0)
     click(card_button(page, "close"))
     expect(page.locator(".challenge-card")).to_have_count(0)
+
+
+def test_challenge_offers_only_its_tools_until_all_controls_are_asked_for(page):
+    open_challenge(page, "intro")
+    others = page.locator(".go, .strip, .verdict-sign, [data-action=new-run], #tool-partition")
+    expect(page.locator(".toolbar button")).to_have_text(["Propose", "Kill"])
+    expect(others).to_have_count(0)
+    height = page.locator("#ring").bounding_box()["height"]
+    assert_accessible(page)
+    show_all_controls(page)
+    expect(others).to_have_count(5)
+    assert page.locator("#ring").bounding_box()["height"] < height
+
+
+def test_hint_follows_the_moves_and_offers_undo(page):
+    open_challenge(page, "intro")
+    click(card_button(page, "hint"))
+    for node, advice in (("n3", "Kill n2"), ("n2", "Propose at n5")):
+        perform(page, {"kill": node})
+        expect(page.locator("[data-advice=step]")).to_contain_text(advice)
+    perform(page, {"kill": "n1"})
+    expect(page.locator("[data-advice=undo]")).to_be_visible()
+    expect(page.locator("[data-wrong=dead-end]")).to_have_count(0)
+    perform(page, {"propose": {"at": "n5"}})
+    expect(page.locator("[data-stall]")).to_be_visible()
+    for _ in range(2):
+        click(card_button(page, "undo"))
+    expect(page.locator("[data-advice=step]")).to_contain_text("Propose at n5")
+
+
+def test_moves_are_kept_and_the_focus_follows_the_task(visit):
+    page = visit("#exhibit=two-phases.99", viewport={"width": 1366, "height": 650}, **CALM)
+
+    def enter():
+        page.locator("[data-learn=sandbox]").press("Enter")
+        expect(page.locator("#tool-propose")).to_be_visible(timeout=180_000)
+        expect(page.locator("#challenge-title")).to_be_focused()
+
+    def press(*keys):
+        for key in keys:
+            page.keyboard.press(key)
+            computed(page)
+
+    enter()
+    press("Tab", "Enter", "Tab", "Enter")
+    expect(page.locator("#tool-propose")).to_be_focused()
+    click(card_button(page, "back"))
+    expect(page).to_have_url(re.compile("#exhibit=two-phases"))
+    page.reload()
+    enter()
+    press("Tab", "Enter", *["Tab"] * 5, "Enter")
+    expect(card_button(page, "next")).to_be_focused()
+    press("Enter")
+    expect(page.locator(".guide[data-arrived] #guide-title")).to_be_focused()
+
+    page.evaluate("location.hash = '#exhibit=two-phases.99'")
+    page.locator("[data-learn=sandbox]").click()
+    expect(page.locator(SOLVED)).to_be_visible()
+    click_among_all_controls(page, "restart")
+    click(card_button(page, "back"))
+    enter()
+    expect(card_button(page, "undo")).to_be_disabled()

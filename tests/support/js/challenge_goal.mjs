@@ -2,6 +2,7 @@
 // Reads the challenge's ID and the sandbox's result as JSON from standard input.
 import { readFileSync } from "node:fs";
 import { CHALLENGES, wrongMove } from "../../../web/state/challenges.js";
+import { stalledRequest } from "../../../web/lessons/challenge/stalls.js";
 import { openTexts } from "../../../web/open/log.js";
 import { openFiles } from "../../../web/log/files.js";
 
@@ -20,6 +21,7 @@ const { timeline } = CHALLENGES[id].recipe.protocol === "multi"
 const { recipe, goal, deadEnd } = CHALLENGES[id];
 const sandbox = { opening: null, current: 1, branches: [{ id: 1, recipe, timeline }] };
 const app = { mode: "sandbox", sandbox, learn: { challenge: id }, cursor: result.line_count - 1 };
+const stall = stalledRequest(CHALLENGES[id], timeline, timeline.length - 1, true);
 process.stdout.write(
-  JSON.stringify({ solved: goal(timeline) >= 0, dead_end: deadEnd?.(timeline) ?? null, wrong: wrongMove(app) }),
+  JSON.stringify({ solved: goal(timeline) >= 0, dead_end: deadEnd?.(timeline) ?? null, wrong: wrongMove(app), stall }),
 );

@@ -30,6 +30,6 @@ def play(name: str, steps: list[Any]) -> dict[str, Any]:
 
 
 def outcome(name: str, result: dict[str, Any]) -> dict[str, Any]:
-    """Return whether a run is ``solved``, its ``dead_end``, and what the card calls ``wrong``."""
+    """Return whether a run is ``solved``, its ``dead_end``, what is ``wrong``, and a ``stall``."""
     found: dict[str, Any] = ask_node("challenge_goal.mjs", {"id": name, "result": result})
     return found

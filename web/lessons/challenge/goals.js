@@ -148,3 +148,6 @@ export const swapped =
     const condition = `value = ${expected}`;
     return swaps?.find((one) => one.key === key && one.condition === condition && one.value === value)?.end ?? -1;
   };
+
+/** The goals that are violations of safety. */
+export const VIOLATIONS = new Set([twoValuesChosen, twoValuesLearned, twoValuesInOneBallot, staleRead]);

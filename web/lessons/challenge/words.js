@@ -3,7 +3,15 @@
 export const card = {
   solved: "✓ Solved",
   shown: "Solution",
+  violated: "You violated safety, which was the goal.",
   deadEnd: "Dead end:",
+  resume: "Continue",
+  allControls: "All controls",
+  searching: "Trying the known solution from here…",
+  /** @param {string} step @param {boolean} mustWait */
+  nextStep: (step, mustWait) => `${mustWait ? "After the messages have arrived" : "Next step"}: ${step}.`,
+  noStep: "You need no further command. Let the run continue.",
+  noSolution: "The known solution no longer works from here, although another may. Use Undo until it works again.",
   undo: "Undo",
   hint: "Hint",
   show: "Show me",
@@ -16,7 +24,7 @@ export const card = {
   close: "Hide the challenge",
   /** What follows a tool's name in a step of a solution. @type {Record<string, (body: any) => string>} */
   targets: {
-    propose: ({ value, at }) => `${value} at ${at}`,
+    propose: ({ at }) => `at ${at}`,
     put: ({ key, value, at }) => `${key}=${value} at ${at}`,
     get: ({ key, at }) => `${key} at ${at}`,
     cas: ({ expected, value, at }) => `from ${expected} to ${value} at ${at}`,
@@ -44,6 +52,17 @@ export const setbacks = {
   holdEnded: "You have ended a hold that the challenge set up, so the hint may no longer work.",
   luckyRead: "That value was current. A read is outdated only if its node has missed a write to that key.",
   overwritten: "That write overwrote B's 150. To keep B's update, a write must expect 150 and add 10 to it.",
+};
+
+/** Why a client's request gets no result. */
+export const stalls = {
+  /** @param {string} node @param {number} needed @param {number} reached */
+  noQuorum: (node, needed, reached) =>
+    `The request at ${node} needs replies from ${needed} nodes, but can get only ${reached}, counting ${node} itself. ` +
+    "The others are down or cut off.",
+  /** @param {string} node */
+  noRetry: (node) =>
+    `The request at ${node} has too few replies, and this challenge has no timeout that would make ${node} try again.`,
 };
 
 /** Replaces the verdict's headline. @param {string} node */

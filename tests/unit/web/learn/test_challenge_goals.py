@@ -118,7 +118,10 @@ def test_every_challenge_is_tested():
 def test_stored_solution_solves_the_challenge_only_with_its_last_step(name):
     solution = definitions()[name]["solution"]
     for steps in ([], solution[:-1]):
-        assert outcome_of(name, steps) == {"solved": False, "dead_end": None, "wrong": None}
+        found = outcome_of(name, steps)
+        assert (found["solved"], found["dead_end"], found["wrong"]) == (False, None, None)
+        # The goals of these two include a request without a majority.
+        assert found["stall"] is None or name in {"first", "degradation"}
     assert is_solved(name, solution)
 
 
@@ -141,3 +144,16 @@ def test_dead_end_is_reported_with_the_move_that_causes_it(name, steps):
 @pytest.mark.parametrize(("name", "steps"), SETBACKS)
 def test_setback_gets_a_comment_but_is_no_dead_end(name, steps):
     assert outcome_of(name, steps)["wrong"]["kind"] == "setback"
+
+
+@pytest.mark.parametrize(
+    ("name", "steps", "reason"),
+    [
+        ("intro", [kill("n1", "n2", "n3"), propose("n5")], "from 3 nodes, but can get only 2"),
+        ("intro", [kill("n1", "n2", "n3"), propose("n5"), {"start": "n3"}], "no timeout"),
+        ("majorities", [kill("n2"), propose("n1")], "from 2 nodes, but can get only 1"),
+        ("log", [{"isolate": "n1"}, request("put", "n1", "y", value="2")], "can get only 1"),
+    ],
+)
+def test_stalled_request_says_why(name, steps, reason):
+    assert reason in outcome_of(name, steps)["stall"]
