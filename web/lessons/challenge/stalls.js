@@ -35,7 +35,8 @@ export function stalledRequest({ recipe, quorums = recipe.quorums }, timeline, c
       const { promises_heard = [], accepts_heard = [] } = ballots[ballot] ?? {};
       const why = phase === "preparing" ? lacksQuorum(node, 1, promises_heard) : lacksQuorum(node, 2, accepts_heard);
       if (why !== null) return why;
-      if (staysIdle && !messages.some((one) => one.ballot === ballot)) return texts.noRetry(node);
+      if (staysIdle && !messages.some((one) => one.ballot === ballot && one.held_at !== null))
+        return texts.noRetry(node);
     }
   }
   return null;
