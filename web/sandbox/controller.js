@@ -570,7 +570,8 @@ export function makeSandbox(acts, catalogue, give) {
     const isWanted = () => get().sandbox.advice === search;
     set({ advice: search });
     const steps = await remainingSteps(challenge, { ...branch.recipe, commands }, async (recipe) =>
-      isWanted() ? computeBranch(recipe, null, { parent: null, at: -1, name: "" }) : null,
+      // With manual delivery, the solution's messages would never arrive.
+      isWanted() && !isByHand(recipe) ? computeBranch(recipe, null, { parent: null, at: -1, name: "" }) : null,
     );
     if (isWanted()) set({ advice: { ...search, steps } });
   }

@@ -1,5 +1,6 @@
 """Every challenge can be solved on a small laptop, with Details closed and without scrolling."""
 
+import json
 import re
 
 import pytest
@@ -299,3 +300,15 @@ def test_moves_are_kept_and_the_focus_follows_the_task(visit):
     click(card_button(page, "back"))
     enter()
     expect(card_button(page, "undo")).to_be_disabled()
+
+
+def test_damaged_stored_moves_do_not_block_a_challenge(visit):
+    page = visit("#lessons", **CALM)
+    set_up = definitions()["binding"]["recipe"]["commands"]
+    for stored in ("{", "[null]", json.dumps([*set_up, {"after": 0, "do": {"unknown": 1}}])):
+        page.evaluate("text => localStorage.setItem('moves-of-binding', text)", stored)
+        page.evaluate("location.hash = '#exhibit=binding.99'")
+        page.locator("[data-learn=sandbox]").click()
+        expect(page.locator("#tool-propose")).to_be_visible(timeout=180_000)
+        expect(card_button(page, "undo")).to_be_disabled()
+        expect(page).to_have_url(re.compile("challenge=binding"))
