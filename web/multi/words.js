@@ -144,7 +144,7 @@ export const CAPTIONS = {
     {
       text: "The leader {node} proposes {value} in slot {slot}.",
       label: "Accept {value}",
-      why: "It sends Accept({ballot}) at once, because its phase 1 covered this slot. A batch is named after its first command; +3 means three more.",
+      why: "It can send Accept({ballot}) at once, because its phase 1 covered this slot. A batch is named after its first command; +3 means three more.",
     },
   ],
   chosen: [
@@ -164,7 +164,7 @@ export const CAPTIONS = {
     {
       text: "{node} learns that {value} is chosen in slot {slot}.",
       label: "{node} learns",
-      why: "It has counted Accepted from {have} of {all}. It informs the others with a Commit, which may travel in a later slot's Accept. The ring draws that message as Learn.",
+      why: "It has counted Accepted from {have} of {all}. A leader informs the others with a Commit, which may travel in a later slot's Accept. The ring draws that message as Learn.",
     },
   ],
   all_learned: [

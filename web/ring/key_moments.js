@@ -10,7 +10,7 @@
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { diskChanges, diskCondition, isStateGone } from "../log/disk_conditions.js";
-import { NO_BALLOT, sameValue } from "../log/lines.js";
+import { sameValue } from "../log/lines.js";
 import { show } from "../log/narration.js";
 import { captionFor } from "../log/quorum_wording.js";
 import { quorum } from "../log/quorums.js";
@@ -74,6 +74,8 @@ const RETRIES = new Set(["stuck", "prepare"]);
 const NEAR = 12;
 /** How many events to search for the broadcast that follows a turn. */
 const REACH = 60;
+/** How many events to search for the messages that a caption names. A slow sync may come before them. */
+const MAX_EFFECT_SEARCH = 2000;
 
 /** In a live run, this many final turns may still merge with later events. */
 const UNSETTLED = 4;
@@ -183,7 +185,7 @@ function joined(timeline, settled, found) {
     else if (last.at === turn.at)
       turns[turns.length - 1] = weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say } : last;
     // A node replies to its client right after it learns. That is a separate turn only if another
-    // client's value was chosen.
+    // client's value was chosen. Otherwise playback stops after the reply, so that the ring shows it.
     else if (
       turn.kind === "answered" &&
       ["learned", "all_learned"].includes(last.kind) &&
@@ -191,7 +193,7 @@ function joined(timeline, settled, found) {
       turn.at - last.at < NEAR &&
       turn.yours
     )
-      continue;
+      turns[turns.length - 1] = { ...last, rest: Math.max(last.rest, turn.at) };
     // The same fault at several nodes is one turn.
     else if (turn.kind === last.kind && joins.includes(turn.kind) && turn.at - endOf(last) < NEAR)
       turns[turns.length - 1] = {
@@ -229,8 +231,9 @@ function withStops(timeline, turns, settled) {
     if (turn.at < 0) return { ...turn, rest: Math.max(Math.min(first(timeline), following - 1), 0) };
     const next = Math.min(following, (timeline.multi?.lastBeforeExit(turn.at) ?? Infinity) + 1);
     const sent = turn.kind === "quorum" && turns[place + 1]?.kind === "yield" ? -1 : sending(timeline, turn, next);
-    if (sent < 0) return turn;
-    let rest = sent;
+    const earliest = timeline.multi ? turn.rest : Math.min(turn.rest, following - 1);
+    if (sent < 0) return { ...turn, rest: earliest };
+    let rest = Math.max(sent, earliest);
     while (rest + 1 < next && ms[rest + 1] <= ms[sent] + FLIGHT_MS * 0.45) rest += 1;
     // The ring shows the instance of the latest event, so do not stop at an event of another instance.
     while (timeline.current[rest] !== timeline.current[sent] && rest > sent) rest -= 1;
@@ -367,11 +370,14 @@ function factsOf(timeline, turn) {
   const view = instanceOf(state, instance);
   switch (kind) {
     case "propose": {
-      const ballot = proposersOf(view)[line.node]?.ballot;
+      const prepares = sentAfter(timeline, at, "prepare");
+      const before = prepares.length > 0 ? view : instanceOf(stateAt(timeline, at - 1, instance), instance);
       return {
         ...common,
         value: line.value,
-        ballot: ballot === NO_BALLOT || skipsPrepare(timeline, at) ? null : ballot,
+        ballot: prepares[0]?.ballot,
+        to_all: prepares.length >= common.all,
+        busy: ["preparing", "accepting", "backing_off"].includes(proposersOf(before)[line.node]?.phase),
       };
     }
     case "quorum":
@@ -398,6 +404,7 @@ function factsOf(timeline, turn) {
         ...common,
         value: line.value,
         have: line.acceptors?.length,
+        to_all: sentAfter(timeline, at, "learn").length >= Math.max(common.all - 1, 1),
         again: view.chosen[0] !== undefined && line.ballot !== view.chosen[0].ballot,
       };
     case "heal":
@@ -413,7 +420,7 @@ function factsOf(timeline, turn) {
     case "delayed":
       return { ...common, source: line.source, message: words.kinds[timeline.flight(timeline.flightAt[at]).kind] };
     case "stuck":
-      return { ...common, have: line.have?.length };
+      return { ...common, have: line.have?.length, gives_up: proposersOf(view)[line.node]?.phase === "idle" };
     case "rejected":
       return { ...common, ballot: line.ballot, promised: line.promised };
     case "wall":
@@ -442,17 +449,18 @@ function factsOf(timeline, turn) {
 }
 
 /**
- * Return whether a node answers a client request with Accept at once, as a broken proposer does.
- * @param {Timeline} timeline @param {number} at
+ * Return the messages of one kind that a node sends because of an event: before its next input in that instance.
+ * @param {Timeline} timeline @param {number} at @param {string} kind
  */
-function skipsPrepare(timeline, at) {
-  for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {
-    if (timeline.nodeOf(line) !== timeline.nodeOf(at) || timeline.instanceOf(line) !== timeline.instanceOf(at))
-      continue;
-    const event = timeline.eventOf(line);
-    if (event === "prepare_sent" || event === "accept_sent") return event === "accept_sent";
+function sentAfter(timeline, at, kind) {
+  const sent = [];
+  for (let line = at + 1; line < Math.min(timeline.length, at + MAX_EFFECT_SEARCH); line += 1) {
+    if (timeline.nodeOf(line) !== timeline.nodeOf(at)) continue;
+    const [event, isOwn] = [timeline.eventOf(line), timeline.instanceOf(line) === timeline.instanceOf(at)];
+    if (event === "node_started" || (isOwn && (event.endsWith("_received") || event === "timeout_fired"))) break;
+    if (isOwn && event === `${kind}_sent`) sent.push(timeline.line(line));
   }
-  return false;
+  return sent;
 }
 
 /**
@@ -475,6 +483,7 @@ function promised(timeline, at, ballot) {
   const have = ballot?.promises_heard.length ?? 0;
   for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {
     if (timeline.eventOf(line) !== "accept_sent" || timeline.nodeOf(line) !== timeline.nodeOf(at)) continue;
+    if (timeline.instanceOf(line) !== timeline.instanceOf(at)) continue;
     const { value, reported_by = null } = timeline.narratedLine(line);
     return { have, value, reported_by, unjustified: timeline.groundless.has(line) };
   }

@@ -1,14 +1,16 @@
-"""Seeded random play of the challenges. A dead end must be final."""
+"""Seeded random play of the challenges. A dead end must be final, and a caption must be true."""
 
+import itertools
+import json
 import random
+import re
 
 import pytest
 
 from paxos.sandbox import run
 from tests.support import thorough
 from tests.support.web.challenges import CHALLENGES, definitions, outcome
-
-pytestmark = pytest.mark.slow
+from tests.support.web.nodejs import ask_node
 
 WITH_DEAD_ENDS = {"first", "one-value", "majorities", "minority", "persistence"}
 WITH_DEAD_ENDS |= {"retries", "degradation", "flexible", "gaps"}
@@ -64,6 +66,7 @@ def random_runs(name, seed):
         yield commands, result
 
 
+@pytest.mark.slow
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("name", [name for name in CHALLENGES if name != "tour"])
 def test_dead_end_is_never_solved_later(name):
@@ -77,3 +80,47 @@ def test_dead_end_is_never_solved_later(name):
             assert not early["solved"], f"seed {seed}"
             assert not late["solved"], f"seed {seed}"
     assert has_dead_end == (name in WITH_DEAD_ENDS)
+
+
+SENDS = re.compile(r"sends? (Prepare|Accept|Learn)(?:\((\S+)\)| for (\w+))?( to every| to the)?")
+
+
+def sent_in_step(events, name):
+    """Return what the node of an event sends from that event until its next input."""
+    node, incarnation, seq = name.split("/")
+    first, *later = (
+        one
+        for one in events
+        if (one["node"], one["incarnation"]) == (node, int(incarnation)) and one["seq"] >= int(seq)
+    )
+    step = itertools.takewhile(
+        lambda one: not one["event"].endswith(("_received", "timeout_fired")),
+        (one for one in later if one.get("instance") == first.get("instance")),
+    )
+    return [one for one in (first, *step) if one["event"].endswith("_sent")]
+
+
+def test_caption_describes_only_messages_that_were_sent():
+    names = CHALLENGES if thorough.THOROUGH else ("first", "one-value", "retries", "gaps")
+    claimed, silent_count = set(), 0
+    for name, seed in itertools.product(names, range(10 if thorough.THOROUGH else 2)):
+        *_, (_, result) = random_runs(name, seed)
+        events = [json.loads(line) for line in result["lines"].splitlines()]
+        request = {"text": result["lines"], "verdict": result["verdict"], "run": result["run"]}
+        for caption in ask_node("captions.mjs", request)[1:]:
+            sent = sent_in_step(events, caption["event"])
+            silent_count += caption["kind"] == "propose" and not sent
+            for kind, ballot, value, audience in SENDS.findall(caption["text"]):
+                claimed.add(kind)
+                receivers = {
+                    one["to"]
+                    for one in sent
+                    if one["event"].endswith(f"{kind.lower()}_sent")
+                    and ballot in ("", one["ballot"])
+                    and value in ("", one.get("value"))
+                }
+                node_count = definitions()[name]["recipe"]["nodes"]
+                needed = {"": 1, " to every": node_count, " to the": node_count - 1}[audience]
+                assert len(receivers) >= needed, (name, seed, caption)
+    assert claimed == {"Prepare", "Accept", "Learn"}
+    assert silent_count > 0, "no request reached a node that sends nothing for it"
