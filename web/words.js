@@ -181,7 +181,7 @@ export const words = {
   },
   /** @param {number} bytes @param {string} sha256 */
   longValue: (bytes, sha256) => `${counted(bytes, "byte")} (${sha256.slice(0, 8)}…)`,
-  ringLabel: "Ring of nodes, with partitions and messages in flight. The table under Details gives each node's state as text.",
+  ringLabel: "Ring of nodes, with clients' requests and replies, partitions and messages in flight. The table under Details gives each node's state as text.",
 
   crossToSplit: "The line must have nodes on both sides.",
   /** @param {string[]} one @param {string[]} other */

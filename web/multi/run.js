@@ -20,6 +20,7 @@ import { inOrder } from "./log.js";
 import { citedBy, conflictAt } from "./operations/conflicts.js";
 import { clientViews } from "./operations/index.js";
 import { answerText, callLabel, replyLabel } from "./operations/labels.js";
+import { requestsAt } from "./operations/requests.js";
 import { followRoute, selectSlot, slotPicker } from "./picker.js";
 import { NOTE, noteOf, project } from "./project.js";
 import { instanceOfSlot, parseSlot, slotName } from "../log/slots.js";
@@ -347,6 +348,11 @@ export class SlotView {
       leader: leads === null ? null : words.leader,
       disk: replaced === null || replaced === "new" ? null : words.disks[replaced],
     };
+  }
+
+  /** Return the clients' requests for the ring. @param {number} cursor @param {boolean} isExact */
+  requestsAt(cursor, isExact) {
+    return requestsAt(this, cursor, isExact);
   }
 
   /** Return the cursor of this slot's last event at or before a position in the real log. @param {number} position */

@@ -34,6 +34,7 @@ export function ring(scene, act) {
       ${[...labels, ...evidence.flatMap(({ placed }) => placed ?? [])].map(drawLeader)}
     </g>
     ${drawResults(timeline, app.cursor, scene.instance, scene.view, geo, sceneOf(app)?.scene.decider)}
+    ${scene.clients.map((one) => client(scene, one))}
     ${scene.progress.map(drawProgress)}
     <g class="nodes">${scene.nodes.map((node) => drawNode(timeline, node, { picked: app.node === node.name, dimmed: bright !== null && !bright.includes(node.name) }, act.node))}</g>
     ${messages.map((message) => messageDot(scene, message, act))}
@@ -74,6 +75,14 @@ function partitionLabel({ timeline }, { placed, change }, { heal }) {
   if (heal === null || change !== undefined) return svg`<g class="wall-label">${drawLabel(timeline, placed)}</g>`;
   const name = `${texts.heal}: ${placed.label.rows.map(({ text }) => text).join(" ")}`;
   return svg`<g class="wall-label" role="button" tabindex="0" aria-label=${name} @click=${heal}><title>${texts.heal}</title> ${drawLabel(timeline, placed)}</g>`;
+}
+
+/** @param {Scene} scene @param {Scene["clients"][number]} placed */
+function client(scene, placed) {
+  const { node, outcome, label, route } = placed;
+  return svg`<g class="client" role="img" aria-label="${node}: ${label.rows.map(({ text }) => text).join(", ")}" data-of=${node} data-outcome=${outcome}>
+    ${drawArrow(scene, route, "")} ${drawLabel(scene.timeline, placed)}
+  </g>`;
 }
 
 /** The value whose colour a message has. @param {Drawn} message */

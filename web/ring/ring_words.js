@@ -56,6 +56,15 @@ export const ring = {
   /** @param {string} timer @param {number} ms the time that is left */
   timer: (timer, ms) => `${timer === "retry" ? "back-off" : "phase timeout"}: ${duration(ms)}`,
 
+  // Clients
+  /** @param {number} count the other clients that wait at the same node */
+  client: (count) => (count === 0 ? "client" : `client (${count} more waiting)`),
+  /** @param {string} text */
+  request: (text) => `request: ${text}`,
+  /** @param {string} text */
+  reply: (text) => `reply: ${text}`,
+  outcomes: { waiting: "waiting…", failed: "failed", unknown: "outcome unknown", lost: "no reply" },
+
   // Messages
   /** @param {string} kind @param {string[]} fields @returns {[string, string]} the name and the arguments */
   message: (kind, fields) => [words.kinds[kind] ?? kind, fields.length === 0 ? "" : `(${list(fields)})`],
@@ -121,6 +130,8 @@ export const ring = {
     ["4 messages delayed", "messages that the caption does not mention; click to show them"],
     ["promised, accepted", "the acceptor's state; dashed while it is not on disk yet"],
     ["learned", "this node knows which value is chosen"],
+    ["client", "the latest request to a node, and the reply: the chosen value, or a command's result"],
+    ["waiting…, no reply", "the client has no reply yet, or will get none, for example because its node crashed"],
     ["proposer", "this node is handling a client request"],
     ["● ● ○", "the replies that a proposer has received, out of the majority that it needs"],
     ["arc around a node", "the time left on the proposer's phase timeout or back-off"],

@@ -15,6 +15,7 @@ import { stateAt } from "../log/timeline.js";
 import { currentInstance } from "../state/app.js";
 import { attentionOf } from "./attention.js";
 import { badgesOf, placeProgress } from "./badges.js";
+import { placeClients } from "./clients.js";
 import { evidenceOf } from "./evidence.js";
 import { along, centreOf, gapTo, route, towards } from "./geometry.js";
 import { measured, messageRows } from "./labels.js";
@@ -73,6 +74,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const partitions = cuts.map((partition) => ({ ...partition, placed: placePartitionLabel(partition, space, lines) }));
   const placedEvidence = evidence.map((item) => ({ ...item, ...placeEvidence(item, space, lines) }));
   const outlined = majorities.map((majority) => ({ ...majority, placed: placeMajority(majority, shared, space, lines) }));
+  const clients = placeClients(app, state, instance, space);
   const active = proving ? [] : badges.filter(({ node }) => bright?.includes(node) ?? true);
   const outside = active.map((badge) => placeProgress(badge, space, true));
   // Messages that wait for a click need their dots more than their labels.
@@ -90,7 +92,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
     dot: early.get(message) ?? (app.playing && !message.held ? along(message.route, message.progress) : placeDot(message, space)),
   }));
   const losses = lossesOf(timeline, app.cursor, geo, clock);
-  return { app, timeline, geo, instance, state, view, nodes, bright, partitions, majorities: outlined, evidence: placedEvidence, progress, messages, labels, count, expanded, losses };
+  return { app, timeline, geo, instance, state, view, nodes, bright, partitions, majorities: outlined, evidence: placedEvidence, clients, progress, messages, labels, count, expanded, losses };
 }
 
 /** @param {Message[]} messages @param {Geometry} geo @returns {Routed[]} */
