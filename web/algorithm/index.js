@@ -1,4 +1,5 @@
 // The algorithm panel: the rules of Paxos, with the current one highlighted and filled in.
+// The tour, the lessons and their challenges show only the current rule.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Store} from "../state/store.js" */
@@ -7,6 +8,7 @@
 /** @import {Algorithm, Bug, Rule} from "../state/algorithm.js" */
 
 import { keep, kept } from "../utils/storage.js";
+import { shownChallenge } from "../state/challenges.js";
 import { sceneOf } from "../state/learn.js";
 import { getJson } from "../log/source.js";
 import { MAX_BATCH_CHARS } from "../log/values.js";
@@ -61,14 +63,14 @@ export function makeAlgorithm({ get, update }) {
   const show = (/** @type {Algorithm["dialog"]} */ dialog) => set({ dialog });
 
   return {
-    /** @param {App} app */
-    view(app) {
+    /** @param {App} app @param {boolean} hasRoom */
+    view(app, hasRoom) {
       const name = variantName(app);
       const isMulti = Boolean(app.timeline?.multi);
       const bug =
         app.algorithm.sources?.[isMulti ? "multi_variants" : "variants"].find((one) => one.name === name) ?? null;
       return [
-        isOffered(app) ? panel(app, bug, { toggle, show }) : nothing,
+        hasRoom && isOffered(app) ? panel(app, bug, { toggle, show }) : nothing,
         algorithmDialog(app.algorithm, app.timeline, bug, { show, retry: () => void load() }),
       ];
     },
@@ -87,31 +89,37 @@ export function makeAlgorithm({ get, update }) {
 /** @param {App} app @param {Bug | null} bug @param {{toggle: () => void, show: (rule: Rule | "all") => void}} act */
 function panel(app, bug, act) {
   const open = isOpen(app);
-  const current = open ? currentRule(app) : null;
+  const scene = sceneOf(app)?.scene;
+  const isChallenge = scene === undefined && shownChallenge(app) !== undefined;
+  const isCourse = scene !== undefined || isChallenge;
+  const current = open || isCourse ? currentRule(app) : null;
+  const shown = RULES.filter((rule) => !isCourse || (rule === current?.rule && rule === (scene?.algorithm ?? rule)));
   const classes = (/** @type {Rule} */ rule) =>
     `${rule === current?.rule ? "active" : ""} ${bug?.rules.includes(rule) ? "changed" : ""}`;
   const pythonButton = html`<button class="algorithm-python" aria-haspopup="dialog"
     @click=${() => act.show(bug?.rules[0] ?? current?.rule ?? RULES[0])}>${words.showPython}</button>`;
-  const python = app.timeline?.multi ? nothing : pythonButton;
-  const buttons = html`<button class="algorithm-python algorithm-all" aria-haspopup="dialog"
-    @click=${() => act.show("all")}>${words.allRules}</button>
-    ${python}`;
+  const python = app.timeline?.multi || isChallenge || app.learn.page === "tour" ? nothing : pythonButton;
+  const allButton = html`<button class="algorithm-python algorithm-all" aria-haspopup="dialog"
+    @click=${() => act.show("all")}>${words.allRules}</button>`;
+  // A guide has its own button, beside Next.
+  const all = scene === undefined && (open || isChallenge) ? allButton : nothing;
   /** @param {Rule} rule */
   const item = (rule) =>
     html`<li class=${classes(rule)} data-rule=${rule}
       aria-current=${rule === current?.rule}>${row(app, rule, current, bug)}</li>`;
   const isAtStart = turnAt(turnsOf(app), app.cursor) === 0;
   const ruleList = () => html`<ol class="plain algorithm-rules" ?data-at-start=${isAtStart}>
-    ${RULES.map(item)}
+    ${shown.map(item)}
   </ol>`;
   return html`
-    <section class="algorithm ${open ? "open" : ""}" aria-label=${words.title}>
+    <section class="algorithm ${open ? "open" : ""}" aria-label=${words.title}
+      ?hidden=${scene !== undefined && shown.length === 0}>
       <div class="algorithm-head">
         <button class="algorithm-toggle" aria-expanded=${open} title=${open ? words.hide : words.show}
           @click=${act.toggle}>
           <svg viewBox="0 0 12 12" aria-hidden="true"><path d="M4 2l4 4-4 4" /></svg>${words.title}
         </button>
-        ${open ? buttons : nothing}
+        ${all} ${open ? python : nothing}
       </div>
       ${open ? ruleList() : nothing}
     </section>

@@ -5,6 +5,7 @@
 /** @import {Acts} from "../state/actions.js" */
 
 import { cursorIn, framed, isShown, refitted, staged } from "./scenes.js";
+import { moveFocus } from "./focus.js";
 import { learned, sceneOf } from "../state/learn.js";
 import { aspectShown, storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
@@ -31,6 +32,7 @@ export function learnDrawn(app, acts) {
   const { page, arrived } = app.learn;
   const place = page === null ? "" : page === "tour" || page === "exhibit" ? "guide" : "sheet";
   if (document.body.dataset.learn !== place) document.body.dataset.learn = place;
+  moveFocus();
   if (page === null) {
     opening = "";
     return;
@@ -58,8 +60,13 @@ export function learnDrawn(app, acts) {
   acts.update((now) => learned({ ...staged(now, scene).app, cursor: from }, { arrived: key, trouble: null }));
   if (from !== cursor) glide(acts, key, from, cursor);
   if (key.endsWith("!")) requestAnimationFrame(reveal);
-  // On a phone, the previous answer may have scrolled the ring out of view.
-  else if (!app.details) for (const scrolled of [window, document.querySelector(".guide")]) scrolled?.scrollTo(0, 0);
+  else if (!app.details) requestAnimationFrame(scrollToCaption);
+}
+
+/** Show the caption, and as much of the ring above it as fits. A zoomed window has no room for both. */
+function scrollToCaption() {
+  for (const scrolled of [window, document.querySelector(".guide")]) scrolled?.scrollTo(0, 0);
+  for (const part of [".guide .caption", ".guide .say"]) document.querySelector(part)?.scrollIntoView({ block: "nearest" });
 }
 
 /** Scroll to the answer. */

@@ -34,7 +34,7 @@ export function guide(app, acts) {
   const hasClients = here.beat.operations || here.beat.lock !== undefined;
   const body = withDefinitions(caption, marked);
   return html`
-    <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-simplified=${here.beat.simplified} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
+    <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-tour=${page === "tour"} data-hides=${here.beat.hides?.join(" ") ?? nothing} ?data-simplified=${here.beat.simplified} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
       <div class="guide-head">
         ${page === "tour" ? steps(acts, guideId, here) : html`<span class="muted">${words.lesson}</span>`}
         <span class="guide-name">${text.title}</span>
@@ -115,7 +115,7 @@ function question(app, acts, here, asked) {
   const answer = app.learn.answers[here.key];
   const right = /** @type {import("./scenes.js").Question} */ (here.beat.question).right;
   return html`
-    <fieldset class="question">
+    <fieldset class="question" tabindex="-1">
       <legend><strong>${words.predict}:</strong> ${asked.ask}</legend>
       ${asked.answers.map((text, index) => {
         const mark = answer === undefined ? "" : index === right ? "right" : "wrong";
@@ -204,6 +204,9 @@ export async function intoSandbox(acts, recipe, challenge = "") {
   }
 }
 
+/** @param {App} app @returns {App} */
+const allRulesOpened = (app) => ({ ...app, algorithm: { ...app.algorithm, dialog: "all" } });
+
 /** @param {App} app @param {Acts} acts @param {Place} here */
 function buttons(app, acts, here) {
   const { page, guideId } = app.learn;
@@ -221,6 +224,7 @@ function buttons(app, acts, here) {
           : html`<button class="primary next" @click=${() => acts.update((now) => turned(now, 1))}>
               ${page === "tour" && next.stepNumber !== here.stepNumber ? words.nextStep(words.tour[next.id].title) : words.next} →
             </button>`}
+      <button class="algorithm-python algorithm-all" aria-haspopup="dialog" @click=${() => acts.update(allRulesOpened)}>${words.allRules}</button>
     </div>
   `;
 }

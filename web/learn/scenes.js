@@ -16,7 +16,8 @@ import { find, findInLog, numberOf } from "../log/moments.js";
  * @property {boolean} [operations] true shows the clients' operations of a Multi-Paxos story
  * @property {import("../multi/operations/lock.js").LockScene} [lock] shows the clients of a lock, and the store
  * @property {Moment} at the cursor; with `slot`, one pattern for an event of the real log
- * @property {boolean} [algorithm] false hides the algorithm panel, as an unanswered question always does
+ * @property {false | import("../state/algorithm.js").Rule} [algorithm] the only rule that the algorithm panel may show; false hides the panel, as an unanswered question always does
+ * @property {boolean} [saysHeld] true labels delayed messages "held", as the sandbox does
  * @property {string} [disk] the node whose disk is open, in place of the algorithm panel
  * @property {boolean} [timeouts] false hides the proposers' phase timeouts, for a guide that does not explain them
  * @property {[Moment, Moment]} [window] what the space-time view shows; all when not given
@@ -34,8 +35,9 @@ import { find, findInLog, numberOf } from "../log/moments.js";
  */
 
 /**
- * One caption of a guide. `simplified` marks a run of an incomplete protocol, for which promises and the checker's results are hidden.
- * @typedef {Scene & {question?: Question, figure?: "durable", simplified?: boolean, open?: Opening}} Beat
+ * One caption of a guide. `simplified` marks a run of an incomplete protocol, for which the checker's results are hidden.
+ * `hides` names the ring's labels whose terms have not been introduced yet; learn.css selects them.
+ * @typedef {Scene & {question?: Question, figure?: "durable", simplified?: boolean, hides?: ("promises" | "roles" | "results")[], open?: Opening}} Beat
  */
 
 /**

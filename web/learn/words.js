@@ -33,6 +33,7 @@ export const words = {
   goToStep: (step, title) => `${step}. ${title}`,
   back: "Back",
   next: "Next",
+  allRules: "All rules",
   /** @param {string} title */
   nextStep: (title) => `Next: ${title}`,
   /** @param {string} title */

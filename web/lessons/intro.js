@@ -1,5 +1,6 @@
 // The tour: it starts from the consensus problem and adds one idea in each step.
 // Its captions are in intro_words.js, under the same step IDs.
+// Links and stored progress name a step and a beat by position, so add a beat only at the end of its step.
 
 /** @import {Beat, Scene} from "../learn/scenes.js" */
 /** @import {Moment, Pattern} from "../log/moments.js" */
@@ -27,7 +28,10 @@ function beatsOf(story, instance, from, to, common = {}) {
   // A fault belongs to no instance.
   const within = (/** @type {Moment} */ moment) => ("fault" in moment ? moment : { ...moment, instance });
   return (at, focus, { question, ...more } = {}) => ({
-    ...{ story, instance, at: within(at), window: [within(from), within(to)], focus, timeouts: false },
+    ...{ story, instance, at: within(at), window: [within(from), within(to)], focus },
+    timeouts: false,
+    // A rule appears only where the captions have taught all that it says.
+    algorithm: false,
     ...common,
     ...more,
     ...(question && { question: { ...question, then: { ...question.then, at: within(question.then?.at ?? at) } } }),
@@ -49,6 +53,7 @@ const CHOSEN = { point: "chosen" };
 const CHOSEN_AGAIN = { point: "chosen", nth: 2 };
 const CRASH = { event: "fault_applied", fault: "kill" };
 const N5_ACCEPT = { event: "accept_sent", node: "n5" };
+const N1_BACKS_OFF = { event: "timer_set", node: "n1", timer: "retry", nth: 2 };
 const N5_QUORUM = { event: "promise_received", node: "n5", nth: 3 };
 
 const NO_MESSAGES = { messages: [] };
@@ -57,7 +62,7 @@ const N5_ACCEPT_TO_N3 = { messages: [{ kind: "accept", source: "n5", to: "n3" }]
 
 const simplified = beatsOf(SIMPLIFIED, "fruit", request("n1"), reply("n5"), {
   simplified: true,
-  algorithm: false,
+  hides: ["promises"],
   ...NO_MESSAGES,
 });
 const phases = beatsOf(CORRECT, "late", request("n1"), reply("n1"));
@@ -70,7 +75,13 @@ const broken = beatsOf(BROKEN, "late", request("n5"), reply("n5"));
 
 /** @type {Step[]} */
 export const INTRO = [
-  { id: "problem", beats: [simplified(request("n1"), ALL), simplified(request("n5"), ALL)] },
+  {
+    id: "problem",
+    beats: [
+      simplified(request("n1"), ALL, { hides: ["promises", "roles", "results"] }),
+      simplified(request("n5"), ALL, { hides: ["promises", "roles"] }),
+    ],
+  },
   {
     id: "one-acceptor",
     beats: [
@@ -103,7 +114,7 @@ export const INTRO = [
   {
     id: "phases",
     beats: [
-      phases({ event: "prepare_sent" }, FIRST_THREE),
+      phases({ event: "prepare_sent" }, FIRST_THREE, { hides: ["promises"] }),
       phases({ event: "promise_sent", nth: 3 }, FIRST_THREE),
       phases({ event: "accept_sent" }, FIRST_THREE),
       phases(CHOSEN, FIRST_THREE),
@@ -121,7 +132,7 @@ export const INTRO = [
     id: "two-reports",
     beats: [
       reports({ event: "accepted_received", node: "n3" }, ["n1", "n3", "n5"]),
-      reports(N5_QUORUM, ["n1", "n3", "n5"], asks(1, { at: N5_ACCEPT, focus: ALL, ...N5_ACCEPTS })),
+      reports(N5_QUORUM, ["n1", "n3", "n5"], asks(1, { at: N5_ACCEPT, focus: ALL, algorithm: "2a", ...N5_ACCEPTS })),
     ],
   },
   {
@@ -143,18 +154,15 @@ export const INTRO = [
     beats: [
       duel(N5_ACCEPT, ALL),
       duel({ event: "nack_received", node: "n1", hopeless: true }, ALL),
-      duel(
-        { ...N5_ACCEPT, ballot: "3.n5" },
-        ALL,
-        asks(1, { at: { event: "timer_set", node: "n1", timer: "retry", nth: 2 } }),
-      ),
+      duel({ ...N5_ACCEPT, ballot: "3.n5" }, ALL, asks(1, { at: N1_BACKS_OFF })),
       duel(CHOSEN, ALL, NO_MESSAGES),
+      duel(N1_BACKS_OFF, ALL, { saysHeld: true, ...N5_ACCEPTS }),
     ],
   },
   {
     id: "break-a-rule",
     beats: [
-      broken(N5_ACCEPT, LAST_THREE),
+      broken(N5_ACCEPT, LAST_THREE, { algorithm: "2a" }),
       broken(CHOSEN_AGAIN, ALL, {
         majorities: BOTH,
         open: { story: BROKEN },

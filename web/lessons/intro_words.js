@@ -50,14 +50,14 @@ export const intro = {
     title: "Three of five decide",
     beats: [
       "Second idea: all five vote, and a *majority* decides. n3 is back, and n1, n2 and n3 voted for the same Accept, so apple is chosen. Any three acceptors would do, so this works even if two crash.",
-      "n1 learns that apple is chosen. n1 is also a *learner*: it counts Accepted replies, and now has three, including its own. A group that is large enough to decide is a *quorum*: here, any majority.",
+      "n1 has *learned* that apple is chosen. n1 is also a *learner*: it counts Accepted replies, and now has three, including its own. A group that is large enough to decide is a *quorum*: here, any majority.",
       "Any two majorities share an acceptor. To get pear chosen, n5 needs three acceptors too. Whichever three it reaches, at least one has accepted apple: here, n3.",
     ],
   },
   ballots: {
     title: "Competing values",
     beats: [
-      "Acceptors must be able to vote again. Here apple won 3 to 2, but with a third value, final votes could leave every value short of a majority. So each attempt has a unique number, its *ballot* (the paper's proposal number), and a higher ballot replaces a lower one.",
+      "Acceptors must be able to vote again. Here apple won 3 to 2, but with a third value, final votes could leave every value short of a majority. So each attempt has a unique number, its *ballot* (also called a proposal number), and a higher ballot replaces a lower one.",
       "n5's ballot, 1.n5, is higher than 1.n1. A ballot is a counter (the round) and the proposer's name, compared in that order. n4 and n5 have already accepted pear.",
     ],
     question: {
@@ -130,7 +130,7 @@ export const intro = {
   disk: {
     title: "A crash and the disk",
     beats: [
-      "n1, n2 and n3 have chosen plum in instance 3. An acceptor syncs its state to disk before it sends a Promise or an Accepted, because other nodes rely on those replies.",
+      "n1, n2 and n3 have chosen plum in instance 3. Other nodes rely on a Promise or an Accepted, so an acceptor sends one only after a *sync*, which forces its state onto the disk.",
       "n3 crashes, and only its disk survives. A later proposer might reach only n3, n4 and n5. Of those three, only n3 has accepted plum.",
     ],
     question: {
@@ -148,7 +148,7 @@ export const intro = {
     title: "The network splits",
     beats: [
       "A *partition* cuts n1 and n2 off from the rest. No message gets across. In instance 4, n1 wants to propose fig, and has two Promises.",
-      "The partition heals, and n1 learns that mango is chosen. n4 tells it the result, so n1 does not need to vote. n1's client had to wait, but gets the same answer as n4's.",
+      "The partition heals, and n1 learns that mango is chosen. n4 sends it the result in a *Learn* message, so n1 does not need to vote. n1's client had to wait, but gets the same answer as n4's.",
     ],
     question: {
       ask: "A client asks n4 to propose mango. Which side can choose a value?",
@@ -168,6 +168,7 @@ export const intro = {
       "The acceptors reject n1's Accepts. They have promised 1.n5, and say so in a *Nack*. n1 will start again with a higher ballot.",
       "n1 retried with ballot 2.n1, and then n5 retried with 3.n5. Each new ballot blocked the one before it, so no acceptor has accepted anything.",
       "n5 finishes while n1 waits, and peach is chosen. Paxos always guarantees *safety*: at most one value is chosen. *Liveness* (a value is eventually chosen) needs a connected majority and one uninterrupted proposer.",
+      "To stage this duel, we *held* messages back. Here, a moment earlier, n5's Accepts wait on their dashed arrows. In the sandbox, where you will control the nodes yourself, the *Release* button delivers held messages.",
     ],
     question: {
       ask: "What can go wrong if this continues?",
@@ -187,7 +188,7 @@ export const intro = {
   "break-a-rule": {
     title: "Break one rule",
     beats: [
-      "Now let the proposer ignore the reports. This is step 6 again, where n3's Promise reported apple. This time n5 sends Accept(1.n5, pear), which breaks rule R4: the Promises must justify the value.",
+      "Now let the proposer ignore the reports. This is step 6 again, where n3's Promise reported apple. This time n5 sends Accept(1.n5, pear), and the lab's checker reports that as a violation, R4.",
       "Two values are chosen. n1, n2 and n3 chose apple in ballot 1.n1, and n3, n4 and n5 chose pear in ballot 1.n5. Every acceptor followed the rules: the bug is n5's Accept.",
     ],
   },

@@ -80,7 +80,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   // Messages that wait for a click need their dots more than their labels.
   const early = new Map(routed.filter(({ manual }) => manual).map((message) => [message, placeDot(message, space)]));
   const labels = grouped(routed.filter(({ place }) => !inProof.includes(place))).flatMap((group) => {
-    const placed = placeGroup(group, space, lines, texts.held(app.mode));
+    const placed = placeGroup(group, space, lines, texts.held(beat?.saysHeld ? "sandbox" : app.mode));
     return placed === null ? [] : [{ ...placed, messages: group }];
   });
   const progress = active.flatMap((badge, index) => outside[index] ?? placeProgress(badge, space, false) ?? []);

@@ -28,7 +28,7 @@ import { stage as texts } from "./words.js";
  * @property {() => void} play
  * @property {() => void} why
  * @property {(direction: 1 | -1) => void} speed play slower or faster
- * @property {(app: App) => unknown} algorithm render the algorithm panel
+ * @property {(app: App, hasRoom: boolean) => unknown} algorithm render the algorithm's dialog, and its panel if there is room
  * @property {(app: App) => boolean} heals whether there is a partition that the user can heal
  * @property {(event: PointerEvent) => void} down a pointer is pressed on the ring
  */
@@ -55,7 +55,7 @@ export function stage(app, act, { picker, grid, gridPlace, clients, headline, as
     `,
     aboveCaption: aside === nothing ? challenge : nothing,
     caption: aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside,
-    belowCaption: html`${gridPlace === "beside" && disk === nothing ? grid : nothing} ${disk === nothing ? act.algorithm(app) : disk} <div class="beside">${unlessSimplified([guessed(app.timeline), quorumSizes(app.timeline), beside])}</div>`,
+    belowCaption: html`${gridPlace === "beside" && disk === nothing ? grid : nothing} ${disk} ${act.algorithm(app, disk === nothing)} <div class="beside">${unlessSimplified([guessed(app.timeline), quorumSizes(app.timeline), beside])}</div>`,
     foot: unlessSimplified(html`<div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>`),
   });
 }

@@ -117,18 +117,17 @@ class TestPanel:
 
     @pytest.mark.parametrize("size", ["laptop", "projector"] if THOROUGH else ["laptop"])
     def test_the_panel_fits_beside_every_step_of_the_tour(self, visit: Visit, size: str) -> None:
-        """The first steps hide the panel, because they come before ballots are introduced."""
         page = visit("#intro=1", viewport=SIZES[size], **CALM)
         offered = []
         for place in guided(page):
             ready(page)
             assert max(page.evaluate(OVERFLOW)) <= 1, place
             offered.append(page.locator(".algorithm").count())
-        assert (offered[0], offered[-1]) == (0, 1)
+        assert set(offered) == {0, 1}
 
 
 class TestSpeed:
-    @pytest.mark.parametrize("link", ["#story=basic", "#intro=1"])
+    @pytest.mark.parametrize("link", ["#story=basic", "#exhibit=two-phases"])
     def test_pointer_and_keyboard_change_the_speed(self, visit: Visit, link: str) -> None:
         page = visit(link, **CALM)
         control = page.get_by_role("group", name="Playback speed")

@@ -174,7 +174,7 @@ def test_the_highlighted_row_is_the_node_of_the_current_event(visit: Visit) -> N
 
 
 def test_the_wheel_scrolls_a_low_window_over_the_ring(visit: Visit) -> None:
-    page = visit("#intro=6.2", viewport={"width": 640, "height": 360}, **CALM)
+    page = visit("#exhibit=binding", viewport={"width": 640, "height": 360}, **CALM)
     node(page, "n1").hover()
     page.mouse.wheel(0, 2000)
     expect(page.locator(".strip")).to_be_in_viewport()

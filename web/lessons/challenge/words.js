@@ -70,7 +70,7 @@ export const luckyHeadline = (node) =>
   `Right only by luck: ${node} answered the read alone, so it would not have noticed a newer leader's write.`;
 
 const afterTour = {
-  title: "One acceptor is enough",
+  title: "A chosen value survives two crashes",
   goal:
     "Kill two of n1, n2 and n3, then get a proposer with a new value through phase 1. " +
     "In the sandbox, those three have chosen apple with correct Paxos, and only n1 knows it.",

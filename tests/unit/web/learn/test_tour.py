@@ -65,7 +65,8 @@ def test_each_term_is_introduced_once_before_it_is_used(guides: dict[str, Any]) 
         first = re.search(rf"\b[{stem[0]}{stem[0].upper()}]{stem[1:]}(?:s|y|ies)?\b", text)
         assert first is not None
         assert text[first.start() - 1] == "*", f"{term} is used before it is introduced"
-    assert "the paper's proposal number" in text
+    assert "proposal number" in text
+    assert "the paper" not in text
 
 
 def test_a_caption_is_a_headline_and_at_most_two_sentences(guides: dict[str, Any]) -> None:
@@ -81,7 +82,7 @@ def state_at(stories: Path, scene: dict[str, Any]) -> dict[str, Any]:
     rows = (stories / scene["story"] / "events.jsonl").read_text("utf-8").splitlines()
     facts: dict[str, Any] = {"promised": {}, "accepted": {}, "reports": {}, "sent": {}}
     nodes: dict[str, set[str]] = {"learned": set(), "down": set(), "rejected": set()}
-    facts |= {"partitioned": False, "asked": {}, "answers": {}}
+    facts |= {"partitioned": False, "asked": {}, "answers": {}, "informed": {}}
     votes = defaultdict(set)
     for event in map(json.loads, rows[: scene["at"] + 1]):
         node, kind, accepted = event["node"], event["event"], event.get("accepted")
@@ -104,6 +105,8 @@ def state_at(stories: Path, scene: dict[str, Any]) -> dict[str, Any]:
             facts["reports"], facts["sent"][node] = {}, f"Prepare({event['ballot']})"
         elif kind == "accept_sent":
             facts["sent"][node] = f"Accept({event['ballot']}, {event['value']})"
+        elif kind == "learn_received" and node == "n1":
+            facts["informed"].setdefault(node, event["source"])
         elif kind == "promise_received":
             facts["reports"][event["source"]] = proposal
         elif kind in {"propose_received", "propose_answered"}:
@@ -165,7 +168,8 @@ FACTS: dict[str, dict[str, Any]] = {
     "disk/1!": PLUM | {"down": ""},
     "partition/0": {"partitioned": True, "asked": {"n1": "fig"}, "reports": each("n1 n2", None)},
     "partition/0!": {"partitioned": True, "chosen": {"1.n4 mango": LAST}, "answers": {}},
-    "partition/1": {"partitioned": False, "answers": each("n1 n4", "mango")},
+    "partition/1": {"partitioned": False, "answers": each("n1 n4", "mango")}
+    | {"informed": {"n1": "n4"}},
     "duelling/0": {"sent": {"n1": "Accept(1.n1, lime)", "n5": "Accept(1.n5, peach)"}},
     "duelling/1": {"rejected": "n1", "promised": each(ALL, "1.n5"), "accepted": {}},
     "duelling/2": {
@@ -177,6 +181,7 @@ FACTS: dict[str, dict[str, Any]] = {
         "sent": {"n1": "Accept(2.n1, lime)", "n5": "Accept(3.n5, peach)"},
         "chosen": {"3.n5 peach": "n1 n4 n5"},
     },
+    "duelling/4": {"waits": "n1", "accepted": {}},
     "break-a-rule/0": {"reports": N3_REPORTS, "sent": RIVAL_ACCEPT},
     "break-a-rule/1": {"chosen": APPLE | {"1.n5 pear": LAST}},
 }
