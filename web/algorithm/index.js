@@ -90,7 +90,7 @@ export function makeAlgorithm({ get, update }) {
 function panel(app, bug, act) {
   const open = isOpen(app);
   const scene = sceneOf(app)?.scene;
-  const isChallenge = scene === undefined && shownChallenge(app) !== undefined;
+  const isChallenge = scene === undefined && Boolean(shownChallenge(app)?.guide);
   const isCourse = scene !== undefined || isChallenge;
   const current = open || isCourse ? currentRule(app) : null;
   const shown = RULES.filter((rule) => !isCourse || (rule === current?.rule && rule === (scene?.algorithm ?? rule)));

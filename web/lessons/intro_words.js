@@ -80,7 +80,7 @@ export const intro = {
     beats: [
       "Start again, this time with Paxos. In phase 1, n1 sends *Prepare* with its ballot, 1.n1, and no value yet. Its messages to n4 and n5 will be delayed.",
       "n2, n3 and n1 itself reply with a *Promise*. An acceptor promises to reject lower ballots from now on. It also reports its vote with the highest ballot: here, none.",
-      "With a quorum of Promises, n1 starts phase 2. No Promise reported a value, so n1 is free to propose its client's value. It sends Accept(1.n1, apple).",
+      "With a quorum of Promises, n1 starts phase 2. No Promise reported a value, so n1 is free to propose its client's value. It sends this *proposal*, a ballot with a value, as Accept(1.n1, apple).",
       "apple is chosen, and nobody knows it yet. n1, n2 and n3 have accepted it in the same ballot. n1 will learn that when it has all three Accepted replies.",
     ],
   },

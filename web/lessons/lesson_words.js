@@ -26,7 +26,7 @@ export const lessons = {
         "From then on, no other value can be chosen.",
         "That is when n1 learns it. It was chosen before.",
       ],
-      then: "apple is chosen, and no node knows it yet. n1, n4 and n5 have accepted it, but n1 still waits for two of their replies. The ballot 1.n1 means round 1 of proposer n1.",
+      then: "apple is chosen, and no node knows it yet. n1, n4 and n5 have accepted it, but n1 still waits for two of their replies, at most until its *phase timeout*. The ballot 1.n1 means round 1 of proposer n1.",
     },
     section: "§2.2, Choosing a value",
   },
@@ -146,7 +146,7 @@ export const lessons = {
     beats: [
       "n3 crashes before it can send its Promise. It has already synced the promised ballot 1.n5 to disk. After it restarts, n1's delayed Accept(1.n1, apple) will reach it.",
       "A chosen value survives a crash of every node. All five crashed after apple was chosen, and four have restarted. Their disks still hold apple, so n5 must propose apple instead of pear.",
-      "With a bug, n2 replies before it writes. It sent Accepted(1.n1, apple) and then lost power, so only n1 has apple on disk. n1 will still count that reply towards its majority.",
+      "With a bug, n2 replies before it writes. It sent Accepted(1.n1, apple) and then had a *power loss*, so only n1 has apple on disk. n1 will still count that reply towards its majority.",
       "n2 forgot apple and helped to choose pear. n1's client was told apple, and n3's client will be told pear. A reply cannot be taken back, so an acceptor must write and sync first.",
     ],
     question: {

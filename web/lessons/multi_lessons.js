@@ -24,13 +24,14 @@ const applied = (node, slot) => ({ event: "slot_applied", node, slot });
 
 /**
  * Ask a question with three answers. Their reasons take the place of the algorithm panel.
- * @param {number} right @param {Partial<Scene>} then
+ * @param {number} right @param {Partial<Scene>} then @returns {Partial<import("../learn/scenes.js").Beat>}
  */
 const asking = (right, then) => ({ algorithm: false, question: { answers: 3, right, then } });
 
 /**
  * The lesson on reads shows the clients' operations in place of the algorithm panel, whose rules do not cover
  * reads.
+ * @type {Partial<Scene>}
  */
 const CLIENTS = { operations: true, algorithm: false, focus: ALL };
 
@@ -83,10 +84,10 @@ export const MULTI_LESSONS = [
         story: SHORT_PROMISE,
         slot: 2,
         at: { event: "multi_accepted_sent", node: "n3", slot: 2, to: "n1" },
-        algorithm: false,
         open: { story: LOG },
       },
-    ],
+      // The rules mention no-ops, and so would answer a question of the next lesson.
+    ].map((beat) => ({ ...beat, algorithm: false })),
   },
   {
     id: "gaps",

@@ -39,6 +39,13 @@ def bar(page, text):
     return page.locator("#operations .operation", has_text=text)
 
 
+def test_a_bar_is_named_by_its_visible_text(visit):
+    """Users of voice control say what they see. The whole sentence is the description."""
+    read = bar(visit("#run=stale"), "get fruit")
+    expect(read).to_have_accessible_name(re.compile("get fruit.*at n1"))
+    expect(read).to_have_accessible_description(re.compile("calls get fruit"))
+
+
 @pytest.mark.parametrize("size", sizes("small", "phone"))
 def test_a_violation_leads_from_the_stage_to_the_conflicting_operations(visit, size):
     page = visit("#run=stale", details=False, viewport=SIZES[size])

@@ -5,12 +5,12 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.support.web.lessons import OUT_OF_VIEW
+from tests.support.web.lessons import EXHIBITS, OUT_OF_VIEW
 from tests.support.web.page import Visit, settled, text_from
 from tests.support.web.stage import CALM, guided, ready
 
 LAPTOP = {"viewport": {"width": 1366, "height": 650}, **CALM}
-EVERYDAY_WORDS = {"node", "client", "crash"}
+EVERYDAY_WORDS = {"node", "client", "crash", "link"}
 
 VISIBLE_TEXT = """() => {
     const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
@@ -35,26 +35,24 @@ def rules(page: Page) -> list[str]:
     return [str(rule.get_attribute("data-rule")) for rule in shown]
 
 
-def test_the_tour_shows_no_glossary_term_before_it_introduces_it(visit: Visit) -> None:
-    """This covers all visible text: captions, questions, rules, the ring and the header."""
+def test_no_glossary_term_is_visible_before_it_is_introduced(visit: Visit) -> None:
+    """This reads the whole window, in the tour and then in each single-decree lesson."""
     page = visit("#intro=1", **LAPTOP)
     glossary = text_from(page, "learn/glossary_words.js", "glossary")
     multi_glossary = text_from(page, "learn/glossary_words.js", "multiGlossary")
     unknown = {entry["term"] for entry in glossary + multi_glossary} - EVERYDAY_WORDS | {"Release"}
-    early, shown_rules = [], []
-    for place in guided(page):
+    early, tour_rules = [], []
+    for place in (place for _ in ("intro", *EXHIBITS) for place in guided(page)):
         ready(page)
         introduced = {term.lower() for term in page.locator(".guide dfn").all_inner_texts()}
         unknown = {term for term in unknown if term.lower() not in introduced}
         text = page.evaluate(VISIBLE_TEXT).replace("proposal number", "")
         early += [(place, term) for term in sorted(unknown) if uses(text, term)]
-        shown_rules += [(place, rule) for rule in rules(page)]
+        if place.startswith("intro/"):
+            tour_rules += [(place, rule) for rule in rules(page)]
         expect(page.get_by_role("button", name="All rules")).to_be_in_viewport()
     assert early == []
-    assert shown_rules == [("intro/two-reports/1", "2a"), ("intro/break-a-rule/0", "2a")]
-    # The lessons and challenges rely on these.
-    assert unknown & {entry["term"] for entry in glossary if "paper" in entry} == {"proposal"}
-    assert not unknown & {"held", "Release"}
+    assert tour_rules == [("intro/two-reports/1", "2a"), ("intro/break-a-rule/0", "2a")]
 
 
 def test_the_screen_on_held_messages_labels_them_as_the_sandbox_does(visit: Visit) -> None:

@@ -71,7 +71,6 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
       data-index=${visible.indexOf(operation)}
       .style=${`left: ${percent(x(start))}; width: ${percent(x(end) - x(start))}`}
       title=${text}
-      aria-label=${text}
       aria-current=${operation === selected}
       tabindex=${operation === tabStop ? 0 : -1}
       @click=${() => void goToOperation(acts, operation)}
