@@ -55,7 +55,7 @@ def test_a_tap_explains_a_term_inside_a_phones_screen(visit: Visit) -> None:
     page.locator(".caption .term", has_text="acceptor").tap()
     expect(page.get_by_role("tooltip")).to_contain_text(glossary_entry(page, "acceptor")["meaning"])
     expect(page.get_by_role("tooltip")).to_be_in_viewport(ratio=1)
-    page.locator("#guide-title").tap()
+    page.locator(".run-title").tap()
     expect(page.get_by_role("tooltip")).to_have_count(0)
 
 
