@@ -6,6 +6,7 @@
 /** @import {Circle, Geometry, Route} from "./geometry.js" */
 /** @import {Row} from "./labels.js" */
 
+import { isSimplified } from "../state/challenges.js";
 import { sceneOf } from "../state/learn.js";
 import { NO_BALLOT, isOfKind } from "../log/lines.js";
 import { quorum } from "../log/quorums.js";
@@ -28,7 +29,8 @@ export function evidenceOf(app, geo) {
   const violation = violationAt(app);
   const proof = (violation === null ? [] : provedBy(timeline, violation)).map((one, index) => ({
     ...one,
-    pin: index + 1,
+    // The numbers refer to a list that a simplified challenge hides.
+    pin: isSimplified(app) ? 0 : index + 1,
   }));
   /**
    * @param {string[]} names

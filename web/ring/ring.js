@@ -40,7 +40,7 @@ export function ring(scene, act) {
     ${messages.map((message) => messageDot(scene, message, act))}
     ${labels.map((label) => messageLabel(scene, label, act))}
     ${scene.majorities.map(({ placed }, index) => (placed === null ? nothing : svg`<g class="majority-label ${ORDINALS[index]}">${drawLabel(timeline, placed)}</g>`))}
-    ${evidence.map(({ node, placed, point, pin, isFault }) => svg`<g class="exhibit ${isFault ? "fault" : ""}" data-of=${node}>${placed === null ? drawPin(point, pin, geo.font * 0.7) : drawLabel(timeline, placed)}</g>`)}
+    ${evidence.map(({ node, placed, point, pin, isFault }) => svg`<g class="exhibit ${isFault ? "fault" : ""}" data-of=${node}>${placed !== null ? drawLabel(timeline, placed) : pin === 0 ? nothing : drawPin(point, pin, geo.font * 0.7)}</g>`)}
     ${scene.partitions.map((partition) => partitionLabel(scene, partition, act))} ${collapsedCount(scene, act)}
     ${scene.losses.map((loss) => cross(loss, geo.font * 0.5))}
   `;

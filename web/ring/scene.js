@@ -47,7 +47,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const moving = app.playing || Math.abs(clock.now - restMs(clock.ms, app.cursor)) > 60;
 
   const { majorities, evidence } = evidenceOf(app, geo);
-  const proving = evidence.length > 0 || majorities.some(({ pin }) => pin > 0);
+  const proving = evidence.length > 0 || majorities.some(({ value }) => value !== null);
   const attention = attentionOf(app, view, moving);
   const inProof = evidence.flatMap(({ flights }) => flights);
   const beat = sceneOf(app)?.scene;

@@ -252,6 +252,17 @@ def test_challenge_offers_only_its_tools_until_all_controls_are_asked_for(page):
     assert page.locator("#ring").bounding_box()["height"] < height
 
 
+def test_evidence_is_numbered_only_while_its_list_is_shown(page):
+    open_challenge(page, "one-value")
+    for step in definitions()["one-value"]["solution"]:
+        perform(page, step)
+    expect(page.locator("#ring .exhibit")).to_have_count(2)
+    expect(page.locator("#ring .pin, .proofs li")).to_have_count(0)
+    show_all_controls(page)
+    for numbered in ("#ring .pin", ".proofs li"):
+        expect(page.locator(numbered)).to_have_count(2)
+
+
 def test_hint_follows_the_moves_and_offers_undo(page):
     open_challenge(page, "intro")
     click(card_button(page, "hint"))
