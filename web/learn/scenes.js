@@ -36,8 +36,8 @@ import { find, findInLog, numberOf } from "../log/moments.js";
 
 /**
  * One caption of a guide. `simplified` marks a run of an incomplete protocol, for which the checker's results are hidden.
- * `hides` names the ring's labels whose terms have not been introduced yet; learn.css selects them.
- * @typedef {Scene & {question?: Question, figure?: "durable", simplified?: boolean, hides?: ("promises" | "roles" | "results")[], open?: Opening}} Beat
+ * `hides` names the labels whose terms have not been introduced yet; learn.css selects them.
+ * @typedef {Scene & {question?: Question, figure?: "durable", simplified?: boolean, hides?: ("promises" | "roles" | "results" | "legend" | "moments")[], open?: Opening}} Beat
  */
 
 /**

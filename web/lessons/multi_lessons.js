@@ -2,7 +2,7 @@
 // of the run's real log. The texts are in multi_words.js. tests/unit/web/multi/test_multi_lessons.py
 // checks each caption against the run.
 
-/** @import {Scene} from "../learn/scenes.js" */
+/** @import {Beat, Scene} from "../learn/scenes.js" */
 /** @import {Step} from "./guides.js" */
 
 import { activities } from "./multi_words.js";
@@ -24,7 +24,7 @@ const applied = (node, slot) => ({ event: "slot_applied", node, slot });
 
 /**
  * Ask a question with three answers. Their reasons take the place of the algorithm panel.
- * @param {number} right @param {Partial<Scene>} then @returns {Partial<import("../learn/scenes.js").Beat>}
+ * @param {number} right @param {Partial<Scene>} then @returns {Partial<Beat>}
  */
 const asking = (right, then) => ({ algorithm: false, question: { answers: 3, right, then } });
 
@@ -61,8 +61,8 @@ export const MULTI_LESSONS = [
   {
     id: "log",
     beats: [
-      { story: LOG, slot: 1, at: { event: "commands_received", node: "n1" }, focus: ALL },
-      { story: LOG, slot: 1, at: { event: "leader_elected" }, focus: ALL },
+      { story: LOG, slot: 1, at: { event: "commands_received", node: "n1" }, focus: ALL, hides: ["legend"] },
+      { story: LOG, slot: 1, at: { event: "leader_elected" }, focus: ALL, hides: ["legend"] },
       { story: LOG, slot: 1, at: applied("n3", 1), focus: ALL },
       {
         story: LOG,
@@ -87,7 +87,7 @@ export const MULTI_LESSONS = [
         open: { story: LOG },
       },
       // The rules mention no-ops, and so would answer a question of the next lesson.
-    ].map((beat) => ({ ...beat, algorithm: false })),
+    ].map((beat) => /** @type {Beat} */ ({ ...beat, algorithm: false })),
   },
   {
     id: "gaps",
@@ -137,6 +137,7 @@ export const MULTI_LESSONS = [
         story: LOCAL_READS,
         slot: 2,
         at: { event: "command_invoked", op: "get" },
+        hides: ["moments"],
         ...asking(1, { at: { event: "commands_answered", node: "n1", nth: 2 } }),
       },
       { ...CLIENTS, story: LOCAL_READS, slot: 2, at: { event: "commands_answered", node: "n1", nth: 2 } },

@@ -56,7 +56,7 @@ export const multiLessons = {
     section: SECTION,
   },
   gaps: {
-    title: "A new leader fills the gaps",
+    title: "A new leader completes the log",
     insight: "A new leader proposes each slot's highest-ballot report again, and a no-op in each gap.",
     beats: [
       "The leader n1 proposes color=red in slot 2. Its Accepts to n2 and n3 are lost, so only n1 accepts it. A leader may start the next slot without waiting for this one.",

@@ -1,16 +1,20 @@
 """What a beginner sees in the course: the order of terms, one rule, the focus and the caption."""
 
 import re
+from collections.abc import Iterator
 
 import pytest
 from playwright.sync_api import Page, expect
 
+from tests.support.multi.stories import MULTI_LESSONS
 from tests.support.web.lessons import EXHIBITS, OUT_OF_VIEW
 from tests.support.web.page import Visit, settled, text_from
 from tests.support.web.stage import CALM, guided, ready
 
 LAPTOP = {"viewport": {"width": 1366, "height": 650}, **CALM}
 EVERYDAY_WORDS = {"node", "client", "crash", "link"}
+NOT_TERMS = re.compile(r"proposal number|\block=|Lesson: A lock is not enough")
+"""The paper's name for a ballot, a key, and the link to the screen that introduces locks."""
 
 VISIBLE_TEXT = """() => {
     const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
@@ -35,22 +39,50 @@ def rules(page: Page) -> list[str]:
     return [str(rule.get_attribute("data-rule")) for rule in shown]
 
 
+def challenge_screens(page: Page) -> Iterator[str]:
+    """Open the guide's challenge and then its hint, yield a name for each, and go back."""
+    page.locator("[data-learn=sandbox]").click()
+    card = page.locator(".challenge-card")
+    expect(card.locator("[data-action=hint]")).to_be_visible()
+    expect(page.locator(".staged > .opening, .busy-chip")).to_have_count(0, timeout=180_000)
+    name = f"challenge/{card.get_attribute('data-challenge')}"
+    yield name
+    card.locator("[data-action=hint]").click()
+    expect(card.locator("[data-advice=start]")).to_be_visible()
+    yield f"{name}/hint"
+    card.locator("[data-action=back]").click()
+    expect(page.locator(".guide[data-arrived]")).to_be_visible()
+
+
+def course(page: Page) -> Iterator[str]:
+    """Stop at each screen of the tour, the lessons and their challenges, and yield its name."""
+    for _ in ("intro", *EXHIBITS, *MULTI_LESSONS):
+        for place in guided(page):
+            yield place
+            if page.locator("[data-learn=sandbox]").is_visible():
+                yield from challenge_screens(page)
+
+
 def test_no_glossary_term_is_visible_before_it_is_introduced(visit: Visit) -> None:
-    """This reads the whole window, in the tour and then in each single-decree lesson."""
+    """This reads the whole window at each screen of the course."""
     page = visit("#intro=1", **LAPTOP)
     glossary = text_from(page, "learn/glossary_words.js", "glossary")
     multi_glossary = text_from(page, "learn/glossary_words.js", "multiGlossary")
     unknown = {entry["term"] for entry in glossary + multi_glossary} - EVERYDAY_WORDS | {"Release"}
-    early, tour_rules = [], []
-    for place in (place for _ in ("intro", *EXHIBITS) for place in guided(page)):
+    early, tour_rules, hints = [], [], []
+    for place in course(page):
         ready(page)
         introduced = {term.lower() for term in page.locator(".guide dfn").all_inner_texts()}
         unknown = {term for term in unknown if term.lower() not in introduced}
-        text = page.evaluate(VISIBLE_TEXT).replace("proposal number", "")
+        text = NOT_TERMS.sub("", page.evaluate(VISIBLE_TEXT))
         early += [(place, term) for term in sorted(unknown) if uses(text, term)]
+        if place.endswith("/hint"):
+            hints.append(place.split("/")[1])
         if place.startswith("intro/"):
             tour_rules += [(place, rule) for rule in rules(page)]
-        expect(page.get_by_role("button", name="All rules")).to_be_in_viewport()
+        if not place.startswith("challenge/"):
+            expect(page.get_by_role("button", name="All rules")).to_be_in_viewport()
+    assert hints == ["intro", *EXHIBITS, *MULTI_LESSONS]
     assert early == []
     assert tour_rules == [("intro/two-reports/1", "2a"), ("intro/break-a-rule/0", "2a")]
 

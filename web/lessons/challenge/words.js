@@ -74,7 +74,7 @@ const afterTour = {
   goal:
     "Kill two of n1, n2 and n3, then get a proposer with a new value through phase 1. " +
     "In the sandbox, those three have chosen apple with correct Paxos, and only n1 knows it.",
-  hint: "Kill n1 and n2, and propose at n5. Watch which value its Accept carries.",
+  hint: "Kill n1 and n2, and propose at n5. See which value its Accept carries.",
   solved:
     "The proposer had to propose apple instead of its client's value, " +
     "because every majority includes one of the three acceptors that chose apple.",
@@ -146,7 +146,7 @@ export const challenges = {
     goal:
       "Make a proposer run out of ballots while a majority is up. " +
       "In the sandbox, each node owns a fixed range of ballots, and n5 crashed after a majority promised 4000.n5.",
-    hint: "n1 owns the ballots 0 to 999. Propose there, and watch its reply to the client.",
+    hint: "n1 owns the ballots 0 to 999. Propose there, and read its reply to the client.",
     solved: "A proposer gave up although a majority was up, because its range has no ballot above the promised one.",
   },
   retries: {
