@@ -8,7 +8,7 @@
 /** @import {Algorithm, Bug, Rule} from "../state/algorithm.js" */
 
 import { keep, kept } from "../utils/storage.js";
-import { shownChallenge } from "../state/challenges.js";
+import { canUndo, shownChallenge } from "../state/challenges.js";
 import { sceneOf } from "../state/learn.js";
 import { getJson } from "../log/source.js";
 import { MAX_BATCH_CHARS } from "../log/values.js";
@@ -93,7 +93,10 @@ function panel(app, bug, act) {
   const isChallenge = scene === undefined && Boolean(shownChallenge(app)?.guide);
   const isCourse = scene !== undefined || isChallenge;
   const current = open || isCourse ? currentRule(app) : null;
-  const shown = RULES.filter((rule) => !isCourse || (rule === current?.rule && rule === (scene?.algorithm ?? rule)));
+  // Until the student's first move, the current rule would be that of the challenge's set-up.
+  const only = isChallenge && !canUndo(app) ? undefined : current?.rule;
+  const shown = RULES.filter((rule) => !isCourse || (rule === only && rule === (scene?.algorithm ?? rule)));
+  const letters = app.timeline?.multi ? words.multiLetters : words.letters;
   const classes = (/** @type {Rule} */ rule) =>
     `${rule === current?.rule ? "active" : ""} ${bug?.rules.includes(rule) ? "changed" : ""}`;
   const pythonButton = html`<button class="algorithm-python" aria-haspopup="dialog"
@@ -106,19 +109,21 @@ function panel(app, bug, act) {
   /** @param {Rule} rule */
   const item = (rule) =>
     html`<li class=${classes(rule)} data-rule=${rule}
-      aria-current=${rule === current?.rule}>${row(app, rule, current, bug)}</li>`;
+      aria-current=${rule === current?.rule}>${row(app, rule, current, bug, isCourse)}</li>`;
   const isAtStart = turnAt(turnsOf(app), app.cursor) === 0;
   const ruleList = () => html`<ol class="plain algorithm-rules" ?data-at-start=${isAtStart}>
     ${shown.map(item)}
   </ol>`;
   return html`
-    <section class="algorithm ${open ? "open" : ""}" aria-label=${words.title}
+    <section class="algorithm ${open && shown.length > 0 ? "open" : ""}" aria-label=${words.title}
       ?hidden=${scene !== undefined && shown.length === 0}>
       <div class="algorithm-head">
         <button class="algorithm-toggle" aria-expanded=${open} title=${open ? words.hide : words.show}
+          ?data-unused=${shown.length === 0}
           @click=${act.toggle}>
           <svg viewBox="0 0 12 12" aria-hidden="true"><path d="M4 2l4 4-4 4" /></svg>${words.title}
         </button>
+        ${isCourse && open && shown.length > 0 ? html`<span class="muted small">${letters}</span>` : nothing}
         ${all} ${open ? python : nothing}
       </div>
       ${open ? ruleList() : nothing}
@@ -126,8 +131,8 @@ function panel(app, bug, act) {
   `;
 }
 
-/** @param {App} app @param {Rule} rule @param {Current | null} current @param {Bug | null} bug */
-function row(app, rule, current, bug) {
+/** @param {App} app @param {Rule} rule @param {Current | null} current @param {Bug | null} bug @param {boolean} isCourse */
+function row(app, rule, current, bug, isCourse) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const printed = printedRule(timeline, rule);
   const styled = (/** @type {Current["parts"][number]} */ part) =>
@@ -140,7 +145,7 @@ function row(app, rule, current, bug) {
       : nothing;
   const change =
     bug?.rules[0] === rule
-      ? html`<p class="algorithm-bug"><strong>${words.changedBy(bug.name)}</strong> ${bug.change}</p>`
+      ? html`<p class="algorithm-bug"><strong>${isCourse ? words.bug : words.changedBy(bug.name)}</strong> ${bug.change}</p>`
       : nothing;
   const now =
     current?.rule === rule && current.parts.length > 0

@@ -2,6 +2,10 @@
 
 export const algorithmWords = {
   title: "The algorithm",
+  /** The course shows a rule without the others, so it explains the rule's letters and does not name the variant. */
+  letters: "b is a ballot, and v a value",
+  multiLetters: "b is a ballot, v a value, and i and s are slots",
+  bug: "The bug:",
   hide: "Hide the algorithm",
   show: "Show the algorithm",
   showPython: "Show the Python",

@@ -6,7 +6,7 @@
 /** @import {Step} from "../state/command.js" */
 /** @import {CommandActs, World} from "./steps.js" */
 
-import { isSimplified, shownChallenge } from "../state/challenges.js";
+import { canUndo, isSimplified, shownChallenge } from "../state/challenges.js";
 import { healStep, releaseSteps } from "./held.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { asking, reply } from "./panel.js";
@@ -86,7 +86,7 @@ export function toolbar(app, state, world, act, status) {
     if (open === "release") return heldPicker(app, world, act);
     if (open !== undefined) return nodePicker(app, world, act, open, isDown);
     const latest = reply(app);
-    if (isSimplified(app)) return latest;
+    if (isSimplified(app)) return canUndo(app) ? latest : html`<p class="muted">${texts.firstMove}</p>`;
     const [gesture, hint] = world.knows("partition") ? ["drag", texts.dragHint] : ["click", texts.clickHint];
     if (status === nothing && latest === nothing) return html`<p class="muted" data-hint=${gesture}>${hint}</p>`;
     return html`${latest} ${status}`;

@@ -47,7 +47,7 @@ export function guide(app, acts) {
         ${operationsInGuide(app, acts)} ${hasClients ? nothing : gridInGuide(app, acts)}
         ${here.beat.question === undefined || asked === undefined ? nothing : question(app, acts, here, asked)}
         <div role="status">
-          ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${trouble(app)} ${here.beat.simplified ? nothing : brokenSoFar(app)}
+          ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${trouble(app)} ${page === "tour" ? nothing : brokenSoFar(app)}
         </div>
         ${hasClients ? gridInGuide(app, acts) : nothing}
         ${here.beat.open === undefined ? nothing : opening(acts, here, text, guideId)}

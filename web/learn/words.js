@@ -66,7 +66,7 @@ export const words = {
   /** @param {string} term */
   inThePaper: (term) => `In “Paxos Made Simple”: ${term}`,
   challenge: "Your turn",
-  openSandbox: "Open it in the sandbox",
+  openSandbox: "Start the challenge",
   openWhole: "See the whole run",
   seeChange: "See the change in the code",
   sandboxLater: "The sandbox could not be opened. Try again in a moment.",

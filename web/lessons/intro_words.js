@@ -25,7 +25,7 @@ export const intro = {
   problem: {
     title: "The problem",
     beats: [
-      "Five nodes must agree on one value. This problem is called *consensus*, and it is hard because nodes crash and messages are lost or delayed. Here, a client asks n1 to propose the value apple.",
+      "Five nodes must agree on one value. This problem is called *consensus*, and Paxos is an algorithm for it that copes with crashes and with lost or delayed messages. Here, a client asks n1 to propose the value apple.",
       "Another client asks n5 to propose pear. Either value may win, but once a value is *chosen*, it must never change. One such decision is called an *instance*.",
     ],
   },
@@ -57,7 +57,7 @@ export const intro = {
   ballots: {
     title: "Competing values",
     beats: [
-      "Acceptors must be able to vote again. Here apple won 3 to 2, but with a third value, final votes could leave every value short of a majority. So each attempt has a unique number, its *ballot* (also called a proposal number), and a higher ballot replaces a lower one.",
+      "Acceptors must be able to vote again. Here apple won 3 to 2, but if votes could never change, three competing values might all stay short of a majority. So each attempt has a unique number, its *ballot* (also called a proposal number), and a higher ballot replaces a lower one.",
       "n5's ballot, 1.n5, is higher than 1.n1. A ballot is a counter (the round) and the proposer's name, compared in that order. n4 and n5 have already accepted pear.",
     ],
     question: {
@@ -134,7 +134,7 @@ export const intro = {
       "n3 crashes, and only its disk survives. A later proposer might reach only n3, n4 and n5. Of those three, only n3 has accepted plum.",
     ],
     question: {
-      ask: "What is the worst result if n3 forgets everything, and votes again?",
+      ask: "What is the worst result if n3 also lost its disk, and voted again?",
       answers: ["None, because n1 and n2 have plum", "A delay, until n1 or n2 replies", "A second value is chosen"],
       why: [
         "A quorum need not include n1 or n2.",
@@ -168,7 +168,7 @@ export const intro = {
       "The acceptors reject n1's Accepts. They have promised 1.n5, and say so in a *Nack*. n1 will start again with a higher ballot.",
       "n1 retried with ballot 2.n1, and then n5 retried with 3.n5. Each new ballot blocked the one before it, so no acceptor has accepted anything.",
       "n5 finishes while n1 waits, and peach is chosen. Paxos always guarantees *safety*: at most one value is chosen. *Liveness* (a value is eventually chosen) needs a connected majority and one uninterrupted proposer.",
-      "To stage this duel, we *held* messages back. Here, a moment earlier, n5's Accepts wait on their dashed arrows. In the sandbox, where you will control the nodes yourself, the *Release* button delivers held messages.",
+      "To stage this duel, we *held* the delayed messages back. Here, a moment earlier, n5's Accepts wait on their dashed arrows. Some challenges will give you a *Release* button, which delivers held messages.",
     ],
     question: {
       ask: "What can go wrong if this continues?",
@@ -188,7 +188,7 @@ export const intro = {
   "break-a-rule": {
     title: "Break one rule",
     beats: [
-      "Now let the proposer ignore the reports. This is step 6 again, where n3's Promise reported apple. This time n5 sends Accept(1.n5, pear), and the lab's checker reports that as a violation, R4.",
+      "Now let the proposer ignore the reports. This is step 6 again, where n3's Promise reported apple. This time n5 sends Accept(1.n5, pear), although the underlined part of its rule requires apple.",
       "Two values are chosen. n1, n2 and n3 chose apple in ballot 1.n1, and n3, n4 and n5 chose pear in ballot 1.n5. Every acceptor followed the rules: the bug is n5's Accept.",
     ],
   },

@@ -116,6 +116,10 @@ def test_a_challenge_shows_only_the_current_rule(visit: Visit) -> None:
     page = visit("#intro=11.2", **LAPTOP)
     page.locator("[data-learn=sandbox]").click()
     expect(page.locator(".challenge-card ~ .algorithm")).to_be_visible()
+    assert rules(page) == []
+    page.locator("#tool-propose").click()
+    page.locator(".tool-nodes").get_by_role("button", name="n5").click()
+    expect(page.locator(".algorithm-rules li.active")).to_have_count(1)
     expect(page.locator(".algorithm-rules li:not(.active)")).to_have_count(0)
     page.get_by_role("button", name="All rules").click()
     expect(page.locator(".algorithm-list [data-rule]:visible")).to_have_count(6)

@@ -89,7 +89,7 @@ def test_released_tour_links_open_the_matching_step(wide: Page) -> None:
 def test_the_tour_has_its_own_links_and_ends_at_the_sandbox(
     visit: Callable[..., Page], room: dict[str, Any]
 ) -> None:
-    """Only the last step lists violations, although the simplified protocol has some too."""
+    """The tour names none of the checker's rules. Its last step shows the harm on the ring."""
     page = visit("#intro=3")
     at_event(page, places_of(room, "intro/majority")[0]["scene"]["at"])
     expect(stage(page).locator(".broken")).to_have_count(0)
@@ -103,10 +103,15 @@ def test_the_tour_has_its_own_links_and_ends_at_the_sandbox(
     expect(page).to_have_url(
         re.compile(rf"#intro={len(room['intro'])}\.{room['intro'][-1]['beats']}$")
     )
-    expect(page.locator(".verdict-sign")).to_be_visible()
-    expect(stage(page).locator(".broken")).to_contain_text("R4")
-    expect(stage(page).locator(".broken")).to_contain_text("agreement")
+    expect(page.locator("#ring .result-broken")).to_be_visible()
+    expect(page.locator(".verdict-sign")).to_be_hidden()
+    expect(stage(page).locator(".broken")).to_have_count(0)
     expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
+
+
+def test_a_lesson_lists_the_violated_rules(visit: Callable[..., Page]) -> None:
+    page = visit("#exhibit=reads.99", details=False, reduced_motion="reduce")
+    expect(stage(page).locator(".broken")).to_contain_text("linearizable")
 
 
 def test_the_tour_draws_the_accept_that_it_asks_about(visit: Callable[..., Page]) -> None:
