@@ -29,8 +29,8 @@ export function evidenceOf(app, geo) {
   const violation = violationAt(app);
   const proof = (violation === null ? [] : provedBy(timeline, violation)).map((one, index) => ({
     ...one,
-    // The numbers refer to a list that a simplified challenge hides.
-    pin: isSimplified(app) ? 0 : index + 1,
+    // The numbers refer to a list that the tour and a simplified challenge hide.
+    pin: isSimplified(app) || app.learn.page === "tour" ? 0 : index + 1,
   }));
   /**
    * @param {string[]} names

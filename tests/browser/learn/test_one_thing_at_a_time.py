@@ -114,6 +114,9 @@ def test_all_rules_are_one_click_away(visit: Visit, link: str) -> None:
 
 def test_a_challenge_shows_only_the_current_rule(visit: Visit) -> None:
     page = visit("#intro=11.2", **LAPTOP)
+    ready(page)
+    expect(page.locator("#ring .result-broken")).to_be_visible()
+    expect(page.locator(".verdict-sign:visible, #ring .pin")).to_have_count(0)
     page.locator("[data-learn=sandbox]").click()
     expect(page.locator(".challenge-card ~ .algorithm")).to_be_visible()
     assert rules(page) == []

@@ -104,14 +104,13 @@ def test_the_tour_has_its_own_links_and_ends_at_the_sandbox(
         re.compile(rf"#intro={len(room['intro'])}\.{room['intro'][-1]['beats']}$")
     )
     expect(page.locator("#ring .result-broken")).to_be_visible()
-    expect(page.locator(".verdict-sign")).to_be_hidden()
     expect(stage(page).locator(".broken")).to_have_count(0)
     expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
 
 
 def test_a_lesson_lists_the_violated_rules(visit: Callable[..., Page]) -> None:
-    page = visit("#exhibit=reads.99", details=False, reduced_motion="reduce")
-    expect(stage(page).locator(".broken")).to_contain_text("linearizable")
+    page = visit("#exhibit=persistence.3", details=False, reduced_motion="reduce")
+    expect(stage(page).locator(".broken")).to_contain_text("R6")
 
 
 def test_the_tour_draws_the_accept_that_it_asks_about(visit: Callable[..., Page]) -> None:
