@@ -7,6 +7,7 @@
 /** @import {CommandActs, World} from "./steps.js" */
 
 import { canUndo, isSimplified, shownChallenge } from "../state/challenges.js";
+import { shownBranch } from "../state/sandbox.js";
 import { healStep, releaseSteps } from "./held.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { asking, reply } from "./panel.js";
@@ -86,7 +87,10 @@ export function toolbar(app, state, world, act, status) {
     if (open === "release") return heldPicker(app, world, act);
     if (open !== undefined) return nodePicker(app, world, act, open, isDown);
     const latest = reply(app);
-    if (isSimplified(app)) return canUndo(app) ? latest : html`<p class="muted">${texts.firstMove}</p>`;
+    if (isSimplified(app) && !canUndo(app)) return html`<p class="muted">${texts.firstMove}</p>`;
+    // After a fault, the reply to an earlier request would read as that fault's result.
+    const lastStep = shownBranch(app)?.recipe.commands.at(-1)?.do ?? {};
+    if (isSimplified(app)) return ["kill", "start", "partition"].some((verb) => verb in lastStep) ? nothing : latest;
     const [gesture, hint] = world.knows("partition") ? ["drag", texts.dragHint] : ["click", texts.clickHint];
     if (status === nothing && latest === nothing) return html`<p class="muted" data-hint=${gesture}>${hint}</p>`;
     return html`${latest} ${status}`;

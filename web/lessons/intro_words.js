@@ -79,7 +79,7 @@ export const intro = {
     title: "Two phases",
     beats: [
       "Start again, this time with Paxos. In phase 1, n1 sends *Prepare* with its ballot, 1.n1, and no value yet. Its messages to n4 and n5 will be delayed.",
-      "n2, n3 and n1 itself reply with a *Promise*. An acceptor promises to reject lower ballots from now on. It also reports its vote with the highest ballot: here, none.",
+      "n2, n3 and n1 itself reply with a *Promise*. An acceptor promises to reject lower ballots from now on. Of its earlier votes, it reports the one with the highest ballot: here, none.",
       "With a quorum of Promises, n1 starts phase 2. No Promise reported a value, so n1 is free to propose its client's value. It sends this *proposal*, a ballot with a value, as Accept(1.n1, apple).",
       "apple is chosen, and nobody knows it yet. n1, n2 and n3 have accepted it in the same ballot. n1 will learn that when it has all three Accepted replies.",
     ],
@@ -168,7 +168,7 @@ export const intro = {
       "The acceptors reject n1's Accepts. They have promised 1.n5, and say so in a *Nack*. n1 will start again with a higher ballot.",
       "n1 retried with ballot 2.n1, and then n5 retried with 3.n5. Each new ballot blocked the one before it, so no acceptor has accepted anything.",
       "n5 finishes while n1 waits, and peach is chosen. Paxos always guarantees *safety*: at most one value is chosen. *Liveness* (a value is eventually chosen) needs a connected majority and one uninterrupted proposer.",
-      "To stage this duel, we *held* the delayed messages back. Here, a moment earlier, n5's Accepts wait on their dashed arrows. Some challenges will give you a *Release* button, which delivers held messages.",
+      "To stage this duel, we *held* the delayed messages back. This picture is from before peach was chosen: n5's Accepts wait on their dashed arrows. In the sandbox, where you will control the nodes, a *Release* button will deliver held messages.",
     ],
     question: {
       ask: "What can go wrong if this continues?",
