@@ -472,10 +472,6 @@ class LiveRun(Runner):
             waiting = self._world.hand.messages(getattr(action, "instance", ""))
             reply += f" To be delivered: {'; '.join(waiting) or 'nothing'}."
         self._recorder.notes.add(order.file, seen)
-        if isinstance(action, do.Command) and action.verb == "start" and self._faults.rules:
-            # A node serves its peers a moment before the lab can send it the rules.
-            for node in action.nodes:
-                self._world.write("faults_restored", of=node, faults=", ".join(self._faults.rules))
         if self._reconciler is not None:
             self._reconciler.note_command(action)
         return reply

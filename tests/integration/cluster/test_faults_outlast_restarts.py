@@ -16,6 +16,8 @@ from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.paths import Places
 from paxos.events import decode
+from tests.released.lab_home import lab, live_cluster
+from tests.released.played import lines_of
 from tests.support.cut_properties import crossings
 from tests.support.views import assert_views_are_true
 
@@ -102,3 +104,12 @@ def test_logs_prints_the_faults_of_a_running_scenario(tmp_path, monkeypatch):
     assert "partitioned" in out.getvalue()
     assert [one["event"] for one in seen + follower.read()] == ["fault_applied", "fault_undone"]
     assert FaultLog(places, found).read() == []
+
+
+def test_live_run_does_not_say_that_a_node_which_it_started_lacked_its_faults(tmp_path):
+    with live_cluster(tmp_path):
+        for command in ("propose n1 apple", "cut-one-way cut --from n3", "kill n3", "start n3"):
+            lab(tmp_path, *command.split())
+    lines = lines_of((tmp_path / "logs" / "latest" / "events.jsonl").read_bytes())
+    assert any(line["event"] == "gate_changed" and line["incarnation"] == 2 for line in lines)
+    assert [line for line in lines if line["event"] == "faults_restored"] == []
