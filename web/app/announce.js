@@ -5,6 +5,7 @@
 
 import { rowAt, rowsOf } from "../details/events.js";
 import { currentSentence, describedAt } from "../details/event_panel.js";
+import { sceneOf } from "../state/learn.js";
 
 /** The minimum time between two announcements. */
 const LIVE_MS = 900;
@@ -33,6 +34,9 @@ let announceTimer;
 
 /** @param {App} app @param {() => App} get */
 export function announce(app, get) {
+  // A guide announces its own caption. The title of its story could give away an answer.
+  const scene = sceneOf(app);
+  if (scene !== null && (!app.details || app.learn.arrived !== scene.key)) return;
   const at = describedAt(app);
   if (announceTimer !== undefined || live.dataset.at === `${app.name} ${at}`) return;
   live.dataset.at = `${app.name} ${at}`;

@@ -8,7 +8,7 @@ from playwright.sync_api import Page, expect
 
 from tests.support.multi.stories import MULTI_LESSONS
 from tests.support.web.lessons import EXHIBITS, OUT_OF_VIEW
-from tests.support.web.page import Visit, settled, text_from
+from tests.support.web.page import Visit, recorded_texts, recording, settled, text_from
 from tests.support.web.stage import CALM, guided, ready
 
 LAPTOP = {"viewport": {"width": 1366, "height": 650}, **CALM}
@@ -21,6 +21,8 @@ VISIBLE_TEXT = """() => {
     const texts = [];
     while (walker.nextNode()) {
         const { data, parentElement } = walker.currentNode;
+        // Only screen readers get this text, and it lags behind the screen.
+        if (parentElement.id === "live") continue;
         if (parentElement.checkVisibility({ visibilityProperty: true })) texts.push(data);
     }
     return texts.join(" ");
@@ -85,6 +87,13 @@ def test_no_glossary_term_is_visible_before_it_is_introduced(visit: Visit) -> No
     assert hints == ["intro", *EXHIBITS, *MULTI_LESSONS]
     assert early == []
     assert tour_rules == [("intro/two-reports/1", "2a"), ("intro/break-a-rule/0", "2a")]
+
+
+def test_screen_readers_are_not_told_the_title_of_a_lessons_story(visit: Visit) -> None:
+    """This story's title answers the lesson's question about the gap."""
+    page = visit("#exhibit=gaps", prepare=lambda page: recording(page, "#live"), **LAPTOP)
+    expect(page.locator(".guide[data-arrived] .caption[aria-live]")).to_be_visible()
+    assert recorded_texts(page) == [""]
 
 
 def test_the_screen_on_held_messages_labels_them_as_the_sandbox_does(visit: Visit) -> None:
