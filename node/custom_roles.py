@@ -16,6 +16,7 @@ from types import ModuleType
 from typing import Any, Final
 
 from paxos import protocol
+from paxos._handler_errors import attribute_hint
 
 IN_PLACE: Final = "changes a state in place. Return a new one: dataclasses.replace(self, ...)"
 _BASES: Final = {
@@ -108,6 +109,7 @@ def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadCla
     stack = traceback.extract_tb(error.__traceback__)
     frames = [(frame.filename, frame.lineno) for frame in stack]
     did = f"raised {type(error).__name__}: {str(error)[:_MESSAGE_LIMIT_COUNT]}".rstrip(": .")
+    did += attribute_hint(error)
     if isinstance(error, SyntaxError):
         frames.append((error.filename or "", error.lineno))
         did = f"has a syntax error: {error.msg}"

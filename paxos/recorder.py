@@ -137,7 +137,8 @@ def _counted(message: protocol.Message, after: protocol.Instance) -> Line:
     proposer, config = after.proposer, after.config
     match message:
         case protocol.Promise(_, ballot) if ballot == proposer.ballot:
-            have = [report.node for report in proposer.promises]
+            # A user's class may keep its Promises in any order, and the log needs them sorted.
+            have = sorted({report.node for report in proposer.promises})
             return {"have": _names(have), "quorum": config.promise_quorum}
         case protocol.Accepted(_, ballot, value):
             known, quorum = after.learner.learned, config.accept_quorum
@@ -162,7 +163,8 @@ def _timeout_fields(before: protocol.Instance, token: int) -> Line:
     if proposer.phase is protocol.Phase.ACCEPTING and proposer.pushing is not None:
         have, quorum = before.learner.counted(proposer.pushing), config.accept_quorum
     else:
-        have, quorum = tuple(report.node for report in proposer.promises), config.promise_quorum
+        have = tuple(sorted({report.node for report in proposer.promises}))
+        quorum = config.promise_quorum
     return {
         "ballot": str(proposer.ballot),
         "phase": str(proposer.phase),

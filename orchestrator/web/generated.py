@@ -63,9 +63,11 @@ class Kept:
 def _listed(name: str) -> bytes:
     from orchestrator.web.assets import stories
     from orchestrator.web.assets._algorithm import algorithm_json
+    from orchestrator.web.assets._exercises import exercises_json
 
     make = {
         "algorithm": algorithm_json,
+        "exercises": exercises_json,
         "stories": stories.stories_json,
         "variants": stories.variants_json,
         "scenarios": stories.scenarios_json,
@@ -142,6 +144,7 @@ class Made:
             "/stories.json": Kept(partial(_listed, "stories")),
             "/variants.json": Kept(partial(_listed, "variants")),
             "/algorithm.json": Kept(partial(_listed, "algorithm")),
+            "/exercises.json": Kept(partial(_listed, "exercises")),
             "/scenarios.json": Kept(partial(_listed, "scenarios")),
             "/core.zip": Kept(_core),
         }

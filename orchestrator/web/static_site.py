@@ -20,6 +20,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import compact
 from orchestrator.web.assets import stories
 from orchestrator.web.assets._algorithm import algorithm_json
+from orchestrator.web.assets._exercises import exercises_json
 from orchestrator.web.assets.core_archive import core_zip
 from orchestrator.web.assets.pyodide import pyodide_files, sandbox_json
 from orchestrator.web.assets.pyodide_snapshot import NAME as STARTED
@@ -202,6 +203,7 @@ def _write_stories(out: Path) -> int:
     _place(out, "stories.json").write_bytes(compact(stories.stories_json()))
     _place(out, "variants.json").write_bytes(compact(stories.variants_json()))
     _place(out, "algorithm.json").write_bytes(compact(algorithm_json()))
+    _place(out, "exercises.json").write_bytes(compact(exercises_json()))
     _place(out, "scenarios.json").write_bytes(compact(stories.scenarios_json()))
     entries = stories.list_stories()
     for entry in entries:

@@ -88,6 +88,12 @@ class Learner:
             return replace(self, tallies=tuple(tallies)), []
         return self._learn_and_announce(proposal, acceptors)
 
+    def announce(
+        self, proposal: Proposal, acceptors: tuple[NodeId, ...]
+    ) -> tuple["Learner", list[Effect]]:
+        """Learn a proposal and send Learn, for a subclass that counts the acceptors."""
+        return self._learn_and_announce(proposal, acceptors)
+
     def _learn_and_announce(
         self, proposal: Proposal, acceptors: tuple[NodeId, ...]
     ) -> tuple["Learner", list[Effect]]:

@@ -210,6 +210,10 @@ class Proposer:
             return counted, []
         return counted._push()
 
+    def start_phase_2(self) -> tuple["Proposer", list[Effect]]:
+        """Pick the value from ``promises`` and send Accept, for a subclass that counts Promises."""
+        return self._push()
+
     def _push(self) -> tuple["Proposer", list[Effect]]:
         reported = self.highest_report()
         if reported is not None and reported.accepted is not None:

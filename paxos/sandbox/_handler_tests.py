@@ -11,7 +11,8 @@ from itertools import permutations, product
 from typing import Final
 
 from paxos import protocol
-from paxos.checker import check_lines
+from paxos.checker import Violation, check_lines
+from paxos.events import Line
 from paxos.events.rules import rule_label
 from paxos.protocol import Ballot, Proposal, Timer
 from paxos.simulator.parts import Parts
@@ -30,7 +31,16 @@ _RIVAL: Final = Ballot(2_000, 3)
 
 
 class HandlerTestFailed(Exception):
-    """A failed test. The message describes the situation and what went wrong, for the user."""
+    """A failed test. The message describes the situation and what went wrong, for the user.
+
+    If the test violated a safety rule, ``lines`` is its log.
+    """
+
+    def __init__(
+        self, message: str, lines: Sequence[Line] = (), violations: Sequence[Violation] = ()
+    ) -> None:
+        super().__init__(message)
+        self.lines, self.violations = lines, violations
 
 
 def _require(condition: object, failure: str) -> None:
@@ -56,7 +66,8 @@ def _expect_replies(world: World, situation: str, *expected: str) -> None:
     world.read_disks()
     if violations := check_lines(world.lines, trusted=True).violations:
         label, sentence = rule_label(violations[0].rule), violations[0].sentence
-        raise HandlerTestFailed(f"{situation}. This run violates {label}: {sentence}")
+        message = f"{situation}. This run violates {label}: {sentence}"
+        raise HandlerTestFailed(message, world.lines, violations)
     answers = (line for line in world.lines if line["event"] == "propose_answered")
     replies = tuple(
         line["value"] if line["outcome"] == "chosen" else _UNDECIDED for line in answers

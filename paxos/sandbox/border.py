@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from paxos._limits import LimitError, check_json
+from paxos.sandbox._exercise_checks import check_exercise
 from paxos.sandbox._responses import OUT_OF_MEMORY_RESPONSE
 from paxos.sandbox.logs import judge
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
@@ -28,7 +29,7 @@ def answer(
 
     Args:
         stories: the available scenarios. Defaults to the bundled ones.
-        on_check: called with the name of each check of a repair when it starts.
+        on_check: called with the name of each check of edited code when it starts.
 
     Returns:
         The response as JSON, and the log if the request was ``run``.
@@ -61,6 +62,16 @@ def _dispatch(asked: Any, stories: Stories, on_check: Callable[[str], object] | 
         "variants": lambda: (variants(), b""),
         "repair": lambda: (
             repair(_text(asked, "variant"), _text(asked, "source"), stories, on_check),
+            b"",
+        ),
+        "exercise": lambda: (
+            check_exercise(
+                _text(asked, "exercise"),
+                _text(asked, "source"),
+                asked.get("solutions", {}),
+                stories,
+                on_check,
+            ),
             b"",
         ),
     }

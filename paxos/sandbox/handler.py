@@ -21,6 +21,7 @@ from typing import Any, Final
 from paxos import protocol
 from paxos.parts import parts_of
 from paxos.protocol import ROLES, Settings
+from paxos.sandbox._edited_code import SOURCE_LIMIT_CHARS, described, parsed
 from paxos.sandbox.recipe import SandboxError
 from paxos.simulator.parts import Parts
 from paxos.storage import KEEPING
@@ -28,7 +29,7 @@ from paxos.variants import Variant
 
 FILE: Final = "<your handler>"
 """The file name that tracebacks show for the user's code."""
-MOST_SOURCE: Final = 50_000
+MOST_SOURCE: Final = SOURCE_LIMIT_CHARS
 
 
 def repaired_parts(variant: Variant, source: str) -> Parts:
@@ -45,7 +46,7 @@ def repaired_parts(variant: Variant, source: str) -> Parts:
     if not _pieces(variant):
         return replace(parts_of(variant.name), settings=_edited_settings(variant, source))
     module, owner = _home(variant)
-    tree = _parsed(source)
+    tree = _definitions(source)
     _check_names(tree, variant, module, owner)
     names = _loaded_again(module, owner)
     home = None if owner is None else names[owner]
@@ -76,8 +77,7 @@ def told(error: BaseException) -> str:
     frames = traceback.walk_tb(error.__traceback__)
     lines = [line for frame, line in frames if frame.f_code.co_filename == FILE]
     where = f"line {lines[-1]} of your handler fails" if lines else "Your handler fails"
-    text = " ".join(str(error).split())
-    return ": ".join(filter(None, (where, type(error).__name__, text)))
+    return f"{where}: {described(error)}"
 
 
 def _pieces(variant: Variant) -> dict[str, Any]:
@@ -146,17 +146,8 @@ def _super_within(owner: type) -> Callable[..., object]:
     return above
 
 
-def _parsed(source: str) -> ast.Module:
-    if len(source) > MOST_SOURCE:
-        raise SandboxError(f"a handler may have at most {MOST_SOURCE:,} characters")
-    try:
-        tree = ast.parse(inspect.cleandoc("\n" + source) + "\n", FILE)
-    except SyntaxError as error:
-        # Some errors, such as a NUL byte in the source, have no line number.
-        where = "" if error.lineno is None else f"line {error.lineno}: "
-        raise SandboxError(f"{where}this is not valid Python: {error.msg}") from error
-    except (ValueError, RecursionError, MemoryError) as error:
-        raise SandboxError(f"this is not valid Python: {error}") from error
+def _definitions(source: str) -> ast.Module:
+    tree = parsed(source)
     allowed = (ast.FunctionDef, ast.ClassDef, ast.Import, ast.ImportFrom, ast.Assign, ast.AnnAssign)
     for node in tree.body:
         if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):

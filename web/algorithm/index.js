@@ -29,6 +29,8 @@ const MAX_VALUE_CHARS = 12;
 function isOffered(app) {
   // The details view needs the space, and the list of broken variants has no run of its own.
   if (app.timeline === null || app.details || app.learn.page === "variants") return false;
+  // An exercise shows its own rule.
+  if (app.learn.page === "write") return false;
   // A newcomer reads the welcome card first.
   if (showsWelcome(app)) return false;
   return sceneOf(app)?.scene.algorithm !== false;

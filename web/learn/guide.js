@@ -10,7 +10,7 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { CHALLENGES } from "../state/challenges.js";
 import { durable } from "./figure.js";
 import { skippedTerms } from "./glossary.js";
-import { lessonAfter, placeIndex, placesOf, stepsOf } from "../lessons/guides.js";
+import { leadsToWriting, lessonAfter, placeIndex, placesOf, stepsOf } from "../lessons/guides.js";
 import { openVariant, openVariants } from "./list.js";
 import { gridInGuide, operationsInGuide } from "./multi_figures.js";
 import { guided, learned, left, mayGoOn, placeOf, predicted, sceneOf, turned, wentOn } from "../state/learn.js";
@@ -232,8 +232,8 @@ function buttons(app, acts, here) {
 /** Show the button at the end of a guide. @param {Acts} acts @param {string | null} page @param {string} guideId */
 function endButton(acts, page, guideId) {
   const after = lessonAfter(page, guideId);
-  if (after === undefined) return html`<button data-learn="variants" @click=${() => openVariants(acts)}>${words.nextStep(words.repairStart)} →</button>`;
+  if (after === undefined) return html`<button data-learn="variants" @click=${() => openVariants(acts, true)}>${words.nextStep(words.repairStart)} →</button>`;
   return html`<button class="next" @click=${() => acts.update(wentOn)}>
-    ${words.nextLesson(words.lessons[after.id].title)} →
+    ${leadsToWriting(page, guideId) ? words.nextStep(words.write.title) : words.nextLesson(words.lessons[after.id].title)} →
   </button>`;
 }

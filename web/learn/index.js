@@ -13,6 +13,8 @@ import { TOUR_KEY, placesOf } from "../lessons/guides.js";
 import { followed, guided, learned, left, predicted, mayGoOn, turned } from "../state/learn.js";
 import { variantStage } from "./variant.js";
 import { storyOf } from "./variants.js";
+import { writePage } from "./write.js";
+import { backToCode } from "./write_run.js";
 
 /** Render the open guide, list or broken variant. @param {App} app @param {Acts} acts */
 export function learnStage(app, acts) {
@@ -26,6 +28,8 @@ export function learnStage(app, acts) {
       return list(app, acts);
     case "variant":
       return variantStage(app, acts);
+    case "write":
+      return app.learn.repair.showsRun ? nothing : writePage(app, acts);
     default:
       return nothing;
   }
@@ -89,7 +93,7 @@ const ON_STAGE = new Set(["ArrowRight", " "]);
 
 /** @param {string} key @param {boolean} guiding @param {boolean} staged @returns {((app: App) => App) | null} */
 function keyOf(key, guiding, staged) {
-  if (key === "Escape") return left;
+  if (key === "Escape") return (app) => (app.learn.page === "write" && app.learn.repair.showsRun ? backToCode(app) : left(app));
   if (!guiding) return null;
   if (ON.has(key) || (staged && ON_STAGE.has(key))) return (app) => turned(app, 1);
   if (BACK.has(key) || (staged && key === "ArrowLeft")) return (app) => turned(app, -1);

@@ -6,7 +6,8 @@
 import { html } from "../vendor/lit-html/lit-html.js";
 import { SINGLE_LESSONS } from "../lessons/single_lessons.js";
 import { MULTI_LESSONS } from "../lessons/multi_lessons.js";
-import { guided, left } from "../state/learn.js";
+import { guided, left, writing } from "../state/learn.js";
+import { WRITE_KEY } from "../state/progress.js";
 import { liveStep, repairStep } from "./next_steps.js";
 import { progressRow, resultMark } from "./progress.js";
 import { words } from "./words.js";
@@ -26,6 +27,14 @@ export function lessonList(app, acts) {
       <h3>${words.singleLessons}</h3>
       <ol class="plain gallery-cards lesson-list">
         ${SINGLE_LESSONS.map(({ id }, index) => card(acts, id, index + 1))}
+        <li>
+          <button class="run lesson" data-learn="write" @click=${() => acts.update((now) => writing(now))}>
+            <span class="lesson-number" aria-hidden="true">✎</span>
+            <strong>${words.write.title}</strong>
+            <span>${words.write.insight}</span>
+            ${resultMark(WRITE_KEY)}
+          </button>
+        </li>
       </ol>
       <h3>${words.multiLessons}</h3>
       <ol class="plain gallery-cards lesson-list" start=${SINGLE_LESSONS.length + 1}>

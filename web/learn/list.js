@@ -8,7 +8,8 @@ import { typed } from "../utils/field.js";
 import { getJson } from "../log/source.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { LESSONS } from "../lessons/guides.js";
-import { learned, left } from "../state/learn.js";
+import { NO_RESULT, learned, left } from "../state/learn.js";
+import { resultOf } from "../state/progress.js";
 import { liveStep } from "./next_steps.js";
 import { filtered, storyOf } from "./variants.js";
 import { words } from "./words.js";
@@ -19,7 +20,8 @@ export function openLessons(acts) {
 }
 
 /** Open the list of broken variants, and load it if necessary. Its link is `#variants`. @param {Acts} acts */
-export function openVariants(acts) {
+export function openVariants(acts, isFixing = false) {
+  acts.update((now) => learned(now, { isFixing }));
   openList(acts, "variants");
   void readVariants(acts);
 }
@@ -34,6 +36,7 @@ function openList(acts, page) {
 export function isList(app) {
   const { page, variants, repair } = app.learn;
   if (page === "variant" && repair.open) return true;
+  if (page === "write") return !repair.showsRun;
   return page === "lessons" || page === "variants" || (page === "variant" && variants !== null && storyOf(app) === null);
 }
 
@@ -55,7 +58,7 @@ export async function readVariants(acts) {
 export function openVariant(acts, variant, story = "") {
   acts.update((now) => {
     const { repair } = now.learn;
-    return learned(now, { page: "variant", variant, story, arrived: "", trouble: null, repair: { ...repair, open: false, answer: null, error: null } });
+    return learned(now, { page: "variant", variant, story, arrived: "", trouble: null, repair: { ...repair, ...NO_RESULT, open: false } });
   });
   // The list may have been scrolled down.
   scrollTo({ top: 0 });
@@ -140,10 +143,17 @@ function entry(variant, acts) {
     <button class="run variant" @click=${() => openVariant(acts, variant.name)}>
       <strong>${variant.name}</strong>
       <span>${variant.change}</span>
-      <span class="small variant-facts">${facts(variant)}</span>
+      <span class="small variant-facts">${facts(variant)} ${fixMark(variant)}</span>
       <span class="small muted">${variant.protocol === "multi" ? variant.consequence : `${words.seenIn} ${variant.seen_in}`}</span>
     </button>
   </li>`;
+}
+
+/** @param {Variant} variant */
+function fixMark({ name }) {
+  const result = resultOf(`fix-${name}`);
+  if (result === undefined) return nothing;
+  return html`<span class=${result === "solved" ? "good" : "muted"} data-result=${result}>${words.results[result]}</span>`;
 }
 
 /** Render the violated rule, and the protocol or the length of the shortest counterexample. @param {Variant} variant */

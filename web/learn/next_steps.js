@@ -13,7 +13,7 @@ export function canRunCode({ sandbox }) {
 
 /** @param {App} app */
 export const repairStep = (app) => html`<p data-step="repair">
-  <a href="#variants">${words.repairStart}</a>: ${words.repairStep}
+  <a href="#variants&fix">${words.repairStart}</a>: ${words.repairStep}
   ${canRunCode(app) ? nothing : prose(words.repairCommand)}
 </p>`;
 

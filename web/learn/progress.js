@@ -3,7 +3,7 @@
 /** @import {Acts} from "../state/actions.js" */
 
 import { TOUR_KEY } from "../lessons/guides.js";
-import { guided } from "../state/learn.js";
+import { guided, writing } from "../state/learn.js";
 import { hasProgress, placeToContinue, resetProgress, resultOf } from "../state/progress.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { openVariants } from "./list.js";
@@ -14,16 +14,18 @@ import { words } from "./words.js";
 /** @param {Part} part */
 export function partTitle(part) {
   if (part === null) return words.repairStart;
+  if (part.page === "write") return words.write.title;
   return part.page === "tour" ? words.tourTitle : words.lessons[part.id].title;
 }
 
 /** @param {Acts} acts @param {Part} part */
 export function openPart(acts, part) {
-  if (part === null) openVariants(acts);
-  else acts.update((now) => guided(now, part.page, part.id, part.place));
+  if (part === null) return openVariants(acts, true);
+  const { page, id, place } = part;
+  acts.update((now) => (page === "write" ? writing(now) : guided(now, page, id, place)));
 }
 
-/** @param {string} id the tour's key or a lesson's ID */
+/** @param {string} id as for `resultOf` */
 export function resultMark(id) {
   const result = resultOf(id);
   if (result === undefined) return nothing;

@@ -1,33 +1,20 @@
-// The repair exercise: an editor for the broken handler, and the result of checking it.
-// The source comes only from the editor, never from a link, and runs only in Pyodide.
+// "Fix the bug": an editor for the broken handler, and the result of checking it.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
 /** @import {SingleVariant} from "./variants.js" */
-/** @import {Repair} from "../state/learn.js" */
 
-import { typed } from "../utils/field.js";
-import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { learned } from "../state/learn.js";
-import { canRunCode, liveStep } from "./next_steps.js";
+import { NO_RESULT, checkChanged } from "../state/learn.js";
+import { recordResult } from "../state/progress.js";
+import { liveStep } from "./next_steps.js";
 import { brokenSource, correctSource, isSetting, repairable } from "./variants.js";
 import { words } from "./words.js";
-
-const INDENT = "    ";
-const CHECK_COUNT = 4;
-
-/** @param {Acts} acts @param {(repair: Repair) => Partial<Repair>} step */
-function change(acts, step) {
-  acts.update((now) => {
-    const { repair: was } = now.learn;
-    return learned(now, { repair: { ...was, ...step(was) } });
-  });
-}
+import { putCode, workbench } from "./workbench.js";
 
 /** Open or close the editor. It replaces the run, so the focus must move. @param {Acts} acts @param {boolean} open */
 function setOpen(acts, open) {
-  change(acts, () => ({ open, answer: null, error: null }));
+  acts.update((now) => checkChanged(now, { ...NO_RESULT, open }));
   scrollTo({ top: 0 });
   requestAnimationFrame(() => document.getElementById(open ? "guide-title" : "repair-start")?.focus());
 }
@@ -42,116 +29,41 @@ export function repairButton(acts, variant) {
 
 /** @param {App} app @param {Acts} acts @param {SingleVariant} variant */
 export function repair(app, acts, variant) {
-  const { repair: now } = app.learn;
-  const source = now.sources[variant.name] ?? brokenSource(variant);
+  const key = `fix-${variant.name}`;
   const setting = isSetting(variant);
-  const intro = setting ? words.settingIntro : words.repairIntro;
-  const canRun = canRunCode(app);
-  // An edit invalidates the previous result.
-  const put = (/** @type {string} */ text) =>
-    change(acts, (was) => ({ sources: { ...was.sources, [variant.name]: text }, answer: null, error: null }));
-  return html`
-    <section class="repair" aria-label=${words.repairStart}>
-      <label class="visually-hidden" for="repair-source">${setting ? words.settingEditor : words.editor}</label>
-      <textarea
-        id="repair-source"
-        class="editor"
-        spellcheck="false"
-        autocapitalize="off"
-        autocomplete="off"
-        aria-describedby="repair-help"
-        .value=${source}
-        @input=${(/** @type {Event} */ event) => put(typed(event))}
-        @keydown=${onKey}
-        @blur=${() => (tabLeaves = false)}
-      ></textarea>
-      <p class="guide-ways">
-        <button class="primary" ?disabled=${!canRun} aria-disabled=${now.running || !canRun} @click=${() => now.running || void run(acts, variant, source)}>${now.running ? words.running : words.run}</button>
-        ${now.running ? html`<button @click=${() => stopping?.abort()}>${words.stopRepair}</button>` : nothing}
-        <button @click=${() => put(brokenSource(variant))}>${words.reset}</button>
-        <button @click=${() => put(correctSource(variant))}>${words.showCorrect}</button>
-        <button @click=${() => setOpen(acts, false)}>${words.repairClose}</button>
-      </p>
-      ${canRun
-        ? html`<p id="repair-help" class="small muted">${intro} ${words.editorHelp}</p>`
-        : html`<p id="repair-help" class="reveal warn needs-pyodide">${prose(words.needsPyodide)}</p>`}
-      <div role="status" aria-live="polite">
-        ${now.running && now.progress !== "" ? html`<p class="small muted"><progress aria-hidden="true"></progress> ${now.progress}</p>` : nothing}
-        ${now.error === null ? nothing : html`<p class="reveal bad">${now.error}</p>`} ${now.answer === null ? nothing : answer(now.answer)}
-      </div>
-    </section>
+  /** @type {import("./workbench.js").Task} */
+  const task = {
+    key,
+    starter: brokenSource(variant),
+    label: setting ? words.settingEditor : words.editor,
+    unavailable: words.needsPyodide,
+    async check(engine, source, signal, onCheck) {
+      const found = await engine.repair(variant.name, source, signal, onCheck);
+      if (found.repaired) recordResult(key, source === correctSource(variant) && wasShown.has(key) ? "shown" : "solved");
+      return found;
+    },
+  };
+  const showSolution = () => {
+    wasShown.add(key);
+    putCode(acts, task, correctSource(variant));
+  };
+  const buttons = html`
+    <button @click=${showSolution}>${words.showCorrect}</button>
+    <button @click=${() => setOpen(acts, false)}>${words.repairClose}</button>
   `;
+  const help = html`
+    <p id="repair-help">${setting ? words.settingIntro : words.repairIntro}</p>
+    ${variant.reference.length === 0 ? nothing : html`<h3>${words.fieldsTitle}</h3>`}
+    <dl class="write-reference small">
+      ${variant.reference.map(([name, fields]) => html`<dt><code>${name}</code></dt><dd>${fields}</dd>`)}
+    </dl>
+  `;
+  const found = app.learn.repair.answer;
+  return workbench(app, acts, task, { buttons, help, result: found === null ? nothing : answer(found) });
 }
 
-/** Aborts the running check. @type {AbortController | null} */
-let stopping = null;
-
-/** Whether the next Tab leaves the editor, because Esc was pressed. */
-let tabLeaves = false;
-
-/** Indent on Tab and unindent on Shift+Tab, unless Esc was pressed first. @param {KeyboardEvent} event */
-function onKey(event) {
-  if (event.key === "Escape") {
-    tabLeaves = true;
-    event.stopPropagation();
-    return;
-  }
-  if (event.key !== "Tab" || tabLeaves) {
-    if (event.key !== "Shift" && event.key !== "Tab") tabLeaves = false;
-    return;
-  }
-  event.preventDefault();
-  const editor = /** @type {HTMLTextAreaElement} */ (event.target);
-  const { selectionStart: at, value } = editor;
-  const line = value.lastIndexOf("\n", at - 1) + 1;
-  if (!event.shiftKey) editor.setRangeText(INDENT, at, editor.selectionEnd, "end");
-  else if (value.startsWith(INDENT, line)) {
-    editor.setRangeText("", line, line + INDENT.length, "preserve");
-  }
-  editor.dispatchEvent(new Event("input", { bubbles: true }));
-}
-
-/** Scroll to the result, which is below the editor on a phone. The focus stays on Run for the next attempt. */
-function showAnswer() {
-  const behavior = matchMedia("(prefers-reduced-motion: reduce)").matches ? "auto" : "smooth";
-  const result = () => document.querySelector(".repair [role=status]");
-  requestAnimationFrame(() => result()?.scrollIntoView({ block: "nearest", behavior }));
-}
-
-/** @param {Acts} acts @param {SingleVariant} variant @param {string} source */
-async function run(acts, variant, source) {
-  stopping = new AbortController();
-  const { signal } = stopping;
-  change(acts, () => ({ running: true, progress: words.engineStarts, answer: null, error: null }));
-  showAnswer();
-  try {
-    const engine = await acts.engine();
-    let number = 0;
-    const onCheck = (/** @type {"counterexample" | "tests" | "model" | "seeds"} */ check) => {
-      number += 1;
-      change(acts, () => ({ progress: words.checking(number, CHECK_COUNT, words.checks[check]) }));
-    };
-    const found = await engine.repair(variant.name, source, signal, onCheck);
-    storeResult(acts, variant, source, found.error === undefined ? { answer: found } : { error: found.error });
-  } catch (error) {
-    const sentence = error instanceof Error && error.message !== "" ? error.message : words.needsSandbox;
-    storeResult(acts, variant, source, { error: signal.aborted ? words.repairStopped : sentence });
-  }
-  showAnswer();
-}
-
-/**
- * Store the result of a check. It is discarded if the user has since edited
- * the source or opened another variant.
- * @param {Acts} acts @param {SingleVariant} variant @param {string} source @param {Partial<Repair>} what
- */
-function storeResult(acts, variant, source, what) {
-  acts.update((now) => {
-    const { repair: was, variant: open } = now.learn;
-    const isCurrent = open === variant.name && (was.sources[open] ?? brokenSource(variant)) === source;
-    return learned(now, { repair: { ...was, running: false, progress: "", ...(isCurrent ? what : {}) } });
-  });
-}
+/** The keys of the fixes whose solution the user has asked for. @type {Set<string>} */
+const wasShown = new Set();
 
 /** Render the engine's result. @param {any} found */
 function answer(found) {
@@ -169,7 +81,7 @@ function answer(found) {
         ${seeds ? row(words.checks.seeds, seeds.found ? [words.checks.found(seeds.seed, seeds.found), false] : [words.checks.quiet(seeds.count), true]) : nothing}
       </dl>
     </div>
-    ${found.repaired ? html`<p><a href="#variants">${words.anotherBug}</a></p>${liveStep()}` : nothing}
+    ${found.repaired ? html`<p><a href="#variants&fix">${words.anotherBug}</a></p>${liveStep()}` : nothing}
   `;
 }
 

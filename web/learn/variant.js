@@ -13,7 +13,7 @@ import { facts, offered, openVariants, openVariant } from "./list.js";
 import { repair, repairButton } from "./repair.js";
 import { isShown } from "./scenes.js";
 import { guided, left } from "../state/learn.js";
-import { aspectShown, defaultStory, spotsOf, storyOf, variantOf } from "./variants.js";
+import { asSentence, aspectShown, defaultStory, spotsOf, storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
@@ -23,7 +23,7 @@ export function variantStage(app, acts) {
   return html`
     <section class="card stage variant-stage" aria-labelledby="guide-title">
       <div class="guide-head">
-        <button @click=${() => openVariants(acts)}>← ${words.backToVariants}</button>
+        <button @click=${() => openVariants(acts, app.learn.isFixing)}>← ${words.backToVariants}</button>
         <h2 id="guide-title" tabindex="-1"><span class="guide-name">${variant?.name ?? name}</span></h2>
         <button class="guide-close" aria-label=${words.leave} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
@@ -50,7 +50,7 @@ function description(app, acts, variant) {
     ${explanation(app, variant)}
     <p class="small variant-facts">${facts(variant)}</p>
     <div class="variant-columns">
-      <div>${change(variant)}</div>
+      <div>${app.learn.isFixing && !isMulti ? html`<details class="hidden-change"><summary>${words.showChange}</summary>${change(variant)}</details>` : change(variant)}</div>
       <div>
         ${isMulti ? html`<h3>${words.consequenceTitle}</h3><p class="small">${variant.consequence}</p>` : html`<h3>${words.seenIn} ${variant.seen_in}</h3>`}
         <p class="small">${variant.story}</p>
@@ -79,12 +79,6 @@ function explanation(app, variant) {
   const spot = spotsOf(app)[aspect];
   const text = described?.[aspect] ?? spot?.text ?? (aspect === "harm" ? words.noHarmYet : variant.change);
   return html`<p class="variant-aspect" aria-live="polite" data-at=${spot?.at ?? nothing}>${asSentence(text)}</p>`;
-}
-
-/** Turn the checker's text into a sentence without event IDs, which the evidence lists. @param {string} text */
-function asSentence(text) {
-  const plain = text.replaceAll(/ \(n\d+\/\d[^)]*\)/g, "").replace(/\.?$/, ".");
-  return plain.replace(/^[a-z](?!\d)/, (letter) => letter.toUpperCase());
 }
 
 /** @param {Acts} acts @param {string} lesson its ID */

@@ -131,7 +131,10 @@ export const variantWords = {
   settingIntro:
     "This variant changes only a setting. It is safe, but a run may never finish. Edit the value and select Run.",
   settingEditor: "The setting",
-  editorHelp: "Tab indents. Press Esc, then Tab, to leave the editor.",
+  editorHelp: "Ctrl+Enter runs. Esc, then Tab, leaves the editor.",
+  noEditor: "The editor could not be loaded. Reload the page to try again.",
+  fieldsTitle: "Fields",
+  showChange: "Show the change, which gives away the fix",
   run: "Run",
   running: "Running…",
   stopRepair: "Stop",

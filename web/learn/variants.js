@@ -25,6 +25,7 @@ import { learned } from "../state/learn.js";
  * @property {string | null} where
  * @property {string | null} handler the editor's initial text: the broken source or setting
  * @property {string} [repair] the source that fixes it
+ * @property {[string, string][]} reference the classes that the source uses, each with its fields
  * @property {Handler[]} [handlers]
  * @property {number | null} steps
  * @property {Bounds | null} bounds
@@ -116,4 +117,10 @@ export function isSetting(variant) {
 /** Return whether the variant has code to edit. @param {SingleVariant} variant */
 export function repairable(variant) {
   return brokenSource(variant).trim() !== "" && correctSource(variant) !== "";
+}
+
+/** Turn the checker's text into a sentence without event IDs, which the evidence lists. @param {string} text */
+export function asSentence(text) {
+  const plain = text.replaceAll(/ \(n\d+\/\d[^)]*\)/g, "").replace(/\.?$/, ".");
+  return plain.replace(/^[a-z](?!\d)/, (letter) => letter.toUpperCase());
 }

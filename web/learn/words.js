@@ -7,6 +7,7 @@ import { lessons } from "../lessons/lesson_words.js";
 import { intro } from "../lessons/intro_words.js";
 import { multiLessons } from "../lessons/multi_words.js";
 import { variantWords } from "./variant_words.js";
+import { write } from "./write_words.js";
 
 const { joined } = base;
 
@@ -15,6 +16,7 @@ export const words = {
   tour: intro,
   lessons: { ...lessons, ...multiLessons },
   challenges,
+  write,
   ...variantWords,
 
   // Controls and labels
@@ -49,7 +51,7 @@ export const words = {
   /** @param {string} title */
   continueAt: (title) => `Continue: ${title}`,
   resetProgress: "Reset progress",
-  confirmReset: "Forget all answers and results",
+  confirmReset: "Forget all answers, results and code",
   afterLessons: "After the lessons",
   repairStep: "open a broken variant, edit its Python code, and let the checkers test your fix.",
   repairCommand: "This needs Pyodide: run `make pyodide` in a clone of the project, and then `make web`.",

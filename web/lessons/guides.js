@@ -83,6 +83,9 @@ export function lessonAfter(page, guideId) {
   return page === "tour" ? LESSONS[0] : LESSONS[LESSONS.findIndex((one) => one.id === guideId) + 1];
 }
 
+/** Return whether "Write Paxos" follows a guide. @param {string | null} page @param {string} guideId */
+export const leadsToWriting = (page, guideId) => page === "exhibit" && guideId === SINGLE_LESSONS.at(-1)?.id;
+
 /** Return every place of every guide, for the tests. @returns {Place[]} */
 export function allPlaces() {
   return [...placesOf("tour", TOUR_KEY), ...LESSONS.flatMap(({ id }) => placesOf("exhibit", id))];

@@ -10,8 +10,8 @@ import { positionOf } from "../recipe/positions.js";
 import { atEnd, shownBranch } from "../state/sandbox.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { canUndo, isFormerRun, isSimplified, shownChallenge, solvedAt, wrongMove } from "../state/challenges.js";
-import { placeToContinue } from "../state/progress.js";
-import { lessonAfter } from "../lessons/guides.js";
+import { WRITE_KEY, placeToContinue } from "../state/progress.js";
+import { leadsToWriting, lessonAfter } from "../lessons/guides.js";
 import { partTitle } from "../learn/progress.js";
 import { words } from "../learn/words.js";
 import { card as texts } from "../lessons/challenge/words.js";
@@ -21,6 +21,7 @@ import { card as texts } from "../lessons/challenge/words.js";
 /** Return the part of the course that follows a challenge. @param {Challenge} challenge @returns {import("../learn/progress.js").Part} */
 export function partAfter({ guide }) {
   if (guide === null) return placeToContinue();
+  if (leadsToWriting(guide.page, guide.id)) return { page: "write", id: WRITE_KEY, place: 0 };
   const lesson = lessonAfter(guide.page, guide.id);
   return lesson === undefined ? null : { page: "exhibit", id: lesson.id, place: 0 };
 }

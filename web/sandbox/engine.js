@@ -144,6 +144,18 @@ export class Engine {
     return this.#ask({ do: "repair", variant, source }, true, signal, onCheck);
   }
 
+  /**
+   * Check an exercise of "Write Paxos", with the same precautions as `repair`.
+   *
+   * @param {string} exercise @param {string} source @param {Record<string, string>} solutions the student's, by exercise
+   * @param {AbortSignal} [signal] @param {Pending["onCheck"]} [onCheck]
+   * @returns {Promise<any>}
+   */
+  exercise(exercise, source, solutions, signal, onCheck) {
+    if (this.#noCode !== null) return Promise.reject(new EngineError(this.#noCode));
+    return this.#ask({ do: "exercise", exercise, source, solutions }, true, signal, onCheck);
+  }
+
   /** Cancel the request in progress and restart the worker. Queued requests are kept. */
   cancel() {
     if (this.#queue.length > 0) this.#abort(this.#queue[0]);

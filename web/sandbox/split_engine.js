@@ -23,6 +23,8 @@ export function splitEngine(server, tab) {
     whatif: tab.whatif.bind(tab),
     judge: tab.judge.bind(tab),
     repair: tab.repair.bind(tab),
+    exercise: tab.exercise.bind(tab),
+    variants: tab.variants.bind(tab),
     cancel: tab.cancel.bind(tab),
   };
 }

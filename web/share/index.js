@@ -10,6 +10,7 @@ import { findMask } from "../find/search.js";
 import { LogError } from "../log/files.js";
 import { causality } from "../log/timeline.js";
 import { currentInstance } from "../state/app.js";
+import { download } from "../utils/download.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { readPalette } from "../spacetime/palette.js";
 import { logOf } from "./log.js";
@@ -62,16 +63,6 @@ const FILES = {
   scenario: { ending: "yaml", type: "application/yaml", ofRun: true, content: scenarioFile },
   log: { ending: "jsonl", type: "application/x-ndjson", ofRun: true, content: (app) => logOf(app.source, app.timeline) },
 };
-
-/** Start a download. @param {File} file */
-function download(file) {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(file);
-  link.download = file.name;
-  link.click();
-  // The browser has started reading the file long before this fires.
-  setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
-}
 
 /**
  * Generate a file, download it, and report the result.

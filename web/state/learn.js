@@ -4,14 +4,15 @@
 /** @import {Scene} from "../learn/scenes.js" */
 /** @import {Variant} from "../learn/variants.js" */
 
-import { TOUR_KEY, lessonAfter, lessonOf, placeIndex, placesOf, tourLinkIndex } from "../lessons/guides.js";
+import { TOUR_KEY, leadsToWriting, lessonAfter, lessonOf, placeIndex, placesOf, tourLinkIndex } from "../lessons/guides.js";
 
-/** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant"} Page */
+/** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant" | "write"} Page */
 
 /**
- * @typedef {object} Repair the editor of one variant
- * @property {boolean} open
- * @property {Record<string, string>} sources what was typed, by variant
+ * @typedef {object} Repair the check of the code in the editor: a variant's fix, or an exercise
+ * @property {boolean} open whether a variant's page shows the editor
+ * @property {boolean} showsRun whether the ring shows the violation in `answer`, in place of the editor
+ * @property {number} helpCount 1 shows an exercise's hint, and 2 also its solution
  * @property {boolean} running
  * @property {string} progress what the engine is doing
  * @property {any} answer the engine's, or null
@@ -32,8 +33,13 @@ import { TOUR_KEY, lessonAfter, lessonOf, placeIndex, placesOf, tourLinkIndex } 
  * @property {string} variant the one that is open
  * @property {string} story of that variant: which of its stories is shown
  * @property {"harm" | "cause"} aspect of that story: which of the two is explained
+ * @property {boolean} isFixing whether the user came to the variants to fix one, so that diffs must not give the fix away
+ * @property {import("../learn/write.js").Course | null} course the exercises; null until they have been read
+ * @property {number} exercise the number of the open exercise; 0 for the first unsolved one
  * @property {Repair} repair
  */
+
+export const NO_RESULT = { answer: null, error: null, showsRun: false };
 
 /** @type {Learn} */
 export const LEARN_FIRST = {
@@ -49,12 +55,26 @@ export const LEARN_FIRST = {
   variant: "",
   story: "",
   aspect: "harm",
-  repair: { open: false, sources: {}, running: false, progress: "", answer: null, error: null },
+  isFixing: false,
+  course: null,
+  exercise: 0,
+  repair: { open: false, helpCount: 0, running: false, progress: "", ...NO_RESULT },
 };
 
 /** @param {App} app @param {Partial<Learn>} part @returns {App} */
 export function learned(app, part) {
   return { ...app, learn: { ...app.learn, ...part } };
+}
+
+/** @param {App} app @param {Partial<Repair>} part @returns {App} */
+export function checkChanged(app, part) {
+  return learned(app, { repair: { ...app.learn.repair, ...part } });
+}
+
+/** Open an exercise of "Write Paxos". @param {App} app @param {number} [exercise] @returns {App} */
+export function writing(app, exercise = 0) {
+  const opened = learned({ ...app, playing: false, sheet: null }, { page: "write", exercise, arrived: "", trouble: null });
+  return checkChanged(opened, { ...NO_RESULT, open: false, helpCount: 0 });
 }
 
 /** Open a guide at a place. @param {App} app @param {"tour" | "exhibit"} page @param {string} guideId @param {number} place @returns {App} */
@@ -71,11 +91,12 @@ export function left(app) {
   return learned(app, { page: null, arrived: "", trouble: null });
 }
 
-/** Open the next lesson, or the broken variants after the last one. @param {App} app @returns {App} */
+/** Open the next part of the course, or "Fix the bug" after the last lesson. @param {App} app @returns {App} */
 export function wentOn(app) {
   const { page, guideId } = app.learn;
+  if (leadsToWriting(page, guideId)) return writing(app);
   const after = lessonAfter(page, guideId);
-  return after === undefined ? learned(left(app), { page: "variants" }) : guided(app, "exhibit", after.id, 0);
+  return after === undefined ? learned(left(app), { page: "variants", isFixing: true }) : guided(app, "exhibit", after.id, 0);
 }
 
 /** Go to the next or previous caption. After the last one, open the next lesson. @param {App} app @param {1 | -1} direction @returns {App} */
@@ -135,9 +156,12 @@ export function hidesFuture(app) {
 
 /** Return the URL hash of the open guide or list; empty if none is open. @param {App} app */
 export function learnHash(app) {
-  const { page, guideId, variant } = app.learn;
-  if (page === "lessons" || page === "variants") return page;
-  if (page === "variant") return `variant=${variant}`;
+  const { page, guideId, variant, exercise, isFixing } = app.learn;
+  const fix = isFixing ? "&fix" : "";
+  if (page === "lessons") return page;
+  if (page === "variants") return page + fix;
+  if (page === "variant") return `variant=${variant}${fix}`;
+  if (page === "write") return exercise === 0 ? page : `write=${exercise}`;
   const here = placeOf(app);
   if (here === null) return "";
   const beat = here.beatNumber > 1 ? `.${here.beatNumber}` : "";
@@ -158,10 +182,12 @@ export function followed(app, fields) {
   const [guideId, beat] = (fields.get("exhibit") ?? "").split(".");
   if (lessonOf(guideId) !== undefined) return guided(app, "exhibit", guideId, Number(beat || 1) - 1);
   if (fields.has("lessons")) return learned(app, { page: "lessons", trouble: null });
-  if (fields.has("variants")) return learned(app, { page: "variants", trouble: null });
+  if (fields.has("write")) return writing(app, Number(/^[1-9]$/.exec(fields.get("write") ?? "") ?? 0));
+  const isFixing = fields.has("fix");
+  if (fields.has("variants")) return learned(app, { page: "variants", isFixing, trouble: null });
   const variant = fields.get("variant");
   if (variant === null) return null;
   // The result of one variant's repair must not be shown for another.
-  const repair = { ...app.learn.repair, open: false, answer: null, error: null };
-  return learned(app, { page: "variant", variant, story: "", arrived: "", trouble: null, repair });
+  const repair = { ...app.learn.repair, ...NO_RESULT, open: false };
+  return learned(app, { page: "variant", variant, isFixing, story: "", arrived: "", trouble: null, repair });
 }

@@ -4,8 +4,8 @@
 /** @import {App} from "./app.js" */
 /** @import {Recipe} from "./sandbox.js" */
 
-import { LESSONS, TOUR_KEY, placesOf } from "../lessons/guides.js";
-import { keep, kept } from "../utils/storage.js";
+import { LESSONS, TOUR_KEY, leadsToWriting, placesOf } from "../lessons/guides.js";
+import { forget, keep, kept } from "../utils/storage.js";
 import { learned, placeOf } from "./learn.js";
 
 /** A result replaces only those before it. */
@@ -14,13 +14,26 @@ const RESULTS = /** @type {const} */ (["answered", "shown", "solved"]);
 
 const PLACE_KEY = "progress-place";
 
-/** @type {{page: "tour" | "exhibit", id: string}[]} */
+/** The ID of "Write Paxos" as a part of the course. */
+export const WRITE_KEY = "write";
+
+/** @typedef {{page: "tour" | "exhibit" | "write", id: string}} Part */
+
+/** @type {Part[]} */
 const COURSE = [
   { page: "tour", id: TOUR_KEY },
-  ...LESSONS.map(({ id }) => ({ page: /** @type {const} */ ("exhibit"), id })),
+  ...LESSONS.flatMap(
+    /** @returns {Part[]} */ ({ id }) =>
+      leadsToWriting("exhibit", id)
+        ? [
+            { page: "exhibit", id },
+            { page: "write", id: WRITE_KEY },
+          ]
+        : [{ page: "exhibit", id }],
+  ),
 ];
 
-/** @param {string} id the tour's key or a lesson's ID */
+/** @param {string} id the ID of a part of the course, or `fix-` and a variant's name */
 const keyOf = (id) => `progress-of-${id}`;
 
 /** @param {string} id */
@@ -48,18 +61,30 @@ export function movesOf(id) {
   }
 }
 
+/** Store the text of the editor. @param {string} key @param {string} source */
+export const recordCode = (key, source) => keep("localStorage", `code-of-${key}`, source);
+/** @param {string} key */
+export const codeOf = (key) => kept("localStorage", `code-of-${key}`);
+
+/** Store the code that last passed an exercise. Later edits leave it as it is. @param {string} name @param {string} source */
+export const recordSolution = (name, source) => recordCode(`passed-${name}`, source);
+/** @param {string} name */
+export const solutionOf = (name) => codeOf(`passed-${name}`);
+
 /** Remember the open guide's place, and whether its question was answered and not skipped. @param {App} app */
 export function recordPlace(app) {
-  const here = placeOf(app);
-  if (here === null) return;
-  if (kept("localStorage", PLACE_KEY) !== here.key) keep("localStorage", PLACE_KEY, here.key);
-  if (app.learn.answers[here.key] >= 0) recordResult(app.learn.guideId, "answered");
+  const key = app.learn.page === "write" ? WRITE_KEY : placeOf(app)?.key;
+  if (key === undefined) return;
+  if (kept("localStorage", PLACE_KEY) !== key) keep("localStorage", PLACE_KEY, key);
+  if (app.learn.answers[key] >= 0) recordResult(app.learn.guideId, "answered");
 }
 
 /** List the guides, each with the index of the last visited place, or -1. */
 function guidesWithPlace() {
   const last = kept("localStorage", PLACE_KEY);
-  return COURSE.map((one) => ({ ...one, place: placesOf(one.page, one.id).findIndex(({ key }) => key === last) }));
+  const keys = (/** @type {Part} */ { page, id }) =>
+    page === "write" ? [id] : placesOf(page, id).map(({ key }) => key);
+  return COURSE.map((one) => ({ ...one, place: keys(one).indexOf(last ?? "") }));
 }
 
 export const hasProgress = () => guidesWithPlace().some(({ id, place }) => place >= 0 || resultOf(id) !== undefined);
@@ -77,7 +102,6 @@ export function placeToContinue() {
 
 /** @param {Pick<import("./store.js").Store, "update">} store */
 export function resetProgress({ update }) {
-  for (const key of [PLACE_KEY, ...COURSE.flatMap(({ id }) => [keyOf(id), movesKeyOf(id)])])
-    keep("localStorage", key, "");
+  forget("localStorage", /^(progress|moves|code)-/);
   update((now) => learned(now, { answers: {}, place: 0 }));
 }

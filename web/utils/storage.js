@@ -28,3 +28,13 @@ export function kept(where, name) {
     return null;
   }
 }
+
+/** Remove every entry whose name matches. @param {Where} where @param {RegExp} pattern */
+export function forget(where, pattern) {
+  for (const name of here.keys()) if (pattern.test(name)) here.delete(name);
+  try {
+    for (const name of Object.keys(window[where])) if (pattern.test(name)) window[where].removeItem(name);
+  } catch {
+    // Nothing was stored.
+  }
+}

@@ -128,9 +128,10 @@ class _DashAwareCommand(click.Command):
 )
 @click.option(
     "--skeleton",
-    type=(click.Choice(LANGUAGES), click.Path(file_okay=False, path_type=Path)),
+    type=(click.Choice([*LANGUAGES, "classes"]), click.Path(file_okay=False, path_type=Path)),
     metavar="LANGUAGE DIR",
-    help=f"Write an acceptor skeleton into DIR. Languages: {', '.join(LANGUAGES)}.",
+    help=f"Write a skeleton into DIR: an acceptor in {', '.join(LANGUAGES)}, or with "
+    "'classes', the five exercises of Write Paxos.",
 )
 @JSON
 def try_command(

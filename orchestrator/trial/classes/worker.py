@@ -9,6 +9,7 @@ import os
 import sys
 import threading
 import time
+from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
@@ -19,6 +20,7 @@ from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.utils._manual import with_manual_paths
 from orchestrator.utils.errors import LabError
+from paxos._exercises.texts import EXERCISES, label
 
 _HANG_SHARE: Final = 1 / 6
 """A method of the user's class counts as hung if it runs for this fraction of the time limit."""
@@ -48,8 +50,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
     plays = dict(zip(launcher.PARTS, (judges.explore, judges.fuzz, judges.processes), strict=True))
     for part in parts:
         try:
-            result = plays[part]()
-            guard.ask_again()
+            result = _checked(guard, plays[part], part, is_last=part == parts[-1])
         except (BadClass, LabError) as error:
             result = Result(Outcome.UNUSABLE, sentence=str(error))
         except Exception as error:  # Top level of the process.
@@ -58,6 +59,19 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         publish(part, vars(result))
         if launcher.is_last(result):
             return
+
+
+def _checked(guard: Guard, play: Callable[[], Result], part: str, *, is_last: bool) -> Result:
+    """Run a part. A file with an empty exercise gets feedback on the others, but never passes."""
+    empty = guard.empty_exercises
+    # Node processes would load the file as it is.
+    if not empty or (len(empty) < len(EXERCISES) and part != "class.processes"):
+        result = play()
+        guard.ask_again()
+        if not (empty and is_last) or launcher.is_last(result):
+            return result
+    sentence = f"Still empty in {guard.path.name}: {', '.join(map(label, empty))}."
+    return Result(Outcome.UNUSABLE, "an exercise is still empty", sentence=sentence)
 
 
 def _watch(guard: Guard, limit_s: float, stack: int) -> None:

@@ -11,7 +11,7 @@ from orchestrator.web.assets.stories import scenarios_json
 
 _CORE: Final = PROJECT / "paxos"
 _SCENARIOS: Final = "paxos/sandbox/scenarios.json"
-_SUFFIXES: Final = frozenset({".py", ".json"})
+_SUFFIXES: Final = frozenset({".py", ".json", ".txt"})
 _LEFT_OUT: Final = frozenset({"paxos/explorer/arrays.py"})
 """Files that cannot run in the browser, because they need numpy."""
 _EPOCH: Final = (1980, 1, 1, 0, 0, 0)

@@ -6,10 +6,11 @@ them, and a static site contains them as files. Generating all of them takes a f
 """
 
 import inspect
+import re
 import tempfile
 import threading
 from collections.abc import Iterator
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, fields, is_dataclass, replace
 from functools import cache
 from pathlib import Path
 from typing import Any, Final
@@ -31,6 +32,7 @@ from orchestrator.verification.variant_docs import (
     diff,
     smallest,
 )
+from paxos import protocol
 from paxos.events._quorums import sizes_field
 from paxos.events.rules import rule_label
 from paxos.protocol import ROLES, Roles
@@ -321,12 +323,28 @@ def _variant(variant: Variant, part: str) -> dict[str, Any]:
         "handler": broken,
         "handlers": handlers,
         "repair": correct,
+        "reference": _reference(found, broken + correct),
         "settings": dict(variant.settings),
         "steps": variant.steps,
         "bounds": None if variant.exposed_by is None else asdict(variant.exposed_by),
         "safe_ballots": None if variant.in_messages is None else variant.in_messages.safe_ballots,
         "stories": [*_stories_of(variant)],
     }
+
+
+def _reference(found: list[Change], source: str) -> list[tuple[str, str]]:
+    """List the fields of an edited handler's class, and of the protocol's classes that it names."""
+    owner = found[0].owner
+    if is_dataclass(owner):
+        source += str([field.type for field in fields(owner)])
+    words = {*re.findall(r"\w+", source), "Ballot", "Proposal"}
+    named = {name: getattr(protocol, name) for name in protocol.__all__ if name in words}
+    classes = {"self": owner, **named} if found[0].broken else {}
+    return [
+        (name, ", ".join(field.name for field in fields(one)))
+        for name, one in classes.items()
+        if is_dataclass(one)
+    ]
 
 
 _ROWS: Final = {"+": "add", "-": "del", " ": "same"}

@@ -18,7 +18,7 @@ from tests.support.web.page import Visit
 
 def test_list_opens_a_lesson_and_marks_it_once_answered(visit: Visit) -> None:
     page = visit("#lessons", details=False, **VISIT)
-    cards = stage(page).locator(".lesson")
+    cards = stage(page).locator("[data-lesson]")
     answered = stage(page).locator(".lesson:has([data-result=answered])")
     expect(cards).to_have_count(len(EXHIBITS) + len(MULTI_LESSONS))
     expect(answered).to_have_count(0)

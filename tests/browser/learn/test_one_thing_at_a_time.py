@@ -63,6 +63,9 @@ def course(page: Page) -> Iterator[str]:
             yield place
             if page.locator("[data-learn=sandbox]").is_visible():
                 yield from challenge_screens(page)
+        if page.locator(".write").count():
+            page.get_by_role("button", name="Your file").click()
+            page.get_by_role("button", name="Lesson:").click()
 
 
 def test_no_glossary_term_is_visible_before_it_is_introduced(visit: Visit) -> None:

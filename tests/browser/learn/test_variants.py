@@ -19,6 +19,7 @@ from tests.support.web.lessons import (
     VISIT,
     at_event,
     go,
+    replace_code,
     stage,
 )
 from tests.support.web.page import VIEWPORT, awaited, visiting
@@ -39,9 +40,9 @@ def repairing(page: Page, name: str = "promise-omits-accepted") -> Page:
     """Open a variant's editor with the broken source in it."""
     go(page, f"#variant={name}")
     expect(stage(page).locator(".guide-name")).to_have_text(name)
-    if page.locator("#repair-source").count() == 0:
+    if page.locator(".editor").count() == 0:
         stage(page).get_by_role("button", name="Fix the bug").click()
-        expect(page.locator("#repair-source")).to_be_in_viewport()
+        expect(page.locator(".editor")).to_be_in_viewport()
     stage(page).get_by_role("button", name="Reset").click()
     return page
 
@@ -133,7 +134,7 @@ def test_editor_and_run_need_no_scrolling(visit: Callable[..., Page], size) -> N
     expect(page.locator("#repair-start")).to_be_in_viewport(ratio=1)
     page.locator("#repair-start").click()
     expect(stage(page).get_by_role("button", name="Run", exact=True)).to_be_in_viewport(ratio=1)
-    assert page.locator("#repair-source").evaluate("one => one.scrollWidth <= one.clientWidth")
+    assert page.locator(".cm-scroller").evaluate("one => one.scrollWidth <= one.clientWidth")
     stage(page).get_by_role("button", name="Close the editor").click()
     expect(page.locator("#ring .result-broken")).to_be_visible()
 
@@ -215,19 +216,19 @@ def test_editor_indents_on_tab_and_is_no_keyboard_trap(wide: Page) -> None:
     page = repairing(wide)
     editor = page.get_by_label("The handler's source")
     editor.focus()
-    editor.evaluate("editor => editor.setSelectionRange(0, 0)")
+    page.keyboard.press("Control+Home")
     page.keyboard.press("Tab")
-    expect(editor).to_have_value(re.compile("^    def on_prepare"))
+    expect(editor).to_have_text(re.compile("^    def on_prepare"))
     page.keyboard.press("Shift+Tab")
-    expect(editor).to_have_value(re.compile("^def on_prepare"))
+    expect(editor).to_have_text(re.compile("^def on_prepare"))
     page.keyboard.type("nb1")
-    expect(editor).to_have_value(re.compile("^nb1def"))
+    expect(editor).to_have_text(re.compile("^nb1def"))
     page.keyboard.press("Escape")
     expect(editor).to_be_focused()
     page.keyboard.press("Tab")
     expect(editor).not_to_be_focused()
     stage(page).get_by_role("button", name="Reset").click()
-    expect(editor).to_have_value(re.compile("^def on_prepare"))
+    expect(editor).to_have_text(re.compile("^def on_prepare"))
 
 
 def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[..., Page]) -> None:
@@ -242,7 +243,7 @@ def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[...,
     expect(stage(page).locator(".needs-pyodide")).to_contain_text("needs npm")
     expect(stage(page).get_by_role("button", name="Run", exact=True)).to_be_disabled()
     stage(page).get_by_role("button", name="Show the solution").click()
-    expect(page.locator("#repair-source")).to_have_value(re.compile(r"ballot, self\.accepted"))
+    expect(page.locator(".cm-content")).to_contain_text("ballot, self.accepted")
     page.evaluate("location.hash = '#exhibit=binding.6'")
     stage(page).locator("[data-learn=sandbox]").click()
     expect(page.get_by_text("Pyodide is not here.").first).to_be_visible()
@@ -395,9 +396,9 @@ def repaired(page: Page, change: Callable[[str], str]) -> Any:
         for one in variants_json()["variants"]
         if one["name"] == "promise-omits-accepted"
     )
-    expect(editor).to_have_value(broken)
+    expect(editor).to_have_text(broken.replace("\n", ""))
     assert change(broken) != broken
-    editor.fill(change(broken))
+    replace_code(page, change(broken))
     answer = stage(page).locator(".repair [role=status]")
     expect(answer).to_be_empty()
     stage(page).get_by_role("button", name="Run", exact=True).click()
@@ -420,11 +421,37 @@ def test_a_correct_repair_is_accepted(engine: Page) -> None:
     expect(answer).to_contain_text("): no violation")
 
 
+def test_a_fix_is_recorded_and_its_code_survives_a_reload(browser: Browser, address: str) -> None:
+    with with_stand_in(browser, address, "async repair() { return { repaired: true }; }") as page:
+        replace_code(repairing(page), "# mine")
+        stage(page).get_by_role("button", name="Run", exact=True).click()
+        expect(stage(page).locator(".answer-card.ok")).to_be_visible()
+        page.reload()
+        page.locator("#repair-start").click()
+        expect(page.locator(".cm-content")).to_have_text("# mine")
+        expect(stage(page).locator(".write-reference")).to_contain_text("round, node_id")
+        stage(page).get_by_role("button", name="All variants").click()
+        solved = stage(page).locator(".variant:has([data-result=solved]) strong")
+        expect(solved).to_have_text(["promise-omits-accepted"])
+
+
+def test_someone_who_came_to_fix_a_bug_sees_its_diff_only_on_request(visit) -> None:
+    page = visit("#lessons")
+    page.locator("[data-step=repair] a").click()
+    stage(page).locator(".variant").filter(has_text="promise-omits-accepted").click()
+    expect(page).to_have_url(re.compile("omits-accepted&fix$"))
+    expect(page.locator(".diff")).to_be_hidden()
+    page.locator(".hidden-change summary").click()
+    expect(page.locator(".diff")).to_be_visible()
+    go(page, "#variant=one-promise")
+    expect(page.locator(".diff")).to_be_visible()
+
+
 def test_the_shown_solution_is_accepted(python: Page) -> None:
     page = repairing(python)
     stage(page).get_by_role("button", name="Show the solution").click()
     editor = page.get_by_label("The handler's source")
-    expect(editor).to_have_value(re.compile(re.escape("message.ballot, self.accepted)")))
+    expect(editor).to_have_text(re.compile(re.escape("message.ballot, self.accepted)")))
     answer = stage(page).locator(".repair [role=status]")
     # What was found before was about another source.
     expect(answer).to_be_empty()
@@ -444,9 +471,9 @@ def test_solution_is_accepted_for_a_hook_and_a_setting(
 ) -> None:
     page = repairing(python, name)
     editor = page.get_by_label(label)
-    expect(editor).not_to_have_value(re.compile("return stored$|True"))
+    expect(editor).not_to_have_text(re.compile("return stored$|True"))
     stage(page).get_by_role("button", name="Show the solution").click()
-    expect(editor).to_have_value(re.compile("^" + re.escape(source)))
+    expect(editor).to_have_text(re.compile("^" + re.escape(source)))
     answer = stage(page).locator(".repair [role=status]")
     expect(answer).to_be_empty()
     stage(page).get_by_role("button", name="Run", exact=True).click()
@@ -473,6 +500,7 @@ def test_refusing_everything_is_no_repair(python: Page) -> None:
 def test_syntax_error_is_reported_with_its_line(python: Page) -> None:
     answer = repaired(python, lambda text: text.replace("if message", "if if message", 1))
     expect(answer).to_contain_text("Line 3")
+    expect(python.locator(".error-line")).to_contain_text("if if message")
     expect(answer.locator("h4")).to_have_count(0)
 
 

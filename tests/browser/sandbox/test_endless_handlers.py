@@ -2,16 +2,15 @@
 
 from playwright.sync_api import Page, expect
 
-from tests.support.web.lessons import go, stage
+from tests.support.web.lessons import go, replace_code, stage
 
 
 def test_a_handler_that_never_ends_is_stopped(sandbox: Page) -> None:
     page = go(sandbox, "#variant=ignore-accepted")
     expect(stage(page).locator(".guide-name")).to_have_text("ignore-accepted")
     stage(page).get_by_role("button", name="Fix the bug").click()
-    editor = page.get_by_label("The handler's source")
-    head = editor.input_value().split("\n")[0]
-    editor.fill(f"{head}\n    while True:\n        pass\n")
+    head = page.locator(".cm-line").first.inner_text()
+    replace_code(page, f"{head}\n    while True:\n        pass\n")
     ways = stage(page).locator(".repair .guide-ways")
     stop = ways.get_by_role("button", name="Stop", exact=True)
     expect(stop).to_have_count(0)
@@ -23,7 +22,7 @@ def test_a_handler_that_never_ends_is_stopped(sandbox: Page) -> None:
     told = stage(page).locator(".repair [role=status]")
     expect(told).to_contain_text("Stopped before the checks")
     expect(stop).to_have_count(0)
-    editor.fill("def")
+    replace_code(page, "def")
     ways.get_by_role("button", name="Run", exact=True).click()
     expect(told).to_contain_text("this is not valid Python", timeout=180_000)
     page.keyboard.press("Escape")

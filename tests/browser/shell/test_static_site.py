@@ -16,8 +16,9 @@ from playwright.sync_api import Browser, Page, expect
 from orchestrator.web import static_site
 from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import run
+from tests.support.core.exercise_answers import SOLUTIONS
 from tests.support.core.sandbox_recipes import MANY
-from tests.support.web.lessons import expect_lesson
+from tests.support.web.lessons import expect_lesson, replace_code
 from tests.support.web.page import action, choose, expect_verdict, hear, visiting
 from tests.support.web.python_alone import hide_pyodide
 from tests.support.web.sandbox import packed, recipe
@@ -160,6 +161,14 @@ class TestInTheBrowser:
         expect(opened.page.locator("#ring .result-chosen")).to_contain_text("linked")
         for name in ("sandbox/worker.js", "pyodide/pyodide.asm.wasm", "core.zip"):
             assert (f"{opened.url}{name}", 200) in opened.asked
+
+    def test_an_exercise_is_checked(self, opened: Published) -> None:
+        page = opened.page
+        opened.follow("#write=3")
+        replace_code(page, SOLUTIONS["pick_value"])
+        page.keyboard.press("ControlOrMeta+Enter")
+        expect(page.locator("[data-verdict=passed]")).to_be_visible(timeout=180_000)
+        page.locator(".write .guide-close").click()
 
     def test_a_recorded_run_opens(self, opened: Published) -> None:
         """Python's http.server does not support range requests."""

@@ -41,6 +41,7 @@ class TestFolder:
             "stories.json",
             "variants.json",
             "algorithm.json",
+            "exercises.json",
             "scenarios.json",
             "live.json",
             "sandbox.json",

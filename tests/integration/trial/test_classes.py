@@ -2,8 +2,10 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
+import textwrap
 from dataclasses import replace
 from pathlib import Path
 
@@ -13,12 +15,14 @@ from node import custom_roles
 from orchestrator.trial.classes.checks import _ON_PROCESSES, Judges
 from orchestrator.trial.classes.purity import Guard
 from paxos import explorer
+from paxos._exercises.texts import EXERCISES
 from paxos.checker import check_path
 from paxos.protocol import ROLES, Roles
 from paxos.scenario import parse
 from paxos.simulator.parts import Parts
 from paxos.simulator.player import play
 from paxos.variants import VARIANTS
+from tests.support.core.exercise_answers import SOLUTIONS, UNSAFE
 from tests.support.paths import ROOT
 from tests.support.thorough import THOROUGH
 
@@ -357,3 +361,25 @@ def test_trial_survives_a_class_that_exits_or_hangs(tried, line, exit_code):
     report = tried(preparing(line), time_s=45)
     assert report["exit_code"] == exit_code
     assert report["parts"][0]["sentence"].startswith("mine.py, line 7: ")
+
+
+@pytest.mark.parametrize(
+    ("answer", "outcomes"),
+    [
+        (None, ["unusable", "not judged"]),
+        (SOLUTIONS["on_prepare"], ["kept", "unusable"]),
+        (UNSAFE["promise-before-write"][1], ["broken", "not judged"]),
+    ],
+    ids=["nothing", "solution", "mistake"],
+)
+def test_written_exercises_are_tested_and_empty_ones_are_reported(lab, tmp_path, answer, outcomes):
+    assert lab("try", "--skeleton", "classes", "mine").returncode == 0
+    file = tmp_path / "mine" / "my_paxos.py"
+    if answer:
+        starter = textwrap.indent(EXERCISES[0].starter, "    ")
+        file.write_text(file.read_text().replace(starter, textwrap.indent(answer, "    ")))
+    only = ("--only", "class.fuzz", "--only", "class.processes")
+    parts = json.loads(lab("try", "--json", "--time", "300", *only, file).stdout)["parts"]
+    assert [part["outcome"] for part in parts] == outcomes
+    named = re.findall(r"exercise (\d)", " ".join(part["sentence"] for part in parts))
+    assert "".join(named) == ("" if "broken" in outcomes else "2345" if answer else "12345")

@@ -105,6 +105,12 @@ def stage(page: Page) -> Any:
     return page.locator(".stage")
 
 
+def replace_code(page: Page, source: str) -> None:
+    """Select everything in the code editor, and type over it."""
+    page.locator(".cm-content").press("ControlOrMeta+a")
+    page.keyboard.insert_text(source)
+
+
 def go(page: Page, hash_: str) -> Page:
     """Close the open lesson, scroll to the top, follow a link, and return the page."""
     close = stage(page).locator(".guide-close")

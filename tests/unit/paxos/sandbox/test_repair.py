@@ -9,7 +9,7 @@ import pytest
 
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.stories import variants_json
-from paxos.sandbox import SandboxError, repair
+from paxos.sandbox import SandboxError, _checks, repair
 from paxos.sandbox.handler import _home, repaired_parts
 from paxos.storage import Storage
 from paxos.variants import VARIANTS
@@ -35,9 +35,9 @@ def look_at(monkeypatch: pytest.MonkeyPatch, *seeds: int) -> None:
     """
     # By its name in the package it is the function.
     judges = importlib.import_module("paxos.sandbox.repair")
-    find = judges.find
+    find = _checks.find
     monkeypatch.setattr(judges, "STATES", 2_000)
-    monkeypatch.setattr(judges, "find", lambda _, *more, **named: find(seeds, *more, **named))
+    monkeypatch.setattr(_checks, "find", lambda _, *more, **named: find(seeds, *more, **named))
 
 
 FEW = (1, 2, 3)

@@ -1,0 +1,1 @@
+"""The exercises of "Write Paxos", which the web UI and ``paxos-lab try`` share."""

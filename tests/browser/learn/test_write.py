@@ -1,0 +1,125 @@
+"""The exercises in a browser, from an empty one to a file that ``try`` passes."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import expect
+
+from orchestrator.utils.paths import PROJECT
+from paxos._exercises.file import assembled
+from tests.support.core.exercise_answers import OTHER_STYLE, UNSAFE
+from tests.support.web.lessons import EXHIBITS, replace_code
+from tests.support.web.page import visiting
+from tests.support.web.stage import CALM
+
+LAPTOP = {"viewport": {"width": 1366, "height": 650}, **CALM}
+STARTS_PYTHON_MS = 180_000
+
+
+def without_pyodide(page):
+    offer = {"available": False, "why": "", "pyodide": None}
+    page.route("**/sandbox.json", lambda route: route.fulfill(json=offer))
+
+
+def run(page, source):
+    replace_code(page, source)
+    page.keyboard.press("ControlOrMeta+Enter")
+
+
+@pytest.mark.timeout(900)
+def test_from_an_empty_exercise_to_a_file_that_passes(browser, sandbox_address, tmp_path):
+    with visiting(browser, sandbox_address) as visit:
+        page = visit("#write", fresh=True, **LAPTOP)
+        result = page.locator(".repair [role=status]")
+        page.get_by_role("button", name="Run", exact=True).click()
+        expect(result).to_contain_text("still empty", timeout=STARTS_PYTHON_MS)
+
+        run(page, "def on_prepare(self, source, message):\n    return message.round\n")
+        expect(page.locator(".error-line")).to_contain_text("round", timeout=STARTS_PYTHON_MS)
+
+        _, source, (_, clause) = UNSAFE["promise-without-report"]
+        run(page, source)
+        expect(page.locator("#ring .result-broken")).to_be_visible(timeout=STARTS_PYTHON_MS)
+        expect(page.locator(".write-run mark")).to_have_text(clause)
+        expect(page.locator("#back-to-code")).to_be_focused()
+        page.set_viewport_size({"width": 390, "height": 844})
+        expect(page.locator("#ring .node").first).to_be_in_viewport(ratio=0.9)
+        page.set_viewport_size(LAPTOP["viewport"])
+        page.keyboard.press("Enter")
+        expect(page.locator(".cm-content")).to_be_focused()
+        expect(page.locator(".cm-content")).to_contain_text("message.ballot, None")
+
+        for name, source in OTHER_STYLE.items():
+            expect(page.locator(f".write[data-exercise={name}]")).to_be_visible()
+            run(page, source)
+            page.locator("[data-verdict=passed] .next").click(timeout=STARTS_PYTHON_MS)
+        page.goto("about:blank")
+        page.goto(f"{sandbox_address}#write")
+        with page.expect_download() as download:
+            page.get_by_role("button", name="Download").click()
+        file = tmp_path / download.value.suggested_filename
+        download.value.save_as(file)
+        command = page.locator(".write-last pre").inner_text().split()
+        page.get_by_role("button", name="Lessons").click()
+        expect(page.locator("[data-learn=write] [data-result=solved]")).to_be_visible()
+
+    assert file.read_text() == assembled(OTHER_STYLE)[0]
+    done = subprocess.run(
+        [Path(sys.executable).with_name(command[0]), *command[1:], "--json", "--time", "600"],
+        cwd=tmp_path,
+        env={**os.environ, "PAXOS_LAB_HOME": str(tmp_path)},
+        capture_output=True,
+        check=True,
+    )
+    assert [part["outcome"] for part in json.loads(done.stdout)["parts"]] == ["kept"] * 3
+
+
+def test_the_last_single_decree_lesson_leads_here_and_only_then_the_editor_loads(visit):
+    urls = []
+
+    def prepare(page):
+        without_pyodide(page)
+        page.on("request", lambda request: urls.append(request.url))
+
+    page = visit(f"#exhibit={EXHIBITS[-1]}.99", prepare=prepare, **LAPTOP)
+    expect(page.locator(".guide[data-arrived]")).to_be_visible()
+    assert not any("codemirror" in url for url in urls)
+    page.locator(".guide .next").click()
+    expect(page.locator(".cm-content")).to_contain_text("def on_prepare")
+    expect(page).to_have_url(re.compile("#write=1$"))
+    expect(page.locator(".needs-pyodide")).to_contain_text("--skeleton classes")
+
+
+def test_typing_indents_is_undone_and_survives_a_reload(visit):
+    page = visit("#write=3", prepare=without_pyodide, **LAPTOP)
+    lines = page.locator(".cm-line")
+    page.locator(".cm-content").focus()
+    page.keyboard.type("if reports:\nreturn d")
+    assert lines.all_inner_texts()[2:4] == ["    if reports:", "        return d"]
+    page.reload()
+    expect(lines.nth(3)).to_have_text("return d")
+    page.get_by_role("button", name="Reset").click()
+    expect(lines.nth(2)).to_have_text("...")
+    page.locator(".cm-content").press("ControlOrMeta+z")
+    expect(lines.nth(3)).to_have_text("return d")
+
+
+def test_the_hint_comes_before_the_solution(visit):
+    page = visit("#write=4", prepare=without_pyodide, **LAPTOP)
+    page.get_by_role("button", name="Hint").click()
+    expect(page.locator("[data-help]")).to_have_attribute("data-help", "hint")
+    page.get_by_role("button", name="Show the solution").click()
+    expect(page.locator("[data-help=solution]")).to_contain_text("self.config.quorum")
+    expect(page.locator(".cm-content")).not_to_contain_text("quorum")
+
+
+def test_the_editor_is_small_and_has_its_licence():
+    folder = PROJECT / "web" / "vendor" / "codemirror"
+    bundle = (folder / "codemirror.js").read_bytes()
+    assert len(bundle) < 500_000
+    assert (folder / "LICENSE").read_bytes().strip() in bundle

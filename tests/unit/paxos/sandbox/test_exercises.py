@@ -1,0 +1,128 @@
+"""The exercises of "Write Paxos": what passes, and what a student is told about each mistake."""
+
+import ast
+import json
+
+import pytest
+
+from orchestrator.utils.paths import PROJECT
+from orchestrator.web.assets._docs import table_rows
+from orchestrator.web.assets.core_archive import scenario_data
+from paxos._exercises.file import assembled, empty_exercises, skeleton
+from paxos._exercises.texts import EXERCISES, RULES
+from paxos.events import line_id
+from paxos.sandbox import _checks, border
+from tests.support.core.exercise_answers import (
+    HARMLESS,
+    OTHER_STYLE,
+    SOLUTIONS,
+    STALLING,
+    UNSAFE,
+    edited,
+)
+
+pytestmark = pytest.mark.slow
+
+
+def respond(name, source, solutions=None):
+    request = {"do": "exercise", "exercise": name, "source": source, "solutions": solutions or {}}
+    return json.loads(border.answer(json.dumps(request), scenario_data())[0])
+
+
+@pytest.mark.parametrize("name", SOLUTIONS)
+@pytest.mark.parametrize("style", [SOLUTIONS, OTHER_STYLE], ids=["ours", "other"])
+def test_a_solution_passes_with_the_earlier_ones(style, name):
+    assert respond(name, style[name], style)["result"]["passed"]
+
+
+@pytest.mark.parametrize("change", HARMLESS)
+def test_a_harmless_change_passes(change):
+    assert respond(*HARMLESS[change])["result"]["passed"]
+
+
+@pytest.mark.parametrize("mistake", UNSAFE)
+def test_an_unsafe_mistake_comes_back_as_a_run_with_its_clause(mistake):
+    name, source, (rule, clause) = UNSAFE[mistake]
+    result = respond(name, source)["result"]
+    violation = result["violation"]
+    assert not result["passed"]
+    assert violation["clause"] == [rule, clause]
+    assert RULES[rule].count(clause) == 1
+    events = {line_id(one): one for one in map(json.loads, violation["lines"].splitlines())}
+    assert violation["cause"]["at"] in events
+    assert name.startswith("on_") or violation["harm"]["at"] in events
+    # The commentary of a recorded story describes another mistake.
+    assert not any(one.get("say") for one in events.values())
+
+
+@pytest.mark.parametrize("mistake", STALLING)
+def test_a_mistake_that_stalls_fails_without_a_run(mistake):
+    result = respond(*STALLING[mistake])["result"]
+    assert (result["passed"], result["violation"]) == (False, None)
+
+
+@pytest.mark.parametrize("check", ["model", "seeds"])
+def test_the_later_checks_return_a_run_too(check, monkeypatch):
+    for name in ("_replayed", "_tested", *(["_explored"] if check == "seeds" else [])):
+        monkeypatch.setattr(_checks, name, lambda _: _checks.Check(None))
+    name, source, clause = UNSAFE["promise-before-write"]
+    assert respond(name, source)["result"]["violation"]["clause"] == list(clause)
+
+
+@pytest.mark.parametrize(
+    ("attempt", "start", "part"),
+    [
+        (("on_prepare", EXERCISES[0].starter), "This exercise is still empty", "on_prepare"),
+        (("on_prepare", "\n\ndef on_prepare(self:"), "Line 3", "not valid Python"),
+        (("on_prepare", "import math\n"), "Line 1", "put it in a method"),
+        (("on_prepare", "def prepare(self): return 1"), "The code must", "def on_prepare(self, "),
+        (edited("on_prepare", "ballot <", "ballot.ballot <"), "Line 3", "round, node_id"),
+        (edited("on_prepare", "self.accepted", "self.voted"), "Line 7", "self.promised, self.acc"),
+        (
+            edited("on_prepare", "state = replace(", "self.promised = replace("),
+            "Line 6",
+            "in place",
+        ),
+        (edited("on_prepare", "return state, [", "["), "Your method", "returned None"),
+        (edited("on_prepare", "Send(source, promise)", "promise"), "Your method", "as an effect"),
+        (edited("on_prepare", "state = replace", "raise SystemExit"), "Line 6", "TypeError"),
+        (edited("pick_value", ").value", ")"), "ValueError", "pick_value returned Proposal"),
+        (edited("find_chosen", "return vote.value", "return True"), "ValueError", "returned True"),
+        (edited("find_chosen", "other.source", "other.node"), "Line 4", "source, ballot, value"),
+        (edited("on_promise", "(*self.promises, report)", "[report]"), "Your method", "be tuple"),
+    ],
+)
+def test_an_error_says_where_it_is_and_what_would_be_right(attempt, start, part):
+    error = respond(*attempt)["error"]
+    assert error.startswith(start)
+    assert part in error
+
+
+def test_only_earlier_solutions_run_and_their_errors_name_their_exercise():
+    raising = dict([edited("on_accept", "state = replace", "state = 1 / 0 + replace")])
+    assert respond("on_prepare", SOLUTIONS["on_prepare"], raising)["result"]["passed"]
+    error = respond("pick_value", SOLUTIONS["pick_value"], raising)["error"]
+    assert error.startswith("In exercise 2 (on_accept), line 7: ZeroDivisionError")
+
+
+def test_indented_code_with_tabs_and_windows_line_ends_passes():
+    source = "".join(f"    {line}\r\n" for line in SOLUTIONS["pick_value"].splitlines())
+    result = respond("pick_value", source.replace("    ", "\t"))["result"]
+    assert (result["passed"], result["source"]) == (True, SOLUTIONS["pick_value"])
+
+
+def test_the_rules_are_the_printed_ones():
+    rows = table_rows(PROJECT / "docs" / "explanation" / "paxos.md", "The rules")
+    assert RULES.items() <= {rule.lower(): text for rule, _, text in rows}.items()
+
+
+def test_the_file_uses_only_public_names():
+    tree = ast.parse(assembled(SOLUTIONS)[0])
+    names = [getattr(node, "attr", None) or getattr(node, "module", "") for node in ast.walk(tree)]
+    assert "start_phase_2" in names
+    assert [name for name in names if "._" in f".{name}"] == ["__future__"]
+
+
+def test_the_skeleton_has_every_exercise_empty():
+    assert empty_exercises(skeleton()) == list(EXERCISES)
+    assert empty_exercises(assembled(SOLUTIONS)[0]) == []

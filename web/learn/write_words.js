@@ -1,0 +1,37 @@
+// The texts of "Write Paxos". Those of the single exercises are in paxos/_exercises/texts.py.
+
+import { words as base } from "../words.js";
+
+export const write = {
+  title: "Write Paxos",
+  insight: "Write the rules in Python, in five short exercises. Each mistake comes back as a run.",
+  /** @param {number} number @param {string} title */
+  heading: (number, title) => `Write Paxos ${number}: ${title}`,
+  /** @param {string} key */
+  rule: (key) => (/^\d/.test(key) ? `Rule ${key}.` : "The learner's rule."),
+  example: "An example of their use:",
+  editor: "Your code",
+  /** The label of the help button, by how much help is shown. */
+  more: ["Hint", "Show the solution", "Hide the help"],
+  needsPyodide:
+    "Running your code here needs Pyodide (Python in the browser): run `make pyodide`, which needs npm, and reload " +
+    "this page. Or use your own editor: `paxos-lab try --skeleton classes mine` writes these exercises to a file.",
+  passed: "Passed.",
+  showRun: "Show the run",
+  runLabel: "A violation with your code",
+  mistake: "The mistake:",
+  aspects: { harm: "The harm", cause: "The mistake" },
+  backToCode: "Back to your code",
+  lastTitle: "Your file",
+  allSolved: "You have written the core of Paxos. The file has your five solutions and the bookkeeping.",
+  /** @param {number[]} numbers */
+  unsolved: (numbers) =>
+    `The file has the code with which you passed. Still empty: ${numbers.length === 1 ? "exercise" : "exercises"} ${base.joined(numbers.map(String))}.`,
+  /** @param {string} file */
+  download: (file) => `Download ${file}`,
+  tryIt:
+    "With Paxos Lab installed, this command checks it more thoroughly. It then runs it on three real processes, " +
+    "with gRPC, disks and crashes:",
+  /** @param {string} file */
+  command: (file) => `paxos-lab try ${file}`,
+};
