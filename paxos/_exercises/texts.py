@@ -145,7 +145,7 @@ return state, [state.persist()]""",
             ("reports", "a list with an item for each Promise: a Proposal, or None if it has none"),
             ("report.ballot", "the ballot of a Proposal; compare ballots with <, == and >"),
             ("report.value", "the value of a Proposal"),
-            ("client_value", "the value that the client proposed, or None if no client is waiting"),
+            ("client_value", "the client's value; it may be None, and you may return that"),
         ),
         example="values = [report.value for report in reports if report]",
         hint="Leave out each None. Among the rest, only the ballots matter: not the order of the "
@@ -192,19 +192,20 @@ return state, [state.persist()]""",
         task=_HANDLER_TASK,
         reference=(
             ("message.ballot, message.accepted", "the promised ballot, and the reported Proposal"),
+            ("source", "the ID of the acceptor that sent this Promise"),
             ("self.ballot", "the ballot b that this proposer started last"),
             ("self.phase", "Phase.PREPARING as long as b is in phase 1"),
             ("self.promises", "a tuple of the Report(node, accepted) that you have added for b"),
             _MAJORITY,
             (
                 "state.start_phase_2()",
-                "calls pick_value, and returns the next state and the effects that send Accept",
+                "calls pick_value, and returns the state in phase 2 and the Accepts to send",
             ),
         ),
         example="""\
 report = Report(source, message.accepted)
 state = replace(self, promises=(*self.promises, report))
-return state, []  # No effects.""",
+return state, []  # Keep waiting.""",
         hint="Three kinds of Promise must not count: one for another ballot, one that arrives "
         "after phase 1, and a second one from the same acceptor.",
         body="""

@@ -5,21 +5,19 @@ from the editor, never from a link, and runs only in the student's own browser t
 """
 
 import ast
+import re
 import traceback
-from collections.abc import Callable, Mapping, Sequence
-from itertools import takewhile
+from collections.abc import Callable, Mapping
 from typing import Any, Final
 
 from paxos._exercises.file import FILE_NAME, assembled, empty_exercises, fill_in
 from paxos._exercises.texts import EXERCISES, Exercise, label
 from paxos._handler_errors import attribute_hint, content_error, shape_error
-from paxos.checker import Violation
-from paxos.checker.history import order_of
-from paxos.events import Line, line_id
 from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import Roles
-from paxos.sandbox._checks import QUICK_STATES, Run, Subject, run_checks
+from paxos.sandbox._checks import QUICK_STATES, Subject, run_checks
 from paxos.sandbox._edited_code import described, normalized, parsed
+from paxos.sandbox._mistakes import explained
 from paxos.sandbox._report_stories import report_stories
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
 from paxos.simulator.parts import Parts
@@ -27,9 +25,6 @@ from paxos.variants import load
 
 _BY_NAME: Final = {exercise.name: exercise for exercise in EXERCISES}
 _OWNERS: Final = ("MyAcceptor", "MyProposer", "MyLearner")
-_REJECT: Final = "if you promised a higher ballot, reply Nack"
-_HARMS: Final = ("agreement", "R7")
-"""The rules about what learners and clients observe, the graver one first."""
 
 
 def check_exercise(
@@ -68,7 +63,7 @@ def check_exercise(
         "passed": not check.failure,
         "sentence": check.sentence,
         "source": normalized(source),
-        "violation": check.run and _explained(check.run),
+        "violation": check.run and explained(check.run, name),
     }
 
 
@@ -99,6 +94,8 @@ def _with_checked_result(handler: Callable[..., Any]) -> Callable[..., Any]:
     def checked(state: object, *given: object) -> tuple[Any, list[Any]]:
         answer = handler(state, *given)
         if wrong := shape_error(state, answer) or content_error(state, *answer):
+            # The other effects belong to the bookkeeping.
+            wrong = re.sub("Persist or Send .*", "state.persist() or Send(source, reply)", wrong)
             raise SandboxError(f"your method {handler.__name__} {wrong}")
         return answer[0], list(answer[1])
 
@@ -130,63 +127,3 @@ def _located(error: BaseException, current: Exercise, places: Mapping[Exercise, 
         return text
     line = f"line {places[exercise].index(number) + 1}"
     return f"{line}: {text}" if exercise is current else f"in {label(exercise)}, {line}: {text}"
-
-
-def _explained(run: Run) -> dict[str, Any]:
-    """Return a run with its harm, if it has one, and with the cause and the clause it breaks."""
-    violations = sorted(run.violations, key=lambda one: one.place)
-    harm = next((one for rule in _HARMS for one in violations if one.rule == rule), None)
-    causes = [one for one in violations if one.rule not in _HARMS] or violations
-    # Of several unjustified Accepts, the first may have been harmless.
-    accepts = [one for one in causes if one.rule == "R4" and harm and one.place <= harm.place]
-    cause = accepts[-1] if accepts and causes[0].rule == "R4" else causes[0]
-    return {
-        **run.files(),
-        "harm": harm and {"at": line_id(harm.at), "text": harm.sentence},
-        "cause": {"at": line_id(cause.at), "text": cause.sentence},
-        "clause": _clause(cause, run.lines),
-    }
-
-
-def _clause(violation: Violation, lines: Sequence[Line]) -> tuple[str, str] | None:
-    """Return the printed rule and its clause that a violation contradicts, if the log shows it."""
-    at = violation.at
-    before = list(takewhile(lambda one: line_id(one) != line_id(at), lines))
-
-    def own(event: str) -> list[Line]:
-        wanted = (event, at["node"], at.get("instance"))
-        return [one for one in before if (one["event"], one["node"], one.get("instance")) == wanted]
-
-    match violation.rule, at["event"]:
-        case "R1", event:
-            rule = "1b" if event == "promise_sent" else "2b"
-            return rule, _REJECT
-        case "R2", _:
-            return _misreported(at["accepted"], own("accepted_sent"), own("state_persisted"))
-        case "R3", _:
-            return "2a", "Pick v only once for b"
-        case "R4", "accept_sent":
-            promises = [one for one in own("promise_received") if one["ballot"] == at["ballot"]]
-            quorum = max((one.get("quorum", 1) for one in promises), default=1)
-            if len({one["source"] for one in promises}) < quorum:
-                return "2a", "Wait for Promises for b from a majority, counting each acceptor once"
-            return "2a", "the value reported with the highest ballot, or the client's if none"
-        case "R5", _:
-            return "learn", "for the same b from a majority, counting each acceptor once"
-        case "R6", "promise_sent":
-            return "1b", "promise b, sync, then reply"
-        case "R6", "accepted_sent":
-            return "2b", "accept (b, v), also promise b, sync, then reply"
-        case _:
-            return None
-
-
-def _misreported(report: Line | None, votes: list[Line], records: list[Line]) -> tuple[str, str]:
-    """Return the clause that explains why a Promise did not report its acceptor's highest vote."""
-    if not (report and votes and votes[-1]["ballot"] == report["ballot"]):
-        return "1b", "with the ballot and value that you last accepted"
-    # It reported the last vote, so the mistake was to vote in a lower ballot than before.
-    promised = (one["promised"] for one in records if one.get("accepted", report) != report)
-    if any(order_of(ballot) > order_of(report["ballot"]) for ballot in promised):
-        return "2b", _REJECT
-    return "2b", "also promise b"

@@ -5,6 +5,7 @@ inputs that need more nodes or ballots than the model checker can search in a br
 observe only what a node sends, schedules and stores, so a fix need not resemble ours.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from itertools import permutations, product
@@ -24,6 +25,7 @@ from paxos.storage.virtual import Killed, VirtualFiles
 _TIMEOUT_MS: Final = 20_000
 _EVENT_LIMIT_COUNT: Final = 5_000
 _UNDECIDED: Final = "“failed” or “unknown”"
+_MESSAGES: Final = ("Prepare", "Promise", "Accept", "Accepted", "Nack")
 _OPERATION_LIMIT_COUNT: Final = 20
 _IDENTITY: Final = ("test", 1, (1, 2, 3))
 _APPLE: Final = Proposal(Ballot(1, 1), "apple")
@@ -72,9 +74,12 @@ def _expect_replies(world: World, situation: str, *expected: str) -> None:
     replies = tuple(
         line["value"] if line["outcome"] == "chosen" else _UNDECIDED for line in answers
     )
+    counts = Counter(line["event"] for line in world.lines)
+    sent = ", ".join(f"{counts[f'{kind.lower()}_sent']} {kind}" for kind in _MESSAGES)
     _require(
         replies == expected,
-        f"{situation}. Expected {_described(expected)}, but got {_described(replies)}",
+        f"{situation}. Expected {_described(expected)}, but got {_described(replies)}, "
+        f"after these messages: {sent}",
     )
 
 

@@ -121,6 +121,6 @@ export function repairable(variant) {
 
 /** Turn the checker's text into a sentence without event IDs, which the evidence lists. @param {string} text */
 export function asSentence(text) {
-  const plain = text.replaceAll(/ \(n\d+\/\d[^)]*\)/g, "").replace(/\.?$/, ".");
+  const plain = text.replaceAll(/ \(n\d+\/\d[^)]*\)/g, "").replace(/until n\d+\/[\d/]+/, "until later").replace(/\.?$/, ".");
   return plain.replace(/^[a-z](?!\d)/, (letter) => letter.toUpperCase());
 }

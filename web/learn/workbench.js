@@ -33,9 +33,10 @@ let stopping = null;
 /** @param {Task} task */
 const sourceOf = (task) => codeOf(task.key) ?? task.starter;
 
-/** Replace a task's code, which invalidates its result. @param {Acts} acts @param {Task} task @param {string} source */
+/** Replace a task's code, which invalidates its result and any running check. @param {Acts} acts @param {Task} task @param {string} source */
 export function putCode(acts, task, source) {
   recordCode(task.key, source);
+  stopping?.abort();
   acts.update((now) => checkChanged(now, NO_RESULT));
 }
 

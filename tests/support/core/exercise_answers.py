@@ -80,7 +80,7 @@ _REJECT = "if you promised a higher ballot, reply Nack"
 _REPORT = "1b", "with the ballot and value that you last accepted"
 _SYNC_PROMISE = "1b", "promise b, sync, then reply"
 _SYNC_VOTE = "2b", "accept (b, v), also promise b, sync, then reply"
-_PICK = "2a", "the value reported with the highest ballot, or the client's if none"
+_PICK = "2a", "the value reported with the highest ballot, or the client's if none is reported"
 _COUNT_VOTES = "learn", "for the same b from a majority, counting each acceptor once"
 _COUNT_PROMISES = "2a", "Wait for Promises for b from a majority, counting each acceptor once"
 
