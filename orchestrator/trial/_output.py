@@ -12,6 +12,8 @@ _END_BYTES: Final = 1 << 19
 """How much is kept of the start of the output, and how much of its end."""
 _FIRST_LINE_COUNT: Final = 4
 _BLOCK_LINE_COUNT: Final = 8
+_ENDING_LINE_COUNT: Final = 3
+_TRACEBACK: Final = "Traceback (most recent call last):"
 _LINE_LIMIT_COUNT: Final = 200
 _COLOUR: Final = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 _CRASH: Final = re.compile(
@@ -84,6 +86,18 @@ def lines_of(printed: bytes) -> list[str]:
     """Split output into its non-blank lines, each without colours and cut to a maximum length."""
     text = _COLOUR.sub("", printed.decode(errors="replace")).expandtabs(4)
     return [line[:_LINE_LIMIT_COUNT] for line in text.splitlines() if line.strip()]
+
+
+def ending_of(printed: bytes) -> list[str]:
+    """Return the last lines of a program's output, and the start of its last crash report."""
+    lines = lines_of(printed)
+    crashes = [at for at, line in enumerate(lines) if _CRASH.match(line) or line == _TRACEBACK]
+    first = max(0, len(lines) - _ENDING_LINE_COUNT)
+    shown = [f"[{first:,} earlier lines]"] if first else []
+    if crashes:
+        shown = [f"[crash reports: {len(crashes):,}]"]
+        shown += [*lines[crashes[-1] : first][:_ENDING_LINE_COUNT], "[...]"] if first else []
+    return ["".join(x if x.isprintable() else "?" for x in row) for row in shown + lines[first:]]
 
 
 def save(output: str) -> Path | None:

@@ -1,6 +1,6 @@
 """How often `try --kv` finds each mistake of the tests' Raft or Multi-Paxos node, in virtual time.
 
-python -m tests.benchmarks.store_mistakes raft|multi-paxos [--seeds 10] [-- OPTIONS OF THE NODE]
+python -m tests.benchmarks.store_mistakes raft|multi-paxos [--style NAME] [-- OPTIONS OF THE NODE]
 """
 
 # ruff: noqa: T201
@@ -22,9 +22,11 @@ def main():
     parser.add_argument("--seeds", type=int, default=10, help="runs for each mistake")
     parser.add_argument("--first-seed", type=int, default=1)
     parser.add_argument("--nodes", type=int, default=3)
+    parser.add_argument("--style", default="plain", help="one of the node's STYLES")
     parser.add_argument("--mistake", action="append", help="`none` runs the correct node")
     end = sys.argv.index("--") if "--" in sys.argv else len(sys.argv)
     given, node_words = parser.parse_args(sys.argv[1:end]), sys.argv[end + 1 :]
+    node_words += PROTOCOLS[given.protocol][0].STYLES[given.style].split()
     seeds = range(given.first_seed, given.first_seed + given.seeds)
     for mistake in given.mistake or ["none", *PROTOCOLS[given.protocol][0].MISTAKES]:
         words = node_words if mistake == "none" else [*node_words, "--mistake", mistake]

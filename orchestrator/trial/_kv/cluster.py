@@ -8,24 +8,26 @@ import itertools
 import random
 import select
 import time
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from orchestrator.trial._kv.clients import Clients
 from orchestrator.trial._kv.journal import CLIENT, Journal
+from orchestrator.trial._kv.link_text import Link, described
 from orchestrator.trial._kv.network import Network, Packet
 from orchestrator.trial._kv.node import Node
 from orchestrator.trial._kv.protocol import Message, ProtocolError, encode, quoted
 from orchestrator.trial.targets.base import Trouble
 from orchestrator.trial.targets.process import LocalProgram
 from orchestrator.utils.signals import undisturbed
-from paxos.checker._registers.history import Fault, Function
+from paxos.checker._registers.history import Fault, Function, Operation, Value
 
 NOISE_LIMIT_COUNT: Final = 10_000
 """By how many the lines that nobody waits for may outnumber a node's other lines."""
 _SERVICES: Final = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
 _REQUESTS_PER_S: Final = 40
+_CLIENTS_PER_NODE_COUNT: Final = 2
 _FUNCTIONS: Final[tuple[Function, ...]] = ("read", "read", "write", "cas")
 _TURN_LIMIT_S: Final = 0.01
 _WATCH_EVERY_S: Final = 0.5
@@ -34,6 +36,9 @@ _WATCH_EVERY_S: Final = 0.5
 @dataclass
 class Workload:
     """The random requests that the clients send all the time.
+
+    Each node has clients of its own, which wait for an answer or a timeout. A slow store therefore
+    gets few requests, and a node that is cut off takes none away from the others.
 
     Attributes:
         keys: the keys in use.
@@ -60,14 +65,21 @@ class Cluster(contextlib.ExitStack):
         self.traced = traced
         self._rng = random.Random(seed)  # noqa: S311
         self._numbers = itertools.count(1)
-        self.network = Network(node_count, self._rng)
+        self.network = Network(self.names, self._rng, self.note)
         self.clients = Clients()
         self.workload = Workload()
         self.journal = Journal()
         self.faults: list[Fault] = []
+        self._last_requests: dict[tuple[str, int], Operation] = {}
+        self._last_delivery: tuple[object, set[Link]] = None, set()
         self._noise_counts = dict.fromkeys(self.names, 0)
         self._began_ns = time.monotonic_ns()
         self._next_request = self._next_watch = 0.0
+
+    @property
+    def starting(self) -> list[Node]:
+        """The nodes that run, but have not answered ``init``."""
+        return [node for node in self.nodes.values() if node.is_running and not node.is_ready]
 
     def now_ns(self) -> int:
         """Return the nanoseconds since the cluster was created."""
@@ -77,7 +89,7 @@ class Cluster(contextlib.ExitStack):
         """Return the seconds since the cluster was created."""
         return self.now_ns() / 1e9
 
-    def note(self, text: str, *, is_repair: bool = False) -> None:
+    def note(self, text: str, is_repair: bool = False) -> None:
         """Record a fault, or the repair of all faults."""
         self.faults.append(Fault(self.now_ns(), text, is_repair))
 
@@ -96,7 +108,7 @@ class Cluster(contextlib.ExitStack):
         self.journal.add(self.now_ns(), CLIENT, "request", init, name)
         self.nodes[name].start(init, traced=self.traced)
 
-    def request(self, name: str, function: Function, key: int) -> None:
+    def request(self, name: str, function: Function, key: Value) -> None:
         """Send a client's request to a node, unless the node is down or still starting."""
         if self.nodes[name].is_ready:
             now_ns = self.now_ns()
@@ -105,8 +117,30 @@ class Cluster(contextlib.ExitStack):
             self.journal.add(now_ns, CLIENT, "request", line, name)
             self.nodes[name].send(line)
 
-    def deliver(self, packet: Packet, *, arrives: bool = True, was_held: bool = True) -> None:
-        """Deliver or lose a message that has left the network."""
+    def deliver_held(self, packets: Sequence[Packet], adjective: str = "held") -> None:
+        """Deliver messages that were taken from the network, and record on which links.
+
+        Deliveries share one record until a client sends a request or a fault is recorded.
+        """
+        if not packets:
+            return
+        moment, links = self._last_delivery
+        if moment != (adjective, len(self.faults), len(self.clients.operations)):
+            links = set()
+            self.note("")
+        links |= {packet.link for packet in packets}
+        self._last_delivery = (adjective, len(self.faults), len(self.clients.operations)), links
+        text = f"{adjective} messages are delivered {described(links)}"
+        self.faults[-1] = replace(self.faults[-1], text=text)
+        for packet in packets:
+            self._end(packet, arrives=True, was_held=True)
+
+    def lose_held(self, packets: Sequence[Packet]) -> None:
+        """Lose messages that were taken from the network."""
+        for packet in packets:
+            self._end(packet, arrives=False, was_held=True)
+
+    def _end(self, packet: Packet, *, arrives: bool, was_held: bool) -> None:
         dest = self.nodes[packet.dest]
         is_delivered = arrives and dest.is_running
         self.journal.end(self.now_ns(), packet, arrives=is_delivered, was_held=was_held)
@@ -132,7 +166,7 @@ class Cluster(contextlib.ExitStack):
             self._next_request = self.now() + self._rng.uniform(0, 2 / _REQUESTS_PER_S)
             self._random_request()
         for packet, arrives in self.network.due(self.now()):
-            self.deliver(packet, arrives=arrives, was_held=False)
+            self._end(packet, arrives=arrives, was_held=False)
         for node in running.values():
             node.flush()
         wait_s = max(0, min(_TURN_LIMIT_S, self.network.next_arrival() - self.now()))
@@ -157,19 +191,39 @@ class Cluster(contextlib.ExitStack):
 
     def _random_request(self) -> None:
         load, name = self.workload, self._rng.choice(self.names)
-        function = "read" if name in load.read_only else self._rng.choice(_FUNCTIONS)
-        diverted_to = None if function == "read" else load.diverted_to
-        self.request(name, function, diverted_to or self._rng.choice(load.keys))
+        clients = [(name, number) for number in range(_CLIENTS_PER_NODE_COUNT)]
+        client = next((one for one in clients if not self._is_waiting(one)), None)
+        if client and self.nodes[name].is_ready:
+            function = "read" if name in load.read_only else self._rng.choice(_FUNCTIONS)
+            diverted_to = None if function == "read" else load.diverted_to
+            self.request(name, function, diverted_to or self._rng.choice(load.keys))
+            self._last_requests[client] = self.clients.operations[-1]
+
+    def _is_waiting(self, client: tuple[str, int]) -> bool:
+        request = self._last_requests.get(client)
+        if request is None or request.end is not None:
+            return False
+        # The longer a node has been silent under the same fault, the longer its clients wait.
+        fault_ns = self.faults[-1].at if self.faults else 0
+        silent_ns = request.start - max(self.clients.last_reply_ns[request.node], fault_ns)
+        return self.now_ns() - request.start < max(self.clients.timeout_s * 1e9, silent_ns / 5)
 
     def _receive(self, node: Node) -> None:
-        with _blaming(node):
+        text = ""
+        try:
             for message in node.receive():
+                text = message.text
                 self._noise_counts[node.name] += -1 if self._route(node, message) else 1
-            if self._noise_counts[node.name] + node.reader.blank_count > NOISE_LIMIT_COUNT:
-                raise ProtocolError(
-                    f"floods its output: it printed over {NOISE_LIMIT_COUNT:,} blank lines or "
-                    "messages that are neither for a node nor a reply to an open request."
-                )
+                text = ""
+        except ProtocolError as error:
+            printed = text and f" It printed: {quoted(text)}"
+            raise Trouble(f"{node.name} {error}{printed}", node.process.output()) from None
+        if self._noise_counts[node.name] + node.reader.blank_count > NOISE_LIMIT_COUNT:
+            raise Trouble(
+                f"{node.name} floods its output: it printed over {NOISE_LIMIT_COUNT:,} blank lines "
+                "or messages that are neither for a node nor a reply to an open request.",
+                node.process.output(),
+            )
 
     def _route(self, sender: Node, message: Message) -> bool:
         """Pass a message on, and return whether it has a recipient."""
@@ -185,17 +239,9 @@ class Cluster(contextlib.ExitStack):
                 f"sent a message to Maelstrom's built-in {message.dest} service. Paxos Lab has no "
                 "such services: it tests programs that replicate the data themselves."
             )
-        if message.dest == "c0" and not sender.is_ready:
-            if message.body.get("type") != "init_ok":
-                raise ProtocolError(f"answered init with `{quoted(str(message.body))}`.")
-            sender.is_ready = True
-            return True
+        if message.dest == "c0":
+            if not sender.is_ready and message.body.get("type") != "init_ok":
+                raise ProtocolError("answered init with something other than init_ok.")
+            was_ready, sender.is_ready = sender.is_ready, True
+            return not was_ready
         return self.clients.on_reply(message.dest, message.body, now_ns)
-
-
-@contextlib.contextmanager
-def _blaming(node: Node) -> Iterator[None]:
-    try:
-        yield
-    except ProtocolError as error:
-        raise Trouble(f"{node.name} {error}", node.process.output()) from None

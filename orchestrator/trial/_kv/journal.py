@@ -5,7 +5,8 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final, Literal
 
-from orchestrator.trial._kv.network import Link, Packet
+from orchestrator.trial._kv.link_text import Link
+from orchestrator.trial._kv.network import Packet
 from paxos.checker._registers import Fault
 
 JOURNAL_LIMIT_BYTES: Final = 16 << 20

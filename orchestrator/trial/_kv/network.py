@@ -8,17 +8,16 @@ import heapq
 import itertools
 import random
 from collections import Counter, deque
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
+
+from orchestrator.trial._kv.link_text import Link, cut_text, hold_text, links_from
 
 HELD_LIMIT_BYTES: Final = 16 << 20
 """How much may be held on all links together. Further messages on these links are lost."""
 _DELAY_LIMIT_S: Final = 0.2
 _RECENT_PER_NODE_COUNT: Final = 6
-
-Link = tuple[str, str]
-"""A sender and a destination."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,25 +41,61 @@ class Packet:
 class Network:
     """The messages in flight. Times are in seconds.
 
+    Each change of the links is passed to ``note``, with whether it ends all faults.
+
     Attributes:
-        cut: the pairs of sender and destination between which nothing arrives.
-        holding: the links on which messages wait until :meth:`take` removes them.
         counts: how many messages have reached the end of each link, whatever happened there.
         delay_s: the mean delay of a message.
-        loss: the fraction of messages that are lost.
     """
 
-    def __init__(self, node_count: int, rng: random.Random) -> None:
-        self.cut: set[Link] = set()
-        self.holding: set[Link] = set()
+    def __init__(
+        self, names: Sequence[str], rng: random.Random, note: Callable[[str, bool], None]
+    ) -> None:
+        self._names, self._note = names, note
+        self._cut = self._holding = frozenset[Link]()
         self.counts: Counter[Link] = Counter()
         self._held: list[Packet] = []
         self._held_bytes = 0
-        self.delay_s = self.loss = 0.0
+        self.delay_s = self._loss = 0.0
         self._rng = rng
         self._order = itertools.count()
         self._in_flight: list[tuple[float, int, Packet]] = []
-        self._recent_senders: deque[str] = deque(maxlen=_RECENT_PER_NODE_COUNT * node_count)
+        self._recent_senders: deque[str] = deque(maxlen=_RECENT_PER_NODE_COUNT * len(names))
+
+    @property
+    def holding(self) -> frozenset[Link]:
+        """The links on which messages wait until :meth:`take` removes them."""
+        return self._holding
+
+    def hold(self, links: Collection[Link]) -> None:
+        """Hold new messages on exactly these links."""
+        shown = links_from(self._names, self._names)
+        # Few programs send messages to themselves.
+        if not any(self.counts[name, name] for name in self._names):
+            shown -= {(name, name) for name in self._names}
+        before, self._holding = self._holding, frozenset(links)
+        if shown & before != shown & self._holding:
+            self._note(hold_text(shown & self._holding, shown), False)
+
+    def cut(self, links: set[Link]) -> None:
+        """Lose all messages on exactly these links."""
+        before = "the earlier cut ends, and " if self._cut - links else ""
+        self._cut = frozenset(links)
+        self._note(before + cut_text(links, self._names), False)
+
+    def degrade(self, delay_s: float, loss: float) -> None:
+        """Delay messages by this mean, and lose this fraction of them."""
+        self.delay_s, self._loss = delay_s, loss
+        self._note(
+            f"messages take {delay_s * 1000:.0f} ms on average, and {loss:.0%} are lost", False
+        )
+
+    def heal(self) -> None:
+        """Stop holding and losing messages. Those that are held stay held."""
+        if self._cut or self._holding or self._loss:
+            self._note("the network is healed", True)
+        self._cut = self._holding = frozenset()
+        self._loss = 0
 
     def send(self, packet: Packet, now: float) -> None:
         """Put a message in flight."""
@@ -77,8 +112,8 @@ class Network:
         while self.next_arrival() <= now:
             packet = heapq.heappop(self._in_flight)[2]
             self.counts[packet.link] += 1
-            if packet.link not in self.holding:
-                yield packet, packet.link not in self.cut and self._rng.random() >= self.loss
+            if packet.link not in self._holding:
+                yield packet, packet.link not in self._cut and self._rng.random() >= self._loss
                 continue
             if self._held_bytes + len(packet.line) > HELD_LIMIT_BYTES:
                 yield packet, False

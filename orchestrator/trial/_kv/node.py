@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.trial._kv.protocol import Message, Reader, quoted
+from orchestrator.trial._output import Excerpt
 from orchestrator.trial.acceptor import _traced_power
 from orchestrator.trial.acceptor._file_system import Image
 from orchestrator.trial.acceptor._system_calls import STDOUT_PIPE
@@ -22,6 +23,7 @@ from orchestrator.trial.targets.process import LocalProgram, Processes
 
 INPUT_LIMIT_BYTES: Final = 16 << 20
 """How much may wait for a node to read it. Further messages are lost, as in a network."""
+_INIT_S: Final = 1.0
 _READ_BYTES: Final = 1 << 16
 _REDIRECT: Final = 'cd "$1" && exec <"$2" >"$3" && shift 3 && exec "$@"'
 _DATA_OPTION: Final = re.compile(
@@ -108,7 +110,7 @@ class Node:
     """A node whose input and output never block the caller.
 
     Attributes:
-        is_ready: whether the node has answered ``init``. Until then, it gets no other message.
+        is_ready: whether the node has answered ``init``.
         stdout: the descriptor from which to read, or -1 if the node does not run.
     """
 
@@ -125,13 +127,26 @@ class Node:
         self._numbers = numbers
         self._waiting = bytearray()
         self._written_bytes = self._read_bytes = 0
-        self._last_read = 0.0
+        self._last_read = self._init_read = 0.0
         self._files_at_start: Image = {}
 
     @property
     def is_running(self) -> bool:
         """Whether the node was started, and has not been killed since."""
         return self.stdout >= 0
+
+    @property
+    def has_read(self) -> bool:
+        """Whether the node has read any of its input since it started."""
+        self.unread_s()
+        return self._read_bytes > 0
+
+    @property
+    def stderr(self) -> bytes:
+        """What the node has written to stderr, in all its runs."""
+        output = self.process.output()
+        assert isinstance(output, Excerpt), "a local process keeps its complete output"
+        return output.complete
 
     def start(self, init: bytes, *, traced: bool) -> None:
         """Start the node and send it ``init``. Only a ``traced`` node can lose power."""
@@ -144,7 +159,7 @@ class Node:
         self._stdin, self.stdout = (os.open(pipe, os.O_RDWR | os.O_NONBLOCK) for pipe in pipes)
         self.reader = Reader(self._numbers)
         self._written_bytes, self._read_bytes = os.write(self._stdin, init), 0
-        self._last_read = time.monotonic()
+        self._last_read, self._init_read = time.monotonic(), 0
         before = ["/bin/sh", "-c", _REDIRECT, "sh", str(folder), *map(str, pipes)]
         if traced:
             self._files_at_start = _traced_power.contents(folder)
@@ -158,11 +173,20 @@ class Node:
 
     def flush(self) -> None:
         """Write as much of the queue as fits into the pipe."""
-        if self.is_ready and self._waiting:
+        if self._waiting and (self.is_ready or self._needs_its_peers()):
             with suppress(BlockingIOError):
                 size_bytes = os.write(self._stdin, self._waiting)
                 del self._waiting[:size_bytes]
                 self._written_bytes += size_bytes
+
+    def _needs_its_peers(self) -> bool:
+        """Return whether the node has read ``init`` a while ago, and so may wait for a message.
+
+        An earlier message could reach a program's handlers before it has finished ``init``.
+        """
+        if not self._init_read and self.has_read:
+            self._init_read = time.monotonic()
+        return 0 < self._init_read < time.monotonic() - _INIT_S
 
     def receive(self) -> Iterator[Message]:
         """Yield the messages that the node has printed, from a limited amount of its output."""

@@ -9,7 +9,7 @@ from typing import Any, Final
 from orchestrator.trial.report import printable
 
 LINE_LIMIT_BYTES: Final = 4 << 20
-_QUOTE_LIMIT_COUNT: Final = 60
+_QUOTE_LIMIT_COUNT: Final = 200
 _SPACE: Final = re.compile(r"\s*")
 _DECODER: Final = json.JSONDecoder()
 
@@ -20,16 +20,17 @@ class ProtocolError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Message:
-    """A message that a node printed, with the line to deliver to its destination."""
+    """A message with the ``text`` that a node printed, and the ``line`` to deliver."""
 
     dest: object
     body: dict[str, Any]
+    text: str
     line: bytes
 
 
 def encode(message: dict[str, Any], number: int) -> bytes:
-    """Return a message as a line. Like Maelstrom, add an ``id``, which some programs require."""
-    return json.dumps({**message, "id": number}).encode() + b"\n"
+    """Return a message as Maelstrom writes it: without spaces, and with an ``id``."""
+    return json.dumps({**message, "id": number}, separators=(",", ":")).encode() + b"\n"
 
 
 def quoted(text: str) -> str:
@@ -85,7 +86,7 @@ class Reader:
                     f"printed JSON that is not a message: `{quoted(text[start:])}`. "
                     'A message is an object with "src", "dest" and an object as its "body".'
                 )
-            yield Message(found["dest"], found["body"], line)
+            yield Message(found["dest"], found["body"], text[start:end], line)
             space = _SPACE.match(text, end)
             start = space.end() if space else end
 

@@ -18,14 +18,15 @@ class StoreResult(Result):
 
     Attributes:
         story_times_s: when each step of the story began. Saving a failed part fills this in.
+            A part without a verdict has observations as its story, and no times.
     """
 
     story_times_s: list[float] = field(default_factory=list)
 
     @property
     def page(self) -> Path | None:
-        """The page with the diagram of a failure, if one was saved."""
-        return self.run / PAGE_NAME if self.run and self.story_times_s else None
+        """The page with the diagram of the messages, which every part gets unless it passed."""
+        return self.run / PAGE_NAME if self.run and self.outcome is not Outcome.KEPT else None
 
     def told(self, width: int) -> list[str]:
         """Return the lines that explain what went wrong."""
@@ -34,12 +35,12 @@ class StoreResult(Result):
         story = [f"{time:>{column}}{step}" for time, step in zip(times, self.story, strict=False)]
         rows = Result.told(replace(self, run=None, story=story or self.story), width)
         if self.run and rows:
-            stored = "stderr and disk" if self.page else "stderr"
+            stored = "stderr and disk" if self.story_times_s else "stderr"
             rows += [
                 f"The history (for `paxos-lab check`), messages, and each node's {stored}:",
                 f"  {Places.shown(self.run)}",
             ]
-        if self.page:
+        if self.page and rows:
             rows += [
                 "A diagram of the messages that led here, to open in a browser:",
                 f"  {Places.shown(self.page)}",
@@ -47,18 +48,22 @@ class StoreResult(Result):
         return rows
 
 
+class SkippedResult(StoreResult):
+    """The result of a part that cannot run on this program. It does not prevent a pass."""
+
+
 class StoreReport(Report):
     """A report in which silence is no pass.
 
-    A part that cannot run on this machine or with this program has a plain :class:`Result`, and
-    is left out of the verdict. A :class:`StoreResult` that is not checked prevents a pass.
+    A part that cannot run has a :class:`SkippedResult` or a plain :class:`Result`, and is left out
+    of the verdict. Any other part that is not checked prevents a pass.
     """
 
     @property
     def outcome(self) -> Outcome:
         """The outcome of the trial."""
         is_inconclusive = any(
-            isinstance(result, StoreResult) and result.outcome is Outcome.NOT_JUDGED
+            type(result) is StoreResult and result.outcome is Outcome.NOT_JUDGED
             for result in self.results.values()
         )
         outcome = super().outcome

@@ -9,9 +9,9 @@ from typing import Final
 from orchestrator.trial._kv import diagram, page
 from orchestrator.trial._kv.cluster import Cluster
 from orchestrator.trial._kv.journal import seconds
+from orchestrator.trial._kv.observations import open_request
 from orchestrator.trial._kv.results import PAGE_NAME, StoreResult
-from orchestrator.trial._output import Excerpt
-from orchestrator.trial.report import Result, printable
+from orchestrator.trial.report import Outcome, Result, printable
 from paxos.checker._registers import History, Violation, to_edn
 
 DISK_LIMIT_BYTES: Final = 8 << 20
@@ -19,16 +19,19 @@ DISK_LIMIT_FILE_COUNT: Final = 200
 """How much is saved of each node's directory."""
 
 
-def save(cluster: Cluster, folder: Path, result: Result, violation: Violation | None) -> None:
+def save(
+    cluster: Cluster,
+    folder: Path,
+    result: Result,
+    violation: Violation | None,
+    silent_since_ns: int | None = None,
+) -> None:
     """Write the files of a part that has ended, and give a failure the times of its steps."""
     history = History(cluster.clients.operations, cluster.faults)
     (folder / "history.edn").write_text(to_edn(history), encoding="utf-8")
-    stderr = {}
-    for name, node in cluster.nodes.items():
-        output = node.process.output()
-        assert isinstance(output, Excerpt), "a local process keeps its complete output"
-        stderr[name] = output.complete
-        (folder / f"{name}.stderr").write_bytes(output.complete)
+    stderr = {name: node.stderr for name, node in cluster.nodes.items()}
+    for name, output in stderr.items():
+        (folder / f"{name}.stderr").write_bytes(output)
     times_ns = [diagram.step_time_ns(one) for one in violation.steps] if violation else []
     steps = [
         (at_ns, f"step {number}: " + text.replace("\t", ": "))
@@ -36,12 +39,19 @@ def save(cluster: Cluster, folder: Path, result: Result, violation: Violation | 
     ]
     cluster.journal.mark_held(cluster.network.holding)
     (folder / "messages.log").write_bytes(cluster.journal.read(cluster.faults, steps))
-    if not violation or not isinstance(result, StoreResult):
+    if not isinstance(result, StoreResult) or result.outcome is Outcome.KEPT:
         return
     result.story_times_s[:] = [float(seconds(one)) for one in times_ns]
-    rows = diagram.rows_of(cluster.journal.entries, cluster.faults, violation)
-    text = page.render(folder.name, result, violation, rows, stderr)
+    if violation:
+        focus = diagram.focus_on(violation)
+    else:
+        request = None if silent_since_ns is None else open_request(cluster, silent_since_ns)
+        focus = diagram.focus_on_end(request, cluster.journal.entries)
+    rows = diagram.rows_of(cluster.journal.entries, cluster.faults, focus)
+    text = page.render(folder.name, result, focus, rows, stderr)
     (folder / PAGE_NAME).write_text(text, encoding="utf-8")
+    if not violation:
+        return
     disks = folder / "disks"
     omissions = [
         printable(f"{name}/{omission}") + "\n"

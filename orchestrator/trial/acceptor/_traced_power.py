@@ -82,7 +82,8 @@ def lose(
     calls = parse(trace.read_text("latin-1"))
     real = contents(folder)
     if all(content is None for content in real.values()):
-        raise Unobservable("the program wrote no file in PAXOS_STATE_DIR")
+        place = "its working directory" if directory == folder else "PAXOS_STATE_DIR"
+        raise Unobservable(f"the program wrote no file in {place}")
 
     def replay(end: int) -> Replay:
         disk = FileSystem.holding(str(folder), existing or {})

@@ -78,7 +78,13 @@ class Failure:
         """What the user could do next, if the description does not say it."""
         if any(step.overlaps for step in self.steps):
             return "Hold a lock from the check of the ballot until the new state is saved."
-        if any(step.value in _values.UNUSUAL for step in self.steps):
+        values = {one.request.value for one in self.exchanges if isinstance(one.request, Accept)}
+        reply = self.exchanges[-1].reply
+        report = reply.accepted if isinstance(reply, Promise) else None
+        is_changed = report is not None and report.value not in values
+        # Without a fault, nothing but the value sets this sequence apart from those that passed.
+        is_plain = self.rule in (CONTRACT, RESTART) or not any(step.then for step in self.steps)
+        if not values.isdisjoint(_values.UNUSUAL) and (is_changed or is_plain):
             return _values.HINT
         if self.rule in _AFTER_FAULT and {step.then for step in self.steps} == {Crash.KILL, None}:
             return "If your program has no disk, use --no-restarts to check everything else."

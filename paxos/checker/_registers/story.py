@@ -35,6 +35,7 @@ class Violation:
         operations: those that show it, with their original answers, in the order of their starts.
         lines: the numbered account of these operations and of the faults between them.
         steps: what each numbered line describes. A line for several faults has the first of them.
+        turning_point: the operation whose answer the account turns on, such as a lost write.
     """
 
     key: Value
@@ -43,6 +44,7 @@ class Violation:
     operations: tuple[Operation, ...]
     lines: tuple[str, ...]
     steps: tuple[Operation | Fault, ...]
+    turning_point: Operation
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +86,20 @@ def describe(
         when = f"finished before step {steps.index(evidence.base) + 1} began"
         lines.insert(0, f"(not shown: {writes} of the values seen here, {when})")
     subjects = tuple(one.first if isinstance(one, _Gap) else one for one in steps)
-    return Violation(last.key, found.anomaly, found.sentence, tuple(shown), tuple(lines), subjects)
+    turning_point = _turning_point(last, found, operations)
+    return Violation(
+        last.key, found.anomaly, found.sentence, tuple(shown), tuple(lines), subjects, turning_point
+    )
+
+
+def _turning_point(
+    last: Operation, found: _Diagnosis, operations: Sequence[Operation]
+) -> Operation:
+    """Return the operation that the last one contradicts, unless only the last one is stale."""
+    is_kept = found.anomaly == "stale read" and any(
+        one.has_seen and one.seen != last.seen and not one.precedes(last) for one in operations
+    )
+    return last if is_kept or found.other is None else found.other
 
 
 def _diagnose(

@@ -14,7 +14,7 @@ from click.testing import CliRunner
 
 from orchestrator.cli.commands.trial import try_command
 from orchestrator.trial import runner
-from orchestrator.trial._kv import episodes, part_run, parts
+from orchestrator.trial._kv import part_run, parts, waits
 from orchestrator.trial.acceptor import _traced_power
 from paxos.checker._registers import Result
 from tests.support.skips import missing_tool
@@ -45,7 +45,7 @@ def _no_repeats(monkeypatch):
 @pytest.fixture
 def _short_waits(monkeypatch):
     """Give up on a silent store soon, but let its nodes take their time to start."""
-    monkeypatch.setattr(episodes, "ANSWER_LIMIT_S", 2.0)
+    monkeypatch.setattr(waits, "ANSWER_LIMIT_S", 2.0)
 
 
 def _try(*words):
@@ -201,7 +201,7 @@ def test_javascript_store_with_local_reads_fails():
 @pytest.mark.slow
 @pytest.mark.usefixtures("_no_repeats")
 def test_store_that_is_silent_during_a_partition_does_not_pass(monkeypatch):
-    monkeypatch.setattr(episodes, "ANSWER_LIMIT_S", 5.0)
+    monkeypatch.setattr(waits, "ANSWER_LIMIT_S", 5.0)
     report = _report("--only=kv.quiet", "--only=kv.partitions", "--", *_javascript())
     assert _outcomes(report) == {"kv.quiet": "kept", "kv.partitions": "not judged"}
     assert report["exit_code"] == 3
@@ -228,6 +228,7 @@ def test_power_loss_is_not_checked_without_strace(monkeypatch):
     [
         ("crashes", "ended with exit code 1"),
         ("logs-to-stdout", "not JSON: `?[31mgot a request`"),
+        ("unknown-dest", '"dest": "node0"'),
         ("floods-one-line", "without a line break"),
         pytest.param("floods-blank-lines", "floods its output", marks=pytest.mark.slow),
         pytest.param("floods-replies", "floods its output", marks=pytest.mark.slow),
@@ -251,8 +252,8 @@ def test_program_that_breaks_the_protocol_is_an_error(how, words, tmp_path):
 @pytest.mark.parametrize(
     ("how", "words"),
     [
-        ("stops-reading", "stopped reading its stdin"),
-        ("floods-peers", "stopped reading its stdin"),
+        ("stops-reading", "has not read its stdin for"),
+        ("floods-peers", "has not read its stdin for"),
         ("refuses", "no leader"),
     ],
 )
@@ -260,22 +261,32 @@ def test_program_that_serves_nothing_is_not_checked(how, words, tmp_path):
     report = _report("--", *FAULTY, how)
     assert set(_outcomes(report).values()) == {"not judged"}
     assert report["exit_code"] == 3
-    assert words in report["parts"][0]["sentence"]
+    first = report["parts"][0]
+    assert words in " ".join(first["story"])
+    assert [step[:2] for step in first["story"][:3]] == ["n0", "n1", "n2"]
+    assert Path(first["page"]).exists()
+    assert ("n2: thread 'main' panicked" in first["output"]) == (how == "refuses")
     assert not _survivors(tmp_path)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("_no_repeats")
+def test_node_that_waits_for_its_peers_before_it_answers_init_passes():
+    assert _report("--only=kv.quiet", "--", *FAULTY, "greets")["exit_code"] == 0
 
 
 def test_program_that_never_reads_is_not_checked_within_the_time_limit():
     report = _report("--time=1", "--only=kv.quiet", "--", *FAULTY, "never-reads")
     assert report["exit_code"] == 3
-    assert "has not read its stdin" in report["parts"][0]["sentence"]
+    assert "has not read its stdin" in report["parts"][0]["story"][0]
 
 
 @pytest.mark.slow
 def test_program_that_reads_init_but_does_not_answer_gets_advice_to_flush(monkeypatch):
-    monkeypatch.setattr(episodes, "START_LIMIT_S", 5.0)
+    monkeypatch.setattr(waits, "START_LIMIT_S", 5.0)
     report = _report("--only=kv.quiet", "--", "sh", "-c", "read line; sleep 600")
     assert report["exit_code"] == 3
-    assert "flush" in report["parts"][0]["sentence"]
+    assert "flush" in report["parts"][0]["story"][0]
 
 
 @pytest.mark.slow

@@ -1,16 +1,20 @@
 """Mistakes that show only with unusual values, concurrent calls, more members or a new disk."""
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
 from orchestrator.trial.acceptor import checks as acceptor
 from orchestrator.trial.acceptor import sequences
+from orchestrator.trial.acceptor.failures import Failure
+from orchestrator.trial.acceptor.sequences import Crash, Question
 from orchestrator.trial.proposer import checks as proposer
 from orchestrator.trial.proposer.cases import CASES
 from orchestrator.trial.report import Outcome
 from orchestrator.trial.targets.process import LocalProgram
 from paxos.judging import judge_path
+from paxos.protocol import Accept, Ballot, Prepare, Promise
 from tests.support.thorough import if_thorough
 from tests.support.trial.clusters import trap
 from tests.support.trial.patched_node import whole_node
@@ -75,6 +79,17 @@ def test_acceptor_that_damages_a_value_fails(as_acceptor, trait, rule, value):
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
     assert result.story[1] == f"Accept(1.g1, {value})\tAccepted"
     assert "any UTF-8 text" in result.hint
+
+
+def test_an_unusual_value_that_is_only_forgotten_gets_no_hint_about_values():
+    ballot, value = Ballot(1, 101), " two  words "
+    exchanges = [
+        SimpleNamespace(
+            step=Question(Accept, 0, Crash.KILL, value), request=Accept(1, ballot, value)
+        ),
+        SimpleNamespace(step=Question(Prepare, 1), request=None, reply=Promise(1, ballot, None)),
+    ]
+    assert "--no-restarts" in Failure("R2", exchanges, None).hint
 
 
 @pytest.mark.parametrize(

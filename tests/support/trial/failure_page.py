@@ -10,7 +10,6 @@ from pathlib import Path
 from types import SimpleNamespace
 
 from orchestrator.trial._kv.saving import save
-from orchestrator.trial._output import Excerpt
 from orchestrator.trial.report import Outcome
 from paxos.checker._registers import History, check_history
 from tests.support.trial.virtual_store import try_virtually
@@ -33,8 +32,8 @@ def saved(cluster, folder, result, stderr=b""):
     folder.mkdir(parents=True)
     violation = check_history(History(cluster.clients.operations, cluster.faults)).violation
     with tempfile.TemporaryDirectory() as disk:
-        process = SimpleNamespace(output=lambda: Excerpt.of(stderr), state_dir=Path(disk))
-        cluster.nodes = dict.fromkeys(cluster.names, SimpleNamespace(process=process))
+        node = SimpleNamespace(stderr=stderr, process=SimpleNamespace(state_dir=Path(disk)))
+        cluster.nodes = dict.fromkeys(cluster.names, node)
         save(cluster, folder, result, violation)
     return replace(result, run=folder)
 

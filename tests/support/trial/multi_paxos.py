@@ -39,6 +39,14 @@ MISTAKES = {
     "repeats-writes": "Clients: a write that is chosen in two slots runs twice",
     "forgets-accepted": "Restart: accepted proposals are not restored",
 }
+STYLES = {
+    "plain": "",
+    "heartbeats": "--heartbeats",
+    "resends": "--resends --repeats-prepare --timeout-ms 150",
+    "pre-vote": "--pre-vote --heartbeats --refuses --beats 10",
+    "batches": "--batch-ms 20 --window 1 --heartbeats --timeout-ms 1000",
+}
+"""Options that make the node behave like other people's."""
 NO_BALLOT = [0, ""]
 GROWTH_LIMIT = 4
 ENTRY_LIMIT_COUNT = 500
@@ -61,6 +69,7 @@ class MultiPaxos:
         self.waiting, self.queue, self.proposals, self.votes = {}, [], {}, {}
         self.unsaved, self.needs_sync, self.outbox, self.to_self = [], False, [], []
         self.now, self.election_due, self.repeat_due = now, math.inf, math.inf
+        self.batch_due, self.supporters = math.inf, set()
         self.restore(records)
         self.restart_timer()
 
@@ -99,7 +108,7 @@ class MultiPaxos:
 
     @property
     def due(self):
-        return self.now if self.to_self else min(self.election_due, self.repeat_due)
+        return self.now if self.to_self else min(self.election_due, self.repeat_due, self.batch_due)
 
     def restart_timer(self):
         is_needed = self.role != "leader" if self.options.heartbeats else self.waiting
@@ -112,12 +121,33 @@ class MultiPaxos:
             messages, self.to_self = self.to_self, []
             for message in messages:
                 self.receive(now, message)
-        if now >= self.election_due:
+        if now >= self.election_due and self.options.pre_vote:
+            self.supporters = {self.name}
+            self.broadcast("poll", self.peers)
+            self.restart_timer()
+        elif now >= self.election_due:
             self.campaign()
+        if now >= self.batch_due:
+            self.batch_due = math.inf
+            self.propose_queued()
         if now >= self.repeat_due:
             self.repeat()
 
+    @property
+    def beat_s(self):
+        return self.options.timeout_ms / 1000 / self.options.beats
+
+    def on_poll(self, source, _body):
+        self.send(source, "support")
+
+    def on_support(self, source, _body):
+        if self.supporters and self.role != "leader":
+            self.supporters.add(source)
+            if self.is_majority(self.supporters):
+                self.campaign()
+
     def campaign(self):
+        self.supporters = set()
         owner = "" if self.mistake == "shares-ballots" else self.name
         self.seen = self.ballot = [self.seen[0] + 1, owner]
         self.role, self.leader, self.repeat_due = "candidate", None, math.inf
@@ -126,10 +156,15 @@ class MultiPaxos:
         self.save("ballot", self.ballot)
         self.broadcast("prepare", self.names, slot=self.first)
         self.restart_timer()
+        if self.options.repeats_prepare:
+            self.repeat_due = self.now + self.beat_s
 
     def repeat(self):
-        """Send a heartbeat, and the Accepts that still lack a majority."""
-        self.repeat_due = self.now + self.options.timeout_ms / 4000
+        """Send a heartbeat, and the Prepare or the Accepts that still lack a majority."""
+        self.repeat_due = self.now + self.beat_s
+        if self.role == "candidate":
+            self.broadcast("prepare", self.peers, slot=self.first)
+            return
         if self.options.heartbeats:
             self.broadcast("commit", self.peers, slot=self.applied)
         open_slots = [slot for slot in self.proposals if slot > self.applied]
@@ -149,6 +184,7 @@ class MultiPaxos:
         if ballot > self.seen:
             self.seen = ballot
             self.resign()
+        self.supporters = set()
         if self.role == "follower" and owner and owner != self.leader:
             self.leader = owner
             self.forward(list(self.waiting.values()))
@@ -236,7 +272,7 @@ class MultiPaxos:
         self.proposals[self.next] = value
         self.broadcast("accept", self.names, slot=self.next, value=value)
         self.next += 1
-        self.repeat_due = min(self.repeat_due, self.now + self.options.timeout_ms / 4000)
+        self.repeat_due = min(self.repeat_due, self.now + self.beat_s)
 
     def propose_queued(self):
         size = self.options.batch
@@ -333,7 +369,10 @@ class MultiPaxos:
     def on_forward(self, _source, body):
         if self.role == "leader":
             self.queue += body["commands"]
-            self.propose_queued()
+            if self.options.batch_ms:
+                self.batch_due = min(self.batch_due, self.now + self.options.batch_ms / 1000)
+            else:
+                self.propose_queued()
 
     def run(self, body):
         kind, key = body["type"], body["key"]
@@ -356,6 +395,10 @@ def options_of(words):
     parser.add_argument("--heartbeats", action="store_true", help="elect even if no client waits")
     parser.add_argument("--resends", action="store_true", help="a leader repeats its Accepts")
     parser.add_argument("--refuses", action="store_true", help="followers do not forward requests")
+    parser.add_argument("--beats", type=int, default=4, help="resends per election timeout")
+    parser.add_argument("--batch-ms", type=int, default=0, help="how long commands are collected")
+    parser.add_argument("--repeats-prepare", action="store_true", help="a candidate resends too")
+    parser.add_argument("--pre-vote", action="store_true", help="poll before raising the ballot")
     options = parser.parse_args(words)
     if options.refuses and not options.heartbeats:
         parser.error("--refuses needs --heartbeats, because no client would wait for an election")

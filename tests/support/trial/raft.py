@@ -8,6 +8,7 @@ Algorithm". Reads go through the log. The class does no I/O, so it also runs in 
 
 import argparse
 import json
+import math
 import os
 import random
 import select
@@ -32,6 +33,14 @@ MISTAKES = {
     "matches-whole-log": "a leader sets matchIndex to the current length of its own log",
     "commits-old-term": "a leader commits an earlier term's entry by counting replicas (Figure 8)",
 }
+STYLES = {
+    "plain": "",
+    "resends": "--resends --timeout-ms 150 --beats 3 --forwards",
+    "pre-vote": "--pre-vote --resends --no-op --full-heartbeats",
+    "batches": "--lazy --beats 10 --batch 100 --timeout-ms 500",
+    "slow": "--timeout-ms 1000 --batch 1 --forwards",
+}
+"""Options that make the node behave like other people's."""
 
 
 class Raft:
@@ -52,10 +61,19 @@ class Raft:
         self.committed = self.applied = 0
         self.store, self.next, self.match, self.waiting = {}, {}, {}, set()
         self.unsaved, self.needs_sync, self.outbox = [], False, []
+        self.heard = self.resend_due = -math.inf
         self.restart_timer(now)
 
     def restart_timer(self, now):
-        self.due = now + self.rng.uniform(1, 2) * self.options.timeout_ms / 1000
+        self.timer_due = now + self.rng.uniform(1, 2) * self.options.timeout_ms / 1000
+
+    @property
+    def is_resending(self):
+        return self.options.resends and self.role in {"candidate", "pre-candidate"}
+
+    @property
+    def due(self):
+        return min(self.timer_due, self.resend_due) if self.is_resending else self.timer_due
 
     def send(self, dest, kind, **body):
         body |= {"type": kind, "term": self.term}
@@ -81,15 +99,30 @@ class Raft:
         if now < self.due:
             return
         if self.role == "leader":
-            self.due = now + self.options.timeout_ms / 4000
+            self.timer_due = now + self.options.timeout_ms / 1000 / self.options.beats
             for peer in self.peers:
                 self.replicate(peer, is_heartbeat=not self.options.full_heartbeats)
-            return
+        elif now < self.timer_due:
+            self.request_votes(now)
+        elif self.options.pre_vote:
+            self.role, self.leader, self.votes = "pre-candidate", None, {self.name}
+            self.restart_timer(now)
+            self.request_votes(now)
+        else:
+            self.campaign(now)
+
+    def campaign(self, now):
         self.role, self.leader, self.votes = "candidate", None, {self.name}
         self.set_term(self.term + 1, self.name)
         self.restart_timer(now)
+        self.request_votes(now)
+
+    def request_votes(self, now):
+        self.resend_due = now + self.options.timeout_ms / 4000
+        kind = "vote" if self.role == "candidate" else "pre_vote"
         for peer in self.peers:
-            self.send(peer, "vote", last=[self.log[-1][0], len(self.log)])
+            if peer not in self.votes:
+                self.send(peer, kind, last=[self.log[-1][0], len(self.log)])
 
     def receive(self, now, message):
         body = message["body"]
@@ -104,14 +137,27 @@ class Raft:
                 self.role, self.leader = "follower", None
         getattr(self, f"on_{body['type']}")(now, message["src"], body)
 
-    def on_vote(self, now, source, body):
+    def is_up_to_date(self, body):
         own = [self.log[-1][0], len(self.log)]
-        is_current = {
+        return {
             "votes-for-any-log": True,
             "votes-for-longest-log": body["last"][1] >= own[1],
         }.get(self.mistake, body["last"] >= own)
+
+    def on_pre_vote(self, now, source, body):
+        has_leader = self.role == "leader" or now - self.heard < self.options.timeout_ms / 1000
+        granted = body["term"] == self.term and self.is_up_to_date(body) and not has_leader
+        self.send(source, "pre_voted", granted=granted)
+
+    def on_pre_voted(self, now, source, body):
+        if self.role == "pre-candidate" and body["term"] == self.term and body["granted"]:
+            self.votes.add(source)
+            if self.is_majority(len(self.votes)):
+                self.campaign(now)
+
+    def on_vote(self, now, source, body):
         is_free = self.vote in {None, source} or self.mistake == "votes-twice"
-        granted = body["term"] == self.term and is_free and is_current
+        granted = body["term"] == self.term and is_free and self.is_up_to_date(body)
         if granted:
             self.set_term(self.term, source)
             self.restart_timer(now)
@@ -122,7 +168,7 @@ class Raft:
         if self.role == "candidate" and is_current and body["granted"]:
             self.votes.add(source)
             if self.is_majority(len(self.votes)):
-                self.role, self.leader, self.due = "leader", self.name, now
+                self.role, self.leader, self.timer_due = "leader", self.name, now
                 self.next = dict.fromkeys(self.peers, len(self.log))
                 self.match = dict.fromkeys(self.peers, 0)
                 if self.options.no_op:
@@ -139,7 +185,7 @@ class Raft:
         if body["term"] < self.term and self.mistake != "obeys-old-leader":
             self.send(source, "appended", ok=False, index=index)
             return
-        self.role, self.leader = "follower", source
+        self.role, self.leader, self.heard = "follower", source, now
         self.restart_timer(now)
         if index >= len(self.log) or (
             self.log[index][0] != term and self.mistake != "ignores-previous-term"
@@ -190,7 +236,7 @@ class Raft:
         if self.role == "leader":
             self.waiting.add((message["src"], message["body"]["msg_id"]))
             self.set_log(len(self.log), [[self.term, [message["src"], message["body"]]]])
-            for peer in self.peers:
+            for peer in [] if self.options.lazy else self.peers:
                 if len(self.log) - self.next[peer] <= self.options.batch:
                     self.replicate(peer)
         elif self.options.forwards and self.leader and "via" not in message["body"]:
@@ -230,7 +276,13 @@ def options_of(words):
     parser.add_argument("--full-heartbeats", action="store_true", help="heartbeats carry entries")
     parser.add_argument("--no-op", action="store_true", help="a new leader appends an empty entry")
     parser.add_argument("--forwards", action="store_true", help="followers forward requests")
-    return parser.parse_args(words)
+    parser.add_argument("--beats", type=int, default=4, help="heartbeats per election timeout")
+    parser.add_argument("--lazy", action="store_true", help="entries wait for the next heartbeat")
+    parser.add_argument("--resends", action="store_true", help="a candidate repeats its requests")
+    parser.add_argument("--pre-vote", action="store_true", help="ask before raising the term")
+    options = parser.parse_args(words)
+    options.full_heartbeats |= options.lazy
+    return options
 
 
 def main():

@@ -54,7 +54,7 @@ class Script:
         return saved(self.cluster, folder, StoreResult(Outcome.BROKEN, story=story), stderr)
 
 
-def lost_write(bodies=(), reply="accepted"):
+def lost_write(bodies=()):
     """Return the script. n0 sends these further bodies to n1 between the write and the read."""
     script = Script()
     for _ in range(20):
@@ -62,14 +62,14 @@ def lost_write(bodies=(), reply="accepted"):
     script.deliver("n2", "n1", type="prepare", ballot=[2, "n2"])
     script.deliver("n1", "n2", type="promise", ballot=[2, "n2"])
     script.deliver("n0", "n1", type="accept", ballot=[1, "n0"], slot=2, value=None)
-    script.fault("all messages are held")
-    script.cluster.network.holding = {("n0", "n2")}
+    script.cluster.network.hold({("n0", "n2")})
+    script.fault(script.cluster.faults.pop().text)
     write = script.request("n0", "write")
     accept = {"type": "accept", "ballot": [1, "n0"], "slot": 3, "value": write["body"]}
     late, _ = (script.send("n0", dest, **accept) for dest in ("n1", "n2"))
     script.end(script.send("n2", "n0", type="prepare", ballot=[2, "n2"]), arrives=False)
     script.end(late, was_held=True)
-    script.deliver("n1", "n0", type=reply, ballot=[1, "n0"], slot=3)
+    script.deliver("n1", "n0", type="accepted", ballot=[1, "n0"], slot=3)
     script.reply(write, type="write_ok")
     script.deliver("n2", "n1", type="accept", ballot=[2, "n2"], slot=3, value=None)
     for body in bodies:

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from orchestrator.trial import runner
-from orchestrator.trial._kv import cluster, episodes, part_run, parts
+from orchestrator.trial._kv import cluster, part_run, parts, schedule, waits
 from orchestrator.trial._kv.protocol import Reader
 from orchestrator.trial._kv.results import StoreReport
 from tests.support.trial import multi_paxos, raft
@@ -43,6 +43,8 @@ class Clock:
 
 class VirtualNode:
     """Stands in for a node and its process. Each step takes about a millisecond."""
+
+    stderr, has_read = b"", True
 
     def __init__(self, name, numbers, clock, rng, create):
         self.name, self.clock, self.rng, self.create = name, clock, rng, create
@@ -132,7 +134,7 @@ def try_virtually(
     create = create or (lambda *given: core(*given, options))
     power = SimpleNamespace(works=lambda: True, why_it_stopped=lambda _: "")
     with pytest.MonkeyPatch.context() as patch:
-        for module in runner, cluster, episodes, parts, part_run:
+        for module in runner, cluster, schedule, waits, parts, part_run:
             patch.setattr(module, "time", clock)
         patch.setattr(cluster, "select", clock)
         patch.setattr(cluster, "Node", lambda _, *given: VirtualNode(*given, clock, rng, create))

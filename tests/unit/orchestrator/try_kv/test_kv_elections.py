@@ -5,12 +5,12 @@ from collections import Counter
 
 import pytest
 
-from orchestrator.trial._kv import network, parts
+from orchestrator.trial._kv import election_episodes, network, parts
 from orchestrator.trial._kv.network import Network, Packet
 from orchestrator.trial.report import Outcome
 from tests.support.thorough import THOROUGH
-from tests.support.trial.raft import MISTAKES, Raft, options_of
-from tests.support.trial.virtual_store import try_virtually
+from tests.support.trial.raft import MISTAKES, STYLES, Raft, options_of
+from tests.support.trial.virtual_store import PROTOCOLS, try_virtually
 
 ELECTIONS = ["kv.elections"]
 SEEDS = range(1, 6 if THOROUGH else 2)
@@ -39,6 +39,32 @@ def test_late_write_of_an_old_leader_is_found_by_the_partitions():
     assert run.report.outcome is Outcome.BROKEN
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("mistake", ["votes-twice", "commits-old-term"])
+@pytest.mark.parametrize("style", ["resends", "batches", "slow"])
+def test_classic_mistakes_are_found_in_other_styles_of_node(style, mistake):
+    assert first_failure([*STYLES[style].split(), "--mistake", mistake])
+
+
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_every_store_gets_the_episodes_for_both_protocols(protocol, monkeypatch):
+    played, play = [], election_episodes.play
+    monkeypatch.setattr(
+        election_episodes, "play", lambda lab, one: (played.append(one), play(lab, one))
+    )
+    try_virtually(["--resends", "--timeout-ms", "900"], 1, protocol=protocol, names=ELECTIONS)
+    plan = parts.PLANS["kv.elections"]
+    assert {*plan.episodes, *plan.extras[:3]} <= set(played)
+
+
+def test_the_report_says_when_long_timeouts_allowed_few_elections():
+    runs = (
+        try_virtually(["--timeout-ms", ms], 1, names=ELECTIONS, time_s=40) for ms in ("2000", "300")
+    )
+    details = [run.report.results["kv.elections"].detail for run in runs]
+    assert ["election timeout" in one for one in details] == [True, False]
+
+
 @pytest.mark.parametrize("timeout_ms", ["50", "4000"])
 def test_waits_adapt_to_the_programs_timeout(timeout_ms):
     assert first_failure(["--mistake", "votes-twice", "--timeout-ms", timeout_ms])
@@ -49,9 +75,7 @@ def test_waits_adapt_to_the_programs_timeout(timeout_ms):
 @pytest.mark.parametrize(
     ("words", "node_count"),
     [
-        ("", 3),
-        ("--no-op --forwards --full-heartbeats", 3),
-        ("--batch 1 --timeout-ms 1000", 3),
+        *((words, 3) for words in STYLES.values()),
         ("--timeout-ms 2000", 3),
         ("--timeout-ms 1000", 5),
     ],
@@ -85,6 +109,7 @@ def test_store_that_elects_no_second_leader_is_not_checked_but_may_pass():
 
     report = try_virtually([], 1, names=["kv.quiet", *ELECTIONS], create=create).report
     assert report.results["kv.elections"].outcome is Outcome.NOT_JUDGED
+    assert report.results["kv.elections"].story
     assert report.outcome is Outcome.KEPT
 
 
@@ -109,8 +134,11 @@ def test_no_message_is_delivered_twice():
 
 def test_held_messages_are_limited_in_bytes(monkeypatch):
     monkeypatch.setattr(network, "HELD_LIMIT_BYTES", 25)
-    links, packet = Network(3, random.Random(1)), Packet("n0", "n1", b"x" * 10)
-    links.holding = {packet.link}
+    links, packet = (
+        Network(["n0", "n1"], random.Random(1), lambda *_: None),
+        Packet("n0", "n1", b"x" * 10),
+    )
+    links.hold({packet.link})
     for _ in range(2):
         for _ in range(3):
             links.send(packet, 0)

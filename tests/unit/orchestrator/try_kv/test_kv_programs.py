@@ -4,7 +4,7 @@ import itertools
 
 import pytest
 
-from orchestrator.trial._kv.clients import Clients
+from orchestrator.trial._kv.clients import FIRST_VALUE, Clients
 from orchestrator.trial._kv.node import absolute
 from orchestrator.trial._kv.protocol import ProtocolError
 from orchestrator.trial._output import Excerpt
@@ -43,8 +43,8 @@ def test_each_client_numbers_its_requests_from_one():
         [("read", 1, _holds("text"))],
         [("write", 1, WRITTEN), ("read", 2, _holds(40))],
         [("write", 1, REFUSED), ("read", 1, _holds(40))],
-        [("write", 1, REFUSED), ("read", 1, _holds(1))],
-        [("write", 1, WRITTEN), ("read", 9, MISSING), ("read", 2, _holds(1))],
+        [("write", 1, REFUSED), ("read", 1, _holds(FIRST_VALUE))],
+        [("write", 1, WRITTEN), ("read", 9, MISSING), ("read", 2, _holds(FIRST_VALUE))],
     ],
 )
 def test_value_that_may_be_left_from_an_earlier_run_is_an_error(steps):
@@ -55,9 +55,18 @@ def test_value_that_may_be_left_from_an_earlier_run_is_an_error(steps):
 @pytest.mark.parametrize(
     ("steps", "words"),
     [
-        ([("read", 1, MISSING), ("write", 1, WRITTEN), ("read", 2, _holds(1))], "another key"),
-        ([("write", 1, WRITTEN), ("write", 2, WRITTEN), ("read", 2, _holds(1))], "another key"),
-        ([("read", 2, MISSING), ("write", 1, REFUSED), ("read", 1, _holds(1))], "had failed"),
+        (
+            [("read", 1, MISSING), ("write", 1, WRITTEN), ("read", 2, _holds(FIRST_VALUE))],
+            "another key",
+        ),
+        (
+            [("write", 1, WRITTEN), ("write", 2, WRITTEN), ("read", 2, _holds(FIRST_VALUE))],
+            "another key",
+        ),
+        (
+            [("read", 2, MISSING), ("write", 1, REFUSED), ("read", 1, _holds(FIRST_VALUE))],
+            "had failed",
+        ),
         ([("write", 1, WRITTEN), ("read", 1, _holds(40))], "no client"),
     ],
 )

@@ -8,7 +8,8 @@ from html.parser import HTMLParser
 import pytest
 
 from orchestrator.results._latest import store_histories
-from orchestrator.trial._kv import contents, diagram, saving
+from orchestrator.trial._kv import diagram, saving
+from orchestrator.trial._kv.clients import FIRST_VALUE
 from orchestrator.trial._kv.results import StoreReport, StoreResult
 from orchestrator.trial.report import Outcome, Report, Result
 from tests.support.trial.failure_page import save_failure
@@ -18,7 +19,13 @@ from tests.support.trial.scripted_store import MARKUP, lost_write
 def rows_of(script):
     cluster = script.cluster
     cluster.journal.mark_held(cluster.network.holding)
-    return diagram.rows_of(cluster.journal.entries, cluster.faults, script.violation())
+    return diagram.rows_of(
+        cluster.journal.entries, cluster.faults, diagram.focus_on(script.violation())
+    )
+
+
+def type_of(row):
+    return json.loads(row.entries[0].line)["body"]["type"]
 
 
 def log_of(result):
@@ -45,7 +52,9 @@ def test_log_has_faults_and_the_fate_of_every_message(tmp_path):
         ("lost",): 1,
         ("in-flight",): 1,
     }
-    assert [text for _, _, event, text in log if event == "fault"] == ["all messages are held"]
+    assert [text for _, _, event, text in log if event == "fault"] == [
+        "only messages from n0 to n2 are held"
+    ]
     assert log == sorted(log, key=lambda row: float(row[0]))
 
 
@@ -76,37 +85,44 @@ def test_only_a_pass_gets_a_line_about_what_it_does_not_prove(outcome):
     assert (len(own) - len(plain), own[-1]) == (outcome is Outcome.KEPT, plain[-1])
 
 
-def test_late_accept_is_linked_to_its_sending_and_marked_as_below_the_promise():
-    [row] = [one for one in rows_of(lost_write()) if one.newer and one.sequel]
-    assert (row.content.kind, row.content.slot, row.sequel) == ("accept", "slot=3", "accepted")
+def test_late_message_is_linked_to_its_sending():
+    [row] = [one for one in rows_of(lost_write()) if one.origins]
     assert [(one.kind, one.at_ns) for one in row.origins] == [("held", row.entries[0].sent_ns)]
 
 
-def test_rival_proposal_for_the_slot_of_the_write_is_highlighted():
-    related = [one for one in rows_of(lost_write()) if one.relation]
-    assert {one.content.slot for one in related} == {"slot=3"}
-    assert related[-1].entries[0].sender == "n2"
-    assert [one for one in related if one.is_rival] == related[-1:]
+def test_only_messages_that_contain_the_written_value_are_marked():
+    bodies = [
+        {"type": "nested", "data": json.dumps({"op": [7, FIRST_VALUE]})},
+        {"type": "numbered", "msg_id": FIRST_VALUE},
+        {"type": "longer", "time": FIRST_VALUE * 10},
+    ]
+    marked = [type_of(one) for one in rows_of(lost_write(bodies)) if one.values]
+    assert marked == ["write", "accept", "accept", "accept", "nested"]
 
 
-@pytest.mark.parametrize(("reply", "is_marked"), [("accepted", True), ("Nack", False)])
-def test_accept_below_the_promise_is_marked_only_if_it_was_not_refused(reply, is_marked):
-    rows = rows_of(lost_write(reply=reply))
-    assert any(one.newer for one in rows if one.relation) == is_marked
+def test_page_opens_at_the_acknowledgement_of_the_lost_write():
+    [row] = [one for one in rows_of(lost_write()) if one.is_opening]
+    assert (type_of(row), row.step) == ("write_ok", 2)
+
+
+def test_page_opens_at_a_stale_read_if_other_nodes_still_have_the_write():
+    script = lost_write()
+    script.reply(script.request("n1", "read"), type="read_ok", value=FIRST_VALUE)
+    [row] = [one for one in rows_of(script) if one.is_opening]
+    assert (type_of(row), row.step) == ("error", 3)
 
 
 def test_repeats_are_folded_but_not_across_a_new_message_to_their_receiver():
     script = lost_write([{"type": "beat"}] * 3 + [{"type": "new"}] + [{"type": "beat"}] * 2)
-    counts = [(x.content.kind, len(x.entries)) for x in rows_of(script) if x.content]
+    counts = [(type_of(x), len(x.entries)) for x in rows_of(script) if x.entries]
     assert counts[:4] == [("accept", 20), ("prepare", 1), ("promise", 1), ("accept", 1)]
     assert counts[-5:-2] == [("beat", 3), ("new", 1), ("beat", 2)]
 
 
-def test_message_inside_an_envelope_gives_the_label():
-    inner = {"type": "Accept", "ballot": {"node": 2, "round": 5}, "value": '{"key":"7","to":"9"}'}
-    line = json.dumps({"body": {"type": "paxos", "data": "1f2e" + json.dumps([1, inner])}})
-    content = contents.read(line.encode(), "7", frozenset({"8", "9"}))
-    assert (content.kind, content.ballot, content.values) == ("Accept", ("ballot", [5, 2]), {"9"})
+def test_messages_of_one_type_are_folded_only_if_they_are_the_same():
+    bodies = [{"type": "op", "msg_id": at, "op": op} for at, op in enumerate("aab")]
+    rows = [one for one in rows_of(lost_write(bodies)) if one.entries and type_of(one) == "op"]
+    assert [len(one.entries) for one in rows] == [2, 1]
 
 
 def test_output_of_the_program_adds_no_element_to_the_page(tmp_path):
@@ -130,13 +146,13 @@ def test_page_is_bounded_and_keeps_every_step(tmp_path):
     assert {row["data-step"] for row in rows} == {"0", "1", "2", "3"}
 
 
-def test_page_of_a_found_mistake_has_the_accept_that_was_not_refused(tmp_path, monkeypatch):
+def test_page_of_a_found_mistake_links_only_to_its_rows(tmp_path, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     result = save_failure(["--mistake", "accept-ignores-promise"], tmp_path, protocol="multi-paxos")
     tags = [attributes for _, attributes in tags_of(result)]
-    links = {one["href"][1:] for one in tags if "href" in one}
-    assert links <= {one.get("id") for one in tags}
-    assert any("older" in one.get("class", "") for one in tags if one.get("id") in links)
+    by_id = {one.get("id"): one for one in tags}
+    assert {one["href"][1:] for one in tags if "href" in one} <= by_id.keys()
+    assert by_id[by_id["start"]["href"][1:]]["data-kind"] == "reply"
     assert sorted(one.name for one in (result.run / "disks").iterdir()) == ["n0", "n1", "n2"]
 
 

@@ -7,7 +7,7 @@ import random
 import pytest
 
 from orchestrator.trial._kv import cluster, protocol
-from orchestrator.trial._kv.clients import Clients
+from orchestrator.trial._kv.clients import FIRST_VALUE, Clients
 from orchestrator.trial._kv.journal import JOURNAL_LIMIT_BYTES
 from orchestrator.trial._kv.network import Network, Packet
 from orchestrator.trial._kv.node import absolute
@@ -53,7 +53,7 @@ def test_reader_rejects_what_is_no_message(line):
 @pytest.mark.parametrize(
     ("f", "body", "status"),
     [
-        ("read", {"type": "read_ok", "value": 1}, Status.OK),
+        ("read", {"type": "read_ok", "value": FIRST_VALUE}, Status.OK),
         ("read", {"type": "read_ok", "value": None}, Status.NO_KEY),
         ("read", {"type": "error", "code": 20}, Status.NO_KEY),
         ("cas", {"type": "error", "code": 22}, Status.MISMATCH),
@@ -63,11 +63,33 @@ def test_reader_rejects_what_is_no_message(line):
         ("write", {"type": "error", "code": "11"}, Status.UNKNOWN),
         ("write", {"type": "error", "code": True}, Status.UNKNOWN),
         ("write", {"type": "error"}, Status.UNKNOWN),
-        ("write", {"type": "cas_ok"}, Status.UNKNOWN),
     ],
 )
 def test_only_a_definite_error_counts_as_a_failure(f, body, status):
     assert _answer(f, body).status is status
+
+
+@pytest.mark.parametrize(
+    ("client", "body"),
+    [
+        ("node0", {"type": "read_ok", "value": None, "in_reply_to": 1}),
+        ("c1", {"type": "read_ok", "value": None}),
+        ("c1", {"type": "read_ok", "value": None, "in_reply_to": 2}),
+        ("c1", {"type": "read_ok", "value": None, "in_reply_to": "1"}),
+        ("c1", {"type": "write_ok", "in_reply_to": 1}),
+        ("c1", {"type": "read_ok", "in_reply_to": 1}),
+        ("c1", {"in_reply_to": 1}),
+    ],
+)
+def test_reply_that_breaks_the_protocol_is_an_error(client, body):
+    clients = Clients()
+    clients.request("n0", "read", 1, 0)
+    with pytest.raises(protocol.ProtocolError):
+        clients.on_reply(client, body, 1)
+
+
+def test_messages_have_no_spaces_like_maelstroms():
+    assert b" " not in _read(MESSAGE + b"\n")[0].line
 
 
 def test_value_of_another_type_is_a_protocol_error_and_no_violation():
@@ -90,8 +112,9 @@ def test_second_reply_to_a_request_is_ignored():
 
 
 def test_network_cuts_by_the_real_sender_and_never_duplicates():
-    network = Network(3, random.Random(1))
-    network.cut, network.delay_s = {("n2", "n1")}, 10
+    network = Network(["n0", "n1", "n2"], random.Random(1), lambda *_: None)
+    network.cut({("n2", "n1")})
+    network.delay_s = 10
     for sender in ("n0", "n2", "n2"):
         network.send(Packet(sender, "n1", MESSAGE), 0)
     fates = sorted((packet.sender, arrives) for packet, arrives in network.due(1))

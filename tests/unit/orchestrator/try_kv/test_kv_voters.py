@@ -2,9 +2,10 @@
 
 import pytest
 
-from orchestrator.trial._kv import episodes, parts
+from orchestrator.trial._kv import parts, waits
 from orchestrator.trial.report import Outcome
 from tests.support.thorough import THOROUGH
+from tests.support.trial.multi_paxos import STYLES as ALL_STYLES
 from tests.support.trial.multi_paxos import MultiPaxos, options_of
 from tests.support.trial.virtual_store import try_virtually
 
@@ -63,7 +64,7 @@ def test_unsynced_promise_survives_a_kill():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node_count", [3, 5] if THOROUGH else [3])
-@pytest.mark.parametrize("style", STYLES)
+@pytest.mark.parametrize("style", ALL_STYLES.values())
 def test_correct_node_passes_every_part(style, node_count):
     results = run(style, node_count=node_count).report.results
     assert [one.outcome for one in results.values()] == [Outcome.KEPT] * len(parts.PLANS)
@@ -79,7 +80,7 @@ def test_store_that_hangs_during_the_elections_is_not_checked(hang_s):
 
 
 def test_wait_that_the_deadline_cuts_short_does_not_prevent_a_pass():
-    time_s = int(episodes.ANSWER_LIMIT_S)
+    time_s = int(waits.ANSWER_LIMIT_S)
     report = run("", "kv.quiet", "kv.elections", create=hanging_at(5), time_s=time_s).report
     assert report.exit_code == 0
 

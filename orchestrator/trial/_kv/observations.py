@@ -1,0 +1,67 @@
+"""What the lab saw before a part ended without a verdict."""
+
+from collections.abc import Iterator
+from typing import Final
+
+from orchestrator.trial._kv.cluster import Cluster
+from orchestrator.trial._kv.journal import seconds
+from orchestrator.trial._kv.node import Node
+from orchestrator.trial._output import ending_of
+from paxos.checker._registers import Operation, Status
+
+_STUCK_AFTER_S: Final = 1.0
+
+
+def open_request(cluster: Cluster, since_ns: int) -> Operation | None:
+    """Return the first request from this time on that has no answer."""
+    operations = cluster.clients.operations
+    return next((one for one in operations if one.start >= since_ns and one.end is None), None)
+
+
+def observations(cluster: Cluster, since_ns: int) -> Iterator[str]:
+    """Describe the latest fault, and what each node did from this time on."""
+    for fault in cluster.faults[-1:]:
+        kind = "repair" if fault.is_repair else "fault"
+        yield f"The last {kind}, at {seconds(fault.at)} s: {fault.text}."
+    for node in cluster.nodes.values():
+        yield f"{node.name} {_activity(cluster, node, since_ns)}"
+    if one := open_request(cluster, since_ns):
+        when = f"at {seconds(one.start)} s"
+        yield f"The first open request, {when}: c{one.process} to {one.node}, {one.f} key {one.key}."
+    error_ns, error = cluster.clients.last_error
+    if error and error_ns >= since_ns:
+        yield f"The last error reply was `{error}`."
+
+
+def _activity(cluster: Cluster, node: Node, since_ns: int) -> str:
+    if not node.is_running:
+        return "was down."
+    entries = (one for one in cluster.journal.entries if one.sent_ns >= since_ns)
+    sent_count = sum(one.sender == node.name and one.dest in cluster.nodes for one in entries)
+    sent = f"Its messages to nodes: {sent_count:,}."
+    if not node.is_ready:
+        if not node.has_read:
+            return "has not answered init. It has not read its stdin, where the messages arrive."
+        if node.reader.unfinished:
+            return "has not answered init. Its output does not end with a line break."
+        advice = sent if sent_count else "Reply with init_ok, and flush stdout after each message."
+        return f"has read init, but has not answered it. {advice}"
+    own = [x for x in cluster.clients.operations if x.node == node.name and x.start >= since_ns]
+    served_count = sum(one.status not in {Status.FAILED, Status.UNKNOWN} for one in own)
+    open_count = sum(one.end is None for one in own)
+    text = (
+        f"served {served_count:,} of {len(own):,} requests, returned an error for "
+        f"{len(own) - served_count - open_count:,}, and left {open_count:,} open. {sent}"
+    )
+    if (unread_s := node.unread_s()) > _STUCK_AFTER_S:
+        text += f" It has not read its stdin for {unread_s:.0f} s."
+    return text
+
+
+def stderr_endings(cluster: Cluster) -> str:
+    """Return the end of each node's stderr."""
+    return "\n".join(
+        f"{name}: {line}"
+        for name, node in cluster.nodes.items()
+        for line in ending_of(node.stderr) or ["[nothing on stderr]"]
+    )
