@@ -126,6 +126,11 @@ status: setup ## Show nodes, links and faults
 bench: setup ## Benchmark the nodes against etcd (WORLD= NODES= PROTOCOL=)
 	@$(LAB) bench $(world) $(or $(nodes),$(if $(filter-out local single,$(WORLD) $(PROTOCOL)),,--all-sizes))$(cluster_protocol)
 
+.PHONY: bench-library
+bench-library: setup ## Benchmark paxos.multi.Node against PySyncObj
+	@[ -d .venv/pysyncobj ] || $(PY) -m pip install --quiet --target .venv/pysyncobj pysyncobj==0.3.17
+	@PYTHONPATH=.venv/pysyncobj $(PY) -m tests.benchmarks.library
+
 .PHONY: bench-explorer
 bench-explorer: setup-dev ## Benchmark the model checker against TLC (needs Java)
 	@$(LAB) bench-explorer

@@ -13,6 +13,7 @@ from paxos._multi.data import (
     Data,
     InvalidCommand,
     byte_count,
+    json_bytes,
     to_json,
     validate_lease_id,
     validate_number,
@@ -113,6 +114,8 @@ class Command(NamedTuple):
 _ARGUMENT_INDEXES: Final = tuple(
     (name, Command._fields.index(name)) for name in Command._field_defaults
 )
+_NO_ARGUMENTS: Final = (None,) * len(Command._fields[5:])
+_PUT_BYTES: Final = len('{"session":"","number":,"op":"put","key":,"value":},')
 
 
 class Entry(NamedTuple):
@@ -210,10 +213,11 @@ def validate(command: Command) -> None:
     if type(command.session) is not str or not _SESSION.fullmatch(command.session):
         raise InvalidCommand("a session name has 1 to 64 letters, digits, dots, - or _")
     validate_number("the command's number", command.number)
-    required, optional = _ARGUMENTS[command.op]
-    given = {name for name, index in _ARGUMENT_INDEXES if command[index] is not None}
-    if not required <= given <= required | optional:
-        raise InvalidCommand(f"{command.op} has the wrong arguments: {sorted(given)}")
+    if not _is_plain_put(command):
+        required, optional = _ARGUMENTS[command.op]
+        given = {name for name, index in _ARGUMENT_INDEXES if command[index] is not None}
+        if not required <= given <= required | optional:
+            raise InvalidCommand(f"{command.op} has the wrong arguments: {sorted(given)}")
     _validate_key(command)
     if command.op in WITHOUT_KEY:
         _validate_txn_and_lease(command)
@@ -280,7 +284,15 @@ def decode_batch(value: str) -> tuple[Command, ...]:
 
 def encoded_bytes(command: Command) -> int:
     """Return the size that a command adds to a batch, with the comma or bracket that follows it."""
+    if _is_plain_put(command):
+        # Most commands are of this kind, and each is measured several times.
+        names = len(command.session) + len(str(command.number))
+        return _PUT_BYTES + names + json_bytes(command.key) + json_bytes(str(command.value))
     return byte_count(to_json(command.fields())) + 1
+
+
+def _is_plain_put(command: Command) -> bool:
+    return command.op == "put" and command.value is not None and command[5:] == _NO_ARGUMENTS
 
 
 def split_into_batches(

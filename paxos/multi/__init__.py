@@ -1,8 +1,8 @@
 """Multi-Paxos as a library: a key-value store, or your own state machine, on a replicated log.
 
-:class:`World` is a simulated cluster. :class:`Replica` is one node without I/O, for your own
-network, and :class:`Disk` can keep its records. ``docs/how-to/use-the-library.md`` has examples.
-The algorithm itself is in ``paxos/_multi/``.
+:class:`Node` is a complete node on TCP, and :class:`World` is a simulated cluster. :class:`Replica`
+is one node without I/O, for your own network, and :class:`Disk` can keep its records.
+``docs/how-to/use-the-library.md`` has examples. The algorithm itself is in ``paxos/_multi/``.
 """
 
 from importlib import import_module
@@ -18,6 +18,7 @@ __all__ = [
     "VARIANTS",
     "Disk",
     "MachineError",
+    "Node",
     "Output",
     "Replica",
     "Reply",
@@ -27,13 +28,14 @@ __all__ = [
 ]
 
 if TYPE_CHECKING:
+    from paxos.multi._node import Node
     from paxos.multi._world import World
 else:
 
     def __getattr__(name: str) -> object:
-        """Import ``World`` on first use, because a replica needs neither checker nor simulator."""
-        if name == "World":
-            return import_module("paxos.multi._world").World
+        """Import these on first use, because a replica needs neither network nor simulator."""
+        if name in {"Node", "World"}:
+            return getattr(import_module(f"paxos.multi._{name.lower()}"), name)
         raise AttributeError(f"module 'paxos.multi' has no attribute {name!r}")
 
     def __dir__() -> list[str]:

@@ -15,6 +15,7 @@ _MAX_SETTINGS: Final = {
     "checkpoint_slot_count": 100_000,
     "election_timeout_ms": 600_000,
     "resend_interval_ms": 600_000,
+    "snapshot_limit_bytes": 1 << 30,
 }
 _MAX_TIME_MS: Final = 2**53
 
@@ -46,12 +47,17 @@ def owner_of(node: int, node_count: int, cluster: str) -> FormatRecord:
     return original_format(cluster, node, members, "", "multi")
 
 
-def settings_of(**given: int) -> Settings:
-    """Return the default settings with these changes."""
+def check_settings(**given: int) -> None:
+    """Reject a setting that is out of range."""
     for name, number in given.items():
         limit = _MAX_SETTINGS[name]
         if type(number) is not int or not 1 <= number <= limit:
             raise ValueError(f"{name} must be from 1 to {limit}, not {number!r:.40}")
+
+
+def settings_of(**given: int) -> Settings:
+    """Return the default settings with these changes."""
+    check_settings(**given)
     return Settings(**given)
 
 

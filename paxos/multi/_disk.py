@@ -2,7 +2,7 @@
 
 from os import PathLike
 from pathlib import Path
-from typing import Self
+from typing import Final, Self
 
 from paxos._multi.records import recover
 from paxos.multi._arguments import owner_of
@@ -14,6 +14,9 @@ from paxos.storage import Damaged, NotFormatted, StorageError, format_directory,
 from paxos.storage._checkpoints import CheckpointRecord
 from paxos.storage.recovery import located
 from paxos.storage.segments import TEMPORARY
+
+_SEGMENT_ROOM_BYTES: Final = 256 << 10
+"""Starting a segment takes three syncs, so a busy node needs large ones."""
 
 
 class Disk:
@@ -55,6 +58,7 @@ class Disk:
             if isinstance(error, StorageError):
                 reword(error)
             raise
+        self._storage.segment_room_bytes = _SEGMENT_ROOM_BYTES
         self._record_count = found.record_count
         # `open_storage` has already recorded this start, and the replica will count it too.
         state, start_count = recover(found.checkpoint, found.instances), found.incarnation - 1

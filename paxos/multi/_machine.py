@@ -19,18 +19,20 @@ from paxos.multi._requests import Reply
 from paxos.storage import ForeignDirectory
 
 MAX_COMMAND_BYTES: Final = MAX_VALUE_BYTES * 3 // 4
-MAX_RESULT_BYTES: Final = 1024
+MAX_KEPT_RESULT_BYTES: Final = 1024
+"""The largest result that a session keeps, for a node that skips the command by a snapshot."""
 MAX_SNAPSHOT_BYTES: Final = MAX_STORE_BYTES
+_FIX_THE_CODE: Final = "fix the machine's code on all nodes, and restart them from their records"
 
 
 class StateMachine(Protocol):
     """The methods that :class:`Replica` needs. Your class need not inherit from this one."""
 
     def apply(self, command: bytes, /) -> bytes:
-        """Run a command deterministically, and return a result of at most 1 KiB."""
+        """Run a command deterministically, and return its result."""
 
     def snapshot(self) -> bytes:
-        """Return the whole state in at most 8 MiB, without changing it."""
+        """Return the whole state within the snapshot limit, without changing it."""
 
     def restore(self, data: bytes, /) -> None:
         """Replace the whole state with a snapshot, which may be another node's."""
@@ -43,14 +45,16 @@ class MachineError(RuntimeError):
 class GuardedMachine:
     """Calls a user's machine, and remembers a failure, which may leave its state half changed."""
 
-    def __init__(self, machine: StateMachine, node: int) -> None:
+    def __init__(self, machine: StateMachine, node: int, snapshot_limit_bytes: int) -> None:
         if isinstance(machine, type):
             raise ValueError(f"machine must be an instance: pass {machine.__name__}()")  # noqa: TRY004
         for method in ("apply", "snapshot", "restore"):
             if not callable(getattr(machine, method, None)):
                 raise ValueError(f"the machine {type(machine).__name__} needs a method {method}")  # noqa: TRY004
         self._machine, self._node = machine, node
-        self._failure = ""
+        self._snapshot_limit_bytes = snapshot_limit_bytes
+        # The method, its argument, what went wrong, and the remedy.
+        self._failure: tuple[str, tuple[bytes, ...], str, str] | None = None
 
     def check(self) -> None:
         """Raise :class:`MachineError` unless every call so far has succeeded."""
@@ -59,31 +63,35 @@ class GuardedMachine:
 
     def call(self, method: str, *data: bytes) -> bytes:
         """Call one of the three methods, and check what it returns."""
-        shown = "".join(f"{one[:60]!r}{'...' if one[60:] else ''}" for one in data)
-        call = f"{type(self._machine).__name__}.{method}({shown})"
         # Set first, so that it also covers a KeyboardInterrupt and a call back into the replica.
-        self._failure = f"{call} was interrupted, or called its replica"
+        self._failure = method, data, "was interrupted, or called its replica", _FIX_THE_CODE
         try:
             returned = getattr(self._machine, method)(*data)
         except Exception as error:
-            self._failure = f"{call} raised {error!r:.200}"
+            self._failure = method, data, f"raised {error!r:.200}", _FIX_THE_CODE
             raise self._error() from error
         result = b"" if method == "restore" else returned
         if not isinstance(result, bytes):
-            self._failure = f"{call} returned {type(result).__name__} instead of bytes"
-        elif method == "snapshot" and len(result) > MAX_SNAPSHOT_BYTES:
-            self._failure = (
-                f"{call} returned {len(result):,} bytes, but the limit is {MAX_SNAPSHOT_BYTES:,}"
+            what = f"returned {type(result).__name__} instead of bytes"
+            self._failure = method, data, what, _FIX_THE_CODE
+        elif method == "snapshot" and len(result) > (limit := self._snapshot_limit_bytes):
+            what = f"returned {len(result):,} bytes, but the limit is {limit:,}"
+            remedy = (
+                f"restart all nodes with a higher snapshot_limit_bytes, such as {2 * len(result)}"
             )
+            self._failure = method, data, what, remedy
         else:
-            self._failure = ""
+            self._failure = None
             return result
         raise self._error()
 
     def _error(self) -> MachineError:
+        assert self._failure is not None, "only a failed call has an error"
+        method, data, what, remedy = self._failure
+        shown = "".join(f"{one[:60]!r}{'...' if one[60:] else ''}" for one in data)
         return MachineError(
-            f"node {self._node} has stopped, because {self._failure}. Its records are intact: fix "
-            "the machine's code on all nodes, and restart them from their records"
+            f"node {self._node} has stopped, because {type(self._machine).__name__}.{method}"
+            f"({shown}) {what}. Its records are intact: {remedy}"
         )
 
 
@@ -92,10 +100,15 @@ class _MachineStore(Store):
 
     machine: ClassVar[GuardedMachine]
 
-    def _write(self, command: Command) -> Result:
+    def run(self, command: Command) -> Result:
+        if earlier := self.earlier_result(command):
+            return earlier
         output = self.machine.call("apply", b64decode(str(command.value)))
-        fits = len(output) <= MAX_RESULT_BYTES
-        return Result(Status.OK, self.revision, output=output if fits else None)
+        result = kept = Result(Status.OK, self.revision, output=output)
+        if len(output) > MAX_KEPT_RESULT_BYTES:
+            kept = Result(Status.OK, self.revision)
+        self.sessions[command.session] = command.number, kept
+        return result
 
     def dump(self) -> str:
         sessions = {name: (last[0], last[1].output) for name, last in sorted(self.sessions.items())}
@@ -161,6 +174,9 @@ def machine_reply(request: int, result: Result) -> Reply:
     if result.status is not Status.OK:
         return Reply(request, "unknown", reason=f"the session replied {result.status}")
     if result.output is None:
-        reason = f"the command was applied, but its result exceeds {MAX_RESULT_BYTES:,} bytes"
+        reason = (
+            "the command was applied, but this node skipped it by a snapshot, which keeps no "
+            f"result above {MAX_KEPT_RESULT_BYTES:,} bytes"
+        )
         return Reply(request, "unknown", reason=reason)
     return Reply(request, "ok", result=result.output)

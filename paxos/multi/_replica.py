@@ -4,6 +4,7 @@ import heapq
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Final
 
 from paxos._multi import effects
@@ -12,8 +13,9 @@ from paxos._multi.commands import Command
 from paxos._multi.context import Context, Settings
 from paxos._multi.records import Checkpoint, Record, recover
 from paxos.chance import Chance
-from paxos.multi._arguments import check_time, core_class, owner_of, settings_of
+from paxos.multi._arguments import check_settings, check_time, core_class, owner_of, settings_of
 from paxos.multi._machine import (
+    MAX_SNAPSHOT_BYTES,
     GuardedMachine,
     StateMachine,
     check_kind,
@@ -27,6 +29,7 @@ from paxos.multi._requests import TIMEOUT_MS, Reply, command_of, reply_to
 from paxos.storage.records import IncarnationRecord
 
 _DEFAULTS: Final = Settings()
+_SESSIONS_BYTES: Final = 2 << 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,6 +83,10 @@ class Replica:
         election_timeout_ms: the least time for which a request waits without progress before its
             node starts an election. Raise it for links below 2 Mbit/s or round trips above 300 ms.
         resend_interval_ms: how soon the leader first repeats an unanswered message.
+        snapshot_limit_bytes: the largest snapshot of the machine. Give all nodes the same.
+
+    Attributes:
+        max_message_bytes: a size that no message between the nodes exceeds.
 
     Raises:
         paxos.storage.StorageError: the records are damaged, or are those of another node, or
@@ -100,11 +107,18 @@ class Replica:
         checkpoint_slot_count: int = _DEFAULTS.checkpoint_slot_count,
         election_timeout_ms: int = _DEFAULTS.election_timeout_ms,
         resend_interval_ms: int = _DEFAULTS.resend_interval_ms,
+        snapshot_limit_bytes: int = MAX_SNAPSHOT_BYTES,
     ) -> None:
         self._owner = owner_of(node, node_count, cluster)
         if machine is not None and variant is not None:
             raise ValueError("the broken variants run only the store; leave out variant or machine")
-        self._machine = None if machine is None else GuardedMachine(machine, node)
+        check_settings(snapshot_limit_bytes=snapshot_limit_bytes)
+        self._machine = (
+            None if machine is None else GuardedMachine(machine, node, snapshot_limit_bytes)
+        )
+        # Encoding at most doubles a snapshot, which also has the sessions of every node.
+        state_bytes = max(snapshot_limit_bytes, MAX_SNAPSHOT_BYTES)
+        self.max_message_bytes = 2 * state_bytes + node_count * _SESSIONS_BYTES
         # Messages carry this identity, so a machine and a store reject each other's messages.
         suffix = "/machine" if self._machine else ""
         self._address = replace(self._owner, identity=self._owner.identity + suffix)
@@ -276,8 +290,11 @@ class Replica:
                 heapq.heappush(self._deadlines, (now_ms + timeout_ms, request))
             else:
                 self._deadlines = sorted((due_ms, one) for one, (due_ms, _) in self._open.items())
-            self._step(effects.Requested((command,)))
+            self._start(command)
         return request
+
+    def _start(self, command: Command) -> None:
+        self._step(effects.Requested((command,)))
 
     def _first_deadline(self) -> tuple[float, int] | None:
         """Return the earliest deadline of an open request, and that request."""
@@ -317,3 +334,22 @@ class Replica:
                         )
             case _:
                 pass  # The other effects exist only for the event log.
+
+
+class BatchingReplica(Replica):
+    """A replica whose requests start together at the next :meth:`tick`, which costs far less."""
+
+    @cached_property
+    def _batch(self) -> list[Command]:
+        return []
+
+    def _start(self, command: Command) -> None:
+        self._batch.append(command)
+
+    def tick(self, now_ms: float) -> None:
+        """Start the new requests, and handle the timers and request timeouts that are due."""
+        self._set_clock(now_ms)
+        if commands := tuple(self._batch):
+            self._batch.clear()
+            self._step(effects.Requested(commands))
+        super().tick(now_ms)

@@ -9,6 +9,7 @@ from paxos._multi.commands import (
     _size_bound,
     decode_batch,
     encode_batch,
+    encoded_bytes,
     split_into_batches,
     validate,
 )
@@ -30,6 +31,13 @@ def commands_of_size(size):
     commands = [PUT._replace(number=n, value="é" * 16_000) for n in range(size // 32_100)]
     rest = size - byte_count(encode_batch([*commands, PUT._replace(number=99, value="")]))
     return (*commands, PUT._replace(number=99, value="x" * rest))
+
+
+@pytest.mark.parametrize("text", ["", "x", "é\U0001f600", '"\\', "\n\x00\x7f\u2028"])
+@pytest.mark.parametrize("command", [PUT, PUT._replace(number=10**12), PUT._replace(lease=7), CAS])
+def test_encoded_size_is_what_a_command_adds_to_a_batch(command, text):
+    command = command._replace(key=f"k{text}", value=text)
+    assert encoded_bytes(command) == byte_count(encode_batch([command])) - len("[")
 
 
 @pytest.mark.parametrize("letter", ["x", "é", "\U0001f600"])

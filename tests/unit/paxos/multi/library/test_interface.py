@@ -12,7 +12,7 @@ from tests.support.library_scripts import DOCUMENT, printed
 
 
 def test_public_members_are_documented_and_name_no_private_type():
-    assert {"World", "Replica"} <= {*multi.__all__} <= {*dir(multi)}
+    assert {"Node", "World", "Replica"} <= {*multi.__all__} <= {*dir(multi)}
     public = re.compile(rf"paxos[\w.]+\.(Verdict|{'|'.join(multi.__all__)})\b")
     for name in {*multi.__all__} - {"VARIANTS"}:
         kind = getattr(multi, name)
@@ -24,9 +24,16 @@ def test_public_members_are_documented_and_name_no_private_type():
                 assert "._" not in public.sub("", str(inspect.signature(member))), key
 
 
-def test_replica_loads_no_checker_or_simulator(root):
+def test_replica_loads_no_checker_simulator_or_network(root):
     loaded = printed(root, sys.executable, "-c", "import sys, paxos.multi; print(*sys.modules)")
-    assert not re.search(r"paxos\.(checker|simulator)", loaded)
+    assert not re.search(r"paxos\.(checker|simulator|multi\._node)", loaded)
+
+
+def test_only_the_node_imports_networking(root):
+    networking = re.compile(r"(?m)^\s*(from|import) (asyncio|socket|paxos.multi._(node|tcp))\b")
+    files = (root / "paxos").rglob("*.py")
+    found = {one for one in files if networking.search(one.read_text(encoding="utf-8"))}
+    assert found == {root / f"paxos/multi/{name}.py" for name in ("__init__", "_node", "_tcp")}
 
 
 @pytest.mark.parametrize("name", ["lin_kv_node.py", "bank.py"])

@@ -47,6 +47,7 @@ class Cluster:
         self.disks = {1: [], 2: [], 3: []}
         self.replicas, self.machines, self.requests, self.results = {}, {}, {}, {}
         self.network, self.applied, self.stopped, self.counts = [], [], set(), Counter()
+        self.kind, self.replies = kind, []
         for node in self.disks:
             self.start(node, kind)
 
@@ -91,7 +92,7 @@ class Cluster:
         write = replica.to_sync()
         if faults and draw() < 0.01:
             self.disks[node] += write.records[: self.random.randint(0, len(write.records))]
-            self.start(node)
+            self.start(node, self.kind)
             return
         self.disks[node] = [*([] if write.replaces_earlier else self.disks[node]), *write.records]
         output = replica.synced(write)
@@ -104,8 +105,9 @@ class Cluster:
         for reply in output.replies:
             command = self.requests.pop((node, reply.request))
             self.counts[reply.status] += 1
+            self.replies.append((machine, command, reply))
             if reply.status == "ok":
-                assert reply.result == b"\xff%d" % self.applied.index(command)
+                assert reply.result.rstrip() == b"\xff%d" % self.applied.index(command)
                 self.results[command] = reply.result
 
 
@@ -196,15 +198,37 @@ def test_failed_restore_prevents_a_start():
     assert isinstance(caught.value.__cause__, ZeroDivisionError)
 
 
-def test_commands_and_results_are_limited():
-    replica = multi.Replica(1, 1, [], machine=journal_with(apply=lambda _, command: command))
+def test_commands_are_limited_and_results_are_not():
+    replica = multi.Replica(1, 1, [], machine=journal_with(apply=lambda _, command: command * 2))
     for command in (bytes(24 * 1024 + 1), "text"):
         with pytest.raises(ValueError, match="invalid submit"):
             replica.submit(0, command)
-    for size in (24 * 1024, 1025, 1024, 0):
+    sizes = (24 * 1024, 513, 512, 0)
+    for size in sizes:
         replica.submit(0, bytes(size))
-    replies = [(reply.status, reply.result) for reply in flush(replica).replies]
-    assert replies == [("unknown", None), ("unknown", None), ("ok", bytes(1024)), ("ok", b"")]
+    assert [reply.result for reply in flush(replica).replies] == [bytes(2 * one) for one in sizes]
+
+
+def test_large_result_is_unknown_only_at_a_node_that_never_computed_it():
+    class Verbose(Journal):
+        def apply(self, command):
+            computed.add((self, command))
+            return super().apply(command).ljust(2_000)
+
+    computed, counts = set(), Counter()
+    for seed in range(6):
+        cluster = Cluster(seed, Verbose)
+        cluster.run(1_500, faults=True)
+        counts += cluster.counts
+        for machine, command, reply in cluster.replies:
+            if reply.status == "ok":
+                assert len(reply.result) == 2_000
+            elif "snapshot" in reply.reason:
+                assert command in cluster.applied
+                assert (machine, command) not in computed
+                counts["skipped"] += 1
+    assert counts["ok"] >= 100, counts
+    assert counts["skipped"] >= 1, counts
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,211 @@
+"""A node that runs itself: a :class:`Replica` with a :class:`Disk`, timers and TCP connections."""
+
+import asyncio
+import time
+from collections import defaultdict
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from os import PathLike
+from typing import Any, Self
+
+from paxos.multi._arguments import owner_of
+from paxos.multi._disk import Disk
+from paxos.multi._machine import StateMachine
+from paxos.multi._replica import BatchingReplica, Output, Replica
+from paxos.multi._requests import TIMEOUT_MS, Reply
+from paxos.multi._tcp import Network, parse_addresses
+
+
+class Node:
+    """One node of a cluster, which runs during an ``async with`` block. It is not thread-safe.
+
+    If a sync or the machine fails, the node stops, and every waiting or later call raises that
+    error. So does leaving the block, unless a call has raised it.
+
+    Args:
+        node: this node's place in ``addresses``, from 1.
+        addresses: each node's ``host:port``, in the same order everywhere. Peers are not
+            authenticated, so keep these ports on a network that you trust.
+        path: this node's directory.
+        cluster: a name that all nodes share. Give each new cluster a fresh one.
+        machine: your own state machine, in its initial state, to replicate instead of the store.
+        create: whether to format the directory if it is missing or empty, as for :class:`Disk`.
+        settings: further keyword arguments of :class:`Replica`, such as ``snapshot_limit_bytes``.
+    """
+
+    def __init__(
+        self,
+        node: int,
+        addresses: Sequence[str],
+        path: str | PathLike[str],
+        *,
+        cluster: str,
+        machine: StateMachine | None = None,
+        create: bool = False,
+        **settings: Any,
+    ) -> None:
+        self._addresses = parse_addresses(addresses)
+        self._owner = owner_of(node, len(self._addresses), cluster)
+        self._path, self._machine, self._create, self._settings = path, machine, create, settings
+        self._resources = ExitStack()
+        self._runner: asyncio.Task[None] | None = None
+        self._has_input, self._has_stopped = asyncio.Event(), asyncio.Event()
+        self._calls: dict[int, asyncio.Future[Reply]] = {}
+        self._timer: asyncio.TimerHandle | None = None
+        self._timer_ms = 0.0
+        self._unsynced_bytes = 0
+        self._failure: Exception | None = None
+        self._is_failure_reported = False
+
+    async def __aenter__(self) -> Self:
+        if self._runner is not None:
+            raise RuntimeError("a Node runs only once: create a new one, with a new machine")
+        node, count, cluster = self._owner.node_id, len(self._addresses), self._owner.cluster
+        with ExitStack() as resources:
+            disk = Disk(self._path, node, count, cluster=cluster, create=self._create)
+            resources.enter_context(disk)
+            self._replica = BatchingReplica(
+                node,
+                count,
+                disk.records,
+                cluster=cluster,
+                machine=self._machine,
+                **self._settings,
+            )
+            limit_bytes = self._replica.max_message_bytes
+            self._network = Network(node, self._addresses, cluster, limit_bytes, self._receive)
+            resources.callback(self._network.close)
+            await self._network.start()
+            # Closing this waits for a sync in progress, so the disk stays locked until then.
+            self._syncer = resources.enter_context(ThreadPoolExecutor(1, "paxos-sync"))
+            self._resources = resources.pop_all()
+        self._runner = asyncio.create_task(self._run(disk))
+        self._has_input.set()
+        return self
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        self._stop(None)
+        with self._resources:
+            await asyncio.get_running_loop().run_in_executor(self._syncer, lambda: None)
+        if self._failure and not self._is_failure_reported and kind is None:
+            raise self._failure
+
+    @property
+    def leader(self) -> int | None:
+        """The node that this one takes for the leader, or ``None``. It may be out of date."""
+        return self._replica.leader if self._runner else None
+
+    async def submit(self, command: bytes, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
+        """Have the machine apply a command, at most once. If cancelled, it may still be applied."""
+        return await self._call(Replica.submit, timeout_ms, command)
+
+    async def put(self, key: str, value: str, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
+        """Write a key of the store."""
+        return await self._call(Replica.put, timeout_ms, key, value)
+
+    async def get(self, key: str, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
+        """Read a key of the store, linearizably."""
+        return await self._call(Replica.get, timeout_ms, key)
+
+    async def delete(self, key: str, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
+        """Delete a key of the store."""
+        return await self._call(Replica.delete, timeout_ms, key)
+
+    async def cas(
+        self, key: str, expected: str | None, value: str, *, timeout_ms: float = TIMEOUT_MS
+    ) -> Reply:
+        """Write a key if it has the expected value. ``None`` expects a missing key."""
+        return await self._call(Replica.cas, timeout_ms, key, expected, value)
+
+    async def serve_forever(self) -> None:
+        """Wait until the node stops, and raise the error if it has failed."""
+        self._check_running()
+        await self._has_stopped.wait()
+        if self._failure:
+            self._check_running()
+
+    async def _call(self, request: Callable[..., int], timeout_ms: float, *given: object) -> Reply:
+        self._check_running()
+        number = request(self._replica, _now_ms(), *given, timeout_ms=timeout_ms)
+        self._has_input.set()
+        self._calls[number] = asyncio.get_running_loop().create_future()
+        return await self._calls[number]
+
+    def _check_running(self) -> None:
+        if self._failure:
+            self._is_failure_reported = True
+            raise self._failure
+        if self._runner is None or self._has_stopped.is_set():
+            raise RuntimeError("this Node is not running: use it inside `async with`")
+
+    def _receive(self, message: bytes) -> None:
+        if self._unsynced_bytes > self._replica.max_message_bytes:
+            return  # The disk is too slow. Peers repeat what they still need.
+        self._unsynced_bytes += len(message)
+        self._has_input.set()
+        try:
+            self._replica.receive(_now_ms(), message)
+        except ValueError:
+            raise  # The message was rejected, and has changed nothing.
+        except Exception as error:
+            self._stop(error)
+
+    async def _run(self, disk: Disk) -> None:
+        """Sync the records of all inputs so far, and then send what has waited for them."""
+        loop, replica = asyncio.get_running_loop(), self._replica
+        try:
+            while await self._has_input.wait():
+                self._has_input.clear()
+                replica.tick(_now_ms())
+                write, self._unsynced_bytes = replica.to_sync(), 0
+                if write.records:
+                    await loop.run_in_executor(self._syncer, disk.sync, write)
+                self._send(replica.synced(write))
+                self._set_timer()
+        except Exception as error:
+            self._stop(error)
+
+    def _send(self, output: Output) -> None:
+        by_peer = defaultdict(list)
+        for peer, message in output.messages:
+            by_peer[peer].append(message)
+        for peer, messages in by_peer.items():
+            self._network.send(peer, messages)
+        for reply in output.replies:
+            if not (call := self._calls.pop(reply.request)).cancelled():
+                call.set_result(reply)
+
+    def _set_timer(self) -> None:
+        """Wake up for the next tick. A timer that fires too early does no harm, so it stays."""
+        due_ms, now_ms = self._replica.next_tick_ms, _now_ms()
+        if due_ms is None or now_ms + 1 < self._timer_ms <= due_ms:
+            return
+        if self._timer:
+            self._timer.cancel()
+        self._timer_ms = due_ms
+        delay_s = (due_ms - now_ms) / 1000
+        self._timer = asyncio.get_running_loop().call_later(delay_s, self._has_input.set)
+
+    def _stop(self, failure: Exception | None) -> None:
+        """Stop sending and receiving, and end the waiting calls."""
+        if self._has_stopped.is_set():
+            return
+        self._has_stopped.set()
+        self._failure = failure
+        self._network.close()
+        for pending in (self._runner, self._timer):
+            if pending:
+                pending.cancel()
+        for number, call in self._calls.items():
+            if call.cancelled():
+                continue
+            if failure:
+                call.set_exception(failure)
+                self._is_failure_reported = True
+            else:
+                call.set_result(Reply(number, "unknown", reason="the node was closed"))
+
+
+def _now_ms() -> float:
+    return time.monotonic() * 1000

@@ -1,0 +1,303 @@
+"""``paxos.multi.Node``: clusters in one event loop, on loopback."""
+
+import asyncio
+import socket
+import threading
+from contextlib import AsyncExitStack, suppress
+
+import pytest
+
+from paxos import multi
+from paxos.multi._tcp import Network, parse_addresses
+from paxos.storage import StorageError, StorageFailed
+from tests.support.multi.library_nodes import Jobs, reserved_addresses
+
+LIMIT_S = 60
+PATIENT = {"timeout_ms": LIMIT_S * 1000}
+
+
+@pytest.fixture
+def addresses():
+    with reserved_addresses(3) as reserved:
+        yield reserved
+
+
+@pytest.fixture
+def node(addresses, tmp_path):
+    """Return a function that creates a node, which is not running yet."""
+
+    def create(number, count=3, **options):
+        options = {"cluster": "test", "create": True, "machine": Jobs()} | options
+        return multi.Node(number, addresses[:count], tmp_path / f"n{number}", **options)
+
+    return create
+
+
+def run(main):
+    """Run a coroutine function, which must leave no task and no unhandled error behind."""
+    errors = []
+
+    async def checked():
+        asyncio.get_running_loop().set_exception_handler(lambda _, error: errors.append(error))
+        async with asyncio.timeout(LIMIT_S):
+            await main()
+            await asyncio.gather(
+                *asyncio.all_tasks() - {asyncio.current_task()}, return_exceptions=True
+            )
+
+    asyncio.run(checked())
+    assert not errors
+
+
+async def closed_by_node(reader, writer):
+    with suppress(ConnectionError):
+        assert await reader.read() == b""
+    writer.close()
+
+
+def test_store_serves_at_every_node_and_after_a_restart(node):
+    async def main():
+        async with node(1, machine=None) as n1, node(2, machine=None) as n2:
+            assert (await n1.put("fruit", "apple", **PATIENT)).status == "ok"
+            assert (await n2.cas("fruit", "kiwi", "pear", **PATIENT)).status == "mismatch"
+            assert (await n2.cas("fruit", "apple", "pear", **PATIENT)).status == "ok"
+            assert n1.leader in {1, 2}
+        async with node(2, machine=None, create=False) as n2, node(3, machine=None) as n3:
+            assert (await n3.get("fruit", **PATIENT)).value == "pear"
+            assert (await n2.delete("fruit", **PATIENT)).found
+            assert (await n3.get("fruit", **PATIENT)).value is None
+
+    run(main)
+
+
+def test_node_reconnects_to_a_restarted_peer(node):
+    async def main():
+        async with node(1) as n1:
+            for count in range(3):
+                async with node(2):
+                    assert (await n1.submit(b"count", **PATIENT)).result == b"%d" % count
+                    await n1.submit(b"job", **PATIENT)
+
+    run(main)
+
+
+def test_request_without_a_majority_times_out(node):
+    async def main():
+        async with node(1) as n1:
+            assert (await n1.submit(b"job", timeout_ms=50)).status == "unknown"
+
+    run(main)
+
+
+def test_cancelled_calls_leave_the_others_their_own_replies(node):
+    async def main():
+        async with node(1) as n1, node(2):
+            await n1.submit(b"x" * 20_000, **PATIENT)
+            commands = [b"take", *[b"count"] * 20]
+            calls = [asyncio.create_task(n1.submit(one, **PATIENT)) for one in commands]
+            asyncio.get_running_loop().call_soon(lambda: [one.cancel() for one in calls[1::2]])
+            taken, *counts = await asyncio.gather(*calls[::2])
+            assert taken.result == b"x" * 20_000
+            assert {one.result for one in counts} <= {b"0", b"1"}
+            assert all(one.cancelled() for one in calls[1::2])
+            assert (await n1.submit(b"count", **PATIENT)).result == b"0"
+
+    run(main)
+
+
+def test_leaving_the_block_ends_calls_and_releases_the_port_and_the_disk(node, addresses):
+    async def main():
+        async with node(1) as n1:
+            waiting = asyncio.create_task(n1.submit(b"job", **PATIENT))
+            serving = asyncio.create_task(n1.serve_forever())
+            await n1.submit(b"count", timeout_ms=1)
+            with pytest.raises(StorageError):
+                await node(1).__aenter__()
+        assert (await waiting).status == "unknown"
+        await serving
+        with pytest.raises(RuntimeError, match="not running"):
+            await n1.submit(b"job")
+        with pytest.raises(RuntimeError, match="only once"):
+            await n1.__aenter__()
+        with (
+            socket.create_server(parse_addresses(addresses)[0]),
+            pytest.raises(OSError, match="in use"),
+        ):
+            await node(1).__aenter__()
+        async with node(1):  # The failed start has released the disk too.
+            pass
+
+    run(main)
+
+
+def test_node_listens_only_on_its_own_address(node, addresses):
+    async def main():
+        async with node(1):
+            with socket.create_server(("127.0.0.2", parse_addresses(addresses)[0][1])):
+                pass
+
+    run(main)
+
+
+def test_stray_connections_are_closed_and_do_no_harm(node, addresses, caplog):
+    async def main():
+        address = parse_addresses(addresses)[0]
+        async with node(1) as n1, node(2), node(3, cluster="another") as n3:
+            reader, writer = await asyncio.open_connection(*address)
+            writer.write(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            await closed_by_node(reader, writer)
+            silent = [await asyncio.open_connection(*address) for _ in range(40)]
+            await closed_by_node(*silent.pop(0))
+            assert (await n3.submit(b"job", timeout_ms=100)).status == "unknown"
+            assert (await n1.submit(b"count", **PATIENT)).result == b"0"
+        for one in silent:
+            await closed_by_node(*one)
+
+    run(main)
+    assert sum(one.startswith("n1:") for one in caplog.messages) == 1
+
+
+@pytest.mark.parametrize("message", [b"\0\0\0\5hello", b"\xff\xff\xff\xff"])
+def test_bad_message_from_a_peer_is_logged_and_does_no_harm(node, addresses, caplog, message):
+    async def main():
+        parsed = parse_addresses(addresses)
+        async with node(1) as n1, node(2):
+            reader, writer = await asyncio.open_connection(*parsed[0])
+            writer.write(Network(3, parsed, "test", 0, print)._greeting(3, 1) + message * 2)
+            writer.write_eof()
+            await closed_by_node(reader, writer)
+            assert (await n1.submit(b"count", **PATIENT)).result == b"0"
+
+    run(main)
+    assert len(caplog.messages) == 1
+
+
+def test_peer_that_reads_nothing_slows_no_one(node, addresses):
+    async def main():
+        with socket.create_server(parse_addresses(addresses)[2]):
+            async with node(1) as n1, node(2):
+                for _ in range(6):
+                    calls = [n1.submit(b"x" * 20_000, **PATIENT) for _ in range(25)]
+                    assert {one.status for one in await asyncio.gather(*calls)} == {"ok"}
+
+    run(main)
+
+
+def test_queue_for_a_peer_that_reads_nothing_is_bounded(addresses):
+    async def main():
+        parsed = parse_addresses(addresses[:2])
+        with socket.create_server(parsed[1]) as listener:
+            listener.setblocking(False)  # noqa: FBT003
+            network = Network(1, parsed, "test", 1 << 20, print)
+            await network.start()
+            loop = asyncio.get_running_loop()
+            with (await loop.sock_accept(listener))[0] as peer:
+                await loop.sock_recv(peer, 1)  # The greeting has been sent.
+                for _ in range(100):
+                    network.send(2, [bytes(1 << 19)])
+                assert 1 << 20 <= network._outgoing[2].get_write_buffer_size() < 2 << 20
+                network.close()
+
+    run(main)
+
+
+def test_slow_sync_blocks_neither_the_loop_nor_the_other_nodes(node, monkeypatch, tmp_path):
+    sync, may_finish = multi.Disk.sync, threading.Event()
+
+    def slow_on_n3(disk, write):
+        assert str(tmp_path / "n3") not in str(disk._files) or may_finish.wait(LIMIT_S)
+        sync(disk, write)
+
+    async def main():
+        async with node(1) as n1, node(2), node(3) as n3:
+            n3._replica.max_message_bytes = 50_000
+            try:
+                waiting = asyncio.create_task(n3.submit(b"count", **PATIENT))
+                for _ in range(200):
+                    assert (await n1.submit(b"x" * 1000, **PATIENT)).status == "ok"
+                assert not waiting.done()
+                assert n3._unsynced_bytes < 150_000
+            finally:
+                may_finish.set()
+            assert (await waiting).result == b"200"
+
+    monkeypatch.setattr(multi.Disk, "sync", slow_on_n3)
+    run(main)
+
+
+def test_failed_sync_reaches_every_caller_and_nothing_is_acknowledged(node, monkeypatch):
+    def fail(*_):
+        raise OSError(5, "Input/output error")
+
+    async def main():
+        async with node(1, count=1) as n1:
+            await n1.submit(b"first")
+            with monkeypatch.context() as patch:
+                patch.setattr("os.fdatasync", fail)
+                patch.setattr("os.fsync", fail)
+                calls = n1.submit(b"a"), n1.submit(b"b"), n1.serve_forever()
+                errors = await asyncio.gather(*calls, return_exceptions=True)
+            assert [type(one) for one in errors] == [StorageFailed] * 3
+            with pytest.raises(StorageFailed):
+                await n1.submit(b"count")
+        async with node(1, count=1) as n1:
+            assert (await n1.submit(b"take")).result == b"first"
+
+    run(main)
+
+
+def test_machine_error_reaches_every_caller_or_else_the_end_of_the_block(node):
+    class Stops(Jobs):
+        def apply(self, command):
+            has_failed.set()
+            raise KeyError(command)
+
+    async def main():
+        async with node(1) as n1, node(2):
+            with pytest.raises(multi.MachineError, match="KeyError"):  # noqa: PT012
+                async with node(3, machine=Stops()):
+                    while not has_failed.is_set():
+                        await n1.submit(b"count", **PATIENT)
+            calls = n1.submit(b"take", **PATIENT), n1.submit(b"take", **PATIENT), n1.serve_forever()
+            errors = await asyncio.gather(*calls, return_exceptions=True)
+            assert [type(one) for one in errors] == [multi.MachineError] * 3
+
+    has_failed = asyncio.Event()
+    run(main)
+
+
+def test_cluster_that_outgrew_its_snapshot_limit_restarts_with_every_job(node):
+    async def main():
+        acknowledged = 0
+        with suppress(multi.MachineError):
+            async with node(1, **small) as n1, node(2, **small):
+                while (await n1.submit(b"x" * 20_000)).status == "ok":
+                    acknowledged += 1
+        assert 5 <= acknowledged < 50
+        async with AsyncExitStack() as stack:
+            nodes = [await stack.enter_async_context(node(n, **large)) for n in (1, 2, 3)]
+            for one in nodes:
+                assert int((await one.submit(b"count", **PATIENT)).result) >= acknowledged
+
+    small = {"snapshot_limit_bytes": 100_000, "checkpoint_slot_count": 3}
+    large = small | {"snapshot_limit_bytes": 10_000_000}
+    run(main)
+
+
+@pytest.mark.parametrize(
+    "wrong",
+    [
+        "127.0.0.1:9001",
+        [],
+        ["127.0.0.1"],
+        [":9001"],
+        ["127.0.0.1:0"],
+        ["127.0.0.1:65536"],
+        ["0.0.0.0:9001"],
+        ["[::]:9001"],
+        ["127.0.0.1:9001", " 127.0.0.1:9001"],
+    ],
+)
+def test_bad_addresses_are_rejected(wrong, tmp_path):
+    with pytest.raises(ValueError, match=r"address|node"):
+        multi.Node(1, wrong, tmp_path, cluster="test")
