@@ -86,6 +86,20 @@ def test_the_package_has_the_whole_manual(python: Path) -> None:
         assert (carried / path.relative_to(CODE)).read_bytes() == path.read_bytes()
 
 
+def test_links_of_the_installed_manual_lead_to_installed_files(python: Path) -> None:
+    """A page may link only to what the wheel carries. It names other files by their path."""
+    (carried,) = python.parents[1].glob("lib/python*/site-packages/orchestrator/carried")
+    links = [
+        (page, name)
+        for page in carried.rglob("*.md")
+        for name in re.findall(r"\]\(([^)#:]+)[)#]", page.read_text("utf-8"))
+    ]
+    assert len(links) > 100
+    assert [
+        f"{page.name}: {name}" for page, name in links if not (page.parent / name).exists()
+    ] == []
+
+
 @pytest.mark.parametrize(
     "words",
     ["--help-all", "try -h", "explore -h", "put -h", "new mine", "try empty.py"],
