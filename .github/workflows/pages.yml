@@ -34,7 +34,7 @@ jobs:
           python-version: "3.11"
       - uses: actions/setup-node@v6
         with:
-          node-version: "20"
+          node-version: "24"
       # If Pyodide cannot be fetched, `make site` alone would build a site without the sandbox.
       - run: make pyodide site
       - uses: actions/upload-pages-artifact@v5

@@ -31,7 +31,7 @@ jobs:
           python-version: ${{ matrix.python }}
       - uses: actions/setup-node@v6
         with:
-          node-version: "20"
+          node-version: "24"
       - run: make setup-dev pyodide examples
       - run: make lint types imports stubs-check page-types
       # GitHub sets CI=true, so a test that lacks its tool fails.
@@ -44,3 +44,19 @@ jobs:
       # On macOS, the tests that need Chromium or etcd may be skipped.
       - if: runner.os == 'macOS'
         run: env -u CI make test
+
+  # The README's commands for containers, on the runner's own Docker Engine.
+  # This job has not yet run on GitHub.
+  containers:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - run: make up
+      - run: make scenario-partition
+      - run: make state
+      - run: make state RECORDS=n4
+      - run: make down

@@ -5,6 +5,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from ruamel.yaml import YAML
 
 from paxos.events.__main__ import reference
 from tests.support.paths import ROOT
@@ -39,6 +40,17 @@ def test_every_make_command_in_the_readme_is_a_target() -> None:
     for command in commands:
         dry = _make("--dry-run", *command[1:])
         assert dry.returncode == 0, dry.stderr
+
+
+def test_a_workflow_job_runs_the_container_commands_of_the_readme() -> None:
+    readme = (ROOT / "README.md").read_text(encoding="utf-8")
+    section = readme.split("## Partition a cluster of containers")[1].split("\n## ")[0]
+    commands = re.findall(r"^(?:\$ )?(make .*?)(?: +#.*)?$", section, re.MULTILINE)
+    assert "make up" in commands
+    steps = YAML(typ="safe").load(ROOT / ".github/workflows/test.yml")["jobs"]["containers"][
+        "steps"
+    ]
+    assert {step["run"] for step in steps if "run" in step} == set(commands)
 
 
 def test_make_help_all_lists_every_target_that_a_user_may_call() -> None:
