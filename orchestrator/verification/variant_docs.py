@@ -20,6 +20,8 @@ _COMMAND: Final = "paxos-lab variants --docs > docs/reference/variants.md"
 Handler = Callable[..., object] | property
 
 _NONE: Final = "-"
+_TEXTBOOKS: Final = "textbooks, as a mistake to avoid"
+"""The most common source, which the page states once."""
 
 _OPENING: Final = """\
 Paxos Lab includes {count} broken variants of single-decree Paxos, each with one small bug: {unsafe} violate safety, and the others only liveness. Those of [Multi-Paxos](#broken-multi-paxos) follow.
@@ -32,7 +34,7 @@ paxos-lab variants                  # test all; fails if one is not caught
 
 Each variant is a file under `paxos/variants/`, listed in the `__init__.py` beside it.
 [The model checker](../explanation/model-checker.md) describes the two models in the table.
-Each section says where the bug occurred or is taught; `paxos-lab variant NAME` has the details. Sources marked *{told}* were not checked against the original.
+Each section says where the bug occurred or is taught, unless it is a textbook mistake; `paxos-lab variant NAME` has the details. Sources marked *{told}* were not checked against the original.
 
 | Column | Meaning |
 |---|---|
@@ -158,7 +160,7 @@ def _section(variant: Variant) -> list[str]:
         "",
         variant.change,
         contradiction(variant.name, "../explanation/paxos.md"),
-        f"Seen in {variant.seen_in}.",
+        *([] if variant.seen_in == _TEXTBOOKS else [f"Seen in {variant.seen_in}."]),
     ]
 
 
