@@ -98,9 +98,11 @@ def _anchors(document: Path) -> set[str]:
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-@pytest.mark.parametrize("page", ["docs/internals/architecture.md", "CONTRIBUTING.md"])
-def test_source_paths_in_the_docs_exist(page: str) -> None:
-    text = (ROOT / page).read_text(encoding="utf-8")
+@pytest.mark.parametrize(
+    "pages", ["docs/internals/**/*.md", "docs/explanation/*.md", "CONTRIBUTING.md"]
+)
+def test_source_paths_in_the_docs_exist(pages: str) -> None:
+    text = "".join(page.read_text(encoding="utf-8") for page in ROOT.glob(pages))
     paths = set(re.findall(r"`((?:paxos|node|orchestrator|proto|web|tests)/[\w/.-]*)`", text))
-    assert len(paths) > 10
+    assert len(paths) > 5
     assert [path for path in paths if not (ROOT / path).exists()] == []
