@@ -187,7 +187,7 @@ def test_queue_for_a_peer_that_reads_nothing_is_bounded(addresses):
     async def main():
         parsed = parse_addresses(addresses[:2])
         with socket.create_server(parsed[1]) as listener:
-            listener.setblocking(False)  # noqa: FBT003
+            listener.setblocking(False)
             network = Network(1, parsed, "test", 1 << 20, print)
             await network.start()
             loop = asyncio.get_running_loop()
