@@ -48,8 +48,10 @@ def owner_of(node: int, node_count: int, cluster: str) -> FormatRecord:
 
 
 def check_settings(**given: int) -> None:
-    """Reject a setting that is out of range."""
+    """Reject a setting that is unknown or out of range."""
     for name, number in given.items():
+        if name not in _MAX_SETTINGS:
+            raise TypeError(f"there is no setting {name}; use {', '.join(_MAX_SETTINGS)}")
         limit = _MAX_SETTINGS[name]
         if type(number) is not int or not 1 <= number <= limit:
             raise ValueError(f"{name} must be from 1 to {limit}, not {number!r:.40}")

@@ -36,7 +36,9 @@ class LockedFiles:
         try:
             fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            raise StorageError("it is in use; close the other Disk or stop its process") from None
+            raise StorageError(
+                "it is in use; close the other Node or Disk or stop its process"
+            ) from None
 
     def close(self) -> None:
         """Release the lock."""

@@ -42,15 +42,20 @@ class MachineError(RuntimeError):
     """A state machine failed, so its replica has stopped. The synced records are intact."""
 
 
+def check_machine(machine: StateMachine) -> None:
+    """Reject an object that lacks the methods of a state machine."""
+    if isinstance(machine, type):
+        raise ValueError(f"machine must be an instance: pass {machine.__name__}()")  # noqa: TRY004
+    for method in ("apply", "snapshot", "restore"):
+        if not callable(getattr(machine, method, None)):
+            raise ValueError(f"the machine {type(machine).__name__} needs a method {method}")  # noqa: TRY004
+
+
 class GuardedMachine:
     """Calls a user's machine, and remembers a failure, which may leave its state half changed."""
 
     def __init__(self, machine: StateMachine, node: int, snapshot_limit_bytes: int) -> None:
-        if isinstance(machine, type):
-            raise ValueError(f"machine must be an instance: pass {machine.__name__}()")  # noqa: TRY004
-        for method in ("apply", "snapshot", "restore"):
-            if not callable(getattr(machine, method, None)):
-                raise ValueError(f"the machine {type(machine).__name__} needs a method {method}")  # noqa: TRY004
+        check_machine(machine)
         self._machine, self._node = machine, node
         self._snapshot_limit_bytes = snapshot_limit_bytes
         # The method, its argument, what went wrong, and the remedy.

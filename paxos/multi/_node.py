@@ -1,27 +1,31 @@
 """A node that runs itself: a :class:`Replica` with a :class:`Disk`, timers and TCP connections."""
 
 import asyncio
+import logging
 import time
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from dataclasses import replace
 from os import PathLike
-from typing import Any, Self
+from typing import Any, Final, Self
 
-from paxos.multi._arguments import owner_of
+from paxos.multi._arguments import check_settings, owner_of
 from paxos.multi._disk import Disk
-from paxos.multi._machine import StateMachine
+from paxos.multi._machine import StateMachine, check_machine
 from paxos.multi._replica import BatchingReplica, Output, Replica
 from paxos.multi._requests import TIMEOUT_MS, Reply
 from paxos.multi._tcp import Network, parse_addresses
+
+_log: Final = logging.getLogger("paxos.multi")
 
 
 class Node:
     """One node of a cluster, which runs during an ``async with`` block. It is not thread-safe.
 
-    If a sync or the machine fails, the node stops, and every waiting or later call raises that
-    error. So does leaving the block, unless a call has raised it.
+    If a sync or the machine fails, the node stops and logs the error. Every waiting or later call
+    raises it. So does the normal end of the block, unless a call has raised it.
 
     Args:
         node: this node's place in ``addresses``, from 1.
@@ -31,7 +35,8 @@ class Node:
         cluster: a name that all nodes share. Give each new cluster a fresh one.
         machine: your own state machine, in its initial state, to replicate instead of the store.
         create: whether to format the directory if it is missing or empty, as for :class:`Disk`.
-        settings: further keyword arguments of :class:`Replica`, such as ``snapshot_limit_bytes``.
+        settings: ``checkpoint_slot_count``, ``election_timeout_ms``, ``resend_interval_ms`` and
+            ``snapshot_limit_bytes``, as for :class:`Replica`.
     """
 
     def __init__(
@@ -45,10 +50,14 @@ class Node:
         create: bool = False,
         **settings: Any,
     ) -> None:
-        self._addresses = parse_addresses(addresses)
-        self._owner = owner_of(node, len(self._addresses), cluster)
+        parsed = parse_addresses(addresses)
+        self._owner = owner_of(node, len(parsed), cluster)
+        check_settings(**settings)
+        if machine is not None:
+            check_machine(machine)
         self._path, self._machine, self._create, self._settings = path, machine, create, settings
-        self._resources = ExitStack()
+        self._network = Network(node, parsed, cluster, self._receive)
+        self._syncer = ThreadPoolExecutor(1, "paxos-sync")
         self._runner: asyncio.Task[None] | None = None
         self._has_input, self._has_stopped = asyncio.Event(), asyncio.Event()
         self._calls: dict[int, asyncio.Future[Reply]] = {}
@@ -61,33 +70,27 @@ class Node:
     async def __aenter__(self) -> Self:
         if self._runner is not None:
             raise RuntimeError("a Node runs only once: create a new one, with a new machine")
-        node, count, cluster = self._owner.node_id, len(self._addresses), self._owner.cluster
-        with ExitStack() as resources:
-            disk = Disk(self._path, node, count, cluster=cluster, create=self._create)
-            resources.enter_context(disk)
+        node, count, cluster = self._owner.node_id, len(self._owner.members), self._owner.cluster
+        with ExitStack() as undo:
+            undo.callback(self._network.close)
+            await self._network.bind()
+            self._disk = Disk(self._path, node, count, cluster=cluster, create=self._create)
+            records = undo.enter_context(self._disk).records
             self._replica = BatchingReplica(
-                node,
-                count,
-                disk.records,
-                cluster=cluster,
-                machine=self._machine,
-                **self._settings,
+                node, count, records, cluster=cluster, machine=self._machine, **self._settings
             )
-            limit_bytes = self._replica.max_message_bytes
-            self._network = Network(node, self._addresses, cluster, limit_bytes, self._receive)
-            resources.callback(self._network.close)
-            await self._network.start()
-            # Closing this waits for a sync in progress, so the disk stays locked until then.
-            self._syncer = resources.enter_context(ThreadPoolExecutor(1, "paxos-sync"))
-            self._resources = resources.pop_all()
-        self._runner = asyncio.create_task(self._run(disk))
+            await self._network.start(self._replica.max_message_bytes)
+            undo.pop_all()
+        self._runner = asyncio.create_task(self._run())
         self._has_input.set()
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
         self._stop(None)
-        with self._resources:
-            await asyncio.get_running_loop().run_in_executor(self._syncer, lambda: None)
+        # The disk stays locked until a sync in progress has ended, even if this is cancelled.
+        closed = asyncio.wrap_future(self._syncer.submit(self._disk.close))
+        self._syncer.shutdown(wait=False)
+        await asyncio.shield(closed)
         if self._failure and not self._is_failure_reported and kind is None:
             raise self._failure
 
@@ -130,12 +133,16 @@ class Node:
         number = request(self._replica, _now_ms(), *given, timeout_ms=timeout_ms)
         self._has_input.set()
         self._calls[number] = asyncio.get_running_loop().create_future()
-        return await self._calls[number]
+        reply = await self._calls[number]
+        if reply.status == "unknown" and not self._has_stopped.is_set():
+            missing = [f"not connected to {peer}" for peer in self._network.missing_peers()]
+            return replace(reply, reason="; ".join([reply.reason, *missing]))
+        return reply
 
     def _check_running(self) -> None:
         if self._failure:
             self._is_failure_reported = True
-            raise self._failure
+            raise self._failure.with_traceback(None)  # Otherwise it would grow with each call.
         if self._runner is None or self._has_stopped.is_set():
             raise RuntimeError("this Node is not running: use it inside `async with`")
 
@@ -151,7 +158,7 @@ class Node:
         except Exception as error:
             self._stop(error)
 
-    async def _run(self, disk: Disk) -> None:
+    async def _run(self) -> None:
         """Sync the records of all inputs so far, and then send what has waited for them."""
         loop, replica = asyncio.get_running_loop(), self._replica
         try:
@@ -160,7 +167,7 @@ class Node:
                 replica.tick(_now_ms())
                 write, self._unsynced_bytes = replica.to_sync(), 0
                 if write.records:
-                    await loop.run_in_executor(self._syncer, disk.sync, write)
+                    await loop.run_in_executor(self._syncer, self._disk.sync, write)
                 self._send(replica.synced(write))
                 self._set_timer()
         except Exception as error:
@@ -193,6 +200,8 @@ class Node:
             return
         self._has_stopped.set()
         self._failure = failure
+        if failure:
+            _log.error("n%d has stopped", self._owner.node_id, exc_info=failure)
         self._network.close()
         for pending in (self._runner, self._timer):
             if pending:

@@ -189,7 +189,7 @@ class Replica:
         Each call takes effect at most once. A second call with the same bytes is a new command.
         """
         if not self._machine:
-            raise ValueError("submit needs a state machine: pass machine= to Replica")
+            raise ValueError("submit needs a state machine: create the node with machine=")
         return self._open_request(now_ms, machine_command(command), timeout_ms)
 
     def receive(self, now_ms: float, message: bytes) -> None:

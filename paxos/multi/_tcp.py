@@ -35,7 +35,7 @@ def parse_addresses(texts: Sequence[str]) -> list[Address]:
     for text in texts:
         host, _, port = str(text).strip().rpartition(":")
         host = host.removeprefix("[").removesuffix("]")
-        if not (host and port.isdecimal() and 0 < int(port) < 1 << 16):
+        if not (host and "/" not in host and port.isdecimal() and 0 < int(port) < 1 << 16):
             raise ValueError(f'{text!r:.80} is not an address such as "127.0.0.1:9001"')
         is_wildcard = False
         with suppress(ValueError):
@@ -51,7 +51,6 @@ class Network:
 
     Args:
         receive: called with each message. It raises ``ValueError`` for one that it rejects.
-        limit_bytes: the size of the largest message, and of the queue for each peer.
     """
 
     def __init__(
@@ -59,12 +58,11 @@ class Network:
         node: int,
         addresses: Sequence[Address],
         cluster: str,
-        limit_bytes: int,
         receive: Callable[[bytes], None],
     ) -> None:
         self._node, self._cluster = node, cluster
         self._addresses = dict(enumerate(addresses, start=1))
-        self._limit_bytes, self._receive = limit_bytes, receive
+        self._limit_bytes, self._receive = 0, receive
         self._peers = {self._greeting(one, node): one for one in self._addresses if one != node}
         self._server: asyncio.Server | None = None
         self._dialers: list[asyncio.Task[None]] = []
@@ -73,10 +71,17 @@ class Network:
         self._incoming: dict[asyncio.BaseTransport, int | None] = {}
         self._warnings: set[str] = set()
 
-    async def start(self) -> None:
-        """Listen on this node's address, and keep connecting to its peers."""
-        loop, (host, port) = asyncio.get_running_loop(), self._addresses[self._node]
-        self._server = await loop.create_server(lambda: _Incoming(self), host, port)
+    async def bind(self) -> None:
+        """Take this node's address, or raise ``OSError``."""
+        self._server = await asyncio.get_running_loop().create_server(
+            lambda: _Incoming(self), *self._addresses[self._node], start_serving=False
+        )
+
+    async def start(self, limit_bytes: int) -> None:
+        """Listen, and keep connecting. The limit is for a message and for each peer's queue."""
+        assert self._server is not None, "bind comes first"
+        self._limit_bytes, loop = limit_bytes, asyncio.get_running_loop()
+        await self._server.start_serving()
         self._dialers = [loop.create_task(self._dial(peer)) for peer in self._peers.values()]
 
     def close(self) -> None:
@@ -88,6 +93,14 @@ class Network:
         for transport in [*self._incoming]:
             transport.close()
         self._peers.clear()
+
+    def missing_peers(self) -> list[str]:
+        """Return the name and address of each peer to which there is no connection."""
+        return [
+            f"n{peer} at {host}:{port}"
+            for peer, (host, port) in self._addresses.items()
+            if peer != self._node and peer not in self._outgoing
+        ]
 
     def send(self, peer: int, messages: Sequence[bytes]) -> None:
         """Send messages, or drop them if the peer is not connected or its queue is full."""
@@ -109,6 +122,7 @@ class Network:
                 try:
                     await self._use(peer, reader, writer)
                 finally:
+                    self._outgoing.pop(peer, None)
                     writer.transport.abort()
             await asyncio.sleep(_RECONNECT_S)
 
@@ -159,7 +173,10 @@ class Network:
         if len(data) < _GREETING_BYTES:
             return False
         if (peer := self._peers.get(bytes(data[:_GREETING_BYTES]))) is None:
-            self._warn("refused a connection: if it is a node's, compare cluster and addresses")
+            self._warn(
+                f"refused a connection from {transport.get_extra_info('peername', '?')[0]}. If "
+                "that is a node, give all nodes the same cluster, and addresses in the same order"
+            )
             self.drop(transport)
             return False
         del data[:_GREETING_BYTES]

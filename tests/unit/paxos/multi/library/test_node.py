@@ -81,10 +81,12 @@ def test_node_reconnects_to_a_restarted_peer(node):
     run(main)
 
 
-def test_request_without_a_majority_times_out(node):
+def test_request_without_a_majority_times_out_and_names_the_missing_peers(node, addresses):
     async def main():
         async with node(1) as n1:
-            assert (await n1.submit(b"job", timeout_ms=50)).status == "unknown"
+            reply = await n1.submit(b"job", timeout_ms=50)
+            assert reply.status == "unknown"
+            assert [one in reply.reason for one in addresses] == [False, True, True]
 
     run(main)
 
@@ -105,27 +107,73 @@ def test_cancelled_calls_leave_the_others_their_own_replies(node):
     run(main)
 
 
-def test_leaving_the_block_ends_calls_and_releases_the_port_and_the_disk(node, addresses):
+def test_leaving_the_block_ends_calls_and_releases_the_port_and_the_disk(node, tmp_path):
     async def main():
         async with node(1) as n1:
             waiting = asyncio.create_task(n1.submit(b"job", **PATIENT))
             serving = asyncio.create_task(n1.serve_forever())
             await n1.submit(b"count", timeout_ms=1)
             with pytest.raises(StorageError):
-                await node(1).__aenter__()
+                multi.Disk(tmp_path / "n1", 1, 3, cluster="test")
         assert (await waiting).status == "unknown"
         await serving
         with pytest.raises(RuntimeError, match="not running"):
             await n1.submit(b"job")
         with pytest.raises(RuntimeError, match="only once"):
             await n1.__aenter__()
+        async with node(1, create=False):
+            pass
+
+    run(main)
+
+
+def test_start_with_a_mistake_formats_nothing(node, addresses, tmp_path):
+    async def main():
         with (
             socket.create_server(parse_addresses(addresses)[0]),
             pytest.raises(OSError, match="in use"),
         ):
             await node(1).__aenter__()
-        async with node(1):  # The failed start has released the disk too.
+
+    run(main)
+    for wrong in ({"machine": Jobs}, {"snapshot_limit": 1}, {"election_timeout_ms": 0}):
+        with pytest.raises((TypeError, ValueError), match=next(iter(wrong))):
+            node(1, **wrong)
+    assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize("turn_count", range(1, 8))
+def test_cancelled_start_releases_the_port_and_the_disk(node, turn_count):
+    async def serve():
+        async with node(1) as n1:
+            await n1.serve_forever()
+
+    async def main():
+        task = asyncio.create_task(serve())
+        for _ in range(turn_count):
+            await asyncio.sleep(0)  # One turn of the event loop.
+        task.cancel()
+        await asyncio.wait([task])
+        async with node(1):
             pass
+
+    run(main)
+
+
+def test_cancelled_exit_leaves_the_loop_running_and_the_disk_locked(node, monkeypatch, tmp_path):
+    is_syncing, may_finish = threading.Event(), threading.Event()
+    monkeypatch.setattr(multi.Disk, "sync", lambda *_: (is_syncing.set(), may_finish.wait(LIMIT_S)))
+
+    async def serve():
+        async with node(1):
+            await asyncio.to_thread(is_syncing.wait, LIMIT_S)
+            asyncio.get_running_loop().call_soon(asyncio.current_task().cancel)
+
+    async def main():
+        await asyncio.wait([asyncio.create_task(serve())])
+        with pytest.raises(StorageError):
+            multi.Disk(tmp_path / "n1", 1, 3, cluster="test")
+        may_finish.set()
 
     run(main)
 
@@ -163,7 +211,7 @@ def test_bad_message_from_a_peer_is_logged_and_does_no_harm(node, addresses, cap
         parsed = parse_addresses(addresses)
         async with node(1) as n1, node(2):
             reader, writer = await asyncio.open_connection(*parsed[0])
-            writer.write(Network(3, parsed, "test", 0, print)._greeting(3, 1) + message * 2)
+            writer.write(Network(3, parsed, "test", print)._greeting(3, 1) + message * 2)
             writer.write_eof()
             await closed_by_node(reader, writer)
             assert (await n1.submit(b"count", **PATIENT)).result == b"0"
@@ -188,8 +236,9 @@ def test_queue_for_a_peer_that_reads_nothing_is_bounded(addresses):
         parsed = parse_addresses(addresses[:2])
         with socket.create_server(parsed[1]) as listener:
             listener.setblocking(False)
-            network = Network(1, parsed, "test", 1 << 20, print)
-            await network.start()
+            network = Network(1, parsed, "test", print)
+            await network.bind()
+            await network.start(1 << 20)
             loop = asyncio.get_running_loop()
             with (await loop.sock_accept(listener))[0] as peer:
                 await loop.sock_recv(peer, 1)  # The greeting has been sent.
@@ -225,7 +274,7 @@ def test_slow_sync_blocks_neither_the_loop_nor_the_other_nodes(node, monkeypatch
     run(main)
 
 
-def test_failed_sync_reaches_every_caller_and_nothing_is_acknowledged(node, monkeypatch):
+def test_failed_sync_reaches_every_caller_and_nothing_is_acknowledged(node, monkeypatch, caplog):
     def fail(*_):
         raise OSError(5, "Input/output error")
 
@@ -244,6 +293,7 @@ def test_failed_sync_reaches_every_caller_and_nothing_is_acknowledged(node, monk
             assert (await n1.submit(b"take")).result == b"first"
 
     run(main)
+    assert [one.exc_info[0] for one in caplog.records] == [StorageFailed]
 
 
 def test_machine_error_reaches_every_caller_or_else_the_end_of_the_block(node):
@@ -291,6 +341,7 @@ def test_cluster_that_outgrew_its_snapshot_limit_restarts_with_every_job(node):
         [],
         ["127.0.0.1"],
         [":9001"],
+        ["http://127.0.0.1:9001"],
         ["127.0.0.1:0"],
         ["127.0.0.1:65536"],
         ["0.0.0.0:9001"],
