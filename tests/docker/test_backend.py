@@ -148,6 +148,20 @@ def promise(cluster: DockerCluster, node: str, instance: int, round_: int) -> No
     assert reply.WhichOneof("reply") == "promise"
 
 
+def test_pause_is_confirmed_although_the_engine_first_reports_the_earlier_state(
+    cluster: DockerCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    condition, outdated = cluster.condition, [Condition.RUNNING]
+    monkeypatch.setattr(
+        cluster, "condition", lambda node: outdated.pop() if outdated else condition(node)
+    )
+    try:
+        cluster.pause("n3")
+        assert (outdated, condition("n3")) == ([], Condition.PAUSED)
+    finally:
+        cluster.resume("n3")
+
+
 def test_killed_acceptor_restarts_with_its_promise(
     cluster: DockerCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:

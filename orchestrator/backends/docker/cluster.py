@@ -9,6 +9,7 @@ import signal
 import socket
 import tarfile
 import tempfile
+import time
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from datetime import datetime
@@ -56,6 +57,7 @@ from paxos.lab._outcomes import Exit
 
 _END_LIMIT_S: Final = WAIT_LIMIT_S
 _REACH_LIMIT_S: Final = 5.0
+_CONFIRM_LIMIT_S: Final = 5.0
 _COPY_COUNT: Final = 3
 _CONFLICT: Final = 409
 _SINCE_START_COUNT: Final = 2_000
@@ -347,9 +349,12 @@ class DockerCluster:
         return "it ended by itself"
 
     def _confirm(self, node: str, wanted: Condition, evidence: str) -> str:
-        found = self.condition(node)
-        if found is not wanted:
-            raise LabError(f"{node} should be {wanted}, but Docker reports that it is {found}")
+        # Just after a resume and a pause, a busy engine may briefly report the earlier state.
+        deadline_s = time.monotonic() + _CONFIRM_LIMIT_S
+        while (found := self.condition(node)) is not wanted:
+            if found is Condition.EXITED or time.monotonic() >= deadline_s:
+                raise LabError(f"{node} should be {wanted}, but Docker reports that it is {found}")
+            time.sleep(0.05)
         return evidence
 
     def _find_removed(self, there: Collection[str]) -> list[str]:
