@@ -332,7 +332,7 @@ def _variant(variant: Variant, part: str) -> dict[str, Any]:
     }
 
 
-def _reference(found: list[Change], source: str) -> list[tuple[str, str]]:
+def _reference(found: list[Change], source: str) -> list[list[str]]:
     """List the fields of an edited handler's class, and of the protocol's classes that it names."""
     owner = found[0].owner
     if is_dataclass(owner):
@@ -341,7 +341,7 @@ def _reference(found: list[Change], source: str) -> list[tuple[str, str]]:
     named = {name: getattr(protocol, name) for name in protocol.__all__ if name in words}
     classes = {"self": owner, **named} if found[0].broken else {}
     return [
-        (name, ", ".join(field.name for field in fields(one)))
+        [name, ", ".join(field.name for field in fields(one))]
         for name, one in classes.items()
         if is_dataclass(one)
     ]

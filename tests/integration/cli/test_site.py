@@ -175,7 +175,9 @@ class TestCore:
             assert {info.date_time for info in archive.infolist()} == {(1980, 1, 1, 0, 0, 0)}
             assert json.loads(archive.read("paxos/sandbox/scenarios.json")) == scenario_data()
         assert names == sorted(names)
-        assert all(name.startswith("paxos/") and name.endswith((".py", ".json")) for name in names)
+        assert all(name.startswith("paxos/") for name in names)
+        others = [name for name in names if not name.endswith((".py", ".json"))]
+        assert others == ["paxos/_exercises/my_paxos.txt"]
         assert "paxos/events/catalogue.json" in names
         assert "paxos/variants/gallery.py" in names
         assert "paxos/explorer/arrays.py" not in names
