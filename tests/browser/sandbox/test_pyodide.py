@@ -173,7 +173,8 @@ class TestEngine:
 
     def test_repair_is_checked(self, tab: Tab) -> None:
         """The engine must read the source of the classes from the core archive."""
-        assert tab.ask("repair", "accept-below-promise", ACCEPT)["result"]["repaired"]
+        if THOROUGH:  # tests/browser/learn/test_variants.py has a correct repair too.
+            assert tab.ask("repair", "accept-below-promise", ACCEPT)["result"]["repaired"]
         told = tab.ask(
             "repair", "accept-below-promise", ACCEPT.replace("self.promised", "self.prmised")
         )

@@ -91,7 +91,8 @@ def test_correct_nodes_pass_on_their_own_disks_and_the_run_opens(tmp_path):
 )
 def test_broken_variant_is_caught(tmp_path, variant, rule):
     """These bugs show in an uncontested decision, and every run ends with one."""
-    summary = run(tmp_path, variant=variant, seconds=1)
+    # Nodes that have learned different values never agree, so do not wait long for that.
+    summary = run(tmp_path, variant=variant, seconds=1, stall_limit_s=10)
     assert (summary["exit_code"], summary["verdict"]) == (1, "violated")
     assert rule in summary["violated"]
 
