@@ -175,8 +175,7 @@ class RealWorld(WatchedWorld):
         return replace(exit_, lost_power=True)
 
     def start(self, nodes: Sequence[str]) -> list[int]:
-        self._network.prepare_to_run(nodes)
-        self._cluster.start(nodes)
+        self._launch(nodes)
         at_once(self._configure_after_start, nodes)
         infos = at_once(self._clients.info, nodes)
         if self._replacer is not None:
@@ -186,6 +185,10 @@ class RealWorld(WatchedWorld):
         for node in nodes if self.manual else ():
             self._by_hand.started(node, SERVE_LIMIT_S)
         return [info.incarnation for info in infos]
+
+    def _launch(self, nodes: Sequence[str]) -> None:
+        self._network.prepare_to_run(nodes)
+        self._cluster.start(nodes)
 
     def _configure_after_start(self, node: str) -> None:
         # Each node is configured as soon as it serves, because it must apply the run's settings
@@ -284,8 +287,7 @@ class RealWorld(WatchedWorld):
         return False
 
     def refusal(self, node: str, limit_s: float) -> Exit | None:
-        self._network.prepare_to_run([node])
-        self._cluster.start([node])
+        self._launch([node])
         until_ns = self.deadline(limit_s)
         poll_s = min(limit_s, _REFUSAL_POLL_S)
         while (exit_ := self._cluster.wait_exit(node, poll_s)) is None:

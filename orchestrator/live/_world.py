@@ -31,6 +31,10 @@ class LiveWorld(RealWorld):
                     self._log_refusal(node)
             raise
 
+    def _launch(self, nodes: Sequence[str]) -> None:
+        # After a refusal, the run repeats the command for the nodes that did start, to record them.
+        super()._launch([n for n in nodes if self._cluster.condition(n) is Condition.EXITED])
+
     def _log_refusal(self, node: str) -> None:
         if self._cluster.condition(node) is Condition.EXITED:
             exit_ = self._cluster.wait_exit(node, _EXIT_LIMIT_S)

@@ -256,7 +256,7 @@ class LiveRun(Runner):
             raise Refusal(503, sentence(f"Nothing was done: {error}")) from error
         self._situation.roster = self._cluster.roster
         orders = read_orders(data, self._situation, self._known)
-        sentences = [self._carry_out(order) for order in orders]
+        sentences = [self._carry_out(order, self._seen()) for order in orders]
         self._recorder.notes.name(data)
         return " ".join(sentences)
 
@@ -397,7 +397,7 @@ class LiveRun(Runner):
         """Start a node that must refuse its damaged disk, and return its error message."""
         if self._recorder.faults.disk_faults.get(node) not in KEEPS_DOWN:
             raise Refusal(409, f"{node}'s disk is not damaged: corrupt or lose its disk first.")
-        self._carry_out(Order(step, ({"refuses": node},)))
+        self._carry_out(Order(step, ({"refuses": node},)), self._seen())
         return sentence(f"{node} refuses its disk: {self._cluster.complaint(node)}")
 
     def wait(self, data: Mapping[str, Any]) -> do.Action:
@@ -432,8 +432,7 @@ class LiveRun(Runner):
 
     # --- commands -------------------------------------------------------------
 
-    def _carry_out(self, order: Order) -> str:
-        seen = self._seen()
+    def _carry_out(self, order: Order, seen: Seen) -> str:
         if order.new_instance:
             self._make_instance(order.new_instance)
         logged = self._recorder.faults.recent
@@ -448,6 +447,7 @@ class LiveRun(Runner):
             self._player.play([Cue(order.step)], self._player.give)
         except StepFailed as failed:
             self._undo_unconfirmed(action)
+            self._record_partial_start(order, seen)
             if isinstance(failed.__cause__, NoQuorum):
                 reason = str(failed.__cause__)
                 raise Refusal(409, sentence(reason[0].upper() + reason[1:])) from failed
@@ -475,6 +475,17 @@ class LiveRun(Runner):
         if self._reconciler is not None:
             self._reconciler.note_command(action)
         return reply
+
+    def _record_partial_start(self, failed: Order, seen: Seen) -> None:
+        """Record the nodes that a failed command started, although another node did not start."""
+        action = failed.step.action
+        if isinstance(action, do.Command) and action.verb == "start":
+            # The caller reports the first error, which another one must not hide.
+            with contextlib.suppress(LabError, Refusal):
+                up = [n for n in action.nodes if self._cluster.condition(n) is Condition.RUNNING]
+                if 0 < len(up) < len(action.nodes):
+                    step = replace(failed.step, action=do.Command("start", tuple(up)))
+                    self._carry_out(Order(step, ({"start": up},)), seen)
 
     def _add_observed(self, order: Order) -> None:
         """Record a change from outside the lab like a command."""
