@@ -16,7 +16,7 @@ from google.protobuf.message import DecodeError
 
 from node.codec import WireError
 from node.rpc.message_filter import Gate
-from node.state.files import PENDING_RULES
+from node.state._file_names import PENDING_RULES
 from node.wire.control_pb2 import SetGateRequest
 from paxos.chance import Chance
 from paxos.events import Line

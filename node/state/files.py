@@ -18,13 +18,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
+from node.state._file_names import PENDING_RULES
 from node.state.fsync import sync_content, sync_names
 from paxos.storage import StorageError
 
 LOCK: Final = "lock"
 """Name of the file that the directory's owner locks. It contains no state."""
-PENDING_RULES: Final = "pending-rules"
-"""Name of the file in which the orchestrator leaves message filter rules. It is not state either."""
 
 OTHER_DISK: Final = "take a folder on a disk of this machine"
 """Advice for a file system that does not support locks."""

@@ -20,7 +20,7 @@ import docker
 import requests
 from docker.errors import APIError
 
-from node.state.files import PENDING_RULES
+from node.state._file_names import PENDING_RULES
 from orchestrator.backends._connectivity import is_reachable
 from orchestrator.backends._disk_owner import NODE_USER as NODE_USER
 from orchestrator.backends._disk_owner import OWNER_PROBLEM

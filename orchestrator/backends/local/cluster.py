@@ -12,7 +12,8 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import IO, Any, Final
 
-from node.state.files import OTHER_DISK, PENDING_RULES, NoLock
+from node.state._file_names import PENDING_RULES
+from node.state.files import OTHER_DISK, NoLock
 from node.state.formatting import DiskLost, make_ready
 from orchestrator.backends import base
 from orchestrator.backends._multi.directory_swapper import DirectorySwapper

@@ -14,7 +14,6 @@ from node import custom_roles
 from node.custom_roles import BadClass
 from paxos import protocol
 from paxos._exercises.file import empty_exercises, fill_in
-from paxos._exercises.texts import Exercise
 from paxos._handler_errors import content_error, field_values, mutable_part, shape_error
 from paxos.events.messages import REPLIES
 from paxos.protocol.kinds import message_kind
@@ -34,22 +33,19 @@ class Guard:
         call: a token that identifies the running call of the user's code; ``None`` between calls.
             The worker detects a hang when the token stays the same for too long.
         replies_unasked: whether a handler sent a reply that no gRPC call would be waiting for.
-        empty_exercises: the exercises of "Write Paxos" for which the lab's code stands in.
     """
 
     def __init__(self, path: Path) -> None:
         self.path = path
         self.call: object = None
         self.replies_unasked = False
-        self.empty_exercises: list[Exercise] = []
         self._answers: dict[Call, Hashable] = {}
 
     def load(self) -> dict[str, Any]:
         """Load the classes, wrap their handlers with checks, and return them by role."""
         self.call = object()
         found = custom_roles.load(self.path)
-        self.empty_exercises = empty_exercises(self.path.read_bytes())
-        fill_in(found.values(), self.empty_exercises)
+        fill_in(found.values(), empty_exercises(self.path.read_bytes()))
         for role, kind in found.items():
             self._make_one(role, kind)
             for name in dir(getattr(protocol.ROLES, role)):

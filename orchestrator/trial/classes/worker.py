@@ -20,6 +20,7 @@ from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.utils._manual import with_manual_paths
 from orchestrator.utils.errors import LabError
+from paxos._exercises.file import empty_exercises
 from paxos._exercises.texts import EXERCISES, label
 
 _HANG_SHARE: Final = 1 / 6
@@ -63,7 +64,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
 
 def _checked(guard: Guard, play: Callable[[], Result], part: str, *, is_last: bool) -> Result:
     """Run a part. A file with an empty exercise gets feedback on the others, but never passes."""
-    empty = guard.empty_exercises
+    empty = empty_exercises(guard.path.read_bytes())
     # Node processes would load the file as it is.
     if not empty or (len(empty) < len(EXERCISES) and part != "class.processes"):
         result = play()

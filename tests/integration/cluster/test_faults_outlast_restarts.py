@@ -7,7 +7,7 @@ import json
 import pytest
 from rich.console import Console
 
-from node.state.files import PENDING_RULES
+from node.state._file_names import PENDING_RULES
 from orchestrator.admin._fault_log import FaultLog
 from orchestrator.admin.discovery import FoundCluster
 from orchestrator.admin.logs import Printer, follow

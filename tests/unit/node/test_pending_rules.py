@@ -7,7 +7,7 @@ import pytest
 from node.codec import WireError
 from node.rpc import _pending_rules
 from node.rpc._pending_rules import PollingGate
-from node.state.files import PENDING_RULES
+from node.state._file_names import PENDING_RULES
 from node.wire.control_pb2 import GateRule, SetGateRequest
 from paxos.chance import Chance
 from paxos.faults.gate import Action, Rule
