@@ -21,7 +21,7 @@ from orchestrator.trial.report import Outcome, Result
 from orchestrator.utils._manual import with_manual_paths
 from orchestrator.utils.errors import LabError
 from paxos._exercises.file import empty_exercises
-from paxos._exercises.texts import EXERCISES, label
+from paxos._exercises.texts import EXERCISES, Exercise, label
 
 _HANG_SHARE: Final = 1 / 6
 """A method of the user's class counts as hung if it runs for this fraction of the time limit."""
@@ -45,13 +45,15 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         publish(launcher.HEADING, "")
         publish(parts[0], vars(Result(Outcome.UNUSABLE, sentence=with_manual_paths(str(error)))))
         return
+    # Read this only once, because the user may edit the file while it is being tested.
+    empty = empty_exercises(path.read_bytes())
     names = ", ".join(f"{one.__name__} as {role}" for role, one in classes.items())
     publish(launcher.HEADING, f"Testing {names}, inside Paxos Lab's nodes.\n")
     judges = Judges(guard, classes, folder)
     plays = dict(zip(launcher.PARTS, (judges.explore, judges.fuzz, judges.processes), strict=True))
     for part in parts:
         try:
-            result = _checked(guard, plays[part], part, is_last=part == parts[-1])
+            result = _checked(guard, empty, plays[part], part, is_last=part == parts[-1])
         except (BadClass, LabError) as error:
             result = Result(Outcome.UNUSABLE, sentence=str(error))
         except Exception as error:  # Top level of the process.
@@ -62,9 +64,10 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
             return
 
 
-def _checked(guard: Guard, play: Callable[[], Result], part: str, *, is_last: bool) -> Result:
+def _checked(
+    guard: Guard, empty: list[Exercise], play: Callable[[], Result], part: str, *, is_last: bool
+) -> Result:
     """Run a part. A file with an empty exercise gets feedback on the others, but never passes."""
-    empty = empty_exercises(guard.path.read_bytes())
     # Node processes would load the file as it is.
     if not empty or (len(empty) < len(EXERCISES) and part != "class.processes"):
         result = play()
