@@ -37,7 +37,7 @@ class LockedFiles:
             fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             raise StorageError(
-                "it is in use; close the other Node or Disk or stop its process"
+                "it is in use; close the Node or Disk that has it open, or stop that process"
             ) from None
 
     def close(self) -> None:

@@ -25,7 +25,7 @@ class Node:
     """One node of a cluster, which runs during an ``async with`` block. It is not thread-safe.
 
     If a sync or the machine fails, the node stops and logs the error. Every waiting or later call
-    raises it. So does the normal end of the block, unless a call has raised it.
+    raises that error. If no call has raised it, leaving the block normally raises it.
 
     Args:
         node: this node's place in ``addresses``, from 1.
@@ -142,7 +142,8 @@ class Node:
     def _check_running(self) -> None:
         if self._failure:
             self._is_failure_reported = True
-            raise self._failure.with_traceback(None)  # Otherwise it would grow with each call.
+            # Clear the traceback, which would otherwise grow with each call.
+            raise self._failure.with_traceback(None)
         if self._runner is None or self._has_stopped.is_set():
             raise RuntimeError("this Node is not running: use it inside `async with`")
 

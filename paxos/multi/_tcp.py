@@ -78,7 +78,11 @@ class Network:
         )
 
     async def start(self, limit_bytes: int) -> None:
-        """Listen, and keep connecting. The limit is for a message and for each peer's queue."""
+        """Accept connections, and keep connecting to the peers.
+
+        Args:
+            limit_bytes: the size of the largest message, and of the queue for each peer.
+        """
         assert self._server is not None, "bind comes first"
         self._limit_bytes, loop = limit_bytes, asyncio.get_running_loop()
         await self._server.start_serving()
