@@ -21,6 +21,7 @@ nodes := $(if $(NODES),--nodes '$(NODES)')
 world := $(if $(WORLD),--world '$(WORLD)')
 real_world := $(if $(filter-out sim,$(WORLD)),$(world))
 force := $(if $(filter-out 0,$(FORCE)),--force)
+step := $(if $(filter-out 0,$(STEP)), --step)
 port := $(if $(PORT),--port '$(PORT)')
 seed := $(if $(SEED),--seed '$(SEED)')
 variant := $(if $(VARIANT),--variant '$(VARIANT)')
@@ -40,8 +41,8 @@ disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
 demo: setup ## Show Paxos at work in a few short scenarios
 	@$(LAB) demo $(nodes)$(cluster_protocol)
 
-scenario-%: setup ## Run one scenario (WORLD=docker|local|sim SEED=)
-	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)$(scenario_protocol)
+scenario-%: setup ## Run one scenario (WORLD=docker|local|sim SEED= STEP=1)
+	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)$(scenario_protocol)$(step)
 
 .PHONY: scenarios
 scenarios: setup ## Run all scenarios (WORLD=docker|local|sim SEED=)

@@ -29,6 +29,7 @@ steps:
     release: {name: accepts, first: 5}
   - await: [apple, pear]
   - learned: {by: all, instance: two, value: pear}
+    look: pear is chosen, and no acceptor has accepted apple, although n1 completed phase 1 first.
   - say: In a second instance, n1, n3 and n5 propose kiwi, lemon and mango.
     propose: {name: kiwi, at: n1, value: kiwi, instance: three, background: true}
   - wait: {event: message_held, node: n1, instance: three, kind: accept, count: 5, each: to}

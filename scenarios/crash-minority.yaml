@@ -12,6 +12,7 @@ steps:
   - say: n1 proposes apple, and three of five nodes are still a majority.
     propose: {name: apple, at: n1, value: apple}
   - learned: {by: [n1, n2, n3], value: apple}
+    look: apple is on the disks of n1, n2 and n3, while n4 and n5 are down and have nothing of this instance.
   - say: n4 and n5 restart and catch up.
     start: [n4, n5]
   - learned: {by: all, value: apple}

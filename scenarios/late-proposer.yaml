@@ -14,8 +14,10 @@ steps:
   - say: n1 proposes apple, with no competition.
     propose: {name: apple, at: n1, value: apple}
   - learned: {by: [n1, n2, n3, n4], value: apple}
+    look: A majority has accepted apple in n1's ballot, so apple is chosen, but n5 has not learned that.
   - say: n5 has not learned that apple is chosen, and proposes pear.
     propose: {name: pear, at: n5, value: pear}
+    look: A majority has now accepted n5's higher ballot, and its value is still apple.
   - say: The Learn messages to n5 are released, and change nothing.
     release: {name: news}
   - learned: {by: all, value: apple}

@@ -18,6 +18,7 @@ steps:
   - learned: {by: [n1, n2, n3], value: apple}
   - say: n1's client has its reply. n5 gets no quorum, retries, and fails again.
     wait: {event: timeout_fired, node: n5, timer: patience, have: [[n4, n5]], count: 2}
+    look: n1, n2 and n3 have accepted apple, while n4 and n5 have only promised n5's ballots.
   - say: The partition heals.
     heal: partition
   - await: pear

@@ -15,6 +15,7 @@ steps:
   - wait: {event: state_persisted, accepted.value: apple, count: 5, each: node}
   - say: Every node is killed.
     kill: all
+    look: No node is running, but every disk still has apple as its accepted value.
   - say: n2 to n5 restart; none of them has learned that apple is chosen.
     start: [n2, n3, n4, n5]
   - say: A client asks n5 to propose pear.

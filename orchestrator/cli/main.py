@@ -132,6 +132,11 @@ def demo(nodes: str | None, detail: int, protocol: str = "single") -> None:
     type=click.Choice(PROTOCOL_NAMES),
     help="Refuse a scenario that is written for another protocol.",
 )
+@click.option(
+    "--step",
+    is_flag=True,
+    help="Show the disks and wait for Enter at the places that the scenario marks.",
+)
 @_detail
 @JSON
 def scenario(
@@ -144,6 +149,7 @@ def scenario(
     *,
     as_json: bool,
     protocol: str | None = None,
+    step: bool = False,
 ) -> None:
     """Run one scenario and check its log.
 
@@ -163,7 +169,15 @@ def scenario(
 
     sys.exit(
         run_scenarios(
-            [name], world, counts, variant, detail, seed, as_json=as_json, scenarios=found
+            [name],
+            world,
+            counts,
+            variant,
+            detail,
+            seed,
+            as_json=as_json,
+            scenarios=found,
+            step=step,
         )
     )
 

@@ -120,7 +120,7 @@ class Flow:
         found: dict[str, list[str]] = {}
         for node in self.members:
             disk = acceptors.get(node, {}).get("disk")
-            found.setdefault(self._lost_disks.get(node) or _disk_text(disk), []).append(node)
+            found.setdefault(self._lost_disks.get(node) or disk_text(disk), []).append(node)
         return found
 
     def _add(self, event: Line) -> None:
@@ -170,6 +170,9 @@ class Flow:
             return self._fate(event)
         match name:
             case "step_started":
+                if event.get("stop"):
+                    # The earlier sections are already printed, so they must get no further rows.
+                    self._last_fault = len(self._sections)
                 return self._start_section(Row(Kind.STEP, narrate(event)))
             case "fault_applied" | "fault_undone" | "failpoint_hit":
                 return self._fault(event)
@@ -335,7 +338,7 @@ class Flow:
                 # The scenario has moved on from this instance.
                 return None
             self._recovered.add(node)
-            text = f"restarted from disk: {_disk_text(event)}"
+            text = f"restarted from disk: {disk_text(event)}"
             row = Row(Kind.NOTE, text, event["instance"], peers={node}, is_restart=True)
             return self._group(row)
         if node in self._recovered:
@@ -395,7 +398,8 @@ def _pair_text(pair: Line | None) -> str:
     return "" if pair is None else f"({pair['ballot']}, {show('value', pair['value'])})"
 
 
-def _disk_text(disk: Line | None) -> str:
+def disk_text(disk: Line | None) -> str:
+    """Describe an acceptor's state on disk. ``None`` means that it has no record."""
     disk = disk or {"promised": NO_BALLOT, "accepted": None}
     promised = "nothing" if disk["promised"] == NO_BALLOT else disk["promised"]
     return f"promised {promised}, accepted {_pair_text(disk['accepted']) or 'nothing'}"

@@ -9,7 +9,7 @@ from rich.text import Text
 
 from orchestrator.console._fault_phases import FaultPhases
 from orchestrator.console._flow import Flow
-from orchestrator.console._rows import Kind, Row, names, with_brief_faults
+from orchestrator.console._rows import Kind, Row, names, unprinted, with_brief_faults
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
 from paxos.events import Line, line_id
@@ -54,6 +54,7 @@ def transcript_of(
     *,
     evidence: Iterable[Line] = (),
     ascii_only: bool = False,
+    is_at_stop: bool = False,
 ) -> Transcript:
     """Describe a run: its message flow, and then what the acceptors have on disk.
 
@@ -61,23 +62,35 @@ def transcript_of(
         events: all events of the run, in any order.
         row_limit: the number of rows above which whole ballots are left out.
         evidence: further events that must be shown, such as those that violate a rule.
+        is_at_stop: the run waits at a stop, which shows the disks itself. The text always begins
+            after the previous stop, unless there is evidence to show.
     """
     events = merge(events)
     required = {line_id(one) for found in required_events(scenario, events) for one in found or ()}
-    required |= set(map(line_id, evidence))
+    cited = set(map(line_id, evidence))
+    required |= cited
     used = {one["instance"] for one in events if one["event"] == "propose_invoked"}
-    named = {_named_instances(events).get(name) for name in scenario.instances}
-    # A `measure` step uses many instances of its own. At most one serves as an example.
-    instances = used & named or set(sorted(used)[:1])
+    instances = shown_instances(scenario, events)
     flow = Flow(FaultPhases().arrange(events), instances, required, is_manual=scenario.manual)
     rows = _shortened(flow, row_limit)
-    text = [*_flow_text(flow, rows, width, ascii_only=ascii_only), *_disks_text(flow, width)]
+    new_rows = rows if cited else unprinted(rows, events, is_at_stop=is_at_stop)
+    text = list(_flow_text(flow, new_rows, width, ascii_only=ascii_only))
+    if not is_at_stop:
+        text += _disks_text(flow, width)
     if others := len(used - instances):
         text += sentence_text(
             f"{others} more instances were only measured, and are not shown.", width
         )
     hidden_count = flow.message_count - len({name for row in rows for name in row.messages})
     return Transcript(text, {name for row in rows for name in row.events}, hidden_count)
+
+
+def shown_instances(scenario: Scenario, events: Sequence[Line]) -> set[int]:
+    """Return the instances whose messages and disks are printed."""
+    used = {one["instance"] for one in events if one["event"] == "propose_invoked"}
+    named = {_named_instances(events).get(name) for name in scenario.instances}
+    # A `measure` step uses many instances of its own. At most one serves as an example.
+    return used & named or set(sorted(used)[:1])
 
 
 def _named_instances(events: Sequence[Line]) -> dict[str, int]:
@@ -183,9 +196,14 @@ def _disks_text(flow: Flow, width: int) -> Iterator[Text]:
     disks = {instance: flow.disks(instance) for instance in flow.instances}
     for instance, states in disks.items():
         yield Text(f"On disk at the end{f', instance {instance}' * (len(disks) > 1)}", "bold cyan")
-        for state, nodes in states.items():
-            start = f"{_INDENT}{names(nodes):<{_ENDS_WIDTH - 2}}  "
-            yield from map(Text, wrapped(state, width, start, _INDENT * 2))
+        yield from disk_rows(states, width)
+
+
+def disk_rows(states: dict[str, list[str]], width: int) -> Iterator[Text]:
+    """Yield each acceptor state beside the nodes that have it."""
+    for state, nodes in states.items():
+        start = f"{_INDENT}{names(nodes):<{_ENDS_WIDTH - 2}}  "
+        yield from map(Text, wrapped(state, width, start, _INDENT * 2))
 
 
 def sentence_text(text: str, width: int, style: str = "") -> list[Text]:

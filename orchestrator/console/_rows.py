@@ -7,7 +7,7 @@ from typing import Final, TypeVar
 
 from orchestrator.console._fault_phases import IS_DELAYED, IS_LEAKED, TRANSITIONS, fault_key
 from orchestrator.console._fault_text import transition_text
-from paxos.events import Line, narrate
+from paxos.events import Line, line_id, narrate
 from paxos.events._faults import DONE_OUTSIDE, OUTSIDE
 
 CRASHES: Final = {"kill": "killed with SIGKILL", "stop": "stopped", "power_loss": "lost power"}
@@ -101,6 +101,18 @@ def with_brief_faults(rows: Iterable[_Row]) -> list[_Row]:
             complete.clear()
         kept.append(row)
     return kept[::-1]
+
+
+def unprinted(rows: list[_Row], events: Iterable[Line], *, is_at_stop: bool) -> list[_Row]:
+    """Return the rows that no earlier stop has printed, up to the current stop or the end."""
+    stops = {line_id(event) for event in events if event.get("stop")}
+    parts: list[list[_Row]] = [[]]
+    for row in rows:
+        if row.events.isdisjoint(stops):
+            parts[-1].append(row)
+        else:
+            parts.append([])
+    return parts[-2] if is_at_stop else parts[-1]
 
 
 def must_follow(row: Row, earlier: Row) -> bool:

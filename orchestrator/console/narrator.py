@@ -146,7 +146,7 @@ class Narrator:
             or (line["event"] == "node_exited" and line["exit_code"] in _CLAIMED_EXITS)
         )
         level = max(LEVELS[level_of(line)], 1 if minor else 0)
-        if line["event"] in _PRINTED_ELSEWHERE or level > self._detail:
+        if line["event"] in _PRINTED_ELSEWHERE or line.get("stop") or level > self._detail:
             return False
         instance = line.get("instance")
         # Do not filter a Multi-Paxos run by instance: in its events, `instance` is a slot number.

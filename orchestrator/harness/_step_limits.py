@@ -10,11 +10,13 @@ from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import TIMEOUT_MS, Reply, Request, Retry, Workload
 
-_CLIENT_TIMEOUT_MS: Final = 120_000
+CLIENT_TIMEOUT_MS: Final = 120_000
 """The client's timeout. A background proposal may have to wait through several node restarts."""
+STEPPING_TIMEOUT_MS: Final = 600_000
+"""A background client's timeout in a run with stops. By default, a node allows no longer one."""
 
 
-def steps_for_real_nodes(scenario: do.Scenario) -> list[do.Step]:
+def steps_for_real_nodes(scenario: do.Scenario, *, has_stops: bool = False) -> list[do.Step]:
     """Return a scenario's steps with longer time limits in place of the default ones."""
     expected = (expectation.what for expectation in scenario.expectations)
     must_succeed = {
@@ -22,20 +24,25 @@ def steps_for_real_nodes(scenario: do.Scenario) -> list[do.Step]:
     }
     replies = (one.what for one in scenario.expectations if isinstance(one.what, Reply))
     may_time_out = {one.of for one in replies if one.outcomes != ("ok",)}
-    steps = (_longer_request_timeout(step, may_time_out) for step in scenario.steps)
-    return [_longer_limit(_longer_client_timeout(step, must_succeed)) for step in steps]
+    steps = []
+    for step in scenario.steps:
+        may_span_stop = has_stops and getattr(step.action, "background", False)
+        timeout_ms = STEPPING_TIMEOUT_MS if may_span_stop else CLIENT_TIMEOUT_MS
+        longer = _longer_request_timeout(step, may_time_out, timeout_ms)
+        steps.append(_longer_limit(_longer_client_timeout(longer, must_succeed, timeout_ms)))
+    return steps
 
 
-def _longer_request_timeout(step: do.Step, may_time_out: set[str]) -> do.Step:
+def _longer_request_timeout(step: do.Step, may_time_out: set[str], timeout_ms: int) -> do.Step:
     action = step.action
     if not isinstance(action, Request | Retry | Workload) or action.name in may_time_out:
         return step
     if action.timeout_ms != TIMEOUT_MS:
         return step
-    return replace(step, action=replace(action, timeout_ms=_CLIENT_TIMEOUT_MS))
+    return replace(step, action=replace(action, timeout_ms=timeout_ms))
 
 
-def _longer_client_timeout(step: do.Step, must_succeed: set[str]) -> do.Step:
+def _longer_client_timeout(step: do.Step, must_succeed: set[str], timeout_ms: int) -> do.Step:
     # Extend the timeout only if the proposal must succeed. For any other proposal, the scenario may
     # be waiting for the timeout to expire.
     action = step.action
@@ -43,7 +50,7 @@ def _longer_client_timeout(step: do.Step, must_succeed: set[str]) -> do.Step:
         return step
     if action.timeout_ms != do.Propose("", "", "", "").timeout_ms:
         return step
-    return replace(step, action=replace(action, timeout_ms=_CLIENT_TIMEOUT_MS))
+    return replace(step, action=replace(action, timeout_ms=timeout_ms))
 
 
 def _longer_limit(step: do.Step) -> do.Step:

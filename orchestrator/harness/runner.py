@@ -15,9 +15,11 @@ from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition, Follower, Sink
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.console._stops import Stop
 from orchestrator.harness._errors import RunAborted
 from orchestrator.harness._lost_log import write_log_lost
 from orchestrator.harness._step_limits import steps_for_real_nodes
+from orchestrator.harness._stops import stop_on_real_nodes
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import Start, Watch
 from orchestrator.harness.world import RealWorld, write_disk_read
@@ -87,12 +89,21 @@ class Runner:
 
     Args:
         tell: receives every event of a run as it arrives.
+        on_stop: called after each step that has ``look``. The run continues when it returns.
     """
 
-    def __init__(self, cluster: Cluster, clients: Clients, tell: Sink | None = None) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        clients: Clients,
+        tell: Sink | None = None,
+        *,
+        on_stop: Callable[[Stop], None] | None = None,
+    ) -> None:
         self._cluster = cluster
         self._clients = clients
         self._tell = tell
+        self._on_stop = on_stop
 
     @property
     def _present(self) -> tuple[str, ...]:
@@ -245,10 +256,15 @@ class Runner:
     def _perform(self, record: RealRun, brake: Brake) -> LabError | None:
         """Run the steps and undo the faults. Return the error if a fault could not be undone."""
         error = None
-        steps = steps_for_real_nodes(record.scenario)
+        steps = steps_for_real_nodes(record.scenario, has_stops=self._on_stop is not None)
+        stop = None
+        if self._on_stop is not None:
+            stop = partial(
+                stop_on_real_nodes, self._cluster, self._clients, record, steps, self._on_stop
+            )
         try:
             with brake.steps(), self._undoing(record):
-                if failed := record.player.play_steps(steps):
+                if failed := record.player.play_steps(steps, stop):
                     self._note_failure(record, failed)
         except LabError as not_undone:
             error = not_undone

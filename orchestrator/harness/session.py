@@ -16,6 +16,7 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console import report
 from orchestrator.console._flow_text import transcript_of
 from orchestrator.console._multi.transcript import multi_transcript_of
+from orchestrator.console._stops import Stop, show_stop, wait_at_stop
 from orchestrator.console.narrator import Narrator, make_console
 from orchestrator.harness._errors import RunAborted
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
@@ -28,7 +29,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import UNDONE, braked
 from paxos._protocols import MULTI
-from paxos.events import Line, narrate
+from paxos.events import Line, line_id, narrate
 from paxos.events._faults import OUTSIDE
 from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import RunRecord
@@ -60,6 +61,7 @@ class Session:
         seed: the seed of all randomness in the simulator. Real nodes do not use it.
         keeps_disks: keep the disks of local processes for inspection.
         is_demo: each run has a numbered title and its own verdict, and no table follows.
+        step: wait for Enter after each step that has ``look``.
     """
 
     places: Places
@@ -72,11 +74,15 @@ class Session:
     seed: int = 0
     keeps_disks: bool = True
     is_demo: bool = False
+    step: bool = False
 
     def __post_init__(self) -> None:
         self.name_width = 0
         self._planned_count = 1
         self._is_interrupted = False
+        self._has_input = True
+        # The IDs of the events of the current simulated run that `-v` has printed.
+        self._narrated: set[str] = set()
         self.console = make_console(stderr=self.silent)
         self.results: list[Result] = []
         self.state_places: list[str] = []
@@ -155,6 +161,11 @@ class Session:
         elif is_shown:
             asks = self.alone or self.detail > BRIEF
             report.show_opening(self.console, scenario, world, node_count, asks=asks)
+        if self.step and not self._has_stops(scenario):
+            self._warn(
+                f"{scenario.name} marks no place to stop, so it runs without waiting. "
+                "To mark one, add `look: SENTENCE` to a step."
+            )
         with self._waiting(scenario):
             result, record = self._play(scenario, world, node_count)
         self.results.append(result)
@@ -195,7 +206,8 @@ class Session:
         cluster, clients = self._open(world, node_count, unsafe)
         scenario = cast(scenario, cluster.roster)
         with braked() as brake, self._event_sink(world, node_count, unsafe) as sink:
-            runner = _runner_class(world)(cluster, clients, sink)
+            on_stop = self._stop if self._has_stops(scenario) else None
+            runner = _runner_class(world)(cluster, clients, sink, on_stop=on_stop)
             try:
                 record, aborted = runner.play(scenario, run, self._begin, brake), None
             except RunAborted as error:
@@ -223,15 +235,46 @@ class Session:
             self.state_places.append(cluster.state_place + _reading(world, node_count, unsafe))
         return result, record
 
-    def _print_flow(self, record: RunRecord, result: Result) -> str:
-        """Print the message flow of a run, and return a sentence on what it leaves out."""
+    def _has_stops(self, scenario: Scenario) -> bool:
+        return self.step and any(step.look for step in scenario.steps)
+
+    def _stop(self, stop: Stop) -> None:
+        """Print the run up to a stop, and wait for Enter."""
+        if self._status is not None:
+            self._status.stop()
+        if self._narrator is not None:
+            self._narrator.flush()
+        elif self.detail == BRIEF and not self.silent:
+            self._print_flow(stop.record, None)
+        show_stop(self.console, stop)
+        try:
+            if self._has_input:
+                wait_at_stop(self.console, stop)
+        except EOFError:
+            self._has_input = False
+            self._warn("The input has ended, so the scenario continues without waiting.")
+        if self._status is not None:
+            self._status.start()
+
+    def _stop_sim(self, record: RunRecord) -> None:
+        self._narrate_sim(record)
+        self._stop(Stop(record))
+
+    def _print_flow(self, record: RunRecord, result: Result | None) -> str:
+        """Print the message flow of a run, and return a sentence on what it leaves out.
+
+        Args:
+            result: ``None`` if the run is at a stop.
+        """
+        violations = result.verdict.violations if result else ()
         describe = multi_transcript_of if record.scenario.protocol == "multi" else transcript_of
         transcript = describe(
             record.scenario,
             [line for own in record.world.logs().values() for line in own],
             self.rows or SCREEN,
             self.console.width,
-            evidence=[violation.at for violation in result.verdict.violations[:1]],
+            evidence=[violation.at for violation in violations[:1]],
+            is_at_stop=result is None,
             ascii_only=self.console.options.ascii_only,
         )
         if transcript.text and not self.is_demo:
@@ -268,15 +311,23 @@ class Session:
     def _play_sim(self, scenario: Scenario, node_count: int, run: str) -> tuple[Result, RunRecord]:
         from orchestrator.harness.simulation import play_sim  # noqa: PLC0415 - loaded only if used
 
-        place, record = play_sim(scenario, node_count, self.seed, run)
+        self._narrated.clear()
+        on_stop = self._stop_sim if self.step else None
+        place, record = play_sim(scenario, node_count, self.seed, run, on_stop=on_stop)
         result = collect(self.places, place, record)
-        if self._narrator is not None:
-            # A simulated run is already over, so print all its events now, in virtual time order.
-            lines = [line for own in record.world.logs().values() for line in own]
-            named = [record.instances[name] for name in scenario.instances]
-            self._narrator.begin(named, began_ns=min(line["at_ns"] for line in lines))
-            self._narrator.put(lines)
+        self._narrate_sim(record)
         return result, record
+
+    def _narrate_sim(self, record: RunRecord) -> None:
+        """Print the new events of a simulated run that is over or at a stop, in virtual time."""
+        if self._narrator is None:
+            return
+        lines = [line for own in record.world.logs().values() for line in own]
+        if not self._narrated:
+            named = [record.instances[name] for name in record.scenario.instances]
+            self._narrator.begin(named, began_ns=min(line["at_ns"] for line in lines))
+        self._narrator.put([line for line in lines if line_id(line) not in self._narrated])
+        self._narrated.update(map(line_id, lines))
 
     @contextlib.contextmanager
     def _event_sink(self, world: str, node_count: int, unsafe: Unsafe) -> Iterator[Sink]:

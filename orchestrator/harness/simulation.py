@@ -1,5 +1,6 @@
 """Runs a scenario in the simulator. The run is checked and saved like one on real nodes."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from orchestrator.harness.variants import parts_of
@@ -17,15 +18,23 @@ class Place:
     world: str = WORLD
 
 
-def play_sim(scenario: Scenario, node_count: int, seed: int, run: str) -> tuple[Place, RunRecord]:
+def play_sim(
+    scenario: Scenario,
+    node_count: int,
+    seed: int,
+    run: str,
+    *,
+    on_stop: Callable[[RunRecord], None] | None = None,
+) -> tuple[Place, RunRecord]:
     """Run a scenario in the simulator.
 
     Args:
         run: the name of the run directory. It appears in no event.
+        on_stop: called with the run so far after each step that has ``look``.
 
     Raises:
         LabError: there is no such variant.
     """
     parts = parts_of(scenario.variant, protocol=scenario.protocol)
-    result = play_in_virtual_time(scenario, node_count, seed, parts)
+    result = play_in_virtual_time(scenario, node_count, seed, parts, on_stop=on_stop)
     return Place(result.members), replace(result.record, run=run)

@@ -17,7 +17,7 @@ _MAKE: Final = re.compile(rf"`make ([a-z0-9-]+)((?: [A-Z_]+={_VALUE})*)`")
 _SETTING: Final = re.compile(rf"\b([A-Z_]+)=({_VALUE})")
 _ALONE: Final = re.compile(r"\b(WORLD|FORCE)=(\w+)")
 """Make variables outside a command, as in "(WORLD=local)"."""
-_SWITCHES: Final = ("DISK_FAULTS", "FORCE")
+_SWITCHES: Final = ("DISK_FAULTS", "FORCE", "STEP")
 """Make variables whose flag takes no value."""
 _ARGUMENTS: Final = ("NODE", "RUN")
 """Make variables that become positional arguments."""

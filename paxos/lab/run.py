@@ -68,16 +68,30 @@ class Player:
             if give(number, command):
                 self._commanded_at = self._world.line_count(of_lab=False)
 
-    def play_steps(self, steps: Sequence[Step]) -> StepFailed | None:
+    def play_steps(
+        self, steps: Sequence[Step], on_stop: Callable[[], None] | None = None
+    ) -> StepFailed | None:
         """Run steps until one fails, and return that failure, if any.
+
+        Args:
+            on_stop: called after each step that has ``look``, once that sentence is logged.
 
         Raises:
             NotPossible: the world does not support one of the steps. No step was run.
         """
+
+        def give_and_stop(number: int, step: Step) -> bool:
+            has_run = self.give(number, step)
+            if step.look and on_stop is not None:
+                self._world.begin_step()
+                self._world.write("step_started", step=number, say=step.look, stop=True)
+                on_stop()
+            return has_run
+
         for step in steps:
             self._world.check(step.action)
         try:
-            self.play(script_of(steps), self.give)
+            self.play(script_of(steps), give_and_stop)
         except StepFailed as failed:
             return failed
         return None

@@ -5,6 +5,7 @@ from typing import Final
 
 from paxos._protocols import MULTI
 from paxos.scenario import contents, patterns, steps
+from paxos.scenario._look import LOOK
 from paxos.scenario._multi import fields as multi_fields
 from paxos.scenario._multi.protocols import verbs_of
 from paxos.scenario._multi.replies import REPLY
@@ -44,7 +45,7 @@ def _paragraphs() -> Iterator[str]:
         "### Steps",
         "A step has exactly one action, such as `kill` or `propose`, and may have these fields:",
     )
-    yield _table((*steps.BESIDE, steps.NEW))
+    yield _table((*steps.BESIDE, steps.NEW, LOOK))
     yield "These actions take a single argument, as in `kill: n1`:"
     bare = [verb for verb in steps.VERBS.values() if isinstance(verb.content, Field)]
     yield _rows(

@@ -402,11 +402,13 @@ class Step:
     Attributes:
         say: a heading to print; empty if the step belongs under the previous heading.
         limit_s: the time limit. The step fails if it takes longer.
+        look: what to look at after the step, where ``--step`` waits; empty if it does not wait.
     """
 
     action: Action
     say: str = ""
     limit_s: float = 15.0
+    look: str = ""
 
 
 @dataclass(frozen=True, slots=True)

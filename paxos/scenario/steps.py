@@ -7,6 +7,7 @@ from typing import Any, Final
 from paxos._protocols import PROTOCOL_NAMES, SINGLE, protocol_info
 from paxos.scenario import contents, reading, shapes, verbs
 from paxos.scenario import model as do
+from paxos.scenario._look import LOOK
 from paxos.scenario._multi.fields import with_multi_steps
 from paxos.scenario._multi.protocols import verbs_of, wrong_protocol
 from paxos.scenario._size import MOST_TIMES, check_length
@@ -30,7 +31,7 @@ NEW: Final = Field(
 _TIMES: Final = Field("times", shapes.whole(1, MOST_TIMES), "The number of repetitions.")
 _FILE_VERBS: Final = {protocol: verbs_of(protocol, Place.FILE) for protocol in PROTOCOL_NAMES}
 _KEYS: Final = {
-    protocol: (*(one.name for one in (*BESIDE, NEW)), *table)
+    protocol: (*(one.name for one in (*BESIDE, NEW, LOOK)), *table)
     for protocol, table in _FILE_VERBS.items()
 }
 
@@ -124,9 +125,9 @@ def _read_step(node: DataNode, names: Names) -> Step:
     with errors.kept():
         action = _read_action(fields, names, errors)
     with errors.kept():
-        beside = shapes.read_fields(BESIDE, fields, names)
+        beside = shapes.read_fields((*BESIDE, LOOK), fields, names)
     errors.raise_any()
-    return Step(action, beside["say"], float(beside["limit_s"]))
+    return Step(action, beside["say"], float(beside["limit_s"]), beside["look"])
 
 
 def _reject_common_mistakes(node: DataNode, protocol: str) -> None:
@@ -156,6 +157,8 @@ def _read_action(fields: Fields, names: Names, errors: Errors) -> do.Action:
     given = [verb for verb in table if verb in fields]
     if list(fields.data) == ["say"]:
         raise fields.error("`say` is a heading: put an action on the next line, without `- `")
+    if list(fields.data) == ["look"]:
+        raise fields.error("`look` belongs to a step: put it below an action, without `- `")
     if not given:
         raise fields.error(f"this step has no action; add one of {', '.join(table)}")
     if len(given) > 1:
@@ -195,6 +198,8 @@ def write_step(step: Step, names: Names) -> dict[str, Any]:
         data["new"] = True
     if step.limit_s != Step(step.action).limit_s:
         data["limit_s"] = int(step.limit_s)
+    if step.look:
+        data["look"] = step.look
     return data
 
 
@@ -207,6 +212,7 @@ def step_schema(*, protocol: str = SINGLE.name) -> shapes.Schema:
     return shapes.record(
         *BESIDE,
         NEW,
+        LOOK,
         *ways,
         oneOf=[{"required": [one.name]} for one in ways],
         dependencies={"new": ["wait"], "repeat": {"propertyNames": {"enum": ["say", "repeat"]}}},

@@ -1,6 +1,8 @@
 """Execution of a scenario in the simulator."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import partial
 
 from paxos.events import Line, closing_fields
 from paxos.lab import script
@@ -62,11 +64,14 @@ def play(
     seed: int,
     parts: Parts = CORRECT,
     conditions: Conditions = CALM,
+    *,
+    on_stop: Callable[[RunRecord], None] | None = None,
 ) -> SimulatedRun:
     """Run a scenario in the simulator.
 
     Args:
         parts: the implementation to run. If the scenario names a variant, pass that variant.
+        on_stop: called with the run so far after each step that has ``look``.
     """
     assert parts.name == scenario.variant, f"{scenario.name} needs variant {scenario.variant}"
     parts = with_sizes(parts, scenario.quorums)
@@ -79,7 +84,7 @@ def play(
     record = RunRecord(scenario, name, instances, player, settings=virtual.settings)
     record.begin(virtual.starts)
     virtual.begin(scenario.settings)
-    if failed := player.play_steps(scenario.steps):
+    if failed := player.play_steps(scenario.steps, partial(on_stop, record) if on_stop else None):
         record.failure = str(failed)
     world.tick()
     player.stage.faults.undo_all()

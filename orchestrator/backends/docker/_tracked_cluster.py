@@ -1,12 +1,16 @@
 """A cluster whose containers a :class:`Tracker` identifies."""
 
+import shlex
 from collections.abc import Sequence
 
+from orchestrator.backends.base import Condition
+from orchestrator.backends.docker._disk_commands import STATE_FOLDER
 from orchestrator.backends.docker._tracker import Tracker
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.provision import UnsafeDockerCluster
 from orchestrator.backends.rpc import at_once
+from paxos.events import node_key
 
 
 class TrackedCluster(DockerCluster):
@@ -30,6 +34,15 @@ class TrackedCluster(DockerCluster):
             super().start(nodes)
         finally:
             at_once(self.tracker.note_start, nodes)
+
+    def grep_command(self, node: str, pattern: str) -> str:
+        """Return a shell command that prints the matching records of a node's volume."""
+        layout, node_id = self._named, node_key(node)
+        arguments = f"-rh {shlex.quote(pattern)} {STATE_FOLDER}"
+        if self.condition(node) is Condition.RUNNING:
+            return f"docker exec {layout.container_name(node_id)} grep {arguments}"
+        mount = f"{layout.volume_name(node_id)}:{STATE_FOLDER}:ro"
+        return f"docker run --rm -v {mount} --entrypoint grep \\\n  {layout.image} {arguments}"
 
     def close(self) -> None:
         """Stop following the engine, and release the cluster."""

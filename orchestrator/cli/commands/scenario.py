@@ -84,10 +84,12 @@ def run_scenarios(
     *,
     as_json: bool,
     scenarios: Sequence[Scenario] = (),
+    step: bool = False,
 ) -> int:
     """Run scenarios in order, and return the exit code.
 
-    ``scenarios`` holds the named scenarios, if the caller has already read them.
+    ``scenarios`` holds the named scenarios, if the caller has already read them. With ``step``,
+    each run waits for Enter at the places that its file marks.
 
     Raises:
         LabError: a seed was given for real nodes, a scenario is invalid, or its cluster is
@@ -132,6 +134,7 @@ def run_scenarios(
         rows=SCREEN if alone else 0,
         alone=alone,
         seed=seed or 0,
+        step=step,
     )
     session.name_width = _name_width([(one, count) for one, _, count in plays])
     if seed is not None:

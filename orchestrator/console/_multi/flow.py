@@ -360,6 +360,9 @@ class MultiFlow:
     def _change(self, event: Line) -> SlotRow | None:
         match event["event"]:
             case "step_started":
+                if event.get("stop"):
+                    # The earlier sections are already printed, so they must get no further rows.
+                    self._first_open_section = len(self._sections)
                 self._sections.append([SlotRow(Kind.STEP, narrate(event))])
                 return self._sections[-1][0]
             case "fault_applied" | "fault_undone" | "failpoint_hit":

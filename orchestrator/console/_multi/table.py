@@ -68,7 +68,7 @@ class _Node:
 
 
 def closing_table(
-    events: Sequence[Line], facts: Facts, width: int, *, is_safe: bool
+    events: Sequence[Line], facts: Facts, width: int, *, is_safe: bool, when: str = "at the end"
 ) -> Iterator[Text]:
     """Yield the table of slots and nodes, then the store that the applied slots produce.
 
@@ -86,7 +86,7 @@ def closing_table(
     values = {one["slot"]: one["value"] for one in facts.of("slot_opened")} | applied
     if not values:
         return
-    yield Text("Replicated log at the end", "bold cyan")
+    yield Text(f"Replicated log {when}", "bold cyan")
     shown = {slot: one for slot, one in values.items() if facts.workload_of_batch(one) != UPKEEP}
     if shown:
         yield from _aligned(_slot_rows(nodes, shown, facts), list(nodes), width)

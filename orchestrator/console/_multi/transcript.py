@@ -15,7 +15,7 @@ from orchestrator.console._flow_text import (
 from orchestrator.console._multi.facts import Facts
 from orchestrator.console._multi.flow import MultiFlow, SlotRow
 from orchestrator.console._multi.table import closing_table
-from orchestrator.console._rows import Kind, names, with_brief_faults
+from orchestrator.console._rows import Kind, names, unprinted, with_brief_faults
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
 from paxos.events import Line, line_id
@@ -31,6 +31,7 @@ def multi_transcript_of(
     *,
     evidence: Iterable[Line] = (),
     ascii_only: bool = False,
+    is_at_stop: bool = False,
 ) -> Transcript:
     """Describe a run. The arguments are those of ``transcript_of`` for single-decree Paxos."""
     events = merge(events)
@@ -40,10 +41,12 @@ def multi_transcript_of(
     facts = Facts(events)
     flow = MultiFlow(FaultPhases().arrange(events), facts, required)
     rows = _shortened(with_brief_faults(flow.rows()), row_limit, required)
+    new_rows = rows if cited else unprinted(rows, events, is_at_stop=is_at_stop)
     text = [
-        *(line for row in rows for line in _text(row, facts.members, width, ascii_only=ascii_only)),
-        *closing_table(events, facts, width, is_safe=not cited),
+        line for row in new_rows for line in _text(row, facts.members, width, ascii_only=ascii_only)
     ]
+    if not is_at_stop:
+        text += closing_table(events, facts, width, is_safe=not cited)
     hidden_count = len(facts.sent.keys() - {name for row in rows for name in row.messages})
     return Transcript(text, {name for row in rows for name in row.events}, hidden_count)
 
