@@ -4,7 +4,8 @@ The CLI, the server and the browser sandbox all use it, for events in memory or 
 Long files are checked in shards of instances, so that they need not fit in memory.
 """
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryFile
 from typing import Any, Final
@@ -28,6 +29,7 @@ from paxos.conformance import (
 )
 from paxos.conformance._shards import conform_in_shards
 from paxos.events import Line
+from paxos.events._earlier import EARLIER_PREFIX, EARLIER_STATE
 
 _MIXED: Final = "the log mixes several runs that use the same event IDs"
 _NO_SIZES: Final = Conformance(SKIPPED, ("the quorum sizes are unknown",), 0, 0, 0, ())
@@ -52,7 +54,7 @@ def judge_lines(
     if verdict.members and not verdict.quorum:
         return verdict.with_conformance(_NO_SIZES.as_json())
     run = run_told(lines) if table is None else Run.parse(table)
-    return verdict.with_conformance(conform(lines, replay_table(run)).as_json())
+    return verdict.with_conformance(conform(lines, _setup(run, lines)).as_json())
 
 
 def verdict_and_why(
@@ -105,7 +107,7 @@ def _replayed(
     files: list[Path], run: Run | None, strangers: Collection[str] = ()
 ) -> dict[str, Any]:
     """Replay a run's files, skipping the writers that are from another run."""
-    table = replay_table(run)
+    table = _setup(run, whole_lines(files))
 
     def lines() -> Iterator[Line]:
         return (line for line in whole_lines(files) if line["node"] not in strangers)
@@ -119,6 +121,14 @@ def _replayed(
     except OutOfOrder:
         found = conform_in_any_order(lines(), table)
     return found.as_json()
+
+
+def _setup(run: Run | None, lines: Iterable[Line]) -> RunSetup | None:
+    """Return a replay's setup. Read ``lines`` only if an instance began before the run."""
+    setup = replay_table(run)
+    if run and setup and any(name.startswith(EARLIER_PREFIX) for name in run.instances):
+        return replace(setup, earlier=tuple(one for one in lines if one["event"] == EARLIER_STATE))
+    return setup
 
 
 def replay_table(run: Run | None) -> RunSetup | None:

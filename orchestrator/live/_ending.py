@@ -126,7 +126,7 @@ class Ending(Runner):
             with part.replaced():
                 result = collect(places, self._cluster, record, report)
                 if notes.steps:
-                    data = notes.data(record.run, self._situation.instances)
+                    data = self._recorder.scenario(record.run, self._situation.instances)
                     write_scenario(part.folder, data, variant, result.verdict)
         except OSError as error:
             if error.errno not in NO_SPACE:

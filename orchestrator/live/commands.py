@@ -88,7 +88,7 @@ class Situation:
     """The state that commands are checked against. The live run keeps it up to date.
 
     Attributes:
-        instances: instance names and numbers. The last one is the current instance.
+        instances: instance names and numbers. The last one that this run started is current.
         hurts_disks: whether disk faults are allowed, because the disks are temporary.
         operations: the names of the client requests so far.
         in_force: the active network faults, by name.
@@ -126,11 +126,12 @@ class Situation:
     @property
     def current(self) -> str:
         """The instance for a client request that names none; empty in Multi-Paxos."""
-        return next(reversed(self.instances), "")
+        return next(filter(_INSTANCE.fullmatch, reversed(self.instances)), "")
 
     def new_instance(self) -> str:
         """Return an unused instance name."""
-        number = len(self.instances) + self._forgotten_count + 1
+        started_count = sum(":" not in name for name in self.instances)
+        number = started_count + self._forgotten_count + 1
         while f"live-{number}" in self.instances:
             number += 1
         return f"live-{number}"
@@ -238,7 +239,7 @@ def _read(data: Mapping[str, Any], situation: Situation, instances: Sequence[str
             data,
             Names(
                 situation.members,
-                tuple(reversed(instances)),
+                tuple(sorted(instances[::-1], key=lambda name: name != situation.current)),
                 situation.manual,
                 protocol=situation.protocol,
             ),
@@ -347,7 +348,7 @@ def _with_defaults(
             raise Refusal(
                 400,
                 "An instance name must have at most 31 lower-case letters, digits and hyphens, "
-                "and must start with a letter.",
+                "and must start with a letter. An existing instance can also be given by its number.",
             )
         automatic = _AUTOMATIC.fullmatch(name)
         name_count = len(situation.instances) + situation._forgotten_count

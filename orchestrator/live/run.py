@@ -24,6 +24,14 @@ from orchestrator.harness.runner import RealRun, Runner
 from orchestrator.harness.world import write_disk_read
 from orchestrator.live._earlier_state import latest_instance, log_position
 from orchestrator.live._ending import Ending
+from orchestrator.live._initial_disks import InitialDisks
+from orchestrator.live._instance_numbers import (
+    chosen_on_disks,
+    learned_values,
+    no_such_instance,
+    number_in,
+    with_instance,
+)
 from orchestrator.live._kv_commands import answer_of, answer_of_replacement, await_applied
 from orchestrator.live._recording.closer import NO_SPACE
 from orchestrator.live._recording.fault_record import KEEPS_DOWN
@@ -52,6 +60,7 @@ from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import undisturbed
 from paxos._protocols import protocol_info
 from paxos.events import narrate
+from paxos.events._earlier import EARLIER_PREFIX, EARLIER_STATE
 from paxos.events._faults import DONE_OUTSIDE
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperation
@@ -159,6 +168,9 @@ class LiveRun(Runner):
         infos = at_once(self._clients.info, self._present)
         highest = max(info.highest_instance for info in infos)
         recorder.begin(highest)
+        used = self._present if instances and highest else ()
+        self._initial_disks = InitialDisks(self._cluster, self._clients, used)
+        self._highest_before = highest
         self._before = (
             latest_instance(self._clients, self._present, highest)
             if instances
@@ -255,6 +267,8 @@ class LiveRun(Runner):
         except LabError as error:
             raise Refusal(503, sentence(f"Nothing was done: {error}")) from error
         self._situation.roster = self._cluster.roster
+        if self._situation.instances and (number := number_in(data)):
+            data = with_instance(data, self._name_of(number) or self._add_used(number, data))
         orders = read_orders(data, self._situation, self._known)
         sentences = [self._carry_out(order, self._seen()) for order in orders]
         self._recorder.notes.name(data)
@@ -386,6 +400,10 @@ class LiveRun(Runner):
 
     def read_wait(self, data: Mapping[str, Any]) -> do.Step:
         """Parse a step that waits, and validate it against this run."""
+        if self._situation.instances and (number := number_in(data)):
+            if not (name := self._name_of(number)):
+                raise Refusal(409, f"This run has not used instance {number}: propose in it first.")
+            data = with_instance(data, name)
         return read_wait(data, self._situation)
 
     def figures_of(self, wishes: Sequence[str]) -> Figures:
@@ -554,6 +572,34 @@ class LiveRun(Runner):
         own = max(self._situation.instances.values())
         self._recorder.add_instance(name, max(first, own + 1))
         at_once(self._world.give_settings, up)
+
+    def _name_of(self, number: int) -> str:
+        """Return this run's name for an instance, or "" if it has none."""
+        instances = dict(self._situation.instances)
+        return next((name for name in instances if instances[name] == number), "")
+
+    def _add_used(self, number: int, command: Mapping[str, Any]) -> str:
+        """Add an instance of an earlier run or an external client to this run; return its name."""
+        situation, recorder = self._situation, self._recorder
+        up = [node for node, found in self._known.items() if found is Condition.RUNNING]
+        states = self._initial_disks.states_of(number)
+        is_newer = number > self._highest_before
+        if not states and not (is_newer and learned_values(self._clients, up, number)):
+            raise no_such_instance(number)
+        name = f"{EARLIER_PREFIX if states else 'external:'}{number}"
+        # Validate the command first, so that a refused command changes nothing.
+        extended = replace(situation, instances=situation.instances | {name: number})
+        read_orders(with_instance(command, name), extended, self._known)
+        for state in states:
+            self._record.journal.write(EARLIER_STATE, **state)
+        recorder.add_used_instance(name, number)
+        values = learned_values(self._clients, up, number)
+        learned = {node: value for node, value in values.items() if value is not None}
+        self._watch.add_learned(number, learned)
+        on_disks = chosen_on_disks(states, len(situation.members))
+        recorder.earlier_values[name] = next(iter(learned.values()), on_disks)
+        at_once(self._world.give_settings, up)
+        return name
 
     def _read_disks(self, nodes: Sequence[str]) -> None:
         """Log the disk contents of nodes that are down, to show how their last write ended."""

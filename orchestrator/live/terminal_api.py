@@ -67,6 +67,7 @@ class SharedWorld:
         self._check_code: Callable[[], str] = lambda: ""
         self._code_warning: Answer = {}
         self._next_code_check_s = 0.0
+        self._earlier_instance = 0
 
     # --- called by the controller ---------------------------------------------
 
@@ -87,6 +88,7 @@ class SharedWorld:
         self._code_warning = {}
         try:
             state, plan = self.state(), self.plan
+            self._earlier_instance = state.get("before", {}).get("instance", 0)
             cluster = (state["world"], len(state["members"]), plan.port_base if plan else None)
             run_owner = LiveClient(
                 self.live.run,
@@ -171,7 +173,15 @@ class SharedWorld:
         return {"sentence": "The CLI has used the live run, so it stays active until `make down`."}
 
     def _order_in_part(self, data: Mapping[str, Any]) -> Answer:
-        return {**self._order(data), "run": self.live.run, **self._warning()}
+        reply = self._order(data)
+        if "propose" in data and self._earlier_instance:
+            number, self._earlier_instance = self._earlier_instance, 0
+            if "instance" not in data["propose"]:
+                reply["sentence"] += (
+                    f" The disks also hold instance {number}, from before this run; "
+                    f"`--instance {number}` proposes there."
+                )
+        return {**reply, "run": self.live.run, **self._warning()}
 
     def _warning(self) -> Answer:
         return {"warning": text} if (text := self._check_code()) else {}

@@ -8,13 +8,15 @@ from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 from typing import Final, final
 
+from paxos.checker._earlier import EarlierState
 from paxos.checker._order.writers import find_event, find_internal_senders
 from paxos.checker.gaps import ALL_RULES as ALL_RULES  # noqa: PLC0414 - it was released here
 from paxos.checker.gaps import Doubt, Gaps, NodeLog
 from paxos.checker.log import ORCHESTRATOR, Log
-from paxos.checker.order import START, Order, key_of
+from paxos.checker.order import START, Order, key_of, named
 from paxos.checker.table import Bookends
 from paxos.events import Line, ballot_key, logged_value, show
+from paxos.events._earlier import EARLIER_STATE
 from paxos.events._quorums import majority
 from paxos.events.lines import LONG_VALUE_BYTES
 from paxos.events.rules import OWN_CLASSES
@@ -90,7 +92,8 @@ class Durable:
 
     Attributes:
         line: a ``state_persisted`` or ``state_recovered``, the ``node_ready`` that ends
-            the list of recovered instances, or the orchestrator's ``disk_read``.
+            the list of recovered instances, or the orchestrator's ``disk_read`` or
+            ``earlier_state``.
         promised, accepted: the acceptor's state. ``accepted`` is ``None`` if there is none.
     """
 
@@ -136,6 +139,7 @@ class InstanceHistory:
         passed: events by which non-voting nodes forwarded client requests.
         accept_requests: every ``accept_received``, with the acceptor that received it.
         hearsay_without_cause: whether a learner received a message that names no cause.
+        earlier: the state at the start of the run, if the instance began before the run.
     """
 
     number: int
@@ -149,6 +153,7 @@ class InstanceHistory:
     acceptances: dict[Pair, dict[str, Line]] = field(default_factory=dict)
     chosen: list[Chosen] = field(default_factory=list)
     passed: list[Line] = field(default_factory=list)
+    earlier: EarlierState | None = field(default=None, kw_only=True, repr=False)
 
     @cached_property
     def client_values(self) -> set[ValueKey]:
@@ -166,6 +171,24 @@ class InstanceHistory:
     def asked_to_accept(self) -> set[str]:
         """The acceptors that received an Accept."""
         return {node for node, _ in self.accept_requests}
+
+
+def _split_at_read(disk: Line, steps: list[Line | Durable]) -> tuple[Durable, list[Line | Durable]]:
+    """Return an acceptor's first known state, and the steps to check against it.
+
+    The node kept running while its disk was read. A record that it wrote meanwhile replaces the
+    state that was read, and a reply that it sent meanwhile may be older than that state.
+    """
+    first = Durable(disk, disk["promised"], disk["accepted"])
+    read_at = named(disk["read_at"])[1]
+    later: list[Line | Durable] = []
+    for step in steps:
+        line = step.line if isinstance(step, Durable) else step
+        if key_of(line) > read_at or line["event"].endswith("_received"):
+            later.append(step)
+        elif isinstance(step, Durable):
+            first = step
+    return first, later
 
 
 class History:
@@ -325,8 +348,14 @@ class History:
 
     def _fill(self) -> None:
         # The reader has already dropped the events of instances that are not checked.
+        earlier: dict[int, EarlierState] = {}
+        for line in self.log.lines.get(ORCHESTRATOR, []):
+            if line["event"] == EARLIER_STATE and line["of"] in self.nodes:
+                earlier.setdefault(line["instance"], EarlierState()).disks[line["of"]] = line
         for node, own in self.nodes.items():
-            self._fill_from(node, own)
+            self._fill_from(node, own, earlier)
+        for number, state in earlier.items():
+            self._start_from(self._instance(number), state)
         for line in self.log.lines.get(ORCHESTRATOR, []):
             if line["event"] == "disk_read":
                 self._take_disk_read(line)
@@ -338,8 +367,26 @@ class History:
             instance.wishes.sort(key=self.order.place)
         self.instances = dict(sorted(self.instances.items()))
 
-    def _fill_from(self, node: str, own: NodeLog) -> None:
-        met: set[int] = set()
+    def _start_from(self, instance: InstanceHistory, earlier: EarlierState) -> None:
+        """Begin each acceptor's steps with what its disk held at the start of the run."""
+        instance.earlier = earlier
+        for node in self.members:
+            disk = earlier.disks.get(node)
+            if disk is None or (node in self.voteless and self.voteless[node] is None):
+                earlier.unknown.append(node)
+            steps = instance.acceptors.pop(node, [])
+            if disk is not None:
+                first, later = _split_at_read(disk, steps)
+                earlier.acceptors[node] = first.line
+                instance.acceptors[node] = [first, *later]
+            elif steps:
+                reason = (
+                    f"the log lacks what {node} held in instance {instance.number} at its start"
+                )
+                self.doubts.append(Doubt(ALL_RULES, reason, node, instance.number))
+
+    def _fill_from(self, node: str, own: NodeLog, earlier: Iterable[int] = ()) -> None:
+        met = set(earlier)
         recovered: set[int] = set()
         for line in own.lines:
             event = line["event"]

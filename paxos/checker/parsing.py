@@ -11,7 +11,15 @@ from paxos.checker.log import ORCHESTRATOR
 from paxos.checker.table import TOO_LARGE
 from paxos.events.lines import KINDS
 
-_NAMES: Final = ("cause", "message", "ballot", "promised", "reported_ballot", "learned_from")
+_NAMES: Final = (
+    "cause",
+    "message",
+    "ballot",
+    "promised",
+    "reported_ballot",
+    "learned_from",
+    "read_at",
+)
 _PAIRS: Final = ("accepted", "learned")
 _NO_PAIR: Final = {"ballot": ""}
 # No valid ID or ballot is longer: rounds, seqs and incarnations have at most 18 digits.

@@ -54,6 +54,7 @@ USED: Final = frozenset(
         "fault_applied",
         "node_exited",
         "disk_read",
+        "earlier_state",
         "log_lost",
         "expectation_checked",
         *_multi_kinds.USED,

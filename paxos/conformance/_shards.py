@@ -59,7 +59,7 @@ class _ShardReplay(NodeReplay):
             members = tuple(sorted(map(node_key, table.members)))
             begin, settings = table.begins.get(node), table.settings.get(node)
             roles = replace(ROLES, quorums=table.quorums)
-            super().__init__(node, members, judged, begin, settings, roles)
+            super().__init__(node, members, judged, begin, settings, roles, earlier=table.earlier)
         for previous, line in entries:
             # Act as if the events of other shards had been seen, so that no gap is reported.
             self._last = previous
@@ -78,6 +78,7 @@ class _ShardReplay(NodeReplay):
             self.step_count += other.step_count
             self.effect_count += other.effect_count
             self.shows_states |= other.shows_states
+            self.doubts += [doubt for doubt in other.doubts if doubt not in self.doubts]
             self._departures += other.finish()
         self._departures.sort(key=lambda found: (found.place, found.instance))
 
@@ -95,6 +96,9 @@ class _NodeShards:
         self._shared: Spool[_Entry] = Spool(file)
         self._shards = [_Shard(Spool(file))]
         self._shard_of: dict[int, _Shard] = {}
+        # A node that has lost an instance from before the run may have no event of it.
+        for line in table.earlier if table else ():
+            self._shard(line["instance"])
 
     def add(self, line: Line) -> None:
         place, last = (line["incarnation"], line["seq"]), self._last

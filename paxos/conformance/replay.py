@@ -1,12 +1,13 @@
 """Replay of one node's events through the protocol core."""
 
 from collections import deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos import protocol
 from paxos.conformance import inputs
+from paxos.conformance._earlier import follows_from_disk, stored_at_start
 from paxos.events import HEADER, Line, line_id, narrate, node_key, show
 from paxos.events._quorums import UNKNOWN_SIZES, recorded_sizes
 from paxos.events.failpoints import Failpoint
@@ -88,6 +89,9 @@ class _Incarnation:
         spent: the events that armed a ``between_sends`` failpoint that has fired.
         last_effect: maps each instance to the event type of the latest effect of its last step.
         departed: the instances that are no longer replayed, each with its departure.
+        earlier: the ``earlier_state``, if there is one, of each instance that this incarnation
+            may have used before the run.
+        skipped: the instances in ``earlier`` that are no longer replayed.
     """
 
     settings: Settings
@@ -106,6 +110,8 @@ class _Incarnation:
     between_sends: list[Line] = field(default_factory=list)
     spent: list[Line] = field(default_factory=list)
     last_effect: dict[int, str] = field(default_factory=dict)
+    earlier: dict[int, Line | None] = field(default_factory=dict)
+    skipped: set[int] = field(default_factory=set)
 
     def arm(self, line: Line) -> None:
         self.is_armed = True
@@ -149,7 +155,14 @@ class _Incarnation:
             for one in awaited:
                 if isinstance(one.effect, protocol.Persist):
                     states.append(states[-1].with_record(one.effect.record))
-        return found | {number: [] for number in self.departed}
+        unread = [number for number, disk in self.earlier.items() if disk is None]
+        return found | {number: [] for number in (*self.departed, *self.skipped, *unread)}
+
+    def restore(self, number: int, stored: Stored) -> None:
+        self.disk[number] = stored
+        self.instances[number] = protocol.Instance.recovered(
+            number, self.node_id, self.members, self.settings_of(number), stored, self.roles
+        )
 
     def instance(self, number: int) -> protocol.Instance:
         return self.instances.get(number) or protocol.Instance.new(
@@ -167,10 +180,12 @@ class NodeReplay:
         members: the cluster's acceptors; empty to take them from ``node_started``.
         judged: the instances to replay; ``None`` for all.
         begin: the position of the first event, if the run begins in the middle of an
-            incarnation. The node must not have seen any replayed instance before that event.
+            incarnation. The node must not have seen any replayed instance before that event,
+            except those in ``earlier``.
         settings: the node's settings at ``begin``; ``None`` if unknown.
         roles: the role classes. Pass a broken variant's to replay that variant's log.
         any_disk: do not compare recovered state, because the storage is a broken variant.
+        earlier: the ``earlier_state`` events of all nodes.
 
     Attributes:
         doubts: messages that say what could not be replayed, and why.
@@ -188,10 +203,12 @@ class NodeReplay:
         roles: Roles = protocol.ROLES,
         *,
         any_disk: bool = False,
+        earlier: Iterable[Line] = (),
     ) -> None:
         self.node: Final = node
         self._roles = roles
         self._any_disk = any_disk
+        self._earlier = [one for one in earlier if judged is None or one["instance"] in judged]
         self.step_count = 0
         self.effect_count = 0
         self.doubts: list[str] = []
@@ -279,6 +296,7 @@ class NodeReplay:
                 self._start(
                     self._members, self._begin_settings, "run.json", is_ready=True, votes=votes
                 )
+                self._restore_earlier()
         else:
             first = self._begin if self._begin and self._begin[0] == place[0] else (place[0], 1)
             self._lose(f"the log of {self.node} lacks {self._name(first)}")
@@ -301,6 +319,29 @@ class NodeReplay:
         self._now = _Incarnation(
             known, node_id, members, is_ready, self._roles.of_node(votes=votes)
         )
+
+    def _restore_earlier(self) -> None:
+        """Give the instances from before the run the state that the disk held at its start."""
+        now = self._now
+        if now is None:
+            return
+        for line in self._earlier:
+            number = line["instance"]
+            now.earlier.setdefault(number, None)
+            if line["of"] == self.node:
+                now.earlier[number] = line
+                now.restore(number, stored_at_start(line))
+
+    def _skips(self, now: _Incarnation, number: int, line: Line) -> bool:
+        """Return whether an instance from before the run cannot be replayed, and record why."""
+        disk, votes = now.earlier[number], now.roles.acceptor is not now.roles.abstainer
+        if number not in now.skipped and not (disk and follows_from_disk(disk, line, votes=votes)):
+            now.skipped.add(number)
+            self.doubts.append(
+                f"the steps of {self.node} in instance {number} from {line_id(line)} on may depend "
+                "on what it held in memory before this run"
+            )
+        return number in now.skipped
 
     def _end_incarnation(self) -> None:
         if self._now is None:
@@ -349,7 +390,7 @@ class NodeReplay:
         elif event == "failpoint_hit":
             if line["failpoint"] == Failpoint.BETWEEN_SENDS:
                 now.cut.pop(number, None)
-        elif number in now.departed:
+        elif number in now.departed or (number in now.earlier and self._skips(now, number, line)):
             return
         elif event == "state_recovered":
             self._recover(now, number, line)
@@ -362,10 +403,7 @@ class NodeReplay:
         """Compare the recovered state with the state that the log shows as written."""
         found = inputs.stored_of(inputs.body_of(line))
         now.recovered.add(number)
-        now.disk[number] = found
-        now.instances[number] = protocol.Instance.recovered(
-            number, now.node_id, now.members, now.settings_of(number), found, now.roles
-        )
+        now.restore(number, found)
         states = None
         if self._left is not None and not self._any_disk:
             # The log shows the state after the roles' own recovery.

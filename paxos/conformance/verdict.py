@@ -30,6 +30,7 @@ class RunSetup:
         settings: each node's settings at the start.
         variant: the broken variant that ran, if any.
         quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities.
+        earlier: the log's ``earlier_state`` events, for the instances from before the run.
     """
 
     members: tuple[str, ...]
@@ -38,6 +39,7 @@ class RunSetup:
     settings: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     variant: str | None = None
     quorums: tuple[int, int] | None = field(default=None, kw_only=True)
+    earlier: tuple[Line, ...] = field(default=(), kw_only=True, repr=False)
 
 
 Table = RunSetup  # the name in earlier releases
@@ -150,7 +152,16 @@ def replay_of(
     members = tuple(sorted(map(node_key, table.members)))
     roles = replace(roles, quorums=table.quorums)
     begin, settings = table.begins.get(node), table.settings.get(node)
-    return NodeReplay(node, members, table.instances, begin, settings, roles, any_disk=any_disk)
+    return NodeReplay(
+        node,
+        members,
+        table.instances,
+        begin,
+        settings,
+        roles,
+        any_disk=any_disk,
+        earlier=table.earlier,
+    )
 
 
 def _combine(
@@ -166,7 +177,8 @@ def _combine(
     doubts = [doubt for replay in replays for doubt in replay.doubts]
     if not any(replay.step_count for replay in replays):
         return (UNKNOWN, doubts) if doubts else (SKIPPED, ["the log contains no step of any node"])
-    if not any(replay.shows_states for replay in replays):
+    # A node that answers from what it had learned before the run changes no state.
+    if not any(replay.shows_states for replay in replays) and not (table and table.earlier):
         return SKIPPED, ["no event records a state, so the log is from another implementation"]
     if departures:
         return DEPARTED, doubts

@@ -38,7 +38,10 @@ _EXAMPLES: Final = {
     "lines": "Example: value_learned node=n2. YAML, as in a scenario file, also works.",
 }
 _HELP_HERE: Final = {
-    "instance": "The instance; by default the current one. For a proposal, new starts the next.",
+    "instance": (
+        "The instance's name, or its number as `state` shows it; by default the current one. "
+        "For a proposal, new starts the next."
+    ),
     "background": "Do not wait for the reply; `await` prints it later.",
 }
 _DASH_HINT: Final = "Write `--` before the arguments if one of them starts with a dash."

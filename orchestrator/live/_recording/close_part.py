@@ -76,9 +76,14 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
 
     older = {number for number in survey.active | survey.recovered if number <= highest_before}
     older -= set(table["instances"].values())
-    joined, continued = _parts_to_join(older, earlier)
-    # Instances from before the run are never checked.
-    lost = [number for number in older - continued if number >= table["part"]["first_instance"]]
+    # An instance from before the run is checked only if a command has addressed it.
+    addressed = set(table["part"].get("earlier", {}).values())
+    joined, continued = _parts_to_join(older, earlier, addressed)
+    lost = [
+        number
+        for number in older - continued
+        if number >= table["part"]["first_instance"] or number in addressed
+    ]
     if lost:
         outcome["note"] = (
             f"{len(lost):,} of its instances were not checked again, because they started "
@@ -115,14 +120,19 @@ def _earlier_parts(logs: Path, table: Table) -> list[Table]:
     return found
 
 
-def _parts_to_join(instances: set[int], earlier: Sequence[Table]) -> tuple[list[Table], set[int]]:
+def _parts_to_join(
+    instances: set[int], earlier: Sequence[Table], from_before_run: set[int]
+) -> tuple[list[Table], set[int]]:
     """Return the earlier parts to join, and those of ``instances`` that started in them.
 
     The parts reach back to the oldest part in ``earlier`` in which one of the instances started.
+    The instances in ``from_before_run`` count as started in the first part.
     """
     count, found = 0, set[int]()
     for index, table in enumerate(earlier, 1):
         own = set(table["instances"].values())
+        if not table.get("previous_part"):
+            own |= from_before_run
         highest_before = table["part"]["highest_before"]
         if started := {n for n in instances - found if n in own or n > highest_before}:
             count = index
@@ -131,10 +141,11 @@ def _parts_to_join(instances: set[int], earlier: Sequence[Table]) -> tuple[list[
 
 
 def _check_continued(parts: list[tuple[Table, Path]], instances: set[int]) -> list[dict[str, Any]]:
-    """Check instances on the joined logs. Save these logs as a run unless the check passes."""
+    """Check instances on the joined logs. Save these logs as a run unless they pass in full."""
     first, (last, staging) = parts[0][0], parts[-1]
     run = f"{last['run']}-joined"
     names = {name: n for one, _ in parts for name, n in one["instances"].items() if n in instances}
+    names |= {name: n for name, n in last["part"].get("earlier", {}).items() if n in instances}
     title = f"Instances that continue in {last['run']}, with their earlier events"
     table = {**first, "run": run, "title": title, "instances": names}
     del table["part"]
@@ -149,7 +160,7 @@ def _check_continued(parts: list[tuple[Table, Path]], instances: set[int]) -> li
     folder.mkdir()
     _write_run(folder, table, events, _survey_of(first, last), instances.__contains__)
     outcome = _save(folder, run, *check_long_run(folder), []) if table["instances"] else None
-    if outcome is None or not outcome["exit_code"]:
+    if outcome is None or not (outcome["exit_code"] or outcome.get("not_checked")):
         shutil.rmtree(folder)
         return []
     folder.rename(staging.with_name(run))

@@ -29,6 +29,8 @@ def outcome_of(run: str, verdict: Verdict, exit_code: int) -> Outcome:
     if verdict.verdict == UNKNOWN and verdict.unknown:
         found["reason"] = verdict.unknown[0].reason
     if verdict.protocol != "multi":
+        if verdict.not_checked:
+            found |= {"is_partial": True, "not_checked": verdict.not_checked}
         # Without any event of an instance, the checker's only complaint is that there is none.
         has_events = verdict.event_count or verdict.other_line_count
         return found | ({"is_empty": True} if len(verdict.unknown) == 1 and not has_events else {})

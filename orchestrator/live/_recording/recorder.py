@@ -2,13 +2,14 @@
 
 import contextlib
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.harness.log_watcher import Start
 from orchestrator.harness.runner import RealRun
 from orchestrator.live._recording.closer import Closer
+from orchestrator.live._recording.earlier_steps import with_earlier_choices
 from orchestrator.live._recording.fault_record import FaultRecord
 from orchestrator.live._recording.outcomes import Outcome, worst_verdict
 from orchestrator.live._recording.part import MULTI_PART_BYTES, Part, part_size
@@ -22,6 +23,7 @@ from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from paxos._protocols import MULTI
 from paxos.checker._multi.start import Start as InitialState
+from paxos.events._earlier import EARLIER_PREFIX
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab._run_table import run_table
 from paxos.lab.operations import Operation
@@ -52,6 +54,8 @@ class Recorder:
     Attributes:
         record: the run. The caller sets it before any event arrives.
         notes: the commands of the current part.
+        earlier_values: for each instance that was in use before it got its name, the value that
+            was known to be chosen by then, if any.
     """
 
     record: RealRun
@@ -81,6 +85,7 @@ class Recorder:
         self._not_exported: set[str] = set()
         self.notes = self._new_notes()
         self.faults = FaultRecord()
+        self.earlier_values: dict[str, str | None] = {}
         self.part = Part(folder, bells, self._table)
         # The first instance gets its number just before events arrive. begin() makes a copy.
         self.part.instances = situation.instances
@@ -122,6 +127,21 @@ class Recorder:
         self._situation.instances[name] = self.part.instances[name] = number
         self.watch.update_instances()
         self.part.write_table()
+
+    def add_used_instance(self, name: str, number: int) -> None:
+        """Name an instance that the nodes already know."""
+        if name.startswith(EARLIER_PREFIX):
+            self._bounds["earlier"] = self._bounds.get("earlier", {}) | {name: number}
+        if self._number == 1 or number > self._bounds["highest_before"]:
+            self.add_instance(name, number)
+        else:
+            # Earlier parts may have events of it, so it is checked on the joined logs.
+            self._situation.instances[name] = number
+            self.watch.update_instances()
+
+    def scenario(self, run: str, instances: Iterable[str]) -> dict[str, Any]:
+        """Return the current part's exported scenario as plain data."""
+        return with_earlier_choices(self.notes.data(run, instances), self.earlier_values)
 
     def seen(self, cut_off: frozenset[str], *, has_rules: bool) -> Seen:
         """Take a snapshot of the progress that this part's exported scenario could wait for."""
@@ -278,7 +298,7 @@ class Recorder:
         return {
             "table": table | {"title": title, "part": {"number": self._number, **self._bounds}},
             "history": self._history(),
-            "scenario": self.notes.data(table["run"], names) if steps else None,
+            "scenario": self.scenario(table["run"], names) if steps else None,
             "expectations": expectations,
         }
 

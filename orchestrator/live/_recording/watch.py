@@ -60,9 +60,12 @@ class LiveWatch(Watch):
     def update_instances(self) -> None:
         """Start watching the instances that were added to the mapping."""
         with self._changed:
-            # No event of a new instance was missed, because its number is higher than any that the
-            # nodes have seen.
             self._packed.update_instances()
+
+    def add_learned(self, number: int, values: Mapping[str, str]) -> None:
+        """Note what the nodes had learned in an instance before it was watched."""
+        with self._changed:
+            self.learned[number] = {**values, **self.learned.get(number, {})}
 
     def keep_all(self, read: Callable[[], Iterable[Line]]) -> None:
         """Load the events so far with ``read``, and keep all later ones in memory too."""

@@ -7,6 +7,7 @@ integers per event: the event's offset in the file, and its sequence number.
 import json
 import os
 from array import array
+from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
 from itertools import chain
 from sys import intern
@@ -19,6 +20,7 @@ from paxos.checker.reader import USED, collect
 from paxos.checker.table import Run
 from paxos.checker.why import ALSO
 from paxos.events import Line
+from paxos.events._earlier import EARLIER_PREFIX
 
 _OUTLINED: Final = ("incarnation", "seq", "instance", "cause", "message", "of", "behind")
 _KEPT: Final = USED.union(ALSO)
@@ -46,8 +48,8 @@ class FeedIndex:
         self._offsets: dict[int | None, array[int]] = {None: array("Q")}
         self._spans: dict[str, dict[int, Span]] = {}
         self._exits: list[Line] = []
-        self._other_count = 0
-        self._other_instances: set[int] = set()
+        self._other_counts: Counter[int] = Counter()
+        self._addressed: set[int] = set()
 
     def add(
         self, outlines: Iterable[Line], instances: Collection[int], starts: Mapping[str, At]
@@ -62,11 +64,13 @@ class FeedIndex:
             spans[line["incarnation"]].numbers.append(line["seq"])
             instance = line.get("instance")
             if instance is not None and instance not in instances:
-                self._other_count += 1
-                self._other_instances.add(instance)
-            elif line["event"] in _KEPT:
+                self._other_counts[instance] += 1
+            if line["event"] == "propose_invoked":
+                self._addressed.add(line["instance"])
+            # Index other instances too, because a later command may add one to the run.
+            if line["event"] in _KEPT:
                 self._offsets.setdefault(instance, array("Q")).append(line["offset"])
-                if instance is not None:
+                if instance is not None and instance in instances:
                     changed.add(instance)
             if line["event"] == "node_exited" and not _exited_earlier(line, starts):
                 self._exits.append(line)
@@ -82,6 +86,8 @@ class FeedIndex:
             name: number
             for name, number in table["instances"].items()
             if instances is None or number in instances
+            # The state from before the run is logged ahead of the first proposal.
+            if number in self._addressed or not name.startswith(EARLIER_PREFIX)
         }
         # A long run is split into parts. A node that is down or paused when a new part starts may
         # have no event in that part.
@@ -93,8 +99,9 @@ class FeedIndex:
         log = collect(map(self._read, sorted(offsets)), run, trusted=True, also=ALSO)
         # Without this, the checker would report the events that were not loaded as missing.
         log.spans, log.line_count = self._spans, self.count
-        log.other_line_count = self._other_count
-        log.other_instance_count = len(self._other_instances)
+        others = self._other_counts.keys() - table["instances"].values()
+        log.other_line_count = sum(self._other_counts[number] for number in others)
+        log.other_instance_count = len(others)
         return log
 
     def _pieces(self) -> dict[str, list[dict[str, int | None]]]:

@@ -30,6 +30,7 @@ class Totals:
     chosen: Mapping[int, Chosen | None]
     event_count: int
     coverage: Mapping[str, int]
+    omissions: Sequence[dict[str, Any]] = ()
 
 
 def totals_of(history: History) -> Totals:
@@ -39,6 +40,12 @@ def totals_of(history: History) -> Totals:
         {number: one.chosen[0] if one.chosen else None for number, one in instances.items()},
         sum(one.line_count for one in instances.values()),
         {fact: count(history) for fact, count in SOMETIMES.items()},
+        [
+            omission
+            for number, one in instances.items()
+            if one.earlier
+            for omission in one.earlier.omissions(number)
+        ],
     )
 
 
@@ -90,6 +97,7 @@ def single_verdict(log: Log, judged: Judged, totals: Totals) -> Verdict:
         world=started["world"],
         names={number: name for name, number in started["instances"].items()},
         expectations=_expectations(history.order),
+        _omissions=tuple(totals.omissions),
     )
 
 

@@ -12,6 +12,7 @@ from typing import Final
 from paxos.checker.history import BallotKey, Durable, History, Pair, order_of, pair_of
 from paxos.checker.order import key_of
 from paxos.events import Line
+from paxos.events._earlier import EARLIER_STATE
 
 
 @dataclass(slots=True)
@@ -68,7 +69,7 @@ class Evidence:
             node: one
             for node, one in acceptances.items()
             if node in self.history.members
-            and self.precedes(one, line)
+            and (self.precedes(one, line) or one["event"] == EARLIER_STATE)
             and not self.is_inferred(one, pair, line)
         }
 

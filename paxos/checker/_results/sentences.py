@@ -21,6 +21,7 @@ from paxos.checker.history import (
 from paxos.checker.rules._justification import accept_events, justification
 from paxos.checker.rules.findings import NO_BALLOT, lines_of
 from paxos.events import Line, line_id, show
+from paxos.events._earlier import EARLIER_STATE
 
 MESSAGE_NAMES: Final = {
     "prepare_received": "Prepare",
@@ -145,6 +146,8 @@ def _explain_ballot(
         return f"{subject}, {side} {used}", [before]
     if isinstance(evidence.history, SlotHistory):
         return f"{subject}, its first ballot that concerns this slot", ()
+    if evidence.history.instances[request["instance"]].earlier:
+        return f"{subject}, its first ballot in this run", ()
     if evidence.shows_all_before(request):
         return f"{subject}, its first ballot", ()
     return f"{subject}, the first ballot that it was seen to send to another node", ()
@@ -253,7 +256,8 @@ def _explain_choice(evidence: Evidence, line: Line, chosen: Chosen) -> tuple[str
         text += f" if {show('acceptors', inferred)} accepted it, which the traffic does not show"
         return f"{text}: {_shortfall(evidence, shown)}", chosen.acceptances.values()
     # A disk that the orchestrator read was written at an unknown earlier time.
-    lead = "this event shows that" if line["event"] == "disk_read" else "with this event"
+    is_read = line["event"] in {"disk_read", EARLIER_STATE}
+    lead = "this event shows that" if is_read else "with this event"
     return f"{lead} {text}: {show('acceptors', list(shown))} have accepted it", shown.values()
 
 

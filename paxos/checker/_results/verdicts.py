@@ -99,6 +99,7 @@ class Verdict:
     outside_count: int = 0
     _multi: Summary | None = field(default=None, repr=False)
     quorums: tuple[int, int] | None = field(default=None, repr=False, kw_only=True)
+    _omissions: tuple[dict[str, Any], ...] = field(default=(), repr=False, kw_only=True)
 
     @property
     def ok(self) -> bool:
@@ -127,8 +128,8 @@ class Verdict:
 
     @property
     def not_checked(self) -> list[dict[str, Any]]:
-        """The parts of a Multi-Paxos log that were skipped, each with ``rules`` and a ``reason``."""
-        return [] if self._multi is None else self._multi.not_checked()
+        """The checks that a complete log did not allow, each with ``rules`` and a ``reason``."""
+        return list(self._omissions) if self._multi is None else self._multi.not_checked()
 
     @property
     def not_judged(self) -> dict[str, list[str]]:
@@ -191,6 +192,7 @@ class Verdict:
             "coverage": dict(self.coverage),
             "conformance": None if self.conformance is None else dict(self.conformance),
             "expectations": [dict(expectation) for expectation in self.expectations],
+            **({"not_checked": self.not_checked} if self._omissions else {}),
             **({} if self._multi is None else self._multi.as_json()),
         }
 
@@ -259,6 +261,9 @@ class Verdict:
                 f"in the recorded traffic, {held} held over {events}{skipped}; "
                 f"not checked: {_rule_list(unseen)}"
             )
+        if self.verdict == OK and self._omissions:
+            held = _counted(len(self.rules), "rule")
+            return f"safety held as far as the log shows: {held} checked over {events}{skipped}"
         if self.verdict == OK:
             return f"safety held: {len(self.rules)} rules checked over {events}{skipped}"
         if self.verdict == VIOLATED:
@@ -308,10 +313,10 @@ class Verdict:
         return "\n".join(rows)
 
     def _unseen_text(self, width: int) -> str:
-        if self._multi is not None:
+        if self._multi is not None or self._omissions:
             return "\n".join(
-                _wrapped(f"Not checked ({', '.join(one.rules)}): {one.reason}.", width, "  ")
-                for one in self._multi.omissions
+                _wrapped(f"Not checked ({', '.join(one['rules'])}): {one['reason']}.", width, "  ")
+                for one in self.not_checked
             )
         return "\n".join(
             _wrapped(f"Not checked ({', '.join(rules)}): {reason}.", width, "  ")
@@ -350,9 +355,12 @@ class Verdict:
         rows, unit = [], "instance" if self._multi is None else "slot"
         for number, chosen in islice(self.chosen.items(), _SHOWN):
             label = f"{unit} {number if self._multi is None else slot_name(number)}"
-            label += f" ({names[number]})" if number in names else ""
+            is_earlier = any(one["instance"] == number for one in self._omissions)
+            name = "from before this run" if is_earlier else names.get(number)
+            label += "" if name is None else f" ({name})"
             if chosen is None:
-                rows.append(f"{label}: no value is chosen")
+                result = "the known votes form no quorum" if is_earlier else "no value is chosen"
+                rows.append(f"{label}: {result}")
                 continue
             acceptors = show("acceptors", sorted(chosen.acceptances, key=node_key))
             value = (self._multi and self._multi.labels.get(number)) or show("value", chosen.value)

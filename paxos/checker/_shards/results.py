@@ -84,6 +84,7 @@ class _Verdicts:
         self._findings: list[Findings] = []
         self._chosen = PackedChoices()
         self._event_count = 0
+        self._omissions: list[dict[str, Any]] = []
         self._coverage: dict[str, int] = {}
 
     def add(self, judged: Judged) -> None:
@@ -95,13 +96,14 @@ class _Verdicts:
         self._findings = judged.findings
         totals = totals_of(judged.history)
         self._chosen.add(totals.chosen)
+        self._omissions += totals.omissions
         self._event_count += totals.event_count
         for fact, count in totals.coverage.items():
             self._coverage[fact] = count + (0 if fact in PER_RUN else self._coverage.get(fact, 0))
 
     def verdict(self, log: Log) -> Verdict:
         assert self._history is not None, "at least one shard must be added, even for an empty log"
-        totals = Totals(self._chosen, self._event_count, self._coverage)
+        totals = Totals(self._chosen, self._event_count, self._coverage, self._omissions)
         return single_verdict(log, Judged(self._history, self._findings, []), totals)
 
 

@@ -18,6 +18,7 @@ from paxos.checker.history import (
     shown_value,
     value_key,
 )
+from paxos.checker.rules._before_run import first_state
 from paxos.checker.rules._relaxations import is_acknowledged_again
 from paxos.checker.rules.findings import (
     NO_BALLOT,
@@ -75,6 +76,8 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
                     found.told(instance, line, Refused(highest, disk))
                 continue
             found.judged += 1
+            if instance.earlier and _check_earlier_promise(found, instance, node, line):
+                break
             if highest is None or order_of(line["ballot"]) >= order_of(highest["ballot"]):
                 if not is_external or line["event"] == "promise_sent":
                     highest = line
@@ -95,6 +98,23 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
         if unreplied is not None:
             _report_unreplied(found, instance, node, *unreplied)
     return found
+
+
+def _check_earlier_promise(
+    found: Findings, instance: InstanceHistory, node: str, reply: Line
+) -> bool:
+    """Report a reply below a promise from before the run. Return whether it is one."""
+    first = first_state(instance, node)
+    if first is None or order_of(reply["ballot"]) >= order_of(first.get("promised", "0.n0")):
+        return False
+    found.broken(
+        instance,
+        reply,
+        f"{node} had promised {first['promised']} before this run ({line_id(first)}), then sent "
+        f"{reply_name(reply)} at {reply['ballot']} ({line_id(reply)}), which is lower",
+        [first],
+    )
+    return True
 
 
 def _check_non_voter(

@@ -17,6 +17,7 @@ from paxos.checker.history import (
     value_key,
 )
 from paxos.checker.order import key_of
+from paxos.checker.rules._before_run import continues_ballot, may_have_accepted
 from paxos.checker.rules.findings import Findings, judges, lines_of
 from paxos.checker.rules.learners import not_accepted_before
 from paxos.events import Line, line_id, show
@@ -163,6 +164,9 @@ def _check_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wr
     known: Mapping[str, Line] = {}
     in_doubt: Findings | None = None
     pairs = [pair for pair in instance.acceptances if pair[1] == wanted]
+    if instance.earlier and _named_pair(line) not in pairs:
+        # Later votes may have replaced that ballot on every disk.
+        pairs.append(_named_pair(line))
     for pair in pairs or [_named_pair(line)]:
         by_node = instance.acceptances.get(pair, {})
         trial = Findings(found.rule, history)
@@ -170,7 +174,10 @@ def _check_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wr
         seen: dict[str, Line] = {}
         # Start with the acceptors that have accepted this pair, because they are usually enough.
         for node in sorted(history.members, key=by_node.__contains__, reverse=True):
-            if not_accepted_before(trial, instance, line, node, by_node.get(node)) is None:
+            if (
+                may_have_accepted(instance, node, pair)
+                or not_accepted_before(trial, instance, line, node, by_node.get(node)) is None
+            ):
                 before.append(node)
                 if node in by_node:
                     seen[node] = by_node[node]
@@ -207,7 +214,7 @@ def _missing_quorum(history: History, instance: InstanceHistory, reply: Line) ->
         is_chosen = max(map(len, ballots)) >= history.quorum
         return text if is_chosen else "no quorum had accepted it at a single ballot by then"
     who = f"only {show('acceptors', nodes)}" if nodes else "no acceptor"
-    is_certain = history.all_whole and not history.witnessed
+    is_certain = history.all_whole and not history.witnessed and not instance.earlier
     return f"{text}: {who} {'ever did' if is_certain else 'did so in this log'}"
 
 
@@ -251,6 +258,8 @@ def _check_failed(found: Findings, instance: InstanceHistory, answer: _Answer) -
         if value_key(chosen.value) != value_key(request["value"]):
             continue
         accept = _original_accept(found.history, instance, chosen)
+        if accept is not None and continues_ballot(instance, accept):
+            continue
         if accept is not None and _is_for(instance, accept, answer.line, request):
             sentence = (
                 f"{request['node']} replied to its client that {quoted(request['value'])} failed "

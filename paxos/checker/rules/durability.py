@@ -13,6 +13,7 @@ from paxos.checker.history import (
     order_of,
     pair_of,
 )
+from paxos.checker.rules._before_run import first_state
 from paxos.checker.rules.findings import (
     NO_BALLOT,
     Findings,
@@ -159,6 +160,9 @@ def disk_is_honest(history: History, tell: Tell | None = None) -> Findings:
                     requested.add(pair_of(step))
                 continue
             # State from before the beginning of the log is not checked.
+            if disk is None and step.line is first_state(instance, node):
+                disk = step
+                continue
             is_known = disk is not None or (
                 history.tells_requests and history.had_nothing_before(node, step.line)
             )

@@ -2,6 +2,7 @@
 
 from paxos.checker.facts import Learnt, Tell
 from paxos.checker.history import History, InstanceHistory, Pair, pair_of
+from paxos.checker.rules._before_run import may_have_accepted
 from paxos.checker.rules.findings import Findings, judges, lines_of, proposal_text
 from paxos.events import Line, line_id, show
 
@@ -57,6 +58,8 @@ def _check_learning(found: Findings, instance: InstanceHistory, line: Line, know
         found.broken(instance, line, because(f"a quorum is {history.quorum}"), acceptances)
         return
     for node in named_acceptors:
+        if instance.earlier and may_have_accepted(instance, node, pair_of(known)):
+            continue
         wrong = not_accepted_before(found, instance, line, node, by_node.get(node))
         if wrong is not None:
             late = [by_node[node]] if node in by_node else []

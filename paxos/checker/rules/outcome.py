@@ -13,8 +13,10 @@ from paxos.checker.history import (
     shown_value,
     value_key,
 )
+from paxos.checker.rules._before_run import may_have_been_proposed
 from paxos.checker.rules.findings import Findings, judges
 from paxos.events import Line, line_id, show
+from paxos.events._earlier import EARLIER_STATE
 
 
 @judges("agreement")
@@ -65,9 +67,10 @@ def _cause(history: History) -> str:
 
 
 def _check_learned(found: Findings, instance: InstanceHistory) -> None:
+    disks = instance.earlier.disks.values() if instance.earlier else ()
     stated = [
         (value_key(value), value, line)
-        for line in instance.learned
+        for line in (*disks, *instance.learned)
         if (value := _stated(line)) is not None
     ]
     place = found.history.order.place
@@ -104,12 +107,14 @@ def _stated(line: Line) -> str | Line | None:
     value: str | Line | None = None
     if line["event"] == "value_learned":
         value = line["value"]
-    elif line["event"] == "state_recovered":
+    elif line["event"] in {"state_recovered", EARLIER_STATE} and line["learned"]:
         value = line["learned"]["value"]
     return value
 
 
 def _learned_text(line: Line, value: str | Line) -> str:
+    if line["event"] == EARLIER_STATE:
+        return f"{line['of']} had learned {quoted(value)} before this run ({line_id(line)})"
     return f"{line['node']} learned {quoted(value)} ({line_id(line)})"
 
 
@@ -127,7 +132,7 @@ def validity(history: History, tell: Tell | None = None) -> Findings:
         met: set[ValueKey] = set()
         for chosen in instance.chosen:
             key = value_key(chosen.value)
-            if key in met:
+            if key in met or may_have_been_proposed(instance, key):
                 continue
             met.add(key)
             found.judged += 1

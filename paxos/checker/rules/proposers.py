@@ -18,6 +18,7 @@ from paxos.checker.history import (
     value_key,
 )
 from paxos.checker.order import named
+from paxos.checker.rules._before_run import continues_ballot, may_have_been_proposed
 from paxos.checker.rules._justification import (
     accept_events,
     justification,
@@ -206,7 +207,7 @@ def justified_accept(history: History, tell: Tell | None = None) -> Findings:
                 ballot = order_of(line["ballot"])
                 if line["event"] == "promise_received":
                     promises.setdefault(ballot, []).append(line)
-                elif ballot not in judged:
+                elif ballot not in judged and not continues_ballot(instance, line):
                     judged.add(ballot)
                     found.judged += 1
                     _check_accept(found, instance, node, line, promises.get(ballot, []))
@@ -360,7 +361,7 @@ def _unsent_requests(
     met = set(sent)
     for _, line in instance.accept_requests:
         ballot = order_of(line["ballot"])
-        if ballot not in met:
+        if ballot not in met and not continues_ballot(instance, line):
             met.add(ballot)
             yield ballot, line
 
@@ -416,6 +417,8 @@ def _unjustified(
     silent = len(who_reported_at_most(reports, NO_BALLOT))
     if silent >= quorum:
         if wanted in instance.client_values or not history.all_whole:
+            return None
+        if may_have_been_proposed(instance, wanted):
             return None
         return f"{silent} Promises reported no value, and no client proposed this value"
     ballot, key = max(pairs, key=lambda pair: pair[0])

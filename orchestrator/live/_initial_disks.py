@@ -1,0 +1,44 @@
+"""What the disks held when a single-decree live run started.
+
+If a command addresses an instance from before the run, its state is logged for the checker.
+"""
+
+import json
+import zlib
+from collections.abc import Sequence
+from typing import Any
+
+from orchestrator.backends.base import Cluster
+from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.utils.errors import LabError
+from paxos.protocol import Stored
+from paxos.recorder import stored_fields
+
+
+class InitialDisks:
+    """A copy of the stored instances of ``nodes``. It is compressed, because few runs need it."""
+
+    def __init__(self, cluster: Cluster, clients: Clients, nodes: Sequence[str]) -> None:
+        def read(node: str) -> tuple[str, bytes] | None:
+            try:
+                instances = cluster.read_disk(node)["instances"]
+            except LabError:
+                # The verdict names a node whose disk is not in the log.
+                return None
+            info = clients.info(node)
+            read_at = f"{node}/{info.incarnation}/{info.seq}"
+            return read_at, zlib.compress(json.dumps(instances).encode(), zlib.Z_BEST_SPEED)
+
+        copies = zip(nodes, at_once(read, nodes), strict=True) if nodes else ()
+        self._copies = {node: copy for node, copy in copies if copy is not None}
+
+    def states_of(self, number: int) -> list[dict[str, Any]]:
+        """Return the fields of each node's ``earlier_state``, or none if no disk had the instance."""
+        states, is_stored = [], False
+        for node, (read_at, packed) in self._copies.items():
+            instances = json.loads(zlib.decompress(packed))
+            found = next((one for one in instances if one["instance"] == number), None)
+            is_stored |= found is not None
+            state = found or stored_fields(number, Stored())
+            states.append({"of": node, **state, "read_at": read_at})
+        return states if is_stored else []
