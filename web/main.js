@@ -63,7 +63,7 @@ const base = {
   },
 };
 const player = makePlayer(store);
-const live = makeLive(base, () => catalogue);
+const live = makeLive(base, () => catalogue, player.toggle);
 const sandbox = makeSandbox({ ...base, playOn: player.on }, () => catalogue, (step, cursor) => void commands.give(step, cursor));
 /** @type {import("./state/actions.js").Acts} */
 const acts = { ...base, engine: sandbox.engine, fork: sandbox.fork, openSandbox: sandbox.open, judge: () => void sandbox.judge(), link: () => address.link() };
@@ -104,7 +104,7 @@ const pageActs = {
       bugs: () => openVariants(acts),
     },
     sheet: (sheet) => update((now) => change.sheetToggled(now, sheet)),
-    run: (name) => pageActs.choose.run(name),
+    latest: () => void openLatestRun(),
     replay: () => mode("replay"),
     verdict: () => {
       update((now) => ({ ...now, panel: "verdict" }));
@@ -135,6 +135,12 @@ const pageActs = {
 function elsewhere(open) {
   update(left);
   return open();
+}
+
+/** Open the newest run, which may have been recorded after the list of runs was fetched. */
+async function openLatestRun() {
+  const latest = (await opener.refreshRuns())?.[0];
+  if (latest !== undefined) pageActs.choose.run(latest.run);
 }
 
 const redraw = () => {
@@ -233,6 +239,8 @@ async function begin() {
     offers = fetchOffers();
     await address.begin();
     void live.ask();
+    // The user may come back from a terminal in which a run was recorded.
+    window.addEventListener("focus", () => void opener.refreshRuns());
     void sandbox.prepare();
     await Promise.all([offers.runs, offers.stories]);
   } catch (error) {

@@ -21,6 +21,7 @@ from orchestrator.console.narrator import Narrator, make_console
 from orchestrator.harness._errors import RunAborted
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
 from orchestrator.harness.runner import Runner
+from orchestrator.results._announcements import Announcement, announcing
 from orchestrator.results._scenario_faults import sharing_faults
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.writer import Result, collect, new_run_name
@@ -205,7 +206,11 @@ class Session:
         unsafe = Unsafe.of(scenario)
         cluster, clients = self._open(world, node_count, unsafe)
         scenario = cast(scenario, cluster.roster)
-        with braked() as brake, self._event_sink(world, node_count, unsafe) as sink:
+        with (
+            braked() as brake,
+            announcing(self.places, scenario, run, world, cluster.members) as announcement,
+            self._event_sink(world, node_count, unsafe, announcement) as sink,
+        ):
             on_stop = self._stop if self._has_stops(scenario) else None
             runner = _runner_class(world)(cluster, clients, sink, on_stop=on_stop)
             try:
@@ -215,6 +220,7 @@ class Session:
             finally:
                 self._is_interrupted = brake.is_on
             result = collect(self.places, cluster, record)
+            announcement.set_result(result, is_interrupted=record.is_interrupted)
         if aborted or record.timed_out or (record.is_disturbed and record.failure):
             result = StoppedResult.of(result, timed_out=record.timed_out, aborted=bool(aborted))
         if aborted or record.is_disturbed:
@@ -330,17 +336,24 @@ class Session:
         self._narrated.update(map(line_id, lines))
 
     @contextlib.contextmanager
-    def _event_sink(self, world: str, node_count: int, unsafe: Unsafe) -> Iterator[Sink]:
-        """Yield the receiver of a run's events, which also passes its faults to ``logs``."""
+    def _event_sink(
+        self, world: str, node_count: int, unsafe: Unsafe, announcement: Announcement
+    ) -> Iterator[Sink]:
+        """Yield the receiver of a run's events, which also informs the web UI and ``logs``."""
+
+        def show(lines: list[Line]) -> None:
+            announcement.add_events(lines)
+            self._on_events(lines)
+
         if unsafe:
             # The run has a cluster of its own, which `logs` does not follow.
-            yield self._on_events
+            yield show
             return
         with sharing_faults(self.places, world, node_count) as share:
 
             def receive(lines: list[Line]) -> None:
                 share(lines)
-                self._on_events(lines)
+                show(lines)
 
             yield receive
 

@@ -20,11 +20,14 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from orchestrator.live._disk_route import read_live_disk
 from orchestrator.live.controller import STREAM_LIMIT_COUNT, LiveController, NoWorld
 from orchestrator.live.terminal_api import SharedWorld
+from orchestrator.results._announcements import announcements_folder
 from orchestrator.utils._renamed import old_keywords
+from orchestrator.utils.paths import Places
 from orchestrator.web import files, security
 from orchestrator.web._sandbox import ServerSandbox
 from orchestrator.web.derived import NAMES, CannotMake, Derived
 from orchestrator.web.generated import Made, on_thread
+from orchestrator.web.live._scenarios import ScenarioRoutes
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.sse import EventStream
 from paxos.events.lines import CATALOGUE
@@ -62,9 +65,11 @@ def create_app(
     token = token or secrets.token_urlsafe()
     made = Made()
     sandbox = ServerSandbox(host_names)
+    places = Places(logs.parent) if shared is None else shared.places
     app = Starlette(
         routes=[
             *_live_routes(controller, token, host_names, shared, relay),
+            *ScenarioRoutes(announcements_folder(places), controller).routes(),
             *_run_routes(logs),
             *made.routes(),
             sandbox.route(),

@@ -17,7 +17,7 @@ import { applyTool, toolbar } from "../command/toolbar.js";
 import { inRecipe, describeStep } from "../command/verbs.js";
 import { command as texts } from "../command/words.js";
 import { statusLine } from "../live/view.js";
-import { live as liveTexts } from "../live/words.js";
+import { live as liveTexts, scenario as scenarioTexts } from "../live/words.js";
 import { drawn } from "../utils/field.js";
 import { ruleLabel } from "../learn/variant.js";
 import { narrate } from "../log/narration.js";
@@ -134,7 +134,7 @@ export function makeCommands(acts, live, sandbox) {
     if (selected >= 0) return html`<p>${narrate(timeline.catalogue, timeline.narratedLine(timeline.flight(selected).sent))}</p> ${sandbox.messageActs(app, selected)}`;
     if (node === null || !timeline.members.includes(node)) return nothing;
     const can = commanded(app);
-    if (can === null) return html`<p class="muted">${app.mode === "live" ? liveTexts.noToken : sandboxTexts.recordedHow}</p>`;
+    if (can === null) return html`<p class="muted">${app.mode !== "live" ? sandboxTexts.recordedHow : isWatching(app) ? scenarioTexts.readOnly : liveTexts.noToken}</p>`;
     const { world, by } = can;
     // The panel has the same buttons.
     if (by === act && app.details && app.panel === "do") return nothing;
@@ -149,7 +149,7 @@ export function makeCommands(acts, live, sandbox) {
   function controls(app) {
     const world = worldOf(app);
     const state = toolbarState(app);
-    const status = statusLine(app);
+    const status = isWatching(app) ? live.scenarioStatus(app) : statusLine(app);
     if (state === null || (world === null && status === nothing)) return nothing;
     if (world === null) return html`<div class="stage-controls">${status}</div>`;
     return html`<div class="stage-controls">${status} ${toolbar(app, state, world, { ...act, tool }, sandbox.branchBar(app))} ${listsHeld(app, world) ? sandbox.held(app) : nothing}</div>`;
@@ -189,6 +189,9 @@ export function makeCommands(acts, live, sandbox) {
   };
 }
 
+/** Whether Live cluster shows a scenario, which takes no commands. @param {App} app */
+const isWatching = ({ mode, live }) => mode === "live" && live.watched !== null;
+
 /** @param {App} app @returns {World["protocol"]} */
 function protocolOf({ mode, live, timeline }) {
   return timeline?.multi || (mode === "live" && live.info?.protocol === "multi") ? "multi" : "single";
@@ -212,7 +215,7 @@ function worldOf(app) {
   const protocol = protocolOf(app);
   if (app.mode === "live") {
     const { info, token, ended } = app.live;
-    if (!info?.run || !token || ended !== null) return null;
+    if (!info?.run || !token || ended !== null || isWatching(app)) return null;
     const { members = [], commands = [], world = "local", instances = {}, faults = [] } = info;
     return {
       ...{ members, protocol, real: world === "docker", kind: world ?? "local", instances: Object.keys(instances), manual: info.held !== undefined },
@@ -255,6 +258,7 @@ function panel(app, state, act, sandbox, acts) {
     return html`${statusLine(app)} ${banner(app, world, acts, sandbox.go)} ${commandPanel(app, shownState(app, state), world, act, world.manual ? held : nothing)}
     ${world.manual ? nothing : held} ${app.mode === "sandbox" ? sandbox.exploration(app) : nothing}`;
   }
+  if (isWatching(app)) return html`<p class="muted small">${scenarioTexts.readOnly}</p>`;
   if (app.mode === "live") return html`<p class="muted small">${app.live.token ? prose(app.live.info?.why ?? "") : liveTexts.noToken}</p>`;
   if (app.mode === "sandbox") return html`<p class="muted small">${sandboxTexts.how}</p>`;
   return recorded(app, sandbox, acts);

@@ -22,7 +22,7 @@ const texts = words.header;
  * @property {Record<Section, () => void>} sections
  * @property {() => void} menu
  * @property {(sheet: Sheet) => void} sheet
- * @property {(name: string) => void} run
+ * @property {() => void} latest open the newest run
  * @property {() => void} replay
  * @property {() => void} verdict
  * @property {() => void} details
@@ -51,7 +51,7 @@ export function header(app, act, headline) {
         <h1>${words.title}</h1>
         ${navigation(app, act)}
         <span class="spacer wide"></span>
-        ${latest === null ? nothing : html`<button class="wide latest" title=${latest.title || latest.run} @click=${() => act.run(latest.run)}>${texts.latest}</button>`}
+        ${latest === null ? nothing : html`<button class="wide latest" @click=${act.latest}>${texts.latest}</button>`}
         ${sheet("help", html`${texts.shortcuts} <kbd>?</kbd>`)}
         <button class="wide" @click=${act.fullScreen}>${texts.fullScreen} <kbd>f</kbd></button>
         <button class="wide" aria-label=${theme} title=${theme} @click=${act.theme}>◐</button>
@@ -112,7 +112,7 @@ function menu(app, act, theme) {
   return html`
     <div class="veil" @click=${act.menu}></div>
     <div class="menu">
-      ${latest === null ? nothing : item(texts.latest, () => act.run(latest.run))}
+      ${latest === null ? nothing : item(texts.latest, act.latest)}
       ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : item(texts.replay, act.replay)}
       ${hasLatency(app) ? item(texts.latency, () => act.sheet("latency")) : nothing}
       ${hasTools(app) ? [item(texts.export, () => act.sheet("share")), item(texts.compare, () => act.sheet("compare"))] : nothing}

@@ -1,6 +1,6 @@
 // The client of the server's live-run routes. Each POST carries the token from the printed URL.
 
-/** @import {LiveInfo} from "../state/live.js" */
+/** @import {Announced, LiveInfo} from "../state/live.js" */
 
 import { keptToken } from "../utils/link.js";
 import { live as texts } from "./words.js";
@@ -10,6 +10,13 @@ export async function askLive() {
   const response = await fetch("live.json").catch(() => null);
   if (response === null || !response.ok) return { available: false, why: response === null ? texts.noAnswer : texts.unavailable };
   return response.json();
+}
+
+/** @returns {Promise<Announced[] | null>} oldest first; null if the server does not respond */
+export async function askScenarios() {
+  const response = await fetch("live/scenarios.json").catch(() => null);
+  const answer = await response?.json().catch(() => null);
+  return answer?.scenarios ?? null;
 }
 
 /** @typedef {{ok: boolean, sentence: string, run?: string | null, live?: LiveInfo}} Answer */

@@ -1,5 +1,6 @@
 // The Live cluster section. Events come from the feed, and commands go to the server.
 // The user can rewind while the run continues, and return to the newest event.
+// A scenario on real nodes uses the same feed, but is played at the pace of a recorded run.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
@@ -7,19 +8,22 @@
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Step} from "../state/command.js" */
 /** @import {Answer} from "./api.js" */
-/** @import {Live, LiveInfo} from "../state/live.js" */
+/** @import {Announced, Live, LiveInfo} from "../state/live.js" */
 
 import { readVariants } from "../learn/list.js";
 import { keptToken } from "../utils/link.js";
 import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
 import { isMulti, loadMulti } from "../open/protocol.js";
-import { getJson } from "../log/source.js";
+import { folderOf, getJson } from "../log/source.js";
 import { sentenceOf } from "../state/actions.js";
 import * as change from "../state/app.js";
+import { nothing } from "../vendor/lit-html/lit-html.js";
 import { askLive, post } from "./api.js";
 import { Feed } from "./feed.js";
+import { otherScenarios, scenarioStatus } from "./scenario_view.js";
+import { hasPlayedToStop, makeScenarioFinder, stopAfter } from "./scenarios.js";
 import { liveBeside, liveStage } from "./view.js";
-import { live as texts } from "./words.js";
+import { scenario as scenarioTexts, live as texts } from "./words.js";
 
 /** The polling interval for a run that the CLI or another tab has started. */
 const LOOK_EVERY_MS = 1500;
@@ -28,8 +32,9 @@ const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
 /**
  * @param {Pick<Acts, "get" | "update" | "announce" | "trouble" | "openRun">} acts @param {() => Catalogue} catalogue
+ * @param {() => void} togglePlayback
  */
-export function makeLive(acts, catalogue) {
+export function makeLive(acts, catalogue, togglePlayback) {
   const { get, update } = acts;
   /** The latest verdict and explanations, which may arrive before their events. @type {Record<string, any>} */
   let early = {};
@@ -47,20 +52,36 @@ export function makeLive(acts, catalogue) {
     onMessage,
     refused: () => void again(),
   });
+  const finder = makeScenarioFinder(get, set, watch);
 
   /** @param {Line[]} lines */
   function arrived(lines) {
-    if (waiting === null && (multi !== null || !lines.some(isMulti))) return update((now) => grown(now, lines));
+    if (waiting === null && (multi !== null || !lines.some(isMulti))) return add(lines);
     waiting = [...(waiting ?? []), ...lines];
     if (waiting.length > lines.length) return;
     loadMulti().then(
       (loaded) => {
         const held = waiting ?? [];
         [multi, waiting] = [loaded, null];
-        if (held.length > 0) update((now) => grown(now, held));
+        if (held.length > 0) add(held);
       },
       (error) => acts.trouble(sentenceOf(error)),
     );
+  }
+
+  /** Add events. A scenario plays on, unless the user has paused it before its newest event. @param {Line[]} lines */
+  function add(lines) {
+    const before = get();
+    update((now) => grown(now, lines));
+    if (before.mode !== "live" || before.live.watched === null) return;
+    set({ stop: lines.reduce(stopAfter, before.live.stop) });
+    // The nodes keep retrying during a stop. Playing every retry would leave the picture behind.
+    const isSameStop = before.live.stop !== null && before.live.stop === get().live.stop;
+    if (isSameStop && hasPlayedToStop(before)) return goLive();
+    // A new timeline opens at its end, from where playback starts at the beginning.
+    const isNew = get().source !== before.source;
+    const hasMore = change.isAtEnd(before) && !change.isAtEnd(get());
+    if (!get().playing && (isNew || hasMore)) togglePlayback();
   }
 
   /**
@@ -72,12 +93,13 @@ export function makeLive(acts, catalogue) {
   /** @param {App} now @param {Line[]} lines @returns {App} */
   function grown(now, lines) {
     if (now.mode !== "live") return now;
-    const { info, following } = now.live;
+    const { watched, following } = now.live;
+    const info = watched ?? now.live.info;
     const shown = now.source?.kind === "live" ? now.timeline : null;
     if (multi !== null && shown?.multi) return multi.grown(now, lines, early, following, jumps(now));
     const startRun = lines.some(isMulti) ? multi?.startRun : undefined;
     if (now.timeline !== null && shown !== null && startRun === undefined) {
-      known(now.timeline, lines);
+      if (watched === null) known(now.timeline, lines);
       const { length } = now.timeline;
       const timeline = caughtUp(extended(now.timeline, lines), length);
       return change.regrown(now, timeline, jumps(now) ? timeline.length - 1 : now.cursor, following);
@@ -86,7 +108,9 @@ export function makeLive(acts, catalogue) {
       members: info?.members ?? [],
       world: info?.world,
       before: now.live.before,
-      title: texts.title(info?.world, info?.members ?? []),
+      title: watched
+        ? scenarioTexts.title(watched.scenario, watched.title)
+        : texts.title(info?.world, info?.members ?? []),
     };
     // The first events of a Multi-Paxos run need not show its protocol.
     const earlier = shown === null ? [] : Array.from({ length: shown.length }, (_, at) => shown.line(at));
@@ -127,7 +151,7 @@ export function makeLive(acts, catalogue) {
   function onMessage(name, content) {
     // An ended part reports no run, although the run may continue. `ended` follows, and asks the server.
     if (name === "live") return content.run === null ? undefined : set({ info: content });
-    if (name === "ended") return void ended(content);
+    if (name === "ended") return void (get().live.watched === null ? ended(content) : scenarioEnded(content));
     early = { ...early, [name]: content };
     update((now) => {
       if (now.timeline === null || now.source?.kind !== "live") return now;
@@ -151,6 +175,44 @@ export function makeLive(acts, catalogue) {
     update((now) => ({ ...now, runs: offers?.runs ?? now.runs }));
   }
 
+  /** Show a scenario from its first event. @param {Announced} scenario */
+  function watch(scenario) {
+    forget();
+    set({ watched: scenario, following: false, before: null, busy: null });
+    feed.open(scenario.id, "live/scenario-events");
+    void ask();
+  }
+
+  /** Apply the verdict of the saved run. @param {Announced} scenario */
+  async function scenarioEnded(scenario) {
+    set({ watched: scenario, ended: scenario.run });
+    if (!scenario.result) return;
+    const folder = folderOf("run", scenario.run);
+    const paths = [`${folder}/verdict.json`, `${folder}/why.json`, "runs.json"];
+    const [verdict, why, offers] = await Promise.all(paths.map((path) => getJson(path).catch(() => null)));
+    update((now) => ({ ...now, runs: offers?.runs ?? now.runs }));
+    // The verdict of a truncated run may cite events that are not here.
+    if (get().live.watched?.id !== scenario.id || scenario.is_truncated) return;
+    if (verdict !== null) onMessage("verdict", verdict);
+    if (why !== null) onMessage("why", why);
+  }
+
+  /** Return from a scenario to the live run, and start one if none is active. */
+  async function leaveScenario() {
+    const { watched } = get().live;
+    if (watched === null) return;
+    set({ busy: scenarioTexts.releasing });
+    await finder.released(watched);
+    const info = await ask();
+    set({ busy: null });
+    // The next scenario of a series may have started meanwhile.
+    if (get().mode !== "live" || get().live.watched?.id !== watched.id) return;
+    feed.close();
+    forget();
+    if (info.run) listen(info);
+    else if (info.available && get().live.token) begin();
+  }
+
   /** Fetch `live.json` into the state. */
   async function ask() {
     const info = await askLive();
@@ -158,10 +220,15 @@ export function makeLive(acts, catalogue) {
     return info;
   }
 
-  /** Switch to live mode, and attach to the active run. */
+  /** Switch to live mode, and attach to the active run or a running scenario. */
   async function enter() {
     update((now) => change.modeChanged(now, "live"));
+    if (get().live.watched !== null) {
+      feed.close();
+      forget();
+    }
     await attach();
+    if (get().live.info?.state !== undefined) await finder.restart();
   }
 
   async function attach() {
@@ -186,7 +253,8 @@ export function makeLive(acts, catalogue) {
 
   /** Resume the feed of the shown run, or open that of a new run. @param {LiveInfo} info */
   function listen({ run, epoch, before }) {
-    const { source } = get();
+    const { source, live } = get();
+    if (live.watched !== null) return;
     if (source?.kind === "live" && source.name === run) return feed.resume();
     forget();
     set({ before: before ?? null });
@@ -195,6 +263,8 @@ export function makeLive(acts, catalogue) {
 
   /** Reconnect after the feed was refused. Another run may have started while the tab was hidden. */
   async function again() {
+    const { watched, scenarios } = get().live;
+    if (watched !== null) return scenarios.some(({ id }) => id === watched.id) ? feed.resume() : feed.close();
     const info = await askLive();
     if (get().mode !== "live") return;
     // If there is no response or no run, keep the view and retry.
@@ -212,7 +282,8 @@ export function makeLive(acts, catalogue) {
       timeline: null,
       source: null,
       cursor: -1,
-      live: { ...now.live, following: true, ended: null },
+      playing: false,
+      live: { ...now.live, following: true, ended: null, watched: null, stop: null },
     }));
   }
 
@@ -243,12 +314,14 @@ export function makeLive(acts, catalogue) {
   function goLive() {
     update((now) => {
       if (now.mode !== "live" || now.timeline === null) return now;
-      const live = { ...now.live, following: true };
+      const live = { ...now.live, following: now.live.watched === null };
       if (multi !== null && now.timeline.multi)
         return multi.grown({ ...now, live, playing: false }, [], early, true, true);
       return change.regrown({ ...now, live, playing: false }, now.timeline, now.timeline.length - 1, true);
     });
   }
+
+  const scenarioActs = { goLive, watch, open: startActs.open, leave: () => void leaveScenario() };
 
   return {
     ask,
@@ -256,7 +329,7 @@ export function makeLive(acts, catalogue) {
     goLive,
     /** Attach when live mode is entered, and disconnect when it is left. @param {boolean} here */
     modeChanged(here) {
-      if (here) void attach();
+      if (here) void enter();
       else feed.close();
     },
     /** Stop following the run, because the user moved the cursor. */
@@ -265,7 +338,7 @@ export function makeLive(acts, catalogue) {
     },
     /** Follow the run again, because the user jumped to the last event. */
     atEnd() {
-      if (get().mode === "live") set({ following: true });
+      if (get().mode === "live" && get().live.watched === null) set({ following: true });
     },
     /** @param {Step} step @returns {Promise<Answer>} */
     async command(step) {
@@ -274,8 +347,17 @@ export function makeLive(acts, catalogue) {
       return answer;
     },
     /** @param {App} app */
-    beside: (app) => liveBeside(app, { ...startActs, end, goLive }),
+    scenarioStatus: (app) => scenarioStatus(app, scenarioActs),
     /** @param {App} app */
-    stage: (app) => liveStage(app, startActs),
+    beside(app) {
+      const others = otherScenarios(app, scenarioActs);
+      if (app.live.watched === null) return [others, liveBeside(app, { ...startActs, end, goLive })];
+      return [app.details && app.timeline !== null ? scenarioStatus(app, scenarioActs) : nothing, others];
+    },
+    /** @param {App} app */
+    stage(app) {
+      if (app.live.watched === null) return liveStage(app, startActs);
+      return app.timeline === null ? scenarioStatus(app, scenarioActs) : nothing;
+    },
   };
 }

@@ -30,6 +30,7 @@ export class Feed {
     this.received = 0;
     /** Identifies the run's stream, because a cursor is valid for only one run. */
     this.epoch = "";
+    this.route = EVENTS;
     /** @type {EventSource | null} */
     this.source = null;
     /** Unparsed events that wait for the next frame. @type {string[]} */
@@ -42,9 +43,10 @@ export class Feed {
     document.addEventListener("visibilitychange", () => this.#onVisibilityChange());
   }
 
-  /** Stream from the first event until `close`. @param {string} [epoch] from `live.json` */
-  open(epoch = "") {
+  /** Stream from the first event until `close`. @param {string} [epoch] from `live.json`, or a scenario's ID @param {string} [route] */
+  open(epoch = "", route = EVENTS) {
     this.close();
+    this.route = route;
     this.epoch = epoch;
     this.received = 0;
     this.rows = [];
@@ -81,7 +83,7 @@ export class Feed {
   #connect() {
     if (this.source !== null || document.hidden) return;
     this.act.state("connecting");
-    const source = new EventSource(`${EVENTS}?after=${this.received}${this.epoch === "" ? "" : `&epoch=${encodeURIComponent(this.epoch)}`}`);
+    const source = new EventSource(`${this.route}?after=${this.received}${this.epoch === "" ? "" : `&epoch=${encodeURIComponent(this.epoch)}`}`);
     this.source = source;
     source.addEventListener("open", () => this.act.state("open"));
     source.addEventListener("error", () => this.#failed(source));

@@ -9,7 +9,7 @@ import { variantOptions } from "../sandbox/view.js";
 import { sandbox as forms } from "../sandbox/words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../utils/prose.js";
-import { slotExit } from "../state/app.js";
+import { isAtEnd } from "../state/app.js";
 import { timeOf } from "../spacetime/time.js";
 import { words } from "../words.js";
 import { describeCluster } from "./status.js";
@@ -63,8 +63,7 @@ function beginLabel(info) {
 
 /** Return why the picture shows an earlier state than the cluster's, or null if it does not. @param {App} app */
 function lagOf(app) {
-  const isBehind = app.timeline !== null && (app.cursor < app.timeline.length - 1 || slotExit(app) !== null);
-  if (!isBehind) return null;
+  if (app.timeline === null || isAtEnd(app)) return null;
   return app.live.following ? "catchingUp" : "rewound";
 }
 

@@ -61,3 +61,37 @@ export const live = {
   /** @param {number} count */
   events: (count) => words.counted(count, "event"),
 };
+
+/** The texts about a scenario that runs on real nodes. */
+export const scenario = {
+  /** @param {string} name @param {string} title */
+  title: (name, title) => `Scenario ${name}: ${title}`,
+  /** @param {string} name @param {string} world @param {number} count */
+  running: (name, world, count) => `The scenario ${name} is running on ${words.counted(count, world === "docker" ? "container" : "local node")}.`,
+  /** @param {string} name */
+  waits: (name) => `The scenario ${name} waits for Enter in its terminal.`,
+  /** @param {string} name */
+  silent: (name) => `The scenario ${name} has stopped reporting, so it was probably killed or suspended. It has no verdict, and its faults may still be active.`,
+  /** @param {string} name */
+  unsaved: (name) => `The scenario ${name} ended without a verdict. See its terminal for the reason.`,
+  /** @param {string} name */
+  interrupted: (name) => `The scenario ${name} was interrupted.`,
+  /** @param {string} name @param {string} reason */
+  failed: (name, reason) => `The scenario ${name} failed: ${reason}.`,
+  /** @param {string} name */
+  ended: (name) => `The scenario ${name} has ended.`,
+  /** @type {Record<string, string>} */
+  verdicts: { ok: "Safety held.", violated: "Safety was violated.", unknown: "Safety could not be fully checked." },
+  /** @param {number} count */
+  unmet: (count) => `${words.counted(count, "expectation was", "expectations were")} not met.`,
+  otherCheckFailed: "Another check failed; see the scenario's terminal.",
+  behind: "The picture is behind the cluster.",
+  truncated: "The run is too long to show here in full. The saved run has all its events.",
+  readOnly: "You are watching a scenario, so you cannot give commands here.",
+  releasing: "Waiting for the scenario to release the cluster…",
+  skip: "Skip to now",
+  leave: "Back to live commands",
+  watch: "Watch it",
+  /** @param {number} count */
+  others: (count) => words.counted(count, "other recent scenario"),
+};

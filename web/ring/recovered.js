@@ -25,7 +25,7 @@ export function earlierFacts(app) {
   return {
     earlier_instance: instance?.toString(),
     earlier_slot: slot ? slotName(slot) : null,
-    continued: app.mode === "live" && app.live?.info?.part !== undefined,
+    continued: app.mode === "live" && !app.live?.watched && app.live?.info?.part !== undefined,
   };
 }
 

@@ -194,11 +194,15 @@ export function regrown(app, timeline, cursor, following) {
   return following ? shownAt(next, cursorSlot(next), NOW_PART) : next;
 }
 
+/** Return whether playback has nothing left to show. @param {App} app */
+export function isAtEnd(app) {
+  return app.timeline !== null && app.cursor >= app.timeline.length - 1 && slotExit(app) === null;
+}
+
 /** Play or pause. At the end, playing starts from the beginning. @param {App} app @returns {App} */
 export function playToggled(app) {
   if (app.timeline === null) return app;
-  const atEnd = app.cursor >= app.timeline.length - 1 && slotExit(app) === null;
-  if (!atEnd || app.playing) return { ...app, playing: !app.playing, playTo: Infinity };
+  if (!isAtEnd(app) || app.playing) return { ...app, playing: !app.playing, playTo: Infinity };
   const first = app.staysInSlot ? undefined : app.timeline.multi?.run.log.route.slotAt(0);
   return { ...moved(app, 0), playing: true, playTo: Infinity, slotWanted: first === undefined ? null : { slot: first, at: 0 } };
 }

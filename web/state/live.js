@@ -28,6 +28,19 @@
  * @property {{number: number, previous: string, verdict: string}} [part] set from the second part of a long run on; `verdict` is the worst of the parts checked so far
  * @property {{name: string, verb: string, text: string}[]} [faults] the active network faults
  */
+/**
+ * @typedef {object} Announced a scenario on real nodes, from `live/scenarios.json`
+ * @property {string} id
+ * @property {string} run
+ * @property {string} scenario
+ * @property {string} title
+ * @property {string} world
+ * @property {string[]} members
+ * @property {"running" | "silent" | "ended"} state
+ * @property {boolean} has_exited whether its command seems to have exited
+ * @property {boolean} [is_truncated] whether the stream lacks its later events
+ * @property {{verdict: string, exit_code: number, unmet_count: number, failure: string | null, is_interrupted: boolean} | null} [result] set once the run is saved
+ */
 
 export const LIVE_FIRST = {
   /** @type {LiveInfo | null} */ info: null, // null until the server has answered
@@ -37,6 +50,9 @@ export const LIVE_FIRST = {
   /** @type {string | null} */ busy: null, // the progress message of a pending request
   /** @type {string | null} */ ended: null, // the name of the run that has just ended
   /** @type {{protocol?: string, variant?: string}} */ choice: {}, // what the user chose for the next run
+  /** @type {Announced[]} */ scenarios: [], // those that have run since the user opened this section
+  /** @type {Announced | null} */ watched: null, // the scenario that is shown instead of a live run
+  /** @type {string | null} */ stop: null, // what to look at, while that scenario waits for Enter
   token: false, // whether this tab has the token that commands need
 };
 /** @typedef {typeof LIVE_FIRST} Live */

@@ -271,6 +271,8 @@ def _folders(places: Places, layouts: Sequence[Layout]) -> list[Path]:
         found += sorted((places.state / "live").glob(f"*-{count}.stderr"))
         found += [disk_folder(places, replace(layout, protocol=name)) for name in PROTOCOL_NAMES]
         found.append(made_path(PROJECT, layout))
+    # The copies of recent scenarios' events, which the web UI watches.
+    found.append(places.state / "scenarios")
     return [path for path in dict.fromkeys(found) if path.exists()]
 
 
