@@ -12,7 +12,7 @@ import { FaultPhases } from "./fault_phases.js";
 import { membersOf } from "./files.js";
 import { Names } from "./names.js";
 import { recordedSizes } from "./quorums.js";
-import { ValueColours } from "./values.js";
+import { ValueColours, earlierValues } from "./values.js";
 
 /**
  * The tables and metadata of an index. This is either an `Indexer` or an index that reading.js
@@ -90,6 +90,8 @@ export class Core {
     this.lateCount = 0;
     this.phases = new FaultPhases(this.tables.lines, known, lineAt);
     this.colours = new ValueColours();
+    // The ring shows these values before any event has them, so no later value may take their colours.
+    for (const value of earlierValues(meta?.before)) this.colours.assign(value);
     // Look up a column on each use, because its array is replaced when it grows.
     const [flight, ballot] = [this.tables.flights.columns, this.tables.ballots.columns];
     const unsettled = (/** @type {number} */ place) => FATES[flight.fate[place]] === "open";

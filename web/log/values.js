@@ -5,7 +5,7 @@
 
 /** @import {Value} from "./types.d.ts" */
 
-import { valueKey } from "./lines.js";
+import { isOfKind, valueKey } from "./lines.js";
 import { words } from "../words.js";
 
 /** @typedef {{index: number, colour: string, letter: string, text: string}} ValueStyle */
@@ -49,8 +49,13 @@ export class ValueColours {
    * @param {Value[]} values all values so far, without duplicates
    */
   add(values) {
-    for (; this.count < values.length; this.count += 1) {
-      const text = valueText(values[this.count]);
+    for (; this.count < values.length; this.count += 1) this.assign(values[this.count]);
+  }
+
+  /** Give a value its style, unless it has one. @param {Value} value */
+  assign(value) {
+      if (this.styles.has(valueKey(value))) return;
+      const text = valueText(value);
       const free =
         this.letters.size >= LETTERS
           ? undefined
@@ -58,8 +63,7 @@ export class ValueColours {
       const letter = free ?? String((this.styles.size + 1) % 100);
       this.letters.add(letter);
       const index = this.#freeFrom(colourOf(this.hashedPart(text)));
-      this.styles.set(valueKey(values[this.count]), { index, colour: VALUE_COLOURS[index], letter, text });
-    }
+      this.styles.set(valueKey(value), { index, colour: VALUE_COLOURS[index], letter, text });
   }
 
   /** Take the preferred colour or the next free one. If all are taken, share the preferred one. @param {number} wanted */
@@ -69,6 +73,13 @@ export class ValueColours {
     this.taken.add(index);
     return index;
   }
+}
+
+/** Return the values that the nodes held before a live run. @param {any} before untrusted @returns {Value[]} */
+export function earlierValues(before) {
+  return Object.values(before?.nodes ?? {})
+    .flatMap((held) => [held?.learned?.value, held?.accepted?.value])
+    .filter((value) => isOfKind("value", value));
 }
 
 /** @param {ValueStyles} styles @param {Value} value @returns {ValueStyle} */
