@@ -9,7 +9,6 @@ from typing import Any
 
 from node.wire.paxos_pb2 import LearnedValue, Proposal
 from orchestrator.backends._ballots import ballot_text
-from orchestrator.backends._multi.client import replica_state
 from orchestrator.backends.rpc import Clients, at_once
 from paxos.events import logged_value
 
@@ -31,22 +30,6 @@ def latest_instance(clients: Clients, nodes: Sequence[str], instance: int) -> Da
         for one in found
     }
     return {"instance": instance, "nodes": held}
-
-
-def log_position(clients: Clients, nodes: Sequence[str]) -> Data:
-    """Return the highest slot in use and each node's promise, or nothing for unused nodes."""
-    replies = at_once(partial(replica_state, clients), nodes)
-    if not any(one.promised.node_id or one.applied_slot for one in replies):
-        return {}
-    held = {
-        node: {
-            "promised": ballot_text(one.promised),
-            "leads": ballot_text(one.highest) if one.role == "leader" else None,
-        }
-        for node, one in zip(nodes, replies, strict=True)
-    }
-    slot = max(slot for one in replies for slot in (one.applied_slot, *one.accepted_slots))
-    return {"slot": slot, "nodes": held}
 
 
 def _proposal(found: Proposal | LearnedValue) -> Data:

@@ -22,7 +22,8 @@ from orchestrator.harness._multi.replacement_actions import RealReplacing
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.runner import RealRun, Runner
 from orchestrator.harness.world import write_disk_read
-from orchestrator.live._earlier_state import latest_instance, log_position
+from orchestrator.live._earlier_log import earlier_log
+from orchestrator.live._earlier_state import latest_instance
 from orchestrator.live._ending import Ending
 from orchestrator.live._initial_disks import InitialDisks
 from orchestrator.live._instance_numbers import (
@@ -174,7 +175,7 @@ class LiveRun(Runner):
         self._before = (
             latest_instance(self._clients, self._present, highest)
             if instances
-            else log_position(self._clients, self._present)
+            else earlier_log(self._cluster, self._clients, self._present, self._record)
         )
         if failure := recorder.log_failure:
             raise LabError(f"{failure}; make room in {Places.shown(self._places.logs)}")

@@ -31,9 +31,9 @@ import { epochOf, firstSlotOf, slotName } from "../log/slots.js";
  * Return the slots that get a column. Of consecutive slots with only renewals and pulses, that is the latest one at a position.
  * @param {MultiLog} log @param {number} at @param {number} selected
  */
-function slotsWithColumns({ replicas, slots, bySlot }, at, selected) {
+function slotsWithColumns({ replicas, slots, bySlot, earlierSlots }, at, selected) {
   if (!replicas.hasUpkeep) return slots;
-  const isOpened = (/** @type {number} */ slot) => (bySlot.get(slot)?.[0] ?? Infinity) <= at;
+  const isOpened = (/** @type {number} */ slot) => earlierSlots.has(slot) || (bySlot.get(slot)?.[0] ?? Infinity) <= at;
   const isReplaced = (/** @type {number} */ slot) =>
     isOpened(slot) ? replicas.isUpkeep(slot + 1) && isOpened(slot + 1) : replicas.isUpkeep(slot - 1);
   return slots.filter((slot) => slot === selected || !replicas.isUpkeep(slot) || !isReplaced(slot));
@@ -97,7 +97,7 @@ export function rowsAt({ replicas, stores }, members, at, columns) {
     return { ...column, shown, marks: replicas.marksOf(column.slot, at) };
   });
   const outcome = (/** @type {Mark | undefined} */ mark) => {
-    const failures = mark?.state === "applied" ? stores.failuresAt(mark.node, mark.at) : null;
+    const failures = mark?.state === "applied" && mark.at >= 0 ? stores.failuresAt(mark.node, mark.at) : null;
     return failures === null ? {} : { failures };
   };
   const chosen = slots.map(

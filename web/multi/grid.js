@@ -71,10 +71,11 @@ export function slotGrid(app, acts) {
   defineColours(Math.max(...columns.map(({ slot }) => run.log.replicas.batchesOf(slot).length)));
   const { nodes } = stateAt(timeline, app.cursor);
 
+  const isInUse = (/** @type {number} */ slot) => run.log.earlierSlots.has(slot) || run.log.spanOf(slot).opened <= at;
   /** Select a slot. The moment stays, unless nothing has happened in the slot yet. @param {number} slot */
   const select = (slot) =>
     run.log.hasSlot(slot)
-      ? selectSlot(acts, slot, run.log.spanOf(slot).opened <= at || !run.log.bySlot.has(slot) ? at : undefined)
+      ? selectSlot(acts, slot, isInUse(slot) || !run.log.bySlot.has(slot) ? at : undefined)
       : Promise.resolve();
   const walk = async (/** @type {KeyboardEvent} */ event) => {
     const { slots } = run.log;

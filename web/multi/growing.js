@@ -21,10 +21,7 @@ const MAX_STOPS_BEHIND = 12;
  */
 export function startRun(catalogue, lines, meta, { verdict, why }) {
   const run = new MultiRun(catalogue, new MultiLog(), meta);
-  if (meta?.before) {
-    run.log.route.firstSlot = meta.before.slot + 1;
-    run.log.replicas.startFrom(meta.before);
-  }
+  if (meta?.before) run.log.startFrom(meta.before, meta.members.length);
   for (const line of lines) run.log.add(line);
   run.judge(verdict, why);
   return run.openNow(run.log.route.slotAt(Infinity));
@@ -46,7 +43,8 @@ export function grown(app, lines, { verdict, why }, following, jumps) {
   const { route } = run.log;
   const skips = following && (jumps || route.countAfter(moment) > MAX_STOPS_BEHIND);
   const { slot, at } = (skips && !app.staysInSlot ? route.stops.at(-1) : undefined) ?? {
-    slot: before.slot,
+    // Until the first request, the slot to show depends on the disks that the nodes have reported so far.
+    slot: following && !app.staysInSlot && route.stops.length === 0 ? route.firstSlot : before.slot,
     at: moment,
   };
   const position = jumps ? run.log.length - 1 : Math.max(at, moment);

@@ -3,10 +3,12 @@
 // time in proportion to their number, plus the number of faults and ballots.
 
 /** @import {Line} from "../log/types.d.ts" */
+/** @import {Before} from "../state/live.js" */
 
 import { NO_BALLOT, lineId, rowOf } from "../log/lines.js";
 import { countWhile } from "../log/lists.js";
 import { Names } from "../log/names.js";
+import { instanceOfSlot } from "../log/slots.js";
 import { History } from "./operations/history.js";
 import { Stores } from "./operations/stores.js";
 import { Replicas } from "./replicas.js";
@@ -46,8 +48,12 @@ export class MultiLog {
     this.history = new History((id) => this.names.get(id));
     /** Each node's key-value store over time. */
     this.stores = new Stores();
-    /** The slots that have events, in ascending order. @type {number[]} */
+    /** The slots that have events or are on a disk, in ascending order. @type {number[]} */
     this.slots = [];
+    /** The slots that a disk held before this log had an event of them. @type {Set<number>} */
+    this.earlierSlots = new Set();
+    /** What the nodes held when a live run started. @type {Before["nodes"]} */
+    this.earlierNodes = {};
     /** The positions of each slot's own events, in no particular order. @type {Map<number, number[]>} */
     this.bySlot = new Map();
     /** The position of each slot's first event, in log order. @type {{at: number, slot: number}[]} */
@@ -82,6 +88,42 @@ export class MultiLog {
     this.promised = new Map();
     /** The last message that each node received. @type {Map<string, {at: number, cause: string}>} */
     this.received = new Map();
+  }
+
+  /** Set the state from before a live run. Call this before the first `add`. @param {Before} before @param {number} memberCount */
+  startFrom(before, memberCount) {
+    this.earlierNodes = before.nodes;
+    this.route.firstSlot = (before.slot ?? 0) + 1;
+    this.replicas.startFrom(before, memberCount);
+    this.stores.startFrom(before);
+    for (const { checkpoint_slot: checkpoint = 0, proposals = [] } of Object.values(before.nodes))
+      this.#addDisk(checkpoint, proposals);
+  }
+
+  /** Return each node's acceptor state in a slot when a live run started. @param {number} slot */
+  earlierStateOf(slot) {
+    const states = Object.entries(this.earlierNodes).map(
+      ([node, { promised, proposals, applied_slot: applied = 0 }]) => {
+        const own = proposals?.find((proposal) => proposal.slot === slot);
+        const accepted =
+          own === undefined ? null : { ballot: own.ballot, value: this.replicas.nameOf(slot, own.value) };
+        const isLearned = own !== undefined && slot <= applied && this.replicas.wasChosenBefore(slot, own.value);
+        return /** @type {const} */ ([node, { promised, accepted, learned: isLearned ? accepted : null }]);
+      },
+    );
+    return Object.fromEntries(states);
+  }
+
+  /** List the slots of a disk that have no event yet. @param {number} checkpoint @param {{slot: number}[]} proposals */
+  #addDisk(checkpoint, proposals) {
+    for (const slot of [checkpoint, ...proposals.map((proposal) => proposal.slot)]) {
+      if (instanceOfSlot(slot) === 0 || this.bySlot.has(slot)) continue;
+      this.earlierSlots.add(slot);
+      this.#addSlot(slot);
+    }
+    // Until the first request, show the highest slot with a proposal instead of an empty one.
+    const last = proposals.at(-1)?.slot;
+    if (last !== undefined && last === this.slots.at(-1)) this.route.firstSlot = last;
   }
 
   /** Add the next event. @param {Line} line @param {number} [end] the offset in `file` at which it ends */
@@ -134,6 +176,7 @@ export class MultiLog {
     if (event.endsWith("_received")) this.received.set(node, { at, cause: line.cause });
     if (OF_ONE_SLOT.test(event) || (event === "multi_persisted" && line.accepted !== null)) this.#own(slot, at);
     else if (event === "checkpoint_persisted") for (const pair of line.accepted) this.#own(pair.slot, at);
+    else if (event === "multi_recovered") this.#addDisk(slot, line.accepted);
     else if (PHASE_ONE.test(event) || event === "leader_elected") {
       const ballot = this.ballots.get(line.ballot) ?? { slot, positions: /** @type {number[]} */ ([]) };
       ballot.slot = Math.min(ballot.slot, slot);
@@ -153,14 +196,21 @@ export class MultiLog {
 
   /** @param {number} slot @param {number} at */
   #own(slot, at) {
-    const positions = this.bySlot.get(slot);
-    if (positions !== undefined) return void positions.push(at);
-    this.bySlot.set(slot, [at]);
-    this.slots.splice(this.rankOf(slot), 0, slot);
-    this.openings.push({ at, slot });
+    const positions = this.bySlot.get(slot) ?? this.#addSlot(slot);
+    if (positions.length === 0) this.openings.push({ at, slot });
+    positions.push(at);
   }
 
-  /** Return whether a slot can be selected: it has events, or a Prepare starts at it. @param {number} slot */
+  /** Add a slot, and return the list for the positions of its events. @param {number} slot */
+  #addSlot(slot) {
+    /** @type {number[]} */
+    const positions = [];
+    this.bySlot.set(slot, positions);
+    this.slots.splice(this.rankOf(slot), 0, slot);
+    return positions;
+  }
+
+  /** Return whether a slot can be selected: it is in `slots`, or a Prepare starts at it. @param {number} slot */
   hasSlot(slot) {
     return this.bySlot.has(slot) || this.route.prepared.has(slot);
   }

@@ -26,10 +26,13 @@ const BLANK = { promised: NO_BALLOT, accepted: null };
  * Project one slot.
  * @param {Line[]} lines at least the events that concern the slot, in log order @param {number} slot
  * @param {(value: Value) => Value} [name] replaces each batch
+ * @param {Record<string, Memory>} [earlier] the nodes' state in the slot before the first event
  * @returns {(Line | null)[]} for each real event, the projected one or null
  */
-export function project(lines, slot, name = (value) => value) {
+export function project(lines, slot, name = (value) => value, earlier = {}) {
   const projection = new Projection(lines, slot, name);
+  for (const [node, { promised, accepted }] of Object.entries(earlier))
+    if (accepted !== null) projection.disks.set(node, { promised, accepted });
   return lines.map((line) => {
     const fields = projection.next(line);
     return fields === null ? null : withHeader(line, fields);

@@ -30,13 +30,15 @@ import { epochOf } from "../log/slots.js";
 
 /** The name of every disk that the cluster was created with. */
 const ORIGINAL_DISK = "original";
+/** The position of the state from before a live run. */
+const BEFORE_LOG = -1;
 const MARK_SIZE = 5;
 /** @type {Mark["state"][]} */
 const STATES = ["accepted", "learned", "applied"];
 /** @type {NodeState} */
 const UNSTARTED = {
   at: -1,
-  startedAt: -1,
+  startedAt: BEFORE_LOG - 1,
   promised: NO_BALLOT,
   promisedFrom: 1,
   leads: null,
@@ -126,10 +128,26 @@ export class Replicas {
     return false;
   }
 
-  /** Set the promises and the leader from before a live run. @param {import("../state/live.js").Before} before */
-  startFrom({ slot = 0, nodes }) {
-    for (const [node, { promised, leads = null }] of Object.entries(nodes))
-      this.#change(node, -1, { promised, promisedFrom: slot + 1, leads });
+  /** Set the nodes' state from before a live run. @param {import("../state/live.js").Before} before @param {number} memberCount */
+  startFrom({ slot = 0, nodes }, memberCount) {
+    this.quorum = majority(memberCount);
+    for (const [node, held] of Object.entries(nodes)) {
+      const { promised, leads = null, checkpoint_slot: compacted = 0, proposals = [] } = held;
+      this.#change(node, BEFORE_LOG, { promised, promisedFrom: slot + 1, leads, compacted });
+      for (const proposal of proposals) this.#accepted(proposal.slot, BEFORE_LOG, node, proposal);
+    }
+    // A node may have applied another value than the one on its disk, so only the chosen one is marked.
+    for (const [node, { applied_slot: applied = 0 }] of Object.entries(nodes)) {
+      for (const [number, { choices }] of this.slots) {
+        if (number <= applied && choices.length === 1)
+          this.#markBatch(number, BEFORE_LOG, node, "applied", choices[0].batch);
+      }
+    }
+  }
+
+  /** Return whether the disks showed a value as chosen when a live run started. @param {number} slot @param {Value} value */
+  wasChosenBefore(slot, value) {
+    return this.chosenAt(slot, BEFORE_LOG).includes(batchIndex(this.batchesOf(slot), value));
   }
 
   /** Return the position at which a node that is just starting reports its disk, or else `at`. @param {string} node @param {number} at */
@@ -186,9 +204,12 @@ export class Replicas {
    * @param {string} [ballot]
    */
   #mark(slot, at, node, state, value, ballot = NO_BALLOT) {
-    const { batches, marks } = this.#slot(slot);
-    const batch = batchIndex(batches, value);
-    marks.push(at, this.#indexOf(node), STATES.indexOf(state), batch, this.#indexOf(ballot));
+    return this.#markBatch(slot, at, node, state, batchIndex(this.#slot(slot).batches, value), ballot);
+  }
+
+  /** @param {number} slot @param {number} at @param {string} node @param {Mark["state"]} state @param {number} batch */
+  #markBatch(slot, at, node, state, batch, ballot = NO_BALLOT) {
+    this.#slot(slot).marks.push(at, this.#indexOf(node), STATES.indexOf(state), batch, this.#indexOf(ballot));
     return batch;
   }
 

@@ -193,7 +193,8 @@ export class MultiRun {
     const answers = new Map(
       conflict?.operations.filter(({ outcome }) => outcome === "ok").map((one) => [one.answered, answerText(one)]),
     );
-    const events = project(real, slot, (value) => replicas.nameOf(slot, value)).flatMap((projected, index) => {
+    const projection = project(real, slot, (value) => replicas.nameOf(slot, value), this.log.earlierStateOf(slot));
+    const events = projection.flatMap((projected, index) => {
       const line = projected ?? (cited.has(positions[index]) ? noteOf(real[index]) : null);
       if (line?.event === NOTE) line.text = answers.get(positions[index]) ?? narrate(this.catalogue, line.real);
       return line === null ? [] : [{ line, real: real[index], at: positions[index] }];
@@ -264,6 +265,9 @@ export class SlotView {
     this.events = events;
     this.findings = findings;
     this.anchor = anchor;
+    /** Whether a disk held this slot before the run, so that the events may not show what was chosen. */
+    this.isFromEarlierRun = run.log.earlierSlots.has(slot);
+    this.earlierNodes = run.log.earlierStateOf(slot);
   }
 
   /** Return the position in the real log of the event at a cursor. @param {number} cursor */
@@ -369,7 +373,8 @@ export class SlotView {
     const finding =
       main?.slot === this.slot ? main : this.findings.find(({ slot, at }) => slot === this.slot && at >= 0);
     if (finding !== undefined) return this.cursorAt(finding.at);
-    return turnsOf({ timeline, instance: 0 }).find(({ kind }) => kind === "propose")?.rest ?? 0;
+    const proposal = turnsOf({ timeline, instance: 0 }).find(({ kind }) => kind === "propose");
+    return proposal?.rest ?? (this.isFromEarlierRun ? this.events.length - 1 : 0);
   }
 
   /** Return the run's verdict, with its violations in terms of the projected events. */
@@ -419,7 +424,12 @@ export class SlotView {
     );
     const hasResult = (/** @type {Turn} */ { kind, at }) =>
       kind in RESULTS && this.events[at + 1]?.real.event === RESULTS[kind] && this.lastBeforeExit(at) > at;
-    const kept = turns.filter(({ kind, at }) => !FAULTS.has(kind) || isNear(this.positionAt(at)));
+    // A value that a majority of the nodes read from their disks was chosen earlier, not at that moment.
+    const isOldChoice = (/** @type {Turn} */ { kind, at }) =>
+      kind === "chosen" && this.isFromEarlierRun && this.events[at].real.event === "multi_recovered";
+    const kept = turns.filter((turn) =>
+      FAULTS.has(turn.kind) ? isNear(this.positionAt(turn.at)) : !isOldChoice(turn),
+    );
     return [...kept.map((turn) => (hasResult(turn) ? { ...turn, rest: turn.at + 1 } : turn)), ...prepares, ...notes];
   }
 

@@ -32,7 +32,7 @@ export function earlierFacts(app) {
 /** Return the state from which the nodes are drawn. @param {App} app @param {State} state @param {number} instance */
 export function withRecovered(app, state, instance) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const earlier = earlierInstance(app) !== undefined || timeline.multi ? beforeOf(app)?.nodes : undefined;
+  const earlier = earlierInstance(app) === undefined ? timeline.multi?.earlierNodes : beforeOf(app)?.nodes;
   const view = instanceOf(state, instance);
   /** @type {InstanceView} */
   const shown = { ...view, acceptors: { ...view.acceptors }, learned: { ...view.learned } };

@@ -4,7 +4,15 @@
  * @typedef {object} Before what the nodes held when the run started
  * @property {number} [instance] the latest instance
  * @property {number} [slot] in Multi-Paxos: the highest slot that a node had accepted or applied
- * @property {Record<string, {promised: string, accepted?: any, learned?: any, leads?: string | null}>} nodes
+ * @property {import("../multi/operations/earlier_store.js").EarlierStore} [store] in Multi-Paxos
+ * @property {Record<string, {promised: string, accepted?: any, learned?: any} & EarlierReplica>} nodes
+ */
+/**
+ * @typedef {object} EarlierReplica a Multi-Paxos node; it has only `leads` if the run's log includes its start
+ * @property {string | null} [leads]
+ * @property {number} [applied_slot]
+ * @property {number} [checkpoint_slot]
+ * @property {({slot: number} & import("../log/types.d.ts").Proposal)[]} [proposals] those of the latest slots on its disk
  */
 /**
  * @typedef {object} LiveInfo the content of `live.json`

@@ -106,10 +106,10 @@ def slots_on_disks(disks: Mapping[str, Mapping[str, Any]], member_count: int) ->
     return slots
 
 
-def store_on_disks(
-    disks: Mapping[str, Mapping[str, Any]], slots: Sequence[Data], key_limit: int
-) -> Data:
-    """Rebuild the store from the newest checkpoint and the chosen slots that follow it."""
+def rebuild_store(
+    disks: Mapping[str, Mapping[str, Any]], slots: Sequence[Data]
+) -> tuple[int, Store]:
+    """Apply the chosen slots to the newest checkpoint; return the last slot and the store."""
     newest = _newest_checkpoint(disks)
     store = Store.load(json.dumps(newest["store"]) if newest["store"] else "")
     last, epoch = newest["slot"], store.epoch
@@ -124,6 +124,14 @@ def store_on_disks(
             # A command that replaces a node's disk ends the epoch. No later command is applied.
             if store.epoch == epoch:
                 store.run(command)
+    return last, store
+
+
+def store_on_disks(
+    disks: Mapping[str, Mapping[str, Any]], slots: Sequence[Data], key_limit: int
+) -> Data:
+    """Describe the store that results from the newest checkpoint and the chosen slots after it."""
+    last, store = rebuild_store(disks, slots)
     first = sorted(store.entries, key=bytes_of)[:key_limit]
     return {
         "from": "disks",

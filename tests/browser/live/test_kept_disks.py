@@ -17,7 +17,7 @@ from tests.support.web.stage import CALM
     ("protocol", "write", "earlier", "corner"),
     [
         ("single", "propose n1 apple", "instance 1", "from before this run"),
-        ("multi", "put --at n1 fruit apple", "slot 1", "Slot 2"),
+        ("multi", "put --at n1 fruit apple", "slot 1", "Slot 1"),
     ],
 )
 def test_a_run_opens_on_the_earlier_state_and_logs_a_refused_start(
@@ -37,9 +37,13 @@ def test_a_run_opens_on_the_earlier_state_and_logs_a_refused_start(
             expect(node(page, "n3")).to_contain_text(re.compile(r"promised \d+\.n1"))
             if protocol == "single":
                 expect(node(page, "n3")).to_contain_text("learned apple")
-                terminal.done("restart n3")
+                assert "a clean shutdown" in terminal.done("restart n3")
                 expect(page.locator("#say")).to_have_attribute("data-kind", "restart")
                 expect(node(page, "n3")).to_contain_text("learned apple")
+            else:
+                expect(node(page, "n3")).to_contain_text("fruit=apple")
+                expect(page.locator('[data-row="chosen"]')).to_contain_text("fruit=apple")
+                expect(page.locator(".store-line")).to_contain_text("fruit = apple")
 
             terminal.done("kill n3")
             (segment,) = (tmp_path / "state").rglob(f"n3/{segment_name(1)}")

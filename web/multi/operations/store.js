@@ -8,6 +8,7 @@ import { typed } from "../../utils/field.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
 import { selectSlot } from "../picker.js";
 import { slotName } from "../../log/slots.js";
+import { UNKNOWN_SLOT } from "./earlier_store.js";
 import { shown } from "./labels.js";
 import { momentOf, viewOf } from "./moment.js";
 import { operationWords as words } from "./words.js";
@@ -28,8 +29,10 @@ function nodeOf(app) {
 
 /** Render a line such as `store at n2: x = 2`, which begins with the key that was written last. @param {App} app */
 export function storeLine(app) {
-  const node = nodeOf(app);
-  const model = viewOf(app).run.log.stores.at(node, momentOf(app))?.model;
+  const { stores } = viewOf(app).run.log;
+  const [node, moment] = [nodeOf(app), momentOf(app)];
+  const earlier = stores.earlierAheadOf(node, moment);
+  const model = (earlier ?? stores.at(node, moment))?.model;
   if (model === undefined || model.isLost || (model.isPartial && model.entries.size === 0)) return nothing;
   const { entries, lastKey } = model;
   const keys = new Set(entries.size > MAX_PAIR_COUNT && lastKey !== null && entries.has(lastKey) ? [lastKey] : []);
@@ -40,14 +43,19 @@ export function storeLine(app) {
   const pairs = [...keys]
     .map((key) => `${shown(entries.get(key)?.name ?? "")} = ${shown(entries.get(key)?.value ?? "?")}`)
     .join(", ");
-  return html`<span class="store-line"><span>${words.storeLine(node, pairs, entries.size - keys.size)}</span></span>`;
+  const more = (earlier?.keyCount ?? entries.size) - keys.size;
+  let text = words.storeLine(node, pairs, more);
+  if (earlier !== null) text = words.earlierStoreLine(pairs, more);
+  else if (entries.size === 0 && stores.isBehindDisk(node, moment)) text = words.notRebuilt(node);
+  return html`<span class="store-line"><span>${text}</span></span>`;
 }
 
 /** @param {App} app @param {Acts} acts */
 export function storeTable(app, acts) {
   const { run } = viewOf(app);
   const [node, moment] = [nodeOf(app), momentOf(app)];
-  const store = run.log.stores.at(node, moment);
+  const earlier = run.log.stores.earlierAheadOf(node, moment);
+  const store = earlier ?? run.log.stores.at(node, moment);
   const size = store?.model.entries.size ?? 0;
   const isSearchable = size > MAX_ROW_COUNT;
   const filter = isSearchable ? app.operations.keyFilter : "";
@@ -73,18 +81,22 @@ export function storeTable(app, acts) {
         ? words.lost
         : store.slot === 0
           ? words.emptyStore
-          : words.storeSize(slotName(store.slot), size);
+          : words.storeSize(slotName(store.slot), earlier?.keyCount ?? size);
   const search = isSearchable
     ? html`<input type="search" maxlength="80" placeholder=${words.findKey} aria-label=${words.findKey} .value=${filter}
       @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event) })} />`
     : nothing;
   const headings = [words.key, words.value, words.writtenIn].map((text) => html`<th scope="col">${text}</th>`);
   const leaseHeading = hasLeases ? html`<th scope="col">${words.lease}</th>` : nothing;
+  const slotLink = (/** @type {number} */ slot) =>
+    slot === UNKNOWN_SLOT
+      ? html`<span class="muted">${words.beforeRun}</span>`
+      : html`<button class="link" @click=${() => void selectSlot(acts, slot)}>${slotName(slot)}</button>`;
   const entries = rows.map(
     ({ name, value, slot, lease }) => html`<tr>
       <th scope="row">${shown(name, Infinity)}</th>
       <td>${value === null ? html`<i class="muted">${words.unknownValue}</i>` : shown(value, Infinity)}</td>
-      <td><button class="link" @click=${() => void selectSlot(acts, slot)}>${slotName(slot)}</button></td>
+      <td>${slotLink(slot)}</td>
       ${hasLeases ? html`<td>${leaseOf(lease)}</td>` : nothing}
     </tr>`,
   );
@@ -106,6 +118,8 @@ export function storeTable(app, acts) {
       </div>
       ${rows.length === 0 ? nothing : table}
       ${[
+        earlier !== null && words.earlierStore(node),
+        earlier === null && run.log.stores.isBehindDisk(node, moment) && words.behindDisk(node),
         isSearchable && rows.length === 0 && words.noMatch,
         matches.length > rows.length && words.moreKeys(matches.length - rows.length),
         store?.model.isPartial && words.partial,

@@ -10,6 +10,7 @@ import { parsed } from "../../log/files.js";
 import { isOfKind, valueKey } from "../../log/lines.js";
 import { countWhile } from "../../log/lists.js";
 import { instanceOfSlot } from "../../log/slots.js";
+import { modelOf } from "./earlier_store.js";
 import { LIMITS, Model } from "./model.js";
 import { hashOf } from "./text.js";
 import { writesOf } from "./writes.js";
@@ -57,6 +58,52 @@ export class Stores {
     this.expiresWrongly = false;
     /** The position from which the stores cannot be computed. */
     this.lostAt = Infinity;
+    /** The newest store when a live run started. @type {import("./earlier_store.js").EarlierStore | null} */
+    this.earlier = null;
+    /** The last slot on a node's disk at each of its starts. @type {{node: string, at: number, slot: number}[]} */
+    this.recoveries = [];
+  }
+
+  /** Set the stores from before a live run. @param {import("../../state/live.js").Before} before */
+  startFrom({ store, nodes }) {
+    this.earlier = store !== undefined && store.slot > 0 ? store : null;
+    for (const [node, { applied_slot: slot, proposals = [] }] of Object.entries(nodes))
+      if (slot !== undefined) this.#recover(node, -1, slot, proposals);
+  }
+
+  /** @param {string} node @param {number} at @param {number} slot the last applied one @param {{slot: number}[]} proposals */
+  #recover(node, at, slot, proposals) {
+    this.#reach(node, at, this.#versionAt(slot, node));
+    this.recoveries.push({ node, at, slot: proposals.at(-1)?.slot ?? slot });
+  }
+
+  /** Return whether a node has yet to apply slots that it found on its disk. @param {string} node @param {number} position */
+  isBehindDisk(node, position) {
+    const recovery = this.recoveries.findLast((one) => one.node === node && one.at <= position);
+    return this.#slotAt(node, position) < (recovery?.slot ?? 0);
+  }
+
+  /**
+   * Return the store from before a live run while a node has not applied all of its slots, or else null.
+   * @param {string} node @param {number} position
+   */
+  earlierAheadOf(node, position) {
+    const { earlier } = this;
+    if (earlier === null || this.#slotAt(node, position) >= earlier.slot) return null;
+    return { slot: earlier.slot, model: modelOf(earlier, this.limits), keyCount: earlier.key_count };
+  }
+
+  /** @param {string} node @param {number} position */
+  #slotAt(node, position) {
+    return this.#reached(node, position)?.version.slot ?? 0;
+  }
+
+  /**
+   * Replace a model that lacks earlier slots by the store from before the run, if both end with the same slot.
+   * @param {Model} model @param {number} slot
+   */
+  #completed(model, slot) {
+    return model.isPartial && slot === this.earlier?.slot ? modelOf(this.earlier, this.limits) : model;
   }
 
   /** Take the next event. @param {Line} line @param {number} at its position */
@@ -64,7 +111,7 @@ export class Stores {
     const { event, node, slot } = line;
     if (event === "slot_opened") this.proposed.set(`${slot} ${hashOf(valueKey(line.value))}`, writesOf(line.commands));
     else if (event === "slot_applied") this.#reach(node, at, this.#applied(line));
-    else if (event === "multi_recovered") this.#reach(node, at, this.#versionAt(slot, node));
+    else if (event === "multi_recovered") this.#recover(node, at, slot, line.accepted);
     else if (event === "snapshot_installed")
       this.#reach(node, at, this.#versionAt(slot, String(line.learned_from).split("/")[0]));
     else if (event === "leases_timed_out" && this.expiresWrongly) this.lostAt = Math.min(this.lostAt, at);
@@ -125,16 +172,17 @@ export class Stores {
     const { computed, saved } = this;
     for (; base !== computed?.version && base !== saved?.version && base.parent !== null; base = base.parent)
       path.push(base);
-    const model =
+    let model =
       base === computed?.version
         ? computed.model
         : base === saved?.version
           ? saved.model.copy()
-          : new Model(base.slot > 0, this.limits);
+          : this.#completed(new Model(base.slot > 0, this.limits), base.slot);
     for (let index = path.length - 1; index >= 0; index -= 1) {
       const { failedCount } = model;
       for (const write of path[index].writes) model.run(write, path[index].slot);
       path[index].failedCount = model.failedCount - failedCount;
+      model = this.#completed(model, path[index].slot);
       if (index === SAVED_SLOTS_BACK) this.saved = { version: path[index], model: model.copy() };
     }
     this.computed = { version, model };

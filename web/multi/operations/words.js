@@ -100,6 +100,18 @@ export const operationWords = {
   computed: "Computed from the applied commands. L2 or L3 is violated, so the node's real store may differ.",
   /** @param {string} node @param {string} pairs @param {number} more */
   storeLine: (node, pairs, more) => `store at ${node}: ${pairs || "empty"}${more > 0 ? ` +${count(more)}` : ""}`,
+  /** @param {string} pairs @param {number} more */
+  earlierStoreLine: (pairs, more) =>
+    `stored before this run: ${pairs || "no keys"}${more > 0 ? ` +${count(more)}` : ""}`,
+  /** @param {string} node */
+  notRebuilt: (node) => `store at ${node}: not rebuilt yet`,
+  beforeRun: "before this run",
+  /** @param {string} node */
+  earlierStore: (node) =>
+    `This is the cluster's store from before this run. ${node} has yet to learn some of its slots and apply them in memory.`,
+  /** @param {string} node */
+  behindDisk: (node) =>
+    `${node}'s disk holds proposals for later slots. ${node} applies those slots once it learns what was chosen in them.`,
 
   lock: {
     label: "What the clients believe, and what the store holds",

@@ -63,7 +63,7 @@ function textOf(data) {
 }
 
 /** @param {Record<string, any>} operation @returns {Change} */
-function changeOf({ key, value, end, lease = "" }) {
+export function changeOf({ key, value, end, lease = "" }) {
   const isPut = value !== undefined;
   return {
     key: bytesOf(key),

@@ -1,0 +1,99 @@
+"""The replicated log and the store that Multi-Paxos nodes hold when a live run starts.
+
+They are for display only, and are no part of the run's event log.
+"""
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+from typing import Final
+
+from orchestrator.admin._multi.replicas import rebuild_store, slots_on_disks
+from orchestrator.backends._ballots import ballot_text
+from orchestrator.backends._multi.client import replica_state
+from orchestrator.backends._multi.reports import Data
+from orchestrator.backends.base import Cluster
+from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.harness.runner import RealRun
+from orchestrator.utils.errors import LabError
+from paxos._multi.data import packed, to_json
+from paxos._multi.store import Store
+from paxos.events import logged_value
+
+# The result is sent to the web UI again with every change of ``live.json``, so it must be small.
+_MAX_PROPOSAL_COUNT: Final = 24
+_MAX_ENTRIES_CHARS: Final = 64_000
+
+
+def earlier_log(cluster: Cluster, clients: Clients, nodes: Sequence[str], run: RealRun) -> Data:
+    """Return the highest slot in use, each node's state and the store; nothing for unused nodes."""
+    replies = at_once(partial(replica_state, clients), nodes)
+    if not any(one.promised.node_id or one.applied_slot for one in replies):
+        return {}
+    contents = at_once(partial(_read_disk, cluster), nodes)
+    disks = {node: disk for node, disk in zip(nodes, contents, strict=True) if disk}
+    slots = slots_on_disks(disks, len(cluster.members))
+    held: dict[str, Data] = {}
+    for node, reply in zip(nodes, replies, strict=True):
+        held[node] = {
+            "promised": ballot_text(reply.promised),
+            "leads": ballot_text(reply.highest) if reply.role == "leader" else None,
+        }
+        # An event log that begins with the node's start already says what the node recovered.
+        if not any(piece["first"] == 1 for piece in run.pieces[node]):
+            held[node] |= {
+                "applied_slot": reply.applied_slot,
+                "checkpoint_slot": reply.checkpoint_slot,
+                "proposals": _proposals(node, slots[-_MAX_PROPOSAL_COUNT:]),
+            }
+    return {
+        "slot": max(slot for one in replies for slot in (one.applied_slot, *one.accepted_slots)),
+        "nodes": held,
+        "store": store_fields(*_newest_store(disks, slots, run.initial_stores)),
+    }
+
+
+def store_fields(slot: int, store: Store) -> Data:
+    """Describe the store after a slot. Of a large store, list only the latest keys that fit."""
+    entries = []
+    free_chars = _MAX_ENTRIES_CHARS
+    for key, entry in sorted(store.entries.items(), key=lambda pair: -pair[1].modified):
+        fields = {name: packed(one) for name, one in {"key": key, **entry.fields()}.items()}
+        if (size := len(to_json(fields))) <= free_chars:
+            entries.append(fields)
+            free_chars -= size
+    return {
+        "slot": slot,
+        "revision": store.revision,
+        "key_count": len(store.entries),
+        "entries": entries[::-1],
+        "sessions": {name: number for name, (number, _) in store.sessions.items()},
+        "leases": {name: lease._asdict() for name, lease in store.leases.items()},
+        "stamp": store.stamp,
+        "epoch": store.epoch,
+        "disks": store.disks,
+    }
+
+
+def _read_disk(cluster: Cluster, node: str) -> Data | None:
+    try:
+        return cluster.read_disk(node)
+    except LabError:
+        # The run does not depend on the display. The web UI's disk panel reports the error.
+        return None
+
+
+def _proposals(node: str, slots: Sequence[Data]) -> list[Data]:
+    return [
+        {"slot": one["slot"], "ballot": own["ballot"], "value": logged_value(own["value"])}
+        for one in slots
+        if (own := one["accepted"].get(node))
+    ]
+
+
+def _newest_store(
+    disks: Mapping[str, Data], slots: Sequence[Data], in_memory: Mapping[int, str]
+) -> tuple[int, Store]:
+    """Return the store from the disks, unless a node has applied more slots than they prove."""
+    slot, store = rebuild_store(disks, slots)
+    applied = max(in_memory, default=0)
+    return (applied, Store.load(in_memory[applied])) if applied > slot else (slot, store)
