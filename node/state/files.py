@@ -336,7 +336,13 @@ class RealFiles:
         if self._sync_fails:
             self._sync_fails = False
             raise OSError(errno.EIO, os.strerror(errno.EIO))
-        sync_content(self._descriptor(name))
+        descriptor = self._descriptor(name)
+        sync_content(descriptor)
+        # A sync also succeeds on a file that has lost its name, which no restart would read.
+        if not _is_file_at(descriptor, self._folder / name):
+            raise OSError(
+                f"another program replaced, moved or deleted {name} while the node was using it"
+            )
 
     def rename(self, old: str, new: str) -> None:
         """Rename a file atomically, replacing any file with the new name."""
@@ -398,6 +404,13 @@ class RealFiles:
             self._open[name] = descriptor
         self._open.move_to_end(name)
         return descriptor
+
+
+def _is_file_at(descriptor: int, path: Path) -> bool:
+    try:
+        return os.path.samestat(os.fstat(descriptor), path.stat())
+    except FileNotFoundError:
+        return False
 
 
 def sync_folder(folder: Path) -> None:

@@ -54,7 +54,9 @@ class LockedFiles:
         return (self._folder / name).read_bytes()
 
     def write(self, name: str, offset: int, data: bytes) -> None:
-        descriptor = os.open(self._folder / name, os.O_WRONLY | os.O_CREAT, 0o644)
+        # An append must fail if another program has deleted the file with the earlier records.
+        flags = os.O_WRONLY if offset else os.O_WRONLY | os.O_CREAT
+        descriptor = os.open(self._folder / name, flags, 0o644)
         try:
             while data:
                 count = os.pwrite(descriptor, data, offset)

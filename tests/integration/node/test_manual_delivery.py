@@ -291,6 +291,25 @@ def test_failed_sync_stops_the_node(tmp_path: Path) -> None:
         assert not n1.events("promise_sent", ballot="5.g1")
 
 
+@pytest.mark.parametrize("is_replaced", [True, False], ids=["replaced", "deleted"])
+def test_node_stops_before_it_replies_if_its_open_segment_is_gone(tmp_path, is_replaced):
+    with cluster(tmp_path) as made:
+        n1 = made["n1"].start()
+        assert prepare(n1, 1, 3).HasField("promise")
+        segment = max(n1.state_dir.glob("segment-*"))
+        content = segment.read_bytes()
+        segment.unlink()
+        if is_replaced:
+            segment.write_bytes(content)
+        with pytest.raises(grpc.RpcError):
+            prepare(n1, 1, 5)
+        assert n1.ended() == EXIT_DISK_FAILED
+        assert not n1.events("promise_sent", ballot="5.g1")
+        assert segment.name in str(n1.lines[-1])
+        if is_replaced:
+            assert prepare(n1.start(), 1, 2).HasField("nack")
+
+
 def test_torn_record_is_truncated_at_the_next_start(tmp_path: Path) -> None:
     with cluster(tmp_path, PAXOS_UNSAFE_FAULTS="yes") as made:
         n1 = made["n1"].start()

@@ -274,6 +274,17 @@ def test_slow_sync_blocks_neither_the_loop_nor_the_other_nodes(node, monkeypatch
     run(main)
 
 
+def test_node_whose_segment_was_deleted_acknowledges_nothing(node, tmp_path):
+    async def main():
+        async with node(1, count=1) as n1:
+            assert (await n1.submit(b"first")).status == "ok"
+            max((tmp_path / "n1").glob("segment-*")).unlink()
+            with pytest.raises(StorageFailed):
+                await n1.submit(b"second")
+
+    run(main)
+
+
 def test_failed_sync_reaches_every_caller_and_nothing_is_acknowledged(node, monkeypatch, caplog):
     def fail(*_):
         raise OSError(5, "Input/output error")
