@@ -84,7 +84,9 @@ class PollingGate(Gate):
         try:
             if time.time() - self._path.stat().st_mtime < _MAX_AGE_S:
                 with self._path.open("rb") as file:
-                    self.set_rules(self._parse(SetGateRequest.FromString(file.read(_MAX_BYTES))))
+                    rules = self._parse(SetGateRequest.FromString(file.read(_MAX_BYTES)))
+                if rules or self._rules:
+                    self.set_rules(rules)
         except FileNotFoundError:
             return
         except (OSError, DecodeError, WireError) as error:

@@ -84,6 +84,28 @@ def test_property_catches_a_node_that_restarts_without_its_rules(tmp_path, monke
     assert_views_are_true(result.folder, checks_cuts=False)
 
 
+@pytest.mark.parametrize("absence", ["pause", "kill"])
+def test_fault_that_was_healed_meanwhile_drops_nothing(tmp_path, monkeypatch, absence):
+    mend = Network.mend
+
+    def mend_after_a_failed_start(network, *arguments):
+        network.prepare_to_run(["n3"])
+        return mend(network, *arguments)
+
+    if absence == "kill":
+        monkeypatch.setattr(Network, "mend", mend_after_a_failed_start)
+    monkeypatch.setattr(Network, "bring_up_to_date", lambda _network, _nodes: None)
+    # A resumed node reports its links as ready only after `SetGate`.
+    monkeypatch.setattr(Network, "await_links", lambda _network: 0)
+    back = {"start" if absence == "kill" else "resume": "n3"}
+    request = {"propose": {"at": "n3", "value": "fig"}}
+    _, events = play(tmp_path, [ISOLATE, {absence: "n3"}, {"heal": "all"}, back, request])
+    healed = next(one["at_ns"] for one in events if one["event"] == "fault_undone")
+    later = {one["event"] for one in events if one["node"] == "n3" and one["at_ns"] > healed}
+    assert "value_learned" in later
+    assert "message_dropped" not in later
+
+
 def test_refused_start_leaves_no_rules_behind(tmp_path):
     lose = {"disk_fault": {"node": "n3", "fault": "lose"}}
     play(tmp_path, [ISOLATE, {"kill": "n3"}, lose, {"refuses": "n3"}])
