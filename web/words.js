@@ -390,6 +390,7 @@ export const words = {
   ruleMarks: /** @type {Record<string, string>} */ ({ ok: "✓", violated: "✗", unknown: "?", partly: "✓", "not judged": "–", later: "–" }),
   ruleVerdicts: /** @type {Record<string, string>} */ ({ ok: "holds", violated: "violated", unknown: "unknown", "not judged": "not checked", later: "violated later in this run" }),
   unknownWhy: "Why the result is unknown",
+  notChecked: "Not checked",
   expectations: "Expectations",
   met: "met",
   notMet: "not met",

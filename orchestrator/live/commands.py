@@ -239,7 +239,7 @@ def _read(data: Mapping[str, Any], situation: Situation, instances: Sequence[str
             data,
             Names(
                 situation.members,
-                tuple(sorted(instances[::-1], key=lambda name: name != situation.current)),
+                tuple(sorted(instances, key=lambda name: name != situation.current)),
                 situation.manual,
                 protocol=situation.protocol,
             ),

@@ -257,6 +257,8 @@ class History:
         if node not in self.voteless:
             return True
         since, line = self.voteless[node], step.line if type(step) is Durable else step
+        if line["event"] == EARLIER_STATE:
+            return since is not None
         at = line["incarnation_read" if line["event"] == "disk_read" else "incarnation"]
         return since is not None and at < since["incarnation"]
 

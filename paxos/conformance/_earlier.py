@@ -4,6 +4,7 @@ The log gives such an instance's state on disk, but not its timers, tallies or p
 Until the node restarts, only steps that cannot depend on those are replayed.
 """
 
+from collections.abc import Iterable
 from typing import Final
 
 from paxos.conformance import inputs
@@ -18,6 +19,16 @@ _REQUESTS: Final = frozenset(
 def stored_at_start(disk: Line) -> Stored:
     """Return the state that an ``earlier_state`` event describes."""
     return inputs.stored_of(inputs.body_of(disk))
+
+
+def states_at_start(node: str, disks: Iterable[Line]) -> dict[int, list[Stored]]:
+    """Return a node's stored state in each instance, as a list that is empty if it is unknown."""
+    found: dict[int, list[Stored]] = {}
+    for disk in disks:
+        states = found.setdefault(disk["instance"], [])
+        if disk["of"] == node:
+            states.append(stored_at_start(disk))
+    return found
 
 
 def follows_from_disk(disk: Line, line: Line, *, votes: bool) -> bool:

@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from paxos import protocol
 from paxos.conformance import inputs
-from paxos.conformance._earlier import follows_from_disk, stored_at_start
+from paxos.conformance._earlier import follows_from_disk, states_at_start, stored_at_start
 from paxos.events import HEADER, Line, line_id, narrate, node_key, show
 from paxos.events._quorums import UNKNOWN_SIZES, recorded_sizes
 from paxos.events.failpoints import Failpoint
@@ -221,7 +221,9 @@ class NodeReplay:
         self._last: Place = (0, 0)
         self._now: _Incarnation | None = None
         # The states that the disk may hold at the next start; None if unknown.
-        self._left: dict[int, list[Stored]] | None = {} if begin is not None else None
+        self._left: dict[int, list[Stored]] | None = (
+            states_at_start(node, self._earlier) if begin is not None else None
+        )
         self._departures: list[Departure] = []
         # The positions of the events through which one instance may affect the result of another.
         # Such an event either arms a failpoint that one instance then used up, or reports that
@@ -335,7 +337,9 @@ class NodeReplay:
     def _skips(self, now: _Incarnation, number: int, line: Line) -> bool:
         """Return whether an instance from before the run cannot be replayed, and record why."""
         disk, votes = now.earlier[number], now.roles.acceptor is not now.roles.abstainer
-        if number not in now.skipped and not (disk and follows_from_disk(disk, line, votes=votes)):
+        ends_earlier_step = line["event"] in inputs.EFFECTS and number not in now.awaited
+        is_known = disk and not ends_earlier_step and follows_from_disk(disk, line, votes=votes)
+        if not is_known and number not in now.skipped:
             now.skipped.add(number)
             self.doubts.append(
                 f"the steps of {self.node} in instance {number} from {line_id(line)} on may depend "

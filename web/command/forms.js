@@ -6,6 +6,7 @@
 
 import { typed } from "../utils/field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { instanceOptions } from "./earlier.js";
 import { requestInputs, requestStep } from "./requests.js";
 import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, whileOpen } from "./steps.js";
 import { proposeStep } from "../recipe/steps.js";
@@ -39,9 +40,6 @@ export function forms(verbs, app, world, node, acts) {
     html`${inputs(app, world, act, verb)} <button class="primary">${texts.give}</button>`,
   );
 }
-
-/** Make options whose labels are their names. @param {string[]} names @returns {[string, string][]} */
-const plain = (names) => names.map((name) => [name, name]);
 
 /** @param {() => void} submit must read the current state, because the last input may not be rendered yet @param {unknown} body */
 function form(submit, body) {
@@ -107,7 +105,7 @@ function propose(app, world, act, _verb, node) {
         : select(app, act, "instance", texts.instance, [
             ["", texts.instanceCurrent],
             ["new", texts.instanceNew],
-            ...plain(world.instances),
+            ...instanceOptions(app, world.instances),
           ])}
       <button class="primary">${texts.give}</button>
       ${value.trim() === "" ? html`<p class="small wide" role="alert">${texts.valueNeeded}</p>` : nothing}

@@ -8,6 +8,7 @@
 
 import { canUndo, isSimplified, shownChallenge } from "../state/challenges.js";
 import { shownBranch } from "../state/sandbox.js";
+import { earlierCheckbox, selectedEarlier } from "./earlier.js";
 import { healStep, releaseSteps } from "./held.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { asking, reply } from "./panel.js";
@@ -22,7 +23,7 @@ import { command as texts } from "./words.js";
  * @type {Record<string, (node: string, isDown: boolean, app: App) => Step | null>}
  */
 const NODE_TOOLS = {
-  propose: (node, isDown, app) => (isDown ? null : proposeStep(node, nextValue(app))),
+  propose: (node, isDown, app) => (isDown ? null : proposeStep(node, nextValue(app), selectedEarlier(app))),
   put: (node, isDown, app) => (isDown ? null : requestStep("put", node, app)),
   get: (node, isDown, app) => (isDown ? null : requestStep("get", node, app)),
   cas: (node, isDown, app) => (isDown ? null : requestStep("cas", node, app)),
@@ -152,6 +153,7 @@ function nodePicker(app, world, act, tool, isDown) {
     ${tool in REQUESTS ? requestInputs(tool, app, act) : nothing}
     <span id="tool-prompt">${tool === "propose" ? texts.proposeAt(nextValue(app)) : texts.toolPrompts[tool]}</span>
     ${world.members.map(nodeButton)}
+    ${tool === "propose" ? earlierCheckbox(app, act) : nothing}
   </div>`;
 }
 

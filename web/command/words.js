@@ -86,6 +86,10 @@ export const command = {
   instance: "Instance",
   instanceCurrent: "the current one",
   instanceNew: "a new one",
+  /** @param {string} number */
+  instanceEarlier: (number) => `${number}, from before this run`,
+  /** @param {string} number */
+  inEarlier: (number) => `in the earlier instance ${number}`,
   what: "Fault",
   sides: "Select the nodes of one side, or drag a line across the ring.",
   /** @param {string[]} one @param {string[]} other */

@@ -135,7 +135,8 @@ function judged(app, timeline, verdict, acts) {
     <p class="small muted">${over || verdict.unjudged > 0 ? words.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events, verdict.unjudged) : words.upToHere}</p>
     ${timeline.multi?.scope().map((sentence) => html`<p class="small muted">${sentence}</p>`)}
     ${app.mode === "live" && verdict.lines !== null ? html`<p class="small muted">${words.judgedSoFar(timeline.multi?.run.verdict.line_count ?? verdict.lines, timeline.multi?.run.log.length ?? timeline.length)}</p>` : nothing}
-    ${unknown(verdict)} ${over ? expectations(verdict, acts) : nothing}
+    ${reasons(words.unknownWhy, verdict.unknown)} ${reasons(words.notChecked, verdict.beforeRun)}
+    ${over ? expectations(verdict, acts) : nothing}
   `;
 }
 
@@ -184,12 +185,12 @@ function shortestOf(app) {
   return found === undefined || found.name === own?.name ? null : found.name;
 }
 
-/** @param {Verdict} verdict */
-function unknown(verdict) {
-  if (verdict.unknown.length === 0) return nothing;
-  return html`<h3>${words.unknownWhy}</h3>
+/** @param {string} title @param {Verdict["unknown"]} entries */
+function reasons(title, entries) {
+  if (entries.length === 0) return nothing;
+  return html`<h3>${title}</h3>
     <ul class="plain small">
-      ${verdict.unknown.map(({ rule, reason }) => html`<li><strong>${rule}</strong> ${reason}</li>`)}
+      ${entries.map(({ rule, reason }) => html`<li><strong>${rule}</strong> ${reason}</li>`)}
     </ul>`;
 }
 

@@ -71,6 +71,11 @@ export class Core {
     this.timesChanged = 0;
     /** @type {number[]} */ this.instances = [];
     /**
+     * The `earlier_state` events of each instance that began before the run.
+     * @type {Map<number, Set<number>>}
+     */
+    this.earlierStates = new Map();
+    /**
      * The first event of each instance, including instances of other runs.
      * @type {Map<number, number>}
      */
@@ -123,6 +128,7 @@ export class Core {
     const sorted = this.instances.length;
     for (let at = this.count; at < count; at += 1) {
       const instance = of[at];
+      if (this.eventAt(at) === "earlier_state") this.#addEarlier(instance, at);
       const mine = this.isMine(instance);
       this.ours[at] = mine ? 1 : 0;
       this.current[at] = instance !== 0 && mine ? instance : at === 0 ? 0 : this.current[at - 1];
@@ -154,6 +160,14 @@ export class Core {
    */
   isMine(instance) {
     return instance === 0 || this.instanceNames.size === 0 || this.instanceNames.has(instance);
+  }
+
+  /** Make an instance from before the run one of its own. @param {number} instance @param {number} at */
+  #addEarlier(instance, at) {
+    this.earlierStates.set(instance, (this.earlierStates.get(instance) ?? new Set()).add(at));
+    if (this.instanceNames.size > 0) this.instanceNames.set(instance, `earlier:${instance}`);
+    // A node that restarted has already logged this instance.
+    if (this.firstAt.has(instance) && !this.instances.includes(instance)) this.instances.push(instance);
   }
 
   #firstRun() {

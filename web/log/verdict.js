@@ -29,6 +29,7 @@ import { plain } from "./narration.js";
  * @property {number} unjudged the number of rules that cannot be checked in a log recorded from traffic
  * @property {Violation[]} violations
  * @property {{rule: string, reason: string}[]} unknown
+ * @property {{rule: string, reason: string}[]} beforeRun what was not checked in instances from before the run
  * @property {Expectation[]} expectations
  */
 
@@ -54,10 +55,10 @@ export function readVerdict(raw, index, catalogue) {
     })),
     unjudged: pairs(raw.rules).filter(([, entry]) => entry?.verdict === "not judged").length,
     violations: list(raw.violations).map((entry) => violation(entry, index)),
-    unknown: list(raw.unknown).map((entry) => ({
-      rule: list(entry?.rules).map(text).join(", "),
-      reason: text(entry?.reason),
-    })),
+    unknown: list(raw.unknown).map(ruleAndReason),
+    beforeRun: list(raw.not_checked)
+      .filter((entry) => entry?.instance)
+      .map(ruleAndReason),
     expectations: list(raw.expectations).map((entry) => ({
       text: plain(catalogue, "expectation", text(entry?.expectation)),
       met: entry?.met === true,
@@ -66,6 +67,9 @@ export function readVerdict(raw, index, catalogue) {
     })),
   };
 }
+
+/** @param {any} entry */
+const ruleAndReason = (entry) => ({ rule: list(entry?.rules).map(text).join(", "), reason: text(entry?.reason) });
 
 /**
  * @param {any} entry @param {Names} index

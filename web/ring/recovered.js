@@ -29,6 +29,12 @@ export function earlierFacts(app) {
   };
 }
 
+/** Return what the log says that a disk held before the run. @param {Timeline} timeline @param {number} instance @param {string} node @returns {any} */
+function loggedEarlier({ core }, instance, node) {
+  const places = [...(core.earlierStates.get(instance) ?? [])];
+  return places.map((at) => core.lineAt(at)).find((line) => line?.of === node);
+}
+
 /** Return the state from which the nodes are drawn. @param {App} app @param {State} state @param {number} instance */
 export function withRecovered(app, state, instance) {
   const timeline = /** @type {Timeline} */ (app.timeline);
@@ -41,10 +47,12 @@ export function withRecovered(app, state, instance) {
     // The details view follows the log event by event.
     const at = app.details ? app.cursor : afterRecovery(incarnations, app.cursor);
     const own = at === app.cursor ? view : instanceOf(stateAt(timeline, at, instance), instance);
-    const isLogged = own.acceptors[node] !== undefined || incarnations.some(({ ready }) => ready <= at);
-    const held = isLogged ? undefined : earlier?.[node];
+    const hasRestarted = incarnations.some(({ ready }) => ready <= at);
+    const stored = hasRestarted ? undefined : loggedEarlier(timeline, instance, node);
+    const isLogged = own.acceptors[node] !== undefined || hasRestarted;
+    const held = isLogged ? undefined : (stored ?? earlier?.[node]);
     const disk = held && { promised: held.promised, accepted: held.accepted ?? null };
-    const learned = own.learned[node] ?? (state.nodes[node]?.status === "down" ? null : held?.learned);
+    const learned = own.learned[node] ?? (state.nodes[node]?.status === "down" ? null : (stored ?? held)?.learned);
     shown.acceptors[node] = disk ? { memory: disk, disk } : own.acceptors[node];
     if (learned) shown.learned[node] = learned;
   }

@@ -45,7 +45,8 @@ export function drawResults(timeline, cursor, instance, view, geo, decider) {
   const { shown, more } = otherResults(timeline, cursor, instance);
   const end = right.x + right.width / 2;
   const noChoice = line("minor", decider === undefined ? texts.nothingChosen : texts.decidesAlone(decider), 2.2, font);
-  const isEarlier = !timeline.core.isMine(instance) || (first === undefined && timeline.multi?.isFromEarlierRun);
+  const beganEarlier = timeline.multi?.isFromEarlierRun || timeline.core.earlierStates.has(instance);
+  const isEarlier = !timeline.core.isMine(instance) || (first === undefined && beganEarlier);
   const chosenBy = () =>
     line("minor", texts.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor);
   const violation = () => line("violated", texts.twoChosen, 3.5, minor);

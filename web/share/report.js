@@ -124,7 +124,8 @@ ${verdict.violations.map(
 <td class="${one}">${base.ruleMarks[one] ?? "?"} ${base.ruleVerdicts[one] ?? one}</td></tr>`,
   )}</tbody></table>
 ${verdict.unknown.length > 0 && markup`<h3>${words.unknownWhy}</h3>
-<ul>${verdict.unknown.map(({ rule, reason }) => markup`<li><strong>${rule}</strong> ${reason}</li>`)}</ul>`}
+<ul>${verdict.unknown.map(({ rule, reason }) => markup`<li><strong>${rule}</strong> ${reason}</li>`)}</ul>`}${verdict.beforeRun.length > 0 && markup`<h3>${base.notChecked}</h3>
+<ul>${verdict.beforeRun.map(({ rule, reason }) => markup`<li><strong>${rule}</strong> ${reason}</li>`)}</ul>`}
 ${verdict.expectations.length > 0 && markup`<h3>${words.expectations}</h3>
 <ul class="plain">${verdict.expectations.map(
     (one) => markup`<li><strong class="${one.met ? "ok" : "violated"}">${one.met ? "✓" : "✗"} ${one.met ? base.met : base.notMet}</strong>

@@ -69,6 +69,7 @@ _KIND_OF_EVENT: Final = {
     "state_persisted": "accepted",
     "state_recovered": "recovered",
     "disk_read": "recovered",
+    "earlier_state": "recovered",
 }
 _KIND_OF_LOG_RULE: Final = {"L1": "learned", "L2": "recovered", "L4": "accept"}
 

@@ -1,0 +1,192 @@
+"""The verdict on instances that began before the run, on simulated logs without their beginning."""
+
+import json
+import random
+from collections import Counter
+
+import pytest
+
+from paxos import judging
+from paxos.conformance.inputs import EFFECTS
+from paxos.events import encode, line_id
+from paxos.judging import judge_lines, judge_path, verdict_and_why
+from paxos.protocol import ROLES, Roles, Settings, Stored
+from paxos.simulator import World
+from paxos.simulator.fuzz import run_seed
+from paxos.variants import VARIANTS
+from tests.support.thorough import THOROUGH
+
+LAB = "orchestrator"
+EMPTY = {"promised": "0.n0", "accepted": None, "round": -1, "learned": None}
+
+
+def disk_after(lines, number):
+    state = dict(EMPTY)
+    for line in lines:
+        if line["event"] == "node_started":
+            state = dict(EMPTY)
+        elif line.get("instance") != number:
+            continue
+        elif line["event"] in {"state_recovered", "state_persisted"}:
+            state |= {name: line[name] for name in EMPTY if name in line}
+        elif line["event"] == "value_learned":
+            state["learned"] = {name: line[name] for name in ("ballot", "value", "acceptors")}
+    return state
+
+
+def read_position(own, count):
+    """Return how many events a node has once it has finished its step; ``None`` if it is down."""
+    for at in range(count, len(own)):
+        if own[at]["event"] in {"node_started", "state_recovered", "node_ready"}:
+            break
+        if own[at]["event"] not in EFFECTS and own[at]["at_ns"] > own[count]["at_ns"] + 5e7:
+            return at
+    return None
+
+
+def run_from(lines, cut, *, is_idle=False, absent=()):
+    """Return the events and table of a run that starts at ``cut``; ``None`` if a node is down."""
+    members = next(line["members"] for line in lines if line["event"] == "node_started")
+    numbers = sorted({line["instance"] for line in lines if line.get("instance")})
+    states, pieces, settings = [], {node: [] for node in members}, {}
+    for node in sorted(set(members) - set(absent)):
+        own = [line for line in lines if line["node"] == node]
+        count = sum(line["node"] == node for line in lines[:cut])
+        read = count if is_idle else read_position(own, count)
+        if not read:
+            return None
+        started = [line for line in own[:count] if line["event"] == "node_started"][-1]
+        settings[node] = started["settings"] | {"votes": started.get("votes", True)}
+        for line in own[own.index(started) : count]:
+            if line["event"] == "settings_changed":
+                settings[node] |= line["settings"]
+        ranges = {}
+        for line in own[count:]:
+            first = {"incarnation": line["incarnation"], "first": line["seq"]}
+            ranges.setdefault(line["incarnation"], first)["last"] = line["seq"]
+        pieces[node] = list(ranges.values())
+        for number in numbers:
+            head = {"of": node, "instance": number, "read_at": line_id(own[read - 1])}
+            states.append(head | disk_after(own[:read], number))
+    header = {"v": 1, "node": LAB, "incarnation": 9, "at_ns": 0, "event": "earlier_state"}
+    kept = [line for at, line in enumerate(lines) if line["node"] != LAB or at >= cut]
+    kept = [line for line in kept if line["node"] not in absent]
+    kept += [header | state | {"seq": seq} for seq, state in enumerate(states, 1)]
+    table = {"v": 1, "run": "later", "scenario": "live", "title": "", "world": "local"}
+    table |= {"members": members, "pieces": pieces, "settings": settings, "variant": None}
+    return kept, table | {"instances": {f"earlier:{number}": number for number in numbers}}
+
+
+def test_correct_nodes_pass_wherever_the_run_starts():
+    counts = Counter()
+    for seed in range(400) if THOROUGH else range(60, 80):
+        lines = run_seed(seed, node_counts=(3,), recovers=seed % 3 == 0).lines
+        for cut in random.Random(seed).sample(range(len(lines)), 8):
+            if run := run_from(lines, cut):
+                verdict = verdict_and_why(*run, trusted=True)["verdict"]
+                assert [one["sentence"] for one in verdict["violations"]] == [], (seed, cut)
+                assert [one["sentence"] for one in verdict["conformance"]["departures"]] == []
+                counts.update({name: one["judged"] for name, one in verdict["rules"].items()})
+                counts["passed"] += verdict["verdict"] == "ok"
+    assert min(counts.values()) > 0, counts
+
+
+def challenged(roles=ROLES, *, left="learned", restart="never", absent=()):
+    """Propose apple at n1, start a new run, and propose pear at n3, which has missed apple."""
+    settings = Settings(own_ballots=False, learn_interval_ms=60_000)
+    world = World(1, 3, settings, roles=roles)
+    world.latency_ns = lambda: 5_000_000
+    world.kill(5, 3)
+    world.propose(10, 1, "apple", timeout_ms=200)
+    if left != "learned":
+        world.run_until(lambda line: line["event"] == "promise_sent" and line["node"] == "n2")
+        if left == "chosen":
+            world.run_until(lambda line: line["event"] == "accept_sent")
+        world.cut(-(-world.now_ns // 1_000_000), "lost", (2, 1) if left == "chosen" else (1, 2))
+    world.kill(1_000, 2)
+    world.start(1_100, 2)
+    if restart != "never":
+        at_ms = 1_200 if restart == "before" else 2_100
+        world.kill(at_ms, 1, 2)
+        world.start(at_ms + 10, 1, 2)
+    world.partition(1_300, [1, 2], [3])
+    world.start(1_400, 3)
+    if absent:
+        world.kill(1_500, 1)
+    world.run(2_000)
+    cut = len(world.lines)
+    world.heal(3_000)
+    world.propose(3_000, 3, "pear")
+    world.propose(4_000, 2, "plum")
+    world.run(9_000)
+    return run_from(world.lines, cut, is_idle=True, absent=absent)
+
+
+def broken_rules(verdict):
+    return {one.rule for one in verdict.violations}
+
+
+@pytest.mark.parametrize("restart", ["never", "before", "during"])
+@pytest.mark.parametrize("left", ["learned", "chosen", "minority"])
+def test_correct_nodes_pass_a_challenge(left, restart):
+    lines, table = challenged(left=left, restart=restart)
+    assert sum(bool(one["accepted"]) for one in lines[-3:]) == (1 if left == "minority" else 2)
+    verdict = judge_lines(lines, table)
+    assert verdict.ok, verdict.as_text()
+    assert not verdict.departed
+    assert verdict.rules["R7"].judged
+    assert verdict.chosen[1].value == "apple" or left == "minority"
+    assert [one["instance"] for one in verdict.not_checked] == [1]
+
+
+def test_verdict_names_the_node_whose_disk_is_unknown():
+    verdict = judge_lines(*challenged(absent=["n1"]))
+    assert verdict.ok, verdict.as_text()
+    assert "n1" in verdict.not_checked[1]["reason"]
+
+
+def test_verdict_is_unknown_without_the_state_of_a_node_that_voted():
+    lines, table = challenged(restart="before")
+    verdict = judge_lines([one for one in lines if one.get("of") != "n2"], table)
+    assert (verdict.verdict, verdict.departed) == ("unknown", False)
+
+
+@pytest.mark.parametrize(("restart", "rule"), [("before", "R2"), ("during", "R6")])
+def test_nodes_that_forget_the_old_value_fail(restart, rule):
+    lines, table = challenged(Roles(recover=lambda _stored: Stored()), restart=restart)
+    for line in lines:
+        if line["event"] == "earlier_state" and line["of"] != "n3":
+            # The bug is in the recovery, so the disks still hold the votes.
+            line.update(promised="1.n1", accepted={"ballot": "1.n1", "value": "apple"})
+    assert broken_rules(judge_lines(lines, table)) >= {rule, "agreement"}
+
+
+@pytest.mark.parametrize("name", ["ignore-accepted", "promise-omits-accepted"])
+def test_variant_that_overwrites_the_old_value_fails(name):
+    verdict = judge_lines(*challenged(VARIANTS[name].roles, left="chosen", restart="before"))
+    assert broken_rules(verdict) >= {VARIANTS[name].breaks, "agreement"}
+
+
+def test_reply_below_an_earlier_promise_fails():
+    lines, table = challenged(restart="before")
+    lines[-2]["promised"] = "9.n1"
+    assert "R1" in broken_rules(judge_lines(lines, table))
+
+
+def test_answer_that_no_disk_supports_fails_and_departs():
+    lines, table = challenged(restart="before")
+    answer = next(one for one in lines if one.get("wanted") == "plum")
+    answer.update(value="plum", yours=True)
+    verdict = judge_lines(lines, table)
+    assert "R7" in broken_rules(verdict)
+    assert verdict.departed
+
+
+def test_stored_run_gets_the_same_verdict_in_shards(tmp_path, monkeypatch):
+    lines, table = challenged(restart="during")
+    (tmp_path / "events.jsonl").write_bytes(b"".join(map(encode, lines)))
+    (tmp_path / "run.json").write_text(json.dumps(table))
+    whole = judge_path(tmp_path).as_json()
+    monkeypatch.setattr(judging, "needs_shards", lambda _files: True)
+    assert whole["not_checked"]
+    assert judge_path(tmp_path).as_json() == whole
