@@ -381,6 +381,7 @@ export const words = {
   judgedSoFar: (judged, all) => (judged >= all ? `The checker has checked every event received so far (${counted(all, "event")}).` : `The checker has checked ${judged.toLocaleString("en")} of the ${counted(all, "event")} received so far.`),
   upToHere: "These results cover the run up to this event. Go to the end for the final verdict and the scenario's expectations.",
   judgeHere: "Check this log",
+  checkedAtEnd: "A scenario is checked when it ends.",
   judgedLater: "The checker follows the live run. Waiting for its first result.",
   shortest: "See the shortest counterexample for this bug",
   afterwards: "Afterwards:",

@@ -106,7 +106,7 @@ function unjudged(app, acts) {
   const can = app.mode !== "live" && app.sandbox.engine !== "missing";
   return html`
     ${disagree ? html`<p class="bad">${words.disagree}</p>` : nothing}
-    <p class="muted small">${app.mode === "live" ? words.judgedLater : words.noVerdictYet}</p>
+    <p class="muted small">${app.mode !== "live" ? words.noVerdictYet : app.live.watched ? words.checkedAtEnd : words.judgedLater}</p>
     ${can ? html`<p><button ?disabled=${app.sandbox.busy !== null} @click=${acts.judge}>${app.sandbox.busy ?? words.judgeHere}</button></p>` : nothing}
   `;
 }

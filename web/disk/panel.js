@@ -78,7 +78,7 @@ export function makeDiskPanel(acts, readReal) {
     </li>`;
     return {
       origin: `${words.fromLog} ${words.beginnings[beginning]}`,
-      tools: app.mode === "live" ? button(words.read, () => read(node, 0)) : nothing,
+      tools: app.mode === "live" && !app.live.watched ? button(words.read, () => read(node, 0)) : nothing,
       items: paged(rows.map(item), page, hasEarlier, (to) => set({ page: to })),
     };
   }

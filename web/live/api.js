@@ -2,20 +2,20 @@
 
 /** @import {Announced, LiveInfo} from "../state/live.js" */
 
+import { getJson } from "../log/source.js";
 import { keptToken } from "../utils/link.js";
+import { words } from "../words.js";
 import { live as texts } from "./words.js";
 
 /** @returns {Promise<LiveInfo>} */
-export async function askLive() {
-  const response = await fetch("live.json").catch(() => null);
-  if (response === null || !response.ok) return { available: false, why: response === null ? texts.noAnswer : texts.unavailable };
-  return response.json();
+export function askLive() {
+  // `getJson` retries the requests that the browser drops while Docker changes its networks.
+  return getJson("live.json").catch((error) => ({ available: false, why: error.message === words.noServer ? texts.noAnswer : texts.unavailable }));
 }
 
 /** @returns {Promise<Announced[] | null>} oldest first; null if the server does not respond */
 export async function askScenarios() {
-  const response = await fetch("live/scenarios.json").catch(() => null);
-  const answer = await response?.json().catch(() => null);
+  const answer = await getJson("live/scenarios.json").catch(() => null);
   return answer?.scenarios ?? null;
 }
 

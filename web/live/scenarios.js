@@ -42,6 +42,7 @@ export function makeScenarioFinder(get, set, watch) {
   let old = null;
   /** The IDs of the scenarios that were shown or passed over. @type {Set<string>} */
   const handled = new Set();
+  let hasServer = false;
 
   const isOpen = () => get().mode === "live" && get().learn.page === null;
 
@@ -71,7 +72,7 @@ export function makeScenarioFinder(get, set, watch) {
     const { live, source } = get();
     if (live.watched !== null) return live.watched.state === "running";
     const { run, state } = await askLive();
-    if (state === "beginning") return true;
+    if (state === undefined || state === "beginning") return true;
     return Boolean(run) && (scenario.state === "running" || run === source?.name);
   }
 
@@ -87,9 +88,9 @@ export function makeScenarioFinder(get, set, watch) {
   }
 
   async function poll() {
-    // `state` is missing if there is no server that could run a cluster.
-    const { info, feed } = get().live;
-    if (isOpen() && !document.hidden && (info?.state !== undefined || feed !== "off")) await look();
+    // `state` is missing on a static site, and while the server does not respond.
+    hasServer ||= get().live.info?.state !== undefined;
+    if (isOpen() && !document.hidden && hasServer) await look();
     void nextPoll().then(poll);
   }
   void nextPoll().then(poll);

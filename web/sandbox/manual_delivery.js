@@ -27,7 +27,7 @@ export function heldList(app, act) {
     </section>
   `;
   if (app.mode === "live") {
-    const held = app.live.info?.held;
+    const held = app.live.watched ? undefined : app.live.info?.held;
     return held === undefined || app.timeline === null
       ? nothing
       : section(null, waiting({ held, timeline: app.timeline }, { isManual: true, canDrop: false }, act));

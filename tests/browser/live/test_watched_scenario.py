@@ -1,0 +1,79 @@
+"""Live cluster shows a scenario that a terminal runs on local processes."""
+
+import contextlib
+import signal
+import subprocess
+
+from playwright.sync_api import expect
+
+from tests.support.terminal import UP, ended, terminal
+from tests.support.web.page import action, visiting
+from tests.support.web.server import lab_web
+from tests.support.web.stage import CALM
+
+__all__ = ["terminal"]
+
+LIMIT_MS = 120_000
+SHORT = """
+version: 1
+title: One proposal
+nodes: 3
+instances: [fruit]
+steps:
+  - propose: {name: apple, at: n1, value: apple}
+"""
+
+
+@contextlib.contextmanager
+def stepping(terminal, scenario):
+    with terminal.begin(f"scenario {scenario} --world local --step", stdin=subprocess.PIPE) as run:
+        try:
+            yield run
+        finally:
+            run.terminate()
+
+
+def test_page_follows_scenarios_however_they_end(terminal, browser):
+    terminal.done(UP)
+    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
+        page = visit(f"#live&token={site.token}", **CALM)
+        watched, stop = page.locator(".watched"), page.locator("[data-stop]")
+        expect(page.locator("#tool-kill")).to_be_visible()
+
+        # These five nodes are another cluster than the three of the live run.
+        with stepping(terminal, "partition") as run:
+            expect(action(page, "watch-scenario")).to_be_visible(timeout=LIMIT_MS)
+            expect(page.locator("#tool-kill")).to_be_visible()
+            action(page, "watch-scenario").click()
+            expect(stop).to_be_visible(timeout=LIMIT_MS)
+            expect(page.locator("#tool-kill")).to_have_count(0)
+            page.keyboard.press("g")
+            expect(page.locator("#ring .wall")).to_have_count(1)
+            expect(page.locator("[data-lag]")).to_have_count(0)
+            run.send_signal(signal.SIGINT)
+            expect(watched).to_contain_text("interrupted", timeout=LIMIT_MS)
+            ended(run, 130)
+        action(page, "leave-scenario").click()
+        expect(page.locator("#tool-kill")).to_be_visible()
+
+        # This scenario takes over the live run's cluster.
+        short = terminal.home / "short.yaml"
+        short.write_text(SHORT)
+        terminal.done(f"scenario {short} --world local")
+        expect(watched).to_have_attribute("data-scenario", "short")
+        expect(watched).to_have_attribute("data-result", "ok")
+        terminal.done("down")
+
+        with stepping(terminal, "partition") as run:
+            expect(stop).to_be_visible(timeout=LIMIT_MS)
+            page.reload()
+            expect(stop).to_be_visible()
+            run.kill()
+        expect(watched).to_have_attribute("data-state", "silent")
+        expect(action(page, "leave-scenario")).to_be_visible()
+
+        # The page has no other reason to fetch the list of runs again.
+        terminal.done("scenario basic --world sim")
+        page.locator("header .latest").click()
+        latest = (terminal.home / "logs/latest").resolve().name
+        expect(page.locator("header .title")).to_have_attribute("data-run", latest)
