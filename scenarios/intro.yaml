@@ -17,7 +17,7 @@ steps:
     hold: {name: far, from: n1, to: [n4, n5], kinds: [prepare, accept], instance: late}
   - hold: {name: news, kinds: learn, instance: late}
   - propose: {name: apple, at: n1, value: apple, instance: late}
-  - say: n5 has not heard of apple. It proposes pear, and reaches n3, n4 and n5.
+  - say: n5 has not learned apple. It proposes pear, and reaches n3, n4 and n5.
     hold: {name: near, from: n5, to: [n1, n2], kinds: [prepare, accept], instance: late}
   - propose: {name: pear, at: n5, value: pear, instance: late}
   - release: {name: news}

@@ -17,7 +17,7 @@ steps:
     cut_one_way: {name: from-n1, from: n1, to: [n2, n3], kinds: accept}
   - cas: {name: alice, key: lock, expected: null, value: alice, at: n1, background: true}
   - wait: {event: multi_accepted_sent, node: n1, slot: 2}
-  - say: Bob asks n2, which takes over. Only its Commit reaches n1.
+  - say: Bob asks n2, which takes over. Only its Commit will reach n1.
     cut_one_way: {name: to-n1, from: [n2, n3], to: n1, kinds: [forward, prepare, accept]}
   - cas: {name: bob, key: lock, expected: null, value: bob, at: n2}
   - await: alice

@@ -11,7 +11,7 @@ nodes: 3
 # n3 must not start an election, from which it would learn of the renewal.
 settings: {election_timeout_ms: 60000}
 steps:
-  - say: A takes the lock with a lease of 6 seconds.
+  - say: A asks for a lease of 6 seconds, to take the lock.
     lock: {key: account, holder: A, ttl_s: 6, at: n1}
   - applied: {}
   - say: n3 stops receiving new slots.

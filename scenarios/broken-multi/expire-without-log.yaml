@@ -9,13 +9,13 @@ predict: >-
   runs out and B takes the lock. Who holds the lock according to n3?
 nodes: 3
 steps:
-  - say: A takes the lock with a lease of 5 seconds.
+  - say: A asks for a lease of 5 seconds, to take the lock.
     lock: {key: account, holder: A, ttl_s: 5, at: n1}
   - applied: {}
   - say: n3 is killed. The lease runs out on the other nodes.
     kill: n3
   - wait: {event: leases_timed_out, node: n1}
-  - say: B takes the lock.
+  - say: B asks for the lock.
     lock: {name: second, key: account, holder: B, ttl_s: 60, at: n1}
   - say: n3 restarts and applies the same slots. Its timer has only just started.
     start: n3

@@ -11,7 +11,7 @@ predict: >-
 nodes: 3
 settings: {checkpoint_slot_count: 1}
 steps:
-  - say: A client writes apple, and a second client replaces it with pear.
+  - say: A client writes apple, and a second client will replace it with pear.
     put: {name: apple, key: fruit, value: apple, at: n1}
   - put: {name: pear, key: fruit, value: pear, at: n1}
   - applied: {}

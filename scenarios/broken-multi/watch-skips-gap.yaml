@@ -11,7 +11,7 @@ predict: >-
 nodes: 3
 settings: {checkpoint_slot_count: 4}
 steps:
-  - say: A client sees that fruit is apple at revision 2.
+  - say: A client writes apple, which will be at revision 2.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
   - say: n3 is killed, and fruit becomes pear.

@@ -16,7 +16,7 @@ steps:
     kill: n1
   - await: [color, size]
   - heal: all
-  - say: A client reads from n2, which takes over and completes both slots.
+  - say: A client reads from n2, which takes over and must complete both slots.
     get: {name: read, key: size, at: n2}
   - applied: {}
 expectations:

@@ -10,7 +10,7 @@ steps:
   - say: n1 becomes the leader.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
-  - say: n1 proposes two more slots. Its Accepts for slot 2 are lost.
+  - say: n1's Accepts for slot 2 are lost. It will propose slot 3 anyway.
     cut_one_way: {name: loss, from: n1, to: [n2, n3], kinds: accept, slot: 2}
   - put: {name: color, key: color, value: red, at: n1, background: true}
   - wait: {event: multi_persisted, node: n1, slot: 2, accepted: "*"}
@@ -20,7 +20,7 @@ steps:
     kill: n1
   - await: [color, size]
   - heal: all
-  - say: A client reads from n2, which takes over and completes both slots.
+  - say: A client reads from n2, which takes over and must complete both slots.
     get: {name: read-size, key: size, at: n2}
   - get: {name: read-color, key: color, at: n2}
   - applied: {}

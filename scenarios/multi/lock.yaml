@@ -8,14 +8,14 @@ predict: >-
   What is the balance in the end?
 nodes: 3
 steps:
-  - say: The balance is 100.
+  - say: A client writes a balance of 100.
     put: {key: balance, value: "100", at: n1}
-  - say: A takes the lock with a lease of 5 seconds, and reads the balance.
+  - say: A asks for a lease of 5 seconds, to take the lock and read the balance.
     lock: {name: a-locks, key: account, holder: A, ttl_s: 5, at: n1}
   - get: {name: a-reads, key: balance, at: n1}
   - say: A pauses, so it does not renew its lease. The expiry frees the lock.
     watch: {key: account, revision: 4, at: n1}
-  - say: B takes the lock and adds 50.
+  - say: B asks for a lease, to take the lock and add 50.
     lock: {name: b-locks, key: account, holder: B, ttl_s: 60, at: n1}
   - get: {name: b-reads, key: balance, at: n1}
   - put: {name: b-writes, key: balance, value: "150", at: n1}
@@ -26,16 +26,16 @@ steps:
 
   - say: The same again, but each write now carries a fencing token.
     put: {key: balance, value: "100", at: n1}
-  - say: A takes the lock. Its token is 10, the revision that created the lock's key.
+  - say: A asks for the lock. Its token will be 10, the revision that creates the key.
     lock: {name: a-locks-again, key: account, holder: A, ttl_s: 5, at: n1}
   - get: {name: a-reads-again, key: balance, at: n1}
   - say: A pauses again, and its lease expires.
     watch: {key: account, revision: 11, at: n1}
-  - say: B takes the lock, gets the token 12, and adds 50.
+  - say: B asks for the lock. It will get the token 12, and add 50.
     lock: {name: b-locks-again, key: account, holder: B, ttl_s: 60, at: n1}
   - get: {name: b-reads-again, key: balance, at: n1}
   - put: {name: b-fenced, key: balance, value: "150", fence: B, at: n1}
-  - say: A wakes up and writes 110 with its old token.
+  - say: A wakes up and tries to write 110 with its old token.
     put: {name: a-fenced, key: balance, value: "110", fence: A, at: n1}
   - get: {name: fenced, key: balance, at: n1}
   - unlock: {holder: B, at: n1}

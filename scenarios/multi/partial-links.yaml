@@ -12,7 +12,7 @@ steps:
   - applied: {}
   - say: Now every node reaches only n3.
     partition: [[n3, n1], [n3, n2], [n3, n4], [n3, n5]]
-  - say: A client writes to n1, whose Accept gets only two of five votes.
+  - say: A client writes to n1, whose Accept can get only two of five votes.
     put: {name: write, key: fruit, value: pear, at: n1, timeout_ms: 60000}
     limit_s: 70
   - say: A client reads from n5, which cannot reach n1.

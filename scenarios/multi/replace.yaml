@@ -16,7 +16,7 @@ steps:
   # Two clients fill at least 12 slots, so that the new disk needs a snapshot.
   - workload: {clients: 2, operations: 24, at: n1}
   - applied: {}
-  - say: n3 is replaced while clients keep calling.
+  - say: n3 will be replaced while clients keep calling.
     workload: {name: load, clients: 2, operations: 30, seed: 2, at: n1, background: true}
   - replace: n3
   - await: load

@@ -8,7 +8,7 @@ predict: >-
 nodes: 3
 settings: {checkpoint_slot_count: 3}
 steps:
-  - say: After three writes, every node writes a checkpoint.
+  - say: After three writes, every node will write a checkpoint.
     put: {key: fruit, value: apple, at: n1}
   - put: {key: color, value: red, at: n1}
   - put: {key: size, value: large, at: n1}

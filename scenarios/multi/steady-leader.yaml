@@ -21,7 +21,7 @@ steps:
   - wait: {event: commands_received, commands.0.key: size}
   - delete: {name: delete, key: color, at: n1, background: true}
   - wait: {event: commands_received, commands.0.op: delete}
-  - say: Slot 2 completes, and the three waiting requests share slot 3.
+  - say: Slot 2 completes, and the three waiting requests will share slot 3.
     release: {name: accepts}
   - await: [color, swap, size, delete]
   - applied: {}

@@ -7,6 +7,7 @@ import { briefText, isPulse, isUpkeep, shortData } from "../log/commands.js";
 import { parsed } from "../log/files.js";
 import { isOfKind, valueKey } from "../log/lines.js";
 import { VALUE_COLOURS, ValueColours, shortText, valueText } from "../log/values.js";
+import { hexColour } from "../spacetime/palette.js";
 import { multiWords as words } from "./words.js";
 
 const MAX_KEY_CHARS = 16;
@@ -80,10 +81,10 @@ export const NO_OP_COLOUR = VALUE_COLOURS.length;
  * @param {number} index
  */
 export function colourAt(index) {
-  return (
-    VALUE_COLOURS[index] ??
-    (index === NO_OP_COLOUR ? "#B4BCC8" : `hsl(${((index * 137.508 + 20) % 360).toFixed(1)} 65% 76%)`)
-  );
+  if (index <= NO_OP_COLOUR) return VALUE_COLOURS[index] ?? "#B4BCC8";
+  const hue = index * 137.508 + 20;
+  // A pastel shade: each of red, green and blue is strongest at its own hue.
+  return hexColour([0, 120, 240].map((own) => 0.76 + 0.19 * Math.cos(((hue - own) * Math.PI) / 180)));
 }
 
 /**

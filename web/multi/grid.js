@@ -9,6 +9,7 @@
 import { diskCondition, isStateGone } from "../log/disk_conditions.js";
 import { stateAt } from "../log/timeline.js";
 import { ring as ringWords } from "../ring/ring_words.js";
+import { asLine } from "../spacetime/palette.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words as general } from "../words.js";
 import { NO_OP_COLOUR, colourAt } from "./batches.js";
@@ -50,7 +51,7 @@ function defineColours(batchCount) {
   for (; colourCount <= Math.max(batchCount, NO_OP_COLOUR); colourCount += 1) {
     const [sheet, index] = [new CSSStyleSheet(), colourCount];
     sheet.replaceSync(
-      `.v${index}, .uv${index}, .sv${index} { --of-value: ${colourAt(index)} } ` +
+      `.v${index}, .uv${index}, .sv${index} { --of-value: ${colourAt(index)}; --line-of-value: ${asLine(colourAt(index))} } ` +
         `.v${index} { fill: var(--of-value); background-color: var(--of-value) }`,
     );
     document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];

@@ -18,6 +18,7 @@ import { instanceOf } from "../log/reducer.js";
 import { pointsUpTo, stateAt } from "../log/timeline.js";
 import { words } from "../words.js";
 import { withFaultMoments } from "./fault_moments.js";
+import { MAX_OUTCOME_SEARCH, endOfStep, outcomeAt } from "./outcomes.js";
 import { FLIGHT_MS, paceOf } from "./pace.js";
 import { proposersOf } from "./proposers.js";
 import { earlierFacts } from "./recovered.js";
@@ -30,6 +31,7 @@ import { waitsOf } from "./waits.js";
  * @property {number} at the event at which it happens; -1 for the start
  * @property {number} rest the event at which playback stops to show it
  * @property {string} say the scenario's text for it, or ""
+ * @property {boolean} [isOutcome] for a step: whether it was moved to the outcome that its text states
  * @property {boolean} [yours] for a reply: whether the client's own value was chosen
  * @property {number[]} [more] the events of the same fault at other nodes
  * @property {string} [change] for a fault that is starting or ending: see `changeOf` in log/shown_faults.js
@@ -68,6 +70,8 @@ const OPENS = new Set([
   "disk",
   "all_learned",
 ]);
+/** The same fault at several nodes is one turn. */
+const JOINS = new Set(["kill", "restart", "pause", "resume"]);
 /** A node without a majority repeats these for as long as the fault lasts. */
 const RETRIES = new Set(["stuck", "prepare"]);
 /** Events within this distance belong to the same moment. */
@@ -108,7 +112,10 @@ export function turnsOf({ timeline, instance }) {
  * @param {Made} last @param {Timeline} timeline
  */
 function settledOf({ timeline: before, turns }, timeline) {
-  const settled = turns.slice(0, -UNSETTLED);
+  // A step's caption depends on the events after it, so the turns of a step settle together.
+  const unsettled = turns.at(-UNSETTLED)?.at ?? -1;
+  const step = before.steps.findLast((at) => at <= unsettled && unsettled - at <= MAX_OUTCOME_SEARCH);
+  const settled = turns.slice(0, pointsUpTo(turns, (step ?? unsettled) - 1));
   const at = endOf(settled.at(-1));
   const isSame =
     timeline.length >= before.length &&
@@ -157,7 +164,42 @@ function found(timeline, instance, after) {
     ...steps.flatMap((at, step) => (at <= after || stepTexts[step] === "" ? [] : [turn(at, "step", stepTexts[step])])),
   ];
   const all = withFaultMoments(timeline, timeline.multi?.turns(turns, after) ?? turns, after);
-  return all.sort((one, other) => one.at - other.at || weight(one) - weight(other));
+  all.sort(inOrder);
+  return all.map((one, place) => (one.kind === "step" ? withOutcome(timeline, all, place) : one)).sort(inOrder);
+}
+
+/** @param {Turn} one @param {Turn} other */
+const inOrder = (one, other) => one.at - other.at || weight(one) - weight(other);
+
+/**
+ * Move a step's turn to the outcome that its text states.
+ * @param {Timeline} timeline @param {Turn[]} turns @param {number} place the index of the step's turn @returns {Turn}
+ */
+function withOutcome(timeline, turns, place) {
+  const turn = turns[place];
+  const step = timeline.steps.indexOf(turn.at);
+  const end = endOfStep(timeline, step);
+  const during = turns.slice(place + 1, pointsUpTo(turns, end));
+  let at = outcomeAt(timeline, step, during);
+  if (at === turn.at) return turn;
+
+  // If the text only names the step's first key moment, the two merge.
+  const passed = during.filter((one) => one.at <= at);
+  const isOneMoment = passed
+    .slice(1)
+    .every((one, index) => JOINS.has(one.kind) && one.kind === passed[index].kind && one.at - passed[index].at < NEAR);
+  if (passed.at(-1)?.at === at && isOneMoment && OPENS.has(passed[0].kind)) return turn;
+
+  const instance = timeline.current[at];
+  // Leave the other key moments their events and the broadcasts that their captions name.
+  for (const other of during) {
+    if (other.at <= at) at = Math.max(at, other.rest + 1, sending(timeline, other, end + 1) + 1);
+  }
+  at = Math.min(at, end);
+  // The ring follows a restarted node through the instances that it recovers.
+  const next = during.find((one) => one.at > at)?.at ?? end + 1;
+  while (timeline.current[at] !== instance && at + 1 < next) at += 1;
+  return { ...turn, at, rest: at, isOutcome: true };
 }
 
 /** @param {Turn} turn */
@@ -172,7 +214,7 @@ function joined(timeline, settled, found) {
   // A scenario's step announces what follows. In a Multi-Paxos sandbox, a step only switches the delivery.
   const stepsAnnounce = !(timeline.multi && timeline.run?.scenario === "sandbox");
   // A cut from outside the lab is logged link by link.
-  const joins = ["kill", "restart", "pause", "resume", ...(timeline.faults === null ? [] : ["wall", "heal"])];
+  const joins = [...JOINS, ...(timeline.faults === null ? [] : ["wall", "heal"])];
   for (const turn of found) {
     if (timeline.faults !== null && isRepeated(timeline, turns, turn)) continue;
     const last = turns[turns.length - 1];
@@ -180,7 +222,7 @@ function joined(timeline, settled, found) {
     // A real node may receive a background request only after the next step has begun.
     const asked = turn.kind === "propose" ? timeline.core.tables.lines.columns.cause[turn.at] : -1;
     const isOfEarlierStep = timeline.faults !== null && asked >= 0 && asked < last.at;
-    if (last.kind === "step" && OPENS.has(turn.kind) && stepsAnnounce && !isOfEarlierStep)
+    if (announces(timeline, last, turn) && stepsAnnounce && !isOfEarlierStep)
       turns[turns.length - 1] = { ...turn, say: last.say };
     else if (last.at === turn.at)
       turns[turns.length - 1] = weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say } : last;
@@ -205,6 +247,15 @@ function joined(timeline, settled, found) {
     else turns.push(turn);
   }
   return turns;
+}
+
+/**
+ * Return whether a turn is a step whose text can serve as the caption of the following turn.
+ * @param {Timeline} timeline @param {Turn} turn @param {Turn} following
+ */
+function announces({ steps, stepTexts }, turn, following) {
+  if (turn.kind !== "step" || turn.isOutcome || !OPENS.has(following.kind)) return false;
+  return !steps.some((at, step) => at > turn.at && at < following.at && stepTexts[step] !== "");
 }
 
 /**

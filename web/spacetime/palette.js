@@ -36,5 +36,30 @@ export function readPalette() {
   return paletteOf(read, Number(read("fill-alpha")));
 }
 
-/** A thin yellow line is invisible on white, so use a darker yellow. @param {string} colour a value's */
-export const asLine = (colour) => (colour === "#F0E442" ? "#BFB000" : colour);
+/** A line that is no lighter than this has a contrast of 3:1 with every light background. */
+const MAX_LINE_LUMINANCE = 0.24;
+/** A cache of `asLine`, which runs for every arrow. @type {Map<string, string>} */
+const lineColours = new Map();
+
+/** Darken a value's colour until a thin line is visible in both themes. @param {string} colour as #RRGGBB */
+export function asLine(colour) {
+  const known = lineColours.get(colour);
+  if (known !== undefined) return known;
+  let channels = [1, 3, 5].map((at) => Number.parseInt(colour.slice(at, at + 2), 16) / 255);
+  while (luminance(channels) > MAX_LINE_LUMINANCE) channels = channels.map((channel) => channel * 0.98);
+  const line = hexColour(channels);
+  lineColours.set(colour, line);
+  return line;
+}
+
+/** Return the relative luminance that WCAG 2 defines. @param {number[]} channels red, green and blue, from 0 to 1 */
+function luminance(channels) {
+  const [red, green, blue] = channels.map((one) => (one <= 0.04045 ? one / 12.92 : ((one + 0.055) / 1.055) ** 2.4));
+  return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
+}
+
+/** Format a colour as #RRGGBB. @param {number[]} channels red, green and blue, from 0 to 1 */
+export function hexColour(channels) {
+  const bytes = channels.map((channel) => Math.round(channel * 255));
+  return `#${bytes.map((byte) => byte.toString(16).padStart(2, "0")).join("")}`.toUpperCase();
+}

@@ -5,6 +5,8 @@ import { readFileSync } from "node:fs";
 import { commandOf } from "../../../web/utils/keys.js";
 import { buildTimeline, stateAt } from "../../../web/log/timeline.js";
 import { VALUE_COLOURS, ValueColours } from "../../../web/log/values.js";
+import { colourAt } from "../../../web/multi/batches.js";
+import { asLine } from "../../../web/spacetime/palette.js";
 import { FIRST, closed } from "../../../web/state/app.js";
 import { flightsNow } from "../../../web/spacetime/message_status.js";
 import { geometry, layout, wayOf, xOf } from "../../../web/spacetime/layout.js";
@@ -133,6 +135,7 @@ const answers = {
       shown: [...geo.layout.shown],
       flights: request.flights === false ? [] : Array.from({ length: timeline.flightCount }, (_, place) => timeline.flight(place)).map((flight) => ({ ...flight, way: wayOf(timeline, geo, flight) })),
       colours: Object.fromEntries([...timeline.values.values()].map(({ text, colour }) => [text, colour])),
+      line_colours: Object.fromEntries([...timeline.values.values()].map(({ text, colour }) => [text, asLine(colour)])),
     };
   },
   /** The strip above it, and where on it each line is. */
@@ -158,6 +161,7 @@ const answers = {
   /** Of each run: how its values are told apart. */
   values: () => ({
     all: VALUE_COLOURS,
+    lines: Array.from({ length: 40 }, (_, index) => asLine(colourAt(index))),
     runs: request.runs.map((values) => {
       const colours = new ValueColours();
       colours.add(values);

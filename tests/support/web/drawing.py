@@ -28,6 +28,7 @@ class Drawing:
     shown: list[int]
     flights: list[Any]
     colours: dict[str, str]
+    line_colours: dict[str, str]
 
     def of(self, how: str, colour: str, **more: Any) -> list[Item]:
         """The fills, strokes, boxes, frames or texts of a colour."""

@@ -24,7 +24,7 @@ from tests.support.web.tools import (
 
 MARKUP = "</title></style></text></svg></script><img src=x onerror=alert(1)> & 'so' \"on\""
 
-OF_VALUES = ["#E69F00", "#56B4E9", "#CC79A7", "#BFB000", "#009E73", "#D55E00"]
+OF_VALUES = ["#B17A00", "#438DB7", "#B86D97", "#8E8727", "#00986E", "#D55E00"]
 # How each kind is drawn: its ink or its value, width, dash. As STROKES in web/spacetime/arrows.js.
 STROKES = {
     "prepare": ("prepare", "1.5", None),

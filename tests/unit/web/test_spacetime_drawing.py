@@ -56,7 +56,7 @@ class TestMessages:
     def test_each_kind_has_its_colour_weight_dash_and_head(self, kind: str) -> None:
         colour, weight, dashed, filled = ARROWS[kind]
         drawing = drawn(build(ALL_KINDS))
-        colour = drawing.colours.get(colour, colour)
+        colour = drawing.line_colours.get(colour, colour)
         to = {"promise": "n1", "accepted": "n1", "nack": "n1", "learn": "n3"}.get(kind, "n2")
         line, *head = drawing.about(drawing.flight(kind, to, "received"))
         assert (line["how"], line["colour"]) == ("stroke", colour)

@@ -1,9 +1,11 @@
 """How values are told apart: by a letter, and by a colour that is the same in every run."""
 
+import re
 from typing import Any, Final
 
 import pytest
 
+from tests.support.paths import ROOT
 from tests.support.web.drawing import SCRIPT
 from tests.support.web.nodejs import ask_node
 
@@ -36,6 +38,16 @@ class TestValues:
         assert set(colours) <= OKABE_ITO
         assert len(set(colours)) == len(colours) == 6
         assert min(contrast("#000000", one) for one in colours) >= 4.5
+
+    def test_arrows_of_every_value_contrast_with_the_backgrounds_of_both_themes(self) -> None:
+        """This includes the colours that Multi-Paxos adds to the palette."""
+        style = (ROOT / "web/style.css").read_text()
+        backgrounds = re.findall(r"--(?:page|card|well): (#\w{6});", style)
+        lines = self.told()["lines"]
+        assert len(backgrounds) >= 6
+        assert min(contrast(line, one) for line in lines for one in backgrounds) >= 3
+        on_ring = re.findall(r"--line-of-value: (#\w{6});", style)
+        assert [one.upper() for one in on_ring] == lines[:6]
 
     def test_values_differ_in_letter_and_colour_while_unused_ones_remain(self) -> None:
         names = ["apple", "apricot", "avocado", "a", "aa", "ap", "...", "\N{SNOWMAN}", "apple pie"]
