@@ -106,7 +106,11 @@ export function makeTime({ get, update }, paint) {
       reading = READ_MS + captionOf(app, turns[place]).parts.join(" ").split(" ").length * WORD_MS;
     }
     if (leaves) now = Math.min(now, restMs(ms, app.cursor));
-    const at = leaves ? app.cursor + Number(reading <= 0 && now >= restMs(ms, app.cursor)) : Math.min(lineAt(ms, now), exit);
+    // Many events take no stage time, so one frame could otherwise pass over a caption.
+    const nextStop = app.cursor < rest ? rest : (turns[place + 1]?.rest ?? Infinity);
+    const stop = reading > 0 ? app.cursor : nextStop;
+    const limit = app.playing && app.playTo === Infinity ? Math.min(stop, exit) : exit;
+    const at = leaves ? app.cursor + Number(reading <= 0 && now >= restMs(ms, app.cursor)) : Math.min(lineAt(ms, now), limit);
     const over = app.playing && !leaves && app.cursor >= ms.length - 1;
     if (at > app.cursor || over) update((current) => change.reached(current, Math.max(at, current.cursor)));
     else paint(app, ms, now);
