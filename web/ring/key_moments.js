@@ -18,7 +18,7 @@ import { instanceOf } from "../log/reducer.js";
 import { pointsUpTo, stateAt } from "../log/timeline.js";
 import { words } from "../words.js";
 import { withFaultMoments } from "./fault_moments.js";
-import { MAX_OUTCOME_SEARCH, endOfStep, outcomeAt } from "./outcomes.js";
+import { MAX_OUTCOME_SEARCH, endOfStep, outcomeAt, statesOutcome } from "./outcomes.js";
 import { FLIGHT_MS, paceOf } from "./pace.js";
 import { proposersOf } from "./proposers.js";
 import { earlierFacts } from "./recovered.js";
@@ -114,8 +114,10 @@ export function turnsOf({ timeline, instance }) {
 function settledOf({ timeline: before, turns }, timeline) {
   // A step's caption depends on the events after it, so the turns of a step settle together.
   const unsettled = turns.at(-UNSETTLED)?.at ?? -1;
-  const step = before.steps.findLast((at) => at <= unsettled && unsettled - at <= MAX_OUTCOME_SEARCH);
-  const settled = turns.slice(0, pointsUpTo(turns, (step ?? unsettled) - 1));
+  const step = before.steps.findLastIndex((at) => at <= unsettled);
+  const start = before.steps[step];
+  const mayMove = step >= 0 && unsettled - start <= MAX_OUTCOME_SEARCH && statesOutcome(before.stepTexts[step]);
+  const settled = turns.slice(0, pointsUpTo(turns, (mayMove ? start : unsettled) - 1));
   const at = endOf(settled.at(-1));
   const isSame =
     timeline.length >= before.length &&

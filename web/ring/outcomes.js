@@ -54,7 +54,10 @@ const OUTCOMES = [
 ];
 
 /** How many events after a step to search for its outcomes. */
-export const MAX_OUTCOME_SEARCH = 5000;
+export const MAX_OUTCOME_SEARCH = 1500;
+
+/** Return whether a caption states an outcome. @param {string} say */
+export const statesOutcome = (say) => OUTCOMES.some(({ words }) => words.test(say));
 
 /**
  * Return the last event that belongs to a step's caption.
