@@ -25,7 +25,13 @@ from tests.support.thorough import THOROUGH
 
 pytestmark = [pytest.mark.timeout(600), pytest.mark.slow]
 
-RELEASES = {"0.1.0": "c0fd5dd", "0.2.0": "46acfed", "0.5.0": "7783231a", "0.6.0": "6edc6a00"}
+RELEASES = {
+    "0.1.0": "c0fd5dd",
+    "0.2.0": "46acfed",
+    "0.5.0": "7783231a",
+    "0.6.0": "6edc6a00",
+    "0.7.0": "26d9d403",
+}
 OLDEST, *_, LATEST = RELEASES
 UP = ("up", "--nodes", "3")
 

@@ -4,6 +4,7 @@ These tests pin contents and outcomes. Unlike those of single-decree Paxos, they
 run to take another course. ``test_released_data.py`` also lists and serves the stored runs.
 """
 
+import asyncio
 import json
 import shutil
 from contextlib import ExitStack
@@ -17,7 +18,7 @@ from orchestrator.web.assets.stories import story_files
 from paxos.events import encode
 from paxos.events._multi.slots import parse_slot
 from paxos.judging import judge_path
-from tests.released import library
+from tests.released import library, library_nodes
 from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import as_released, lines_of, recorded
 from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
@@ -30,6 +31,7 @@ FOLDERS = sorted(RELEASED.glob("[0-9]*/multi/"))
 since_0_4 = pytest.mark.parametrize("release", FOLDERS[1:], ids=lambda path: path.parent.name)
 since_0_5 = pytest.mark.parametrize("release", FOLDERS[2:], ids=lambda path: path.parent.name)
 since_0_6 = pytest.mark.parametrize("release", FOLDERS[3:], ids=lambda path: path.parent.name)
+since_0_7 = pytest.mark.parametrize("release", FOLDERS[4:], ids=lambda path: path.parent.name)
 COMPLETE_LIVE_RUNS = ("live-new", "live-leases", "live-revisions", "live-outside-docker")
 
 
@@ -182,6 +184,30 @@ def test_machines_continue_from_disks_of_format_6(release, name, storage, tmp_pa
             assert cluster.reply(node, "submit", b"").result == sha256(data).hexdigest().encode()
             assert cluster.reply(node, "submit", b"quince").result == b"quince"
             data += b"quince"
+
+
+@since_0_7
+@pytest.mark.parametrize("name", ["votes", "checkpoint"])
+@pytest.mark.parametrize("kind", ["store", "machine"])
+def test_library_nodes_continue_from_their_directories(release, kind, name, tmp_path):
+    unpack_disks(release, f"node-{kind}-{name}", tmp_path)
+    limit = {"timeout_ms": library_nodes.TIMEOUT_MS}
+
+    async def check_store(node):
+        for key, value in recorded(release, "library")[name]["store"].items():
+            assert (await node.get(key, **limit)).value == value
+        assert (await node.cas("fruit", "pear", "quince", **limit)).status == "ok"
+
+    async def check_machine(node):
+        assert (await node.submit(b"quince", **limit)).result == b"quince"
+        data = b"".join(chain(*library.MACHINE_STARTS)) + b"quince"
+        assert (await node.submit(b"", **limit)).result == sha256(data).hexdigest().encode()
+
+    async def main():
+        async with library_nodes.running(tmp_path, (3, 1), has_machine=kind == "machine") as nodes:
+            await (check_machine if kind == "machine" else check_store)(nodes[1])
+
+    asyncio.run(main())
 
 
 # --- runs ----------------------------------------------------------------------------------

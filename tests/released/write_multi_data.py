@@ -18,6 +18,7 @@ from paxos.scenario.verb import Place
 from tests.released import stored_multi
 from tests.released.lab_home import install_runs, lab
 from tests.released.library import write_library_data
+from tests.released.library_nodes import write_node_data
 from tests.released.played import lines_of
 from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
 from tests.released.recording import (
@@ -53,6 +54,7 @@ def write_multi_data(made: Path, home: Path, containers: Path) -> None:
     served = _write_leases(made, home / "leases") | _write_revisions(made, home / "revisions")
     write_rows(made / "served.json", served)
     write_library_data(made)
+    write_node_data(made)
     copy_container_runs(containers, made)
     _write_histories(made, home / "histories")
     write_parts(made, home / "parts", stored_multi.LIVE_PARTS, *MULTI)

@@ -1,0 +1,39 @@
+"""The answers that each release saved in a browser, and the file that it let students download."""
+
+import json
+import shutil
+
+import pytest
+from playwright.sync_api import expect
+
+from paxos._exercises.texts import EXERCISES
+from tests.released.lab_home import lab
+from tests.support.paths import RELEASED
+from tests.support.web.page import visiting
+
+FOLDERS = sorted(RELEASED.glob("[0-9]*/exercises/"))
+pytestmark = [
+    pytest.mark.timeout(900),
+    pytest.mark.parametrize("folder", FOLDERS, ids=lambda path: path.parent.name),
+]
+
+
+def test_saved_answers_are_solved_and_pass_again(browser, sandbox_address, folder):
+    saved = json.loads((folder / "local-storage.json").read_bytes())
+
+    def restore(page):
+        page.add_init_script(f"Object.assign(localStorage, {json.dumps(saved)})")
+
+    with visiting(browser, sandbox_address) as visit:
+        page = visit("#write", prepare=restore, details=False)
+        expect(page.locator(".write-last")).to_be_visible()
+        # The last exercise runs with all earlier answers.
+        page.goto(f"{sandbox_address}#write={len(EXERCISES)}")
+        page.get_by_role("button", name="Run", exact=True).click()
+        page.locator("[data-verdict=passed] .next").click(timeout=180_000)
+
+
+def test_downloaded_file_passes_try(folder, tmp_path):
+    shutil.copy(folder / "my_paxos.py.txt", tmp_path / "my_paxos.py")
+    report = lab(tmp_path, "try", "my_paxos.py", "--json", "--time", "600", cwd=tmp_path)
+    assert {part["outcome"] for part in json.loads(report)["parts"]} == {"kept"}
