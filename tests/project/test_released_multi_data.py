@@ -273,8 +273,8 @@ def test_web_ui_shows_every_chosen_slot_and_violation(runs):
         verdict = recorded(folder, "verdict")
         text = (folder / "events.jsonl").read_text(encoding="utf-8")
         request = {"text": text, "verdict": verdict, "run": recorded(folder, "run")}
-        assert ask_node("multi.mjs", {"ask": "notices", **request}) == [None, None], name
-        slots = ask_node("multi.mjs", {"ask": "slots", **request}).values()
+        assert ask_node("multi/log.mjs", {"ask": "notices", **request}) == [None, None], name
+        slots = ask_node("multi/log.mjs", {"ask": "slots", **request}).values()
         chosen = [one for one in verdict["chosen"].values() if one is not None]
         assert sum(bool(slot["chosen"]) for slot in slots) >= len(chosen), name
         shown = {rule for slot in slots for rule, _ in slot["violations"]}
@@ -310,7 +310,9 @@ def test_links_open_the_same_slot(release, runs, played_recipes):
         else:
             (folder,) = [folder for folder in runs.values() if folder.name == now["run"]]
             log = (folder / "events.jsonl").read_bytes()
-        found = ask_node("multi.mjs", {"ask": "located", "text": log.decode(), "moment": moment})
+        found = ask_node(
+            "multi/log.mjs", {"ask": "located", "text": log.decode(), "moment": moment}
+        )
         # A slot's displayed name has changed since, so compare the slots' numbers.
         assert parse_slot(then["slot"]) is not None
         assert parse_slot(found["slot"]) == parse_slot(then["slot"]), name

@@ -74,7 +74,7 @@ SLOW_UNIT_FILES: Final = (
     "tests/unit/web/test_malformed_files.py",
     "tests/unit/web/test_search.py",
     "tests/unit/web/test_share.py",
-    "tests/unit/web/test_stage_captions.py",
+    "tests/unit/web/stage/test_stage_captions.py",
 )
 """The unit test files that the default tier leaves out."""
 

@@ -30,4 +30,4 @@ def events_of(story):
 @cache
 def multi_lessons():
     """Return the texts, the challenge and the screens of each Multi-Paxos lesson, by its ID."""
-    return ask_node("multi_lessons.mjs", {story: events_of(story) for story in LESSON_STORIES})
+    return ask_node("multi/lessons.mjs", {story: events_of(story) for story in LESSON_STORIES})

@@ -22,7 +22,7 @@ traffic = cache(lock_traffic)
 END = 10**6
 
 
-def ask(what, lines, script="multi_operations.mjs", **more):
+def ask(what, lines, script="multi/operations.mjs", **more):
     """Return what the web UI's modules answer about a log."""
     return ask_node(script, {"ask": what, "text": text_of(lines), **more})
 
@@ -135,10 +135,10 @@ def test_playback_passes_over_renewals_and_pulses_and_the_grid_has_one_column_fo
     lines = traffic()
     opened = {one["slot"]: one for one in lines if one["event"] == "slot_opened"}
     others = [slot for slot, one in opened.items() if not all(map(is_upkeep, one["commands"]))]
-    assert ask("route", lines, "multi.mjs") == list(map(str, others))
+    assert ask("route", lines, "multi/log.mjs") == list(map(str, others))
     last = 2 + 2 * RENEWAL_COUNT
     positions = [lines.index(opened[slot]) for slot in (2, 9, last + 1)]
-    grids = ask("grids", lines, "multi.mjs", positions=positions)
+    grids = ask("grids", lines, "multi/log.mjs", positions=positions)
     columns = [[(one["slot"], one["followsUpkeep"]) for one in grid["columns"]] for grid in grids]
     assert [one[2] for one in columns] == [(3, False), (9, True), (last, True)]
     assert {one[3][0] for one in columns} == {last + 1}
@@ -146,5 +146,5 @@ def test_playback_passes_over_renewals_and_pulses_and_the_grid_has_one_column_fo
 
 def test_verdict_says_how_many_transactions_leases_and_watch_replies_it_covers():
     verdict = check_lines(traffic()).as_json()
-    [sentence] = ask("scope", traffic(), "multi.mjs", verdict=verdict)
+    [sentence] = ask("scope", traffic(), "multi/log.mjs", verdict=verdict)
     assert sentence.endswith("Transactions: 6. Leases: 1. Expiries: 1. Watch replies: 1.")

@@ -316,7 +316,7 @@ def test_lock_figure_shows_the_holder_the_balance_and_each_clients_belief(screen
     """A belief is a token, with whether its lease has expired."""
     shown = [one for one in screens.values() if "lock" in one]
     request = {"ask": "locks", "scenes": [(one["at"], one["lock"]) for one in shown]}
-    figures = ask_node("multi_operations.mjs", request | {"text": text_of(events_of("multi-lock"))})
+    figures = ask_node("multi/operations.mjs", request | {"text": text_of(events_of("multi-lock"))})
     found = {
         screen["key"]: (
             (one["holder"], one["token"], one["ttlS"], one["value"]),

@@ -41,7 +41,7 @@ def log(name):
 
 def ask(what, lines=(), **more):
     """Return what the web UI's modules answer about a log."""
-    return ask_node("multi.mjs", {"ask": what, "text": text_of(lines), **more})
+    return ask_node("multi/log.mjs", {"ask": what, "text": text_of(lines), **more})
 
 
 def essentials(events):

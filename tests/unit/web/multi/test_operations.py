@@ -20,7 +20,7 @@ from tests.support.web.server import text_of
 
 def ask(what, lines, **more):
     """Return what the web UI's modules answer about a log."""
-    return ask_node("multi_operations.mjs", {"ask": what, "text": text_of(lines), **more})
+    return ask_node("multi/operations.mjs", {"ask": what, "text": text_of(lines), **more})
 
 
 def conflicts_of(lines, verdict, rule):

@@ -11,7 +11,7 @@ NODES = ("n1", "n2", "n3")
 
 def ask(what, lines, **more):
     """Return what the web UI's modules answer about a log."""
-    return ask_node("multi.mjs", {"ask": what, "text": text_of(lines), **more})
+    return ask_node("multi/log.mjs", {"ask": what, "text": text_of(lines), **more})
 
 
 def position(lines, **fields):

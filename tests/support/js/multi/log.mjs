@@ -1,24 +1,24 @@
 // Opens a Multi-Paxos log with the web UI's modules, and reports what each slot shows. Reads
 // {ask, text, verdict, ...} as JSON from standard input.
 import { readFileSync } from "node:fs";
-import { currentRule } from "../../../web/algorithm/current.js";
-import { openFiles } from "../../../web/log/files.js";
-import { narrate } from "../../../web/log/narration.js";
-import { stateAt } from "../../../web/log/timeline.js";
-import { captionOf, turnsOf } from "../../../web/ring/key_moments.js";
+import { currentRule } from "../../../../web/algorithm/current.js";
+import { openFiles } from "../../../../web/log/files.js";
+import { narrate } from "../../../../web/log/narration.js";
+import { stateAt } from "../../../../web/log/timeline.js";
+import { captionOf, turnsOf } from "../../../../web/ring/key_moments.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
 globalThis.matchMedia ??= () => ({ matches: false });
-const { columnsAt, rowsAt } = await import("../../../web/multi/cells.js");
-const { grown, startRun } = await import("../../../web/multi/growing.js");
-const { Replicas } = await import("../../../web/multi/replicas.js");
-const { openFile, openLines } = await import("../../../web/multi/open.js");
-const { project } = await import("../../../web/multi/project.js");
-const { FIRST, reached } = await import("../../../web/state/app.js");
-const { parseSlot, slotName } = await import("../../../web/log/slots.js");
+const { columnsAt, rowsAt } = await import("../../../../web/multi/cells.js");
+const { grown, startRun } = await import("../../../../web/multi/growing.js");
+const { Replicas } = await import("../../../../web/multi/replicas.js");
+const { openFile, openLines } = await import("../../../../web/multi/open.js");
+const { project } = await import("../../../../web/multi/project.js");
+const { FIRST, reached } = await import("../../../../web/state/app.js");
+const { parseSlot, slotName } = await import("../../../../web/log/slots.js");
 
-const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
+const catalogue = JSON.parse(readFileSync(new URL("../../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 const request = JSON.parse(readFileSync(0, "utf-8"));
 const files = new Map([["events.jsonl", request.text]]);
 if (request.verdict) files.set("verdict.json", JSON.stringify(request.verdict));

@@ -1,11 +1,11 @@
 // Reports each screen of the Multi-Paxos lessons: its texts, and its position in its story's log.
 // Reads each story's events, by the story's name, as JSON from standard input.
 import { readFileSync } from "node:fs";
-import { findInLog } from "../../../web/log/moments.js";
-import { challenges } from "../../../web/lessons/challenge/words.js";
-import { CHALLENGES } from "../../../web/state/challenges.js";
-import { MULTI_LESSONS } from "../../../web/lessons/multi_lessons.js";
-import { multiLessons } from "../../../web/lessons/multi_words.js";
+import { findInLog } from "../../../../web/log/moments.js";
+import { challenges } from "../../../../web/lessons/challenge/words.js";
+import { CHALLENGES } from "../../../../web/state/challenges.js";
+import { MULTI_LESSONS } from "../../../../web/lessons/multi_lessons.js";
+import { multiLessons } from "../../../../web/lessons/multi_words.js";
 
 const stories = JSON.parse(readFileSync(0, "utf-8"));
 

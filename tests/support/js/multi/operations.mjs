@@ -5,14 +5,14 @@ import { readFileSync } from "node:fs";
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
 globalThis.matchMedia ??= () => ({ matches: false });
-const { MultiLog } = await import("../../../web/multi/log.js");
-const { MultiRun } = await import("../../../web/multi/run.js");
-const { conflictAt } = await import("../../../web/multi/operations/conflicts.js");
-const { operationsAround, placed } = await import("../../../web/multi/operations/layout.js");
-const { callLabel, clientLabel, described, resultLabel } = await import("../../../web/multi/operations/labels.js");
-const { lockAt } = await import("../../../web/multi/operations/lock.js");
+const { MultiLog } = await import("../../../../web/multi/log.js");
+const { MultiRun } = await import("../../../../web/multi/run.js");
+const { conflictAt } = await import("../../../../web/multi/operations/conflicts.js");
+const { operationsAround, placed } = await import("../../../../web/multi/operations/layout.js");
+const { callLabel, clientLabel, described, resultLabel } = await import("../../../../web/multi/operations/labels.js");
+const { lockAt } = await import("../../../../web/multi/operations/lock.js");
 
-const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
+const catalogue = JSON.parse(readFileSync(new URL("../../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 const request = JSON.parse(readFileSync(0, "utf-8"));
 const run = new MultiRun(catalogue, new MultiLog(), null);
 for (const row of request.text.split("\n")) if (row !== "") run.log.add(JSON.parse(row));

@@ -1,12 +1,12 @@
 // Reports what the web UI derives from the state before a live run. Reads {ask, before, lines} as JSON from
 // standard input.
 import { readFileSync } from "node:fs";
-import { buildTimeline } from "../../../web/log/timeline.js";
-import { styleOf } from "../../../web/log/values.js";
-import { columnsAt, rowsAt } from "../../../web/multi/cells.js";
-import { MultiLog } from "../../../web/multi/log.js";
+import { buildTimeline } from "../../../../web/log/timeline.js";
+import { styleOf } from "../../../../web/log/values.js";
+import { columnsAt, rowsAt } from "../../../../web/multi/cells.js";
+import { MultiLog } from "../../../../web/multi/log.js";
 
-const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
+const catalogue = JSON.parse(readFileSync(new URL("../../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 const { ask, before, lines, values } = JSON.parse(readFileSync(0, "utf-8"));
 const members = ["n1", "n2", "n3"];
 

@@ -7,7 +7,7 @@ from paxos._multi.commands import decode_batch
 from paxos._multi.store import Store
 from tests.support.web.nodejs import ask_node
 
-SCRIPT = "earlier_state.mjs"
+SCRIPT = "multi/earlier_state.mjs"
 
 
 def batch(number, key, value, op="put", **fields):
