@@ -57,6 +57,7 @@ jobs:
           python-version: "3.11"
       - run: make up
       - run: make scenario-partition
+      - run: make scenario-partition STEP=1
       - run: make state
       - run: make state RECORDS=n4
       - run: make down
