@@ -2,18 +2,19 @@
 
 import os
 import shlex
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from node.state.files import LOCK
 from orchestrator.utils.paths import Places
 
-if TYPE_CHECKING:
-    from tarfile import TarInfo
-
 NODE_USER: Final = 10_001
 """The user ID that owns a node's files in its container."""
+
+_OWNER: Final = f"{NODE_USER}:{NODE_USER}"
+
+PERMISSION_DENIED: Final = "Permission denied"
 
 OWNER_PROBLEM: Final = "owner_problem"
 """The key of :func:`volume_problem`'s result in the contents of a copied disk."""
@@ -29,27 +30,25 @@ def directory_problem(folder: Path) -> str:
     return ""
 
 
-def denied_file(members: Iterable["TarInfo"]) -> "TarInfo | None":
-    """Find another user's file that a node may not use, in an archive of its state directory."""
-    for member in members:
-        name = member.name.partition("/")[2]
-        # A start replaces the last segment, so it needs to write only to the directory and the lock.
-        needed = os.W_OK if name in {"", LOCK} else os.R_OK if name.startswith("segment") else 0
-        allowed = member.mode >> 3 if member.gid == NODE_USER else member.mode
-        if member.uid != NODE_USER and needed & ~allowed:
-            return member
-    return None
+def volume_advice(volume: str, image: str) -> str:
+    """Return the advice for a volume on which a node's user has had a permission error.
+
+    The owner cannot be read from an archive of the volume: if Docker remaps user IDs, an
+    archive has those of the host.
+    """
+    fix = f"docker run --rm -u 0 -v {volume}:/state --entrypoint chown {image} -R {_OWNER} /state"
+    return f"if another user owns the files, run `{fix}`"
 
 
-def volume_problem(denied: "TarInfo", container: Mapping[str, Any], folder: str) -> str:
-    """Name the owner of a file in a container's volume, and the command that corrects it."""
-    volume = next(it.get("Name") for it in container["Mounts"] if it["Destination"] == folder)
-    user = f"{NODE_USER}:{NODE_USER}"
-    if not volume or container["Config"]["User"] != user:
+def volume_problem(error_output: str, container: Mapping[str, Any], folder: str) -> str:
+    """Return the advice for a node that has ended with a permission error, and otherwise ""."""
+    if PERMISSION_DENIED not in error_output:
+        return ""
+    mounts = {mount["Destination"]: mount.get("Name") for mount in container["Mounts"]}
+    if not mounts.get(folder) or container["Config"]["User"] != _OWNER:
         return ""  # An override file has changed the mount or the user.
-    image = container["Config"]["Image"]
-    fix = f"docker run --rm -u 0 -v {volume}:{folder} --entrypoint chown {image} -R {user} {folder}"
-    return _problem(f"/{denied.name}", denied.uid, NODE_USER, fix)
+    advice = volume_advice(mounts[folder], container["Config"]["Image"])
+    return f"it last stopped because it had no permission to use {folder}; {advice}"
 
 
 def _problem(path: str, owner: int, user: int, fix: str) -> str:

@@ -203,14 +203,13 @@ class Membership:
             return self._start, "Run {} with the version of Paxos Lab that wrote the disk."
         if isinstance(self.out[node], Uninspected):
             return self._start, "{} builds the image."
-        owner = f" `{self._hints.make('state')}` checks who owns it." * (self.world == "docker")
         if cause == "unreadable":
             # Do not suggest `recover`: the disk may be intact, and a recovered node never votes
             # again.
-            return self._start, "Make the disk readable, then run {}." + owner
+            return self._start, "Make the disk readable, then run {}."
         if cause == "unwritable":
             fix = "Free some space on the disk, or make it writable, then run {}."
-            return self._start, fix + owner
+            return self._start, fix
         if len(self._still_to_vote) < self.quorum:
             return (
                 self._clean,

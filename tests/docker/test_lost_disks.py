@@ -69,15 +69,17 @@ def test_volume_that_root_owns_is_reported_with_a_command_that_repairs_it(lab, t
     lab.api.stop(name)
     for source, target in ((f"{name}:/state/.", tmp_path), (f"{tmp_path}/.", f"{name}:/state")):
         subprocess.run(["docker", "cp", source, target], check=True)
-    remark = lab.json("state")["nodes"][2]["remark"]
-    assert "belongs to root" in remark
-    assert not lab.json("state", "--records", "n3")["can_start"]
-    assert "make state" in _said(lab, "status", *HERE)
+    # Only a real permission error leads to advice, and n3 has not had one yet.
+    assert "chown" not in str(lab.json("state")["nodes"])
+    (absence,) = lab.json("status")["out"]
+    command = absence["reason"].split("`")[1]
     with contextlib.closing(DockerCluster(Places(lab.home), 3)) as cluster:
         cluster.start(["n3"])
         assert cluster.wait_exit("n3", 60).code == 3
-        assert cluster.complaint("n3") == remark
-    subprocess.run(remark.split("`")[1].split(), check=True)
+        assert command in cluster.complaint("n3")
+    assert command in lab.json("state")["nodes"][2]["remark"]
+    assert not lab.json("state", "--records", "n3")["can_start"]
+    subprocess.run(command.split(), check=True)
     assert ": 3 nodes are healthy" in _said(lab, "up", *SIZE)
 
 

@@ -11,6 +11,8 @@ import shutil
 import tarfile
 import tempfile
 from collections.abc import Callable, Collection, Sequence
+from dataclasses import replace
+from datetime import datetime
 from pathlib import Path
 from typing import Any, Final
 
@@ -20,7 +22,7 @@ from docker.types import LogConfig
 
 from node.state.files import LOCK
 from node.state.inspection import Finding, Health, Survey, survey
-from orchestrator.backends._disk_owner import denied_file, volume_problem
+from orchestrator.backends._disk_owner import PERMISSION_DENIED, volume_advice, volume_problem
 from orchestrator.backends._uninspected import Uninspected
 from orchestrator.backends.docker.engine import COUNT_LABEL, LABEL, doing, inspect, volumes_of
 from orchestrator.backends.membership import Membership
@@ -62,8 +64,21 @@ def membership_by_disks(
 def survey_with(api: docker.APIClient, layout: Layout, image: str) -> Survey | None:
     """Survey the disks in a container; return ``None`` if the image cannot do that."""
     with contextlib.suppress(NoSuchCommand):
-        return Survey.from_json(run_disk_command(api, layout, image, ["survey"]))
+        return parse_survey(run_disk_command(api, layout, image, ["survey"]), layout)
     return None
+
+
+def parse_survey(answer: Any, layout: Layout) -> Survey:
+    """Parse a container's survey, and add advice to each permission error in it."""
+
+    def with_advice(finding: Finding) -> Finding:
+        if PERMISSION_DENIED not in finding.reason and "not writable" not in finding.reason:
+            return finding
+        advice = volume_advice(layout.volume_name(finding.node_id), layout.image)
+        return replace(finding, reason=f"{finding.reason}; {advice}")
+
+    found = Survey.from_json(answer)
+    return replace(found, findings=tuple(map(with_advice, found.findings)))
 
 
 def survey_copies(
@@ -183,7 +198,7 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
         target: the directory to create or replace.
 
     Returns:
-        The problem and its fix if the files have the wrong owner, and otherwise "".
+        The problem and its fix if the node has exited with a permission error, and otherwise "".
 
     Raises:
         LabError: the engine refused, or the copy cannot be written.
@@ -196,7 +211,6 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
         shutil.rmtree(fresh, ignore_errors=True)
         fresh.mkdir(parents=True)
         with tarfile.open(fileobj=data) as archive:
-            denied = denied_file(archive.getmembers())
             for member in archive:
                 # Copy only the top-level files. A subdirectory holds an old disk that `recover`
                 # set aside, and its files have the same names as the current ones.
@@ -209,4 +223,18 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
         fresh.rename(target)
     except OSError as error:
         raise LabError(f"{Places.shown(target)} cannot be written: {error.strerror}") from error
-    return volume_problem(denied, inspect(api, container), folder) if denied else ""
+    details = inspect(api, container)
+    if details["State"]["Status"] == "exited" and details["State"]["ExitCode"]:
+        # Some logging drivers cannot be read.
+        with contextlib.suppress(LabError):
+            errors = error_output(api, container, details["State"]["StartedAt"])
+            return volume_problem(errors, details, folder)
+    return ""
+
+
+def error_output(api: docker.APIClient, container: str, started_at: str) -> str:
+    """Return a container's standard error since the time of its last start."""
+    since = datetime.fromisoformat(started_at[:19] + "+00:00")
+    with doing(f"reading the standard error of {container}"):
+        data = api.logs(container, stdout=False, stderr=True, since=since.timestamp())
+    return data.decode("utf-8", errors="replace").strip()

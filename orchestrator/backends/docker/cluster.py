@@ -12,7 +12,6 @@ import tempfile
 import time
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
-from datetime import datetime
 from pathlib import Path
 from typing import Any, Final
 
@@ -23,7 +22,7 @@ from docker.errors import APIError
 from node.state._file_names import PENDING_RULES
 from orchestrator.backends._connectivity import is_reachable
 from orchestrator.backends._disk_owner import NODE_USER as NODE_USER
-from orchestrator.backends._disk_owner import OWNER_PROBLEM
+from orchestrator.backends._disk_owner import OWNER_PROBLEM, volume_problem
 from orchestrator.backends._multi.volume_swapper import VolumeSwapper
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
@@ -35,7 +34,7 @@ from orchestrator.backends.docker._containers import (
 )
 from orchestrator.backends.docker._disk_commands import STATE_FOLDER as STATE_FOLDER
 from orchestrator.backends.docker._disk_commands import copy_state as copy_state
-from orchestrator.backends.docker._disk_commands import image_for, membership_by_disks
+from orchestrator.backends.docker._disk_commands import error_output, image_for, membership_by_disks
 from orchestrator.backends.docker._lab import lab_service
 from orchestrator.backends.docker._wiring import inspect_if_exists
 from orchestrator.backends.docker.context import engine_address, other_machine
@@ -236,15 +235,9 @@ class DockerCluster:
         with contextlib.suppress(LabError), engine.doing(f"reading the standard error of {node}"):
             if (started := self._state(node).get("StartedAt")) is None:
                 return "its container was removed"
-            since = datetime.fromisoformat(started[:19] + "+00:00")
-            data = self._api.logs(
-                self._container(node), stdout=False, stderr=True, since=since.timestamp()
-            )
-            text = data.decode("utf-8", errors="replace").strip()
-            if "Permission denied" in text:
-                with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
-                    place = Path(folder, node)
-                    text = copy_state(self._api, self._container(node), STATE_FOLDER, place) or text
+            container = self._container(node)
+            text = error_output(self._api, container, started)
+            text = volume_problem(text, engine.inspect(self._api, container), STATE_FOLDER) or text
             # Start at the beginning of a line, because that is where an error names its cause.
             return shortened(text[text[:-500].rfind("\n") + 1 :])
         return ""

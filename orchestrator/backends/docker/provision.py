@@ -15,6 +15,7 @@ from orchestrator.backends.docker._containers import (
     as_named,
     protocol_of,
 )
+from orchestrator.backends.docker._disk_commands import parse_survey
 from orchestrator.backends.docker._override import override_notices
 from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker.cluster import DockerCluster, need_answer
@@ -176,7 +177,7 @@ def make_disks_ready(
         teardown.remove_container(api, maker)
     compose_up(api, layout, compose or find_compose(), [])
     try:
-        return Survey.from_json(answer_of(api, maker))
+        return parse_survey(answer_of(api, maker), layout)
     except LabError as error:
         if _LOST in str(error):
             clean = f"make clean NODES={layout.node_count}"
