@@ -10,6 +10,7 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
 from typing import Any, Final
 
+from paxos._rule_check import FailedCall, first_failure
 from paxos.checker import Violation, check_lines, merge
 from paxos.events import Line, encode, line_id
 from paxos.events.rules import rule_label
@@ -81,12 +82,14 @@ class Check:
         failure: why the code is wrong; empty if it passed.
         evidence: the events or steps that show the failure.
         run: a run that violates a rule, if the check has one.
+        call: the smallest call that breaks a printed rule, if there is one.
     """
 
     report: dict[str, Any] | None
     failure: str = ""
     evidence: Sequence[str] = ()
     run: Run | None = None
+    call: FailedCall | None = None
 
     @property
     def sentence(self) -> str:
@@ -190,6 +193,8 @@ def _replay_report(story: str, play: Play, count: int) -> dict[str, Any]:
 
 
 def _tested(subject: Subject) -> Check:
+    if call := first_failure(subject.parts.roles):
+        return Check({"count": 1, "passed": False, "can_choose": None}, call.sentence, call=call)
     for count, test in enumerate(TESTS, start=1):
         try:
             test(subject.parts)

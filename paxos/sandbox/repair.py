@@ -76,6 +76,7 @@ def _result(name: str, reports: dict[str, Any], last: Check) -> dict[str, Any]:
         "repaired": not last.failure,
         "sentence": last.sentence,
         "evidence": list(last.evidence),
+        "call": last.call and last.call.as_json(),
         "violation": counterexample and counterexample["violation"],
         "explored": model
         and {"states": model["distinct"], "bounds": model["bounds"], "complete": model["complete"]},

@@ -1,0 +1,307 @@
+"""Rule 2a: which Promises a proposer counts, and which value it picks from their reports."""
+
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Final
+
+from paxos import protocol
+from paxos._rule_check import clauses
+from paxos._rule_check.display import handler_call, inner_call, shown
+from paxos._rule_check.failed_call import FailedCall
+from paxos._rule_check.search import (
+    INSTANCE,
+    ODD_VALUES,
+    Given,
+    History,
+    Restart,
+    Search,
+    copied,
+    proposals,
+    received,
+    sent,
+    started,
+    tricky_ballots,
+)
+from paxos.protocol import (
+    Accept,
+    Ballot,
+    NodeId,
+    Prepare,
+    Promise,
+    Proposal,
+    ProposeRequested,
+    Received,
+    Roles,
+    Stored,
+    TimeoutFired,
+    Timer,
+    majority,
+)
+
+_TIMEOUT_MS: Final = 20_000
+_VALUES: Final = ("apple", "pear", "")
+_Reports = frozenset[tuple[NodeId, Proposal | None]]
+
+
+def searches(roles: Roles) -> Iterator[Search]:
+    """Yield the searches, starting with the smallest."""
+    yield from _picking_searches(roles)
+    yield from _counting_searches(roles)
+
+
+def _picking_searches(roles: Roles) -> Iterator[Search]:
+    for client_value in ("kiwi", *_VALUES, None):
+        node = _Node(roles, 3, 1, client_value)
+        yield _Picking(node, (1, 2), tricky_ballots(3), _VALUES)
+        yield _Picking(replace(node, node_id=2), (3, 2), tricky_ballots(3), _VALUES)
+    far_apart = (Ballot(0, 1), Ballot(1, 2), Ballot(1000, 2), Ballot(1000, 3))
+    yield _Picking(_Node(roles, 3, 1, " Kiwi ", 1000), (2, 3), far_apart, ODD_VALUES)
+    yield _Picking(_Node(roles, 4, 4, None), (4, 2, 1), tricky_ballots(4)[1:], _VALUES[1:])
+    yield _Picking(_Node(roles, 5, 1, "kiwi"), (1, 2, 3), tricky_ballots(5), _VALUES)
+    yield _Picking(_Node(roles, 5, 5, "pear"), (4, 5, 2), tricky_ballots(5), _VALUES[:2])
+    yield _Picking(_Node(roles, 7, 3, "kiwi"), (1, 3, 6, 7), tricky_ballots(7)[:2], _VALUES[:2])
+    if _promises_below_its_vote(roles, is_repeat=False):
+        yield _Picking(_Node(roles, 3, 1, "kiwi"), (1, 2), far_apart[1:3], _VALUES)
+
+
+def _counting_searches(roles: Roles) -> Iterator[Search]:
+    low, high = Proposal(Ballot(1, 2), "pear"), Proposal(Ballot(2, 1), "apple")
+    for client_value in ("kiwi", None):
+        node = _Node(roles, 3, 1, client_value, last_round=9)
+        yield _Counting(node, {1: low, 3: high}, interruption_count=2)
+    for node_count in (3, 4, 5):
+        node = _Node(roles, node_count, 2, "kiwi", last_round=9)
+        yield _Counting(node, {})
+        yield _Counting(node, {1: high, 3: low, 4: low})
+    yield _Counting(_Node(roles, 3, 3, None, last_round=1000), {3: low})
+    if _promises_below_its_vote(roles, is_repeat=True):
+        yield _Picking(_Node(roles, 3, 1, "kiwi"), (2, 2), (Ballot(20, 3),), _VALUES)
+
+
+def _promises_below_its_vote(roles: Roles, *, is_repeat: bool) -> bool:
+    """Find out whether a Promise of this acceptor can report a ballot above the promised one."""
+    prepare = Received(1, Prepare(INSTANCE, Ballot(1, 1)))
+    step = started(roles, 3, 1, Stored())
+    if is_repeat:
+        step = step.then(prepare)
+    step = step.then(Received(2, Accept(INSTANCE, Ballot(2, 2), "apple"))).then(prepare)
+    return any(one.accepted for one in sent((step,), Promise))
+
+
+@dataclass(frozen=True)
+class _Node:
+    """A proposer. Without a client's value, it starts its ballot only to learn the outcome."""
+
+    roles: Roles
+    node_count: int
+    node_id: NodeId
+    client_value: str | None
+    last_round: int = 10
+
+    def in_phase_1(self) -> History:
+        disk = Stored(round=self.last_round)
+        request: Given = TimeoutFired(INSTANCE, Timer.OWN_BALLOT, 0, ())
+        if self.client_value is None:
+            disk = Stored(Ballot(1, 2), Proposal(Ballot(1, 2), "pear"), self.last_round)
+        else:
+            request = ProposeRequested(INSTANCE, 1, self.client_value, _TIMEOUT_MS)
+        step = started(self.roles, self.node_count, self.node_id, disk)
+        step = step.then(protocol.Started(INSTANCE))
+        return step, step.then(request)
+
+
+@dataclass(frozen=True)
+class _Promises(Search):
+    node: _Node
+
+    def start(self) -> History:
+        return self.node.in_phase_1()
+
+    def failure(self, history: History) -> FailedCall | None:
+        for accept in dict.fromkeys(sent(history[-1:], Accept)):
+            if failure := _wrong_accept(history, accept):
+                return failure
+        return _missing_accept(history)
+
+
+@dataclass(frozen=True)
+class _Picking(_Promises):
+    """One Promise from each sender in turn, with every combination of reports."""
+
+    senders: Sequence[NodeId]
+    ballots: Sequence[Ballot]
+    values: Sequence[str]
+
+    def inputs(self, history: History) -> Iterator[Given]:
+        reports = [one.accepted for _, one in received(history, Promise)]
+        if len(reports) == len(self.senders) or not (current := _latest_ballot(history)):
+            return
+        used = {one.ballot: one.value for one in reports if one}
+        possible = (one for ballot in self.ballots for one in proposals(ballot, self.values, used))
+        for report in (None, *possible):
+            yield _promise(self.senders[len(reports)], current, report)
+
+    def key(self, history: History) -> Hashable:
+        return tuple(received(history, Promise))
+
+
+@dataclass(frozen=True)
+class _Counting(_Promises):
+    """Current, repeated and delayed Promises in every order, with fixed reports.
+
+    Attributes:
+        interruption_count: how many other inputs, such as timeouts, may come in between.
+    """
+
+    reports: Mapping[NodeId, Proposal]
+    interruption_count: int = 0
+
+    def inputs(self, history: History) -> Iterator[Given]:
+        if not (current := _latest_ballot(history)):
+            return
+        old = Ballot(self.node.last_round, self.node.node_id)
+        accepts = [one for one in sent(history, Accept) if one.ballot == current][:1]
+        for source in history[0].node.config.members:
+            report = self.reports.get(source)
+            yield _promise(source, current, report)
+            for earlier in dict.fromkeys((None, report)):
+                yield _promise(source, old, earlier)
+            if accepts and source == self.node.node_count and not _interruptions(history):
+                # The Accept has overtaken a Prepare.
+                yield _promise(source, current, Proposal(current, accepts[0].value))
+        done = _interruptions(history)
+        if len(done) < self.interruption_count:
+            yield from _next_interruptions(done, current, accepts)
+
+    def key(self, history: History) -> Hashable:
+        senders = frozenset(source for source, _ in _reports(history, _latest_ballot(history)))
+        accepts = tuple(sent(history, Accept)[-1:])
+        return history[-1].node.proposer, senders, accepts, _interruptions(history)
+
+
+def _next_interruptions(
+    done: Sequence[Given], ballot: Ballot, accepts: Sequence[Accept]
+) -> Iterator[Given]:
+    """Yield inputs other than Promises, which together lead to every phase of a proposer."""
+    timeout = TimeoutFired(INSTANCE, Timer.PATIENCE, ballot.round, ())
+    request = ProposeRequested(INSTANCE, 2, "plum", _TIMEOUT_MS)
+    if timeout in done:
+        yield TimeoutFired(INSTANCE, Timer.RETRY, 0, ())
+    elif Restart() in done:
+        yield request
+    elif not done:
+        yield from (timeout, Restart(), request, TimeoutFired(INSTANCE, Timer.GIVE_UP, 1, ()))
+        yield Received(2, protocol.Nack(INSTANCE, ballot, Ballot(ballot.round, 3)))
+        for accept in accepts:
+            yield Received(2, protocol.Learn(INSTANCE, ballot, accept.value, (1, 2)))
+
+
+def _interruptions(history: History) -> tuple[Given, ...]:
+    inputs = (step.given for step in history[2:])
+    return tuple(one for one in inputs if not isinstance(getattr(one, "message", None), Promise))
+
+
+def _promise(source: NodeId, ballot: Ballot, report: Proposal | None) -> Received:
+    fresh = Proposal(copied(report.ballot), report.value) if report else None
+    return Received(source, Promise(INSTANCE, copied(ballot), fresh))
+
+
+def _latest_ballot(history: History) -> Ballot | None:
+    prepares = sent(history, Prepare)
+    return prepares[-1].ballot if prepares else None
+
+
+def _reports(history: History, ballot: Ballot | None) -> _Reports:
+    promises = received(history, Promise)
+    return frozenset((source, one.accepted) for source, one in promises if one.ballot == ballot)
+
+
+def _rank(report: Proposal | None) -> Ballot:
+    return report.ballot if report else Ballot.ZERO
+
+
+def _client_values(history: History) -> list[str]:
+    return [step.given.value for step in history if isinstance(step.given, ProposeRequested)]
+
+
+def _allowed_values(history: History, reports: _Reports) -> set[str]:
+    """Return the values that the rule gives for any majority among these Promises."""
+    quorum = majority(len(history[0].node.config.members))
+    values: set[str] = set()
+    for _, top in reports:
+        if len({source for source, one in reports if _rank(one) <= _rank(top)}) >= quorum:
+            values.update([top.value] if top else _client_values(history))
+    return values
+
+
+def _wrong_accept(history: History, accept: Accept) -> FailedCall | None:
+    ballot, node_count = accept.ballot, len(history[0].node.config.members)
+    reports = _reports(history, ballot)
+    count = len({source for source, _ in reports})
+    if count < majority(node_count):
+        required = (
+            f"Promises for {shown(ballot)} have come from {count} of {node_count} acceptors. "
+            f"No Accept may be sent until {majority(node_count)} have promised that ballot."
+        )
+        return handler_call(history, "proposer", required, clauses.COUNT_PROMISES)
+    first = next(one for one in sent(history, Accept) if one.ballot == ballot)
+    if first.value != accept.value:
+        required = f"{shown(first)} was already sent, so {ballot} must never get another value."
+        return handler_call(history, "proposer", required, clauses.PICK_ONCE)
+    if accept.value in _allowed_values(history, reports):
+        return None
+    _, required = _right_pick(
+        (one for _, one in reports), next(iter(_client_values(history)), None)
+    )
+    required += " Phase 2 must start from a state that has the report of every counted Promise."
+    return _wrong_pick(history) or handler_call(history, "proposer", required, clauses.PICK)
+
+
+def _missing_accept(history: History) -> FailedCall | None:
+    """Require phase 2 at a majority. A proposer may wait for its own acceptor, which is up."""
+    if _interruptions(history):
+        return None
+    config, ballot = history[0].node.config, _latest_ballot(history)
+    if sent(history, Accept):
+        return None
+    reports = _reports(history, ballot)
+    senders = {source for source, _ in reports}
+    is_due = len(senders) == config.promise_quorum and config.node_id in senders
+    if not (is_due and _allowed_values(history, reports)):
+        return None
+    required = (
+        f"Promises for {ballot} have come from {len(senders)} of {len(config.members)} acceptors, "
+        "which is a majority. The proposer must have counted them all, and must send Accept now."
+    )
+    return _wrong_pick(history) or handler_call(history, "proposer", required, clauses.SEND_ACCEPT)
+
+
+def _right_pick(
+    reports: Iterable[Proposal | None], client_value: str | None
+) -> tuple[str | None, str]:
+    """Return the value that the rule picks, and a sentence that says why."""
+    if top := max(reports, key=_rank, default=None):
+        reason, value = f"{top.ballot} is the highest ballot reported", top.value
+        return value, f"The value must be {value!r}, because {reason}."
+    return (
+        client_value,
+        f"The value must be the client's, {client_value!r}, because none is reported.",
+    )
+
+
+def _wrong_pick(history: History) -> FailedCall | None:
+    """Describe the call of the exercise ``pick_value``, if it is wrong for its own arguments."""
+    match inner_call(history, type(history[-1].node.proposer), "pick_value"):
+        case (list(reports), client_value, result) if all(
+            isinstance(one, Proposal | None) for one in reports
+        ):
+            right, required = _right_pick(reports, client_value)
+            if result == right:
+                return None
+            lines = f"reports = {shown(reports)}", f"client_value = {client_value!r}"
+            printed = history[-1].printed
+            return FailedCall(
+                "pick_value", lines, (shown(result),), required, printed, clauses.PICK
+            )
+        case _:
+            return None
