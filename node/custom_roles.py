@@ -4,6 +4,7 @@ Loading a file executes it. Its path must therefore come from the command line o
 node's settings, never from a scenario, log, recipe or link, which contain only names.
 """
 
+import ast
 import difflib
 import inspect
 import os
@@ -16,6 +17,8 @@ from types import ModuleType
 from typing import Any, Final
 
 from paxos import protocol
+from paxos._exercises.clashes import file_clashes
+from paxos._exercises.loops import EndlessLoop, compile_limited
 from paxos._handler_errors import attribute_hint
 
 IN_PLACE: Final = "changes a state in place. Return a new one: dataclasses.replace(self, ...)"
@@ -113,6 +116,9 @@ def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadCla
     if isinstance(error, SyntaxError):
         frames.append((error.filename or "", error.lineno))
         did = f"has a syntax error: {error.msg}"
+    elif isinstance(error, EndlessLoop):
+        frames.append((error.filename, error.lineno))
+        did = f"did not return: {error}"
     elif isinstance(error, SystemExit):
         did = "exits, which would end the node"
     elif isinstance(error, ImportError):
@@ -139,9 +145,14 @@ def _run(path: Path) -> ModuleType:
     sys.path.append(str(path.parent))
     sys.dont_write_bytecode = True
     try:
-        exec(compile(source, path, "exec"), vars(module))  # noqa: S102 - running it is the purpose
+        tree = ast.parse(source, path)
+        if (clash := next(file_clashes(tree), None)) is None:
+            code = compile_limited(tree, str(path), vars(module))
+            exec(code, vars(module))  # noqa: S102 - running it is the purpose
     except BaseException as error:  # User code may raise anything, even SystemExit.
         raise raised(path, error, "the file", path.name) from error
+    if clash:
+        raise BadClass(f"{path.name}, line {clash.line}: {clash.sentence}.")
     return module
 
 

@@ -2,16 +2,22 @@
 
 import ast
 import textwrap
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
 from functools import cache
 from importlib import resources
+from itertools import dropwhile
 from typing import Any, Final
 
+from paxos._exercises.layout import laid_out
 from paxos._exercises.texts import EXERCISES, RULES, Exercise
 
 FILE_NAME: Final = "my_paxos.py"
 _INDENT: Final = "    "
 _COMMENT_WIDTH: Final = 88
+
+Origins = Mapping[int, tuple[Exercise, int]]
+"""The exercise and the line number in its editor, by line number in the file."""
 
 
 def template() -> str:
@@ -19,23 +25,32 @@ def template() -> str:
     return resources.files(__package__).joinpath("my_paxos.txt").read_text(encoding="utf-8")
 
 
-def assembled(sources: Mapping[str, str]) -> tuple[str, dict[Exercise, range]]:
-    """Return the file with these methods, and the line numbers of each.
+def assembled(sources: Mapping[str, str]) -> tuple[str, Origins]:
+    """Return the file with these answers, and the origin of each line that comes from one.
 
-    An exercise without a source is empty.
+    An answer's methods go into its class, and its other code goes above that class. An exercise
+    without a source is empty.
     """
+    layouts = laid_out({one: sources.get(one.name, one.starter).rstrip() for one in EXERCISES})
     slots = {f"<{exercise.name}>": exercise for exercise in EXERCISES}
     lines: list[str] = []
-    places = {}
+    origins = {}
+
+    def insert(exercise: Exercise, numbered: Mapping[int, str], indent: str) -> None:
+        for number, text in dropwhile(lambda item: not item[1], numbered.items()):
+            lines.append(indent + text if text else "")
+            origins[len(lines)] = exercise, number
+
     for line in template().splitlines():
-        if (exercise := slots.get(line)) is None:
+        for exercise, layout in layouts.items():
+            if layout.in_module and line.startswith(f"class {exercise.owner}("):
+                insert(exercise, layout.in_module, "")
+                lines += ["", ""]
+        if line in slots:
+            insert(slots[line], layouts[slots[line]].in_class, _INDENT)
+        else:
             lines.append(line)
-            continue
-        source = sources.get(exercise.name, exercise.starter).rstrip()
-        first = len(lines) + 1
-        lines += textwrap.indent(source, _INDENT).split("\n")
-        places[exercise] = range(first, len(lines) + 1)
-    return "\n".join(lines) + "\n", places
+    return "\n".join(lines) + "\n", origins
 
 
 def skeleton() -> str:
@@ -78,15 +93,28 @@ def fill_in(classes: Iterable[type], exercises: Iterable[Exercise]) -> None:
     """Replace these exercises with our code in the student's classes."""
     by_name = {one.__name__: one for one in classes}
     for exercise in exercises:
-        solved = _solved()[exercise.owner]
+        solved = solved_names()[exercise.owner]
         # Prefer the core's handler, which needs no helper that the student may have replaced.
         method = getattr(solved.__base__, exercise.name, getattr(solved, exercise.name))
-        if exercise.owner in by_name:
-            setattr(by_name[exercise.owner], exercise.name, method)
+        if owner := by_name.get(exercise.owner):
+            if exercise.owner == "MyAcceptor" and vars(owner).keys() & {"_nack", "_persist"}:
+                method = _with_our_helpers(method, solved.__base__)
+            setattr(owner, exercise.name, method)
+
+
+def _with_our_helpers(handler: Callable[..., Any], acceptor: type) -> Callable[..., Any]:
+    """Run a handler on the core's acceptor, because the student's has helpers of the same names."""
+
+    def handle(state: Any, *given: object) -> tuple[Any, Any]:
+        after, effects = handler(acceptor(state.instance, state.promised, state.accepted), *given)
+        return replace(state, promised=after.promised, accepted=after.accepted), effects
+
+    return handle
 
 
 @cache
-def _solved() -> dict[str, Any]:
+def solved_names() -> dict[str, Any]:
+    """Return the namespace of the file with our solutions."""
     names: dict[str, Any] = {"__name__": "solved"}
     source, _ = assembled({exercise.name: exercise.solution for exercise in EXERCISES})
     exec(source, names)  # noqa: S102 - our own code

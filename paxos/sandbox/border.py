@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from paxos._limits import LimitError, check_json
-from paxos.sandbox._exercise_checks import check_exercise
+from paxos.sandbox._exercise_checks import check_answers, check_exercise
 from paxos.sandbox._responses import OUT_OF_MEMORY_RESPONSE
 from paxos.sandbox.logs import judge
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
@@ -68,12 +68,13 @@ def _dispatch(asked: Any, stories: Stories, on_check: Callable[[str], object] | 
             check_exercise(
                 _text(asked, "exercise"),
                 _text(asked, "source"),
-                asked.get("solutions", {}),
+                _sources(asked, "solutions"),
                 stories,
                 on_check,
             ),
             b"",
         ),
+        "answers": lambda: (check_answers(_sources(asked, "sources"), stories, on_check), b""),
     }
     verb = asked.get("do") if isinstance(asked, dict) else None
     if not isinstance(verb, str) or verb not in verbs:
@@ -81,9 +82,11 @@ def _dispatch(asked: Any, stories: Stories, on_check: Callable[[str], object] | 
     return verbs[verb]()
 
 
-def _sentence(text: str) -> str:
+def _sentence(message: str) -> str:
+    # What edited code has printed follows a blank line, and must stay as it is.
+    text, blank_line, printed = message.partition("\n\n")
     text = text[:1].upper() + text[1:] if text[:1].islower() and " " in text[:40] else text
-    return text if text.endswith((".", "?", "!")) else f"{text}."
+    return (text if text.endswith((".", "?", "!")) else f"{text}.") + blank_line + printed
 
 
 def _text(asked: Mapping[str, Any], name: str) -> str:
@@ -91,3 +94,10 @@ def _text(asked: Mapping[str, Any], name: str) -> str:
     if not isinstance(text, str):
         raise SandboxError(f"{name} must be a string")
     return text
+
+
+def _sources(asked: Mapping[str, Any], name: str) -> dict[str, str]:
+    sources = asked.get(name, {})
+    if not isinstance(sources, dict):
+        raise SandboxError(f"{name} must be an object with the code of each exercise")
+    return {exercise: _text(sources, exercise) for exercise in sources}

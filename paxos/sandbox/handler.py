@@ -6,22 +6,22 @@ to give helpful errors, not to restrict what it can do. No restriction is needed
 typed the code and it runs in the user's own browser tab. A shared link never contains code.
 """
 
-import __future__
-
 import ast
 import inspect
 import sys
-import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import fields, replace
 from enum import StrEnum
 from types import ModuleType
 from typing import Any, Final
 
 from paxos import protocol
+from paxos._exercises.clashes import Clash, method_clashes
+from paxos._exercises.layout import globals_read, takes_self
 from paxos.parts import parts_of
 from paxos.protocol import ROLES, Settings
-from paxos.sandbox._edited_code import SOURCE_LIMIT_CHARS, described, parsed
+from paxos.sandbox._edited_code import SOURCE_LIMIT_CHARS, described, error_lines, execute, parsed
+from paxos.sandbox._printing import printed_before
 from paxos.sandbox.recipe import SandboxError
 from paxos.simulator.parts import Parts
 from paxos.storage import KEEPING
@@ -50,17 +50,16 @@ def repaired_parts(variant: Variant, source: str) -> Parts:
     _check_names(tree, variant, module, owner)
     names = _loaded_again(module, owner)
     home = None if owner is None else names[owner]
+    methods = _methods(tree, module, home)
+    for clash in _clashes(tree, methods, module, home):
+        raise SandboxError(f"line {clash.line}: {clash.sentence}")
     try:
-        code = compile(tree, FILE, "exec", __future__.annotations.compiler_flag, dont_inherit=True)
-        exec(code, names)  # noqa: S102 - the user's own code, in the user's own tab
+        execute(tree, FILE, names)
     except BaseException as error:
         # Exceptions such as SystemExit must not stop the tab's Python.
         raise SandboxError(told(error)) from error
-    for node in tree.body:
-        # A function that the variant has at module level stays there. Any other function
-        # becomes a method of the variant's class.
-        if home and isinstance(node, ast.FunctionDef) and node.name not in _own(module):
-            setattr(home, node.name, names[node.name])
+    for method in methods:
+        setattr(home, method.name, names[method.name])
     pieces = {name: names.get(piece.__name__, piece) for name, piece in _pieces(variant).items()}
     roles = {name: piece for name, piece in pieces.items() if hasattr(ROLES, name)}
     keeping = {name: piece for name, piece in pieces.items() if name not in roles}
@@ -74,10 +73,9 @@ def repaired_parts(variant: Variant, source: str) -> Parts:
 
 def told(error: BaseException) -> str:
     """Describe an exception from an edited handler, with its line number in the edit."""
-    frames = traceback.walk_tb(error.__traceback__)
-    lines = [line for frame, line in frames if frame.f_code.co_filename == FILE]
+    lines = error_lines(error, FILE)
     where = f"line {lines[-1]} of your handler fails" if lines else "Your handler fails"
-    return f"{where}: {described(error)}"
+    return f"{where}: {described(error)}{printed_before(error)}"
 
 
 def _pieces(variant: Variant) -> dict[str, Any]:
@@ -112,6 +110,37 @@ def _own(module: ModuleType) -> set[str]:
         for name, thing in vars(module).items()
         if callable(thing) and thing.__module__.startswith(homes)
     }
+
+
+def _methods(tree: ast.Module, module: ModuleType, home: type | None) -> list[ast.FunctionDef]:
+    """List the edited functions that also become methods of the variant's class."""
+    if home is None:
+        return []
+    # A plain function must not replace a member that happens to have its name.
+    shared = globals_read(ast.unparse(tree)) & set(dir(home))
+    return [
+        node
+        for node in tree.body
+        if isinstance(node, ast.FunctionDef)
+        and node.name not in _own(module)
+        and (takes_self(node) or node.name not in shared)
+    ]
+
+
+def _clashes(
+    tree: ast.Module, methods: list[ast.FunctionDef], module: ModuleType, home: type | None
+) -> Iterator[Clash]:
+    """Find the edited names that would replace ours by accident."""
+    imported = vars(module).keys() - _own(module)
+    for node in tree.body:
+        if isinstance(node, ast.FunctionDef | ast.ClassDef) and node.name in imported:
+            yield Clash(node.lineno, node.name, "the file of this variant")
+    if home is not None:
+        base = next(one for one in home.__mro__ if not one.__module__.startswith("paxos.variants"))
+        classes = (one for one in tree.body if isinstance(one, ast.ClassDef))
+        members = [node for one in classes if one.name == home.__name__ for node in one.body]
+        nested = [node for node in members if isinstance(node, ast.FunctionDef)]
+        yield from method_clashes(methods + nested, base, set(vars(home)))
 
 
 def _loaded_again(module: ModuleType, owner: str | None) -> dict[str, Any]:
@@ -152,7 +181,7 @@ def _definitions(source: str) -> ast.Module:
     for node in tree.body:
         if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
             continue
-        if not isinstance(node, allowed):
+        if not isinstance(node, (*allowed, ast.Try)):
             raise SandboxError(f"line {node.lineno}: put this statement inside a function or class")
     if not any(isinstance(node, ast.FunctionDef | ast.ClassDef) for node in tree.body):
         raise SandboxError("the code defines no function or class, so it repairs nothing")
@@ -199,12 +228,15 @@ def _check_names(tree: ast.Module, variant: Variant, module: ModuleType, owner: 
     called = _own(module) - {repair.__name__ for repair in variant.repairs.values()}
     broken = [piece.__name__ for piece in _pieces(variant).values()]
     if owner is not None:
+        home = getattr(module, owner)
+        roles = {base.__name__ for base in home.__mro__[:-1]}
+        used = called | globals_read(ast.unparse(tree))
         for node in named:
-            if isinstance(node, ast.ClassDef) and node.name not in called:
+            bases = {ast.unparse(one).rpartition(".")[2] for one in getattr(node, "bases", ())}
+            if bases & roles and node.name not in used:
                 raise SandboxError(
                     f"line {node.lineno}: {variant.name} has no class {node.name!r}; use {owner}"
                 )
-        home = getattr(module, owner)
         called |= set(dir(home))
         broken = [name for name in vars(home) if not name.startswith(("__", "_abc_"))]
     if not any(node.name in called for node in named):

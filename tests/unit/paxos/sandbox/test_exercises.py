@@ -74,7 +74,7 @@ def test_the_later_checks_return_a_run_too(check, monkeypatch):
     [
         (("on_prepare", EXERCISES[0].starter), "This exercise is still empty", "on_prepare"),
         (("on_prepare", "\n\ndef on_prepare(self:"), "Line 3", "not valid Python"),
-        (("on_prepare", "import math\n"), "Line 1", "put it in a method"),
+        (("on_prepare", "return self, []\n"), "Line 1", "put it in a method"),
         (("on_prepare", "def prepare(self): return 1"), "The code must", "def on_prepare(self, "),
         (edited("on_prepare", "ballot <", "ballot.ballot <"), "Line 3", "round, node_id"),
         (edited("on_prepare", "self.accepted", "self.voted"), "Line 7", "self.promised, self.acc"),

@@ -1,0 +1,158 @@
+"""Detection of a student's names that would replace ours, or those of another answer."""
+
+import ast
+import builtins
+import inspect
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from typing import Any, Final, NamedTuple
+
+from paxos._exercises.file import Origins, assembled, solved_names
+from paxos._exercises.layout import attributes_used, globals_read
+from paxos._exercises.texts import EXERCISES, Exercise, label
+
+_REPLACEABLE: Final = frozenset({"persist", "_persist", "_nack", "start_phase_2"})
+"""Our methods that only the answers call, so that a student may write their own."""
+_OWNERS: Final = frozenset(exercise.owner for exercise in EXERCISES)
+_EXERCISE_NAMES: Final = frozenset(exercise.name for exercise in EXERCISES)
+_SCOPES: Final = (ast.Lambda, ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
+
+
+class Clash(NamedTuple):
+    """A definition that must be renamed, and what already uses its name."""
+
+    line: int
+    name: str
+    user: str
+
+    @property
+    def sentence(self) -> str:
+        """The message for the student, without the line."""
+        return f"the name {self.name!r} is already used by {self.user}; give yours another name"
+
+
+class _Binding(NamedTuple):
+    """A module-level name. Two bindings with an equal ``meaning`` are interchangeable."""
+
+    line: int
+    name: str
+    meaning: object
+
+
+def file_clashes(tree: ast.Module) -> Iterator[Clash]:
+    """Find the names that would break the supplied code of a ``my_paxos.py``.
+
+    Any other file of classes has no supplied code, and may override what it likes.
+    """
+    classes = [one for one in tree.body if isinstance(one, ast.ClassDef) and one.name in _OWNERS]
+    if not any(_is_supplied(node) for owner in classes for node in owner.body):
+        return
+    yield from _module_clashes(tree)
+    for owner in classes:
+        yield from _class_clashes(owner)
+
+
+def answer_clashes(
+    tree: ast.Module, origins: Origins, sources: Mapping[str, str]
+) -> Iterator[Clash]:
+    """Find the module-level names with which one answer would change another."""
+    by_name: dict[str, dict[Exercise, list[object]]] = {}
+    bindings = [one for one in _bindings(tree) if one.line in origins]
+    for line, name, meaning in bindings:
+        by_name.setdefault(name, {}).setdefault(origins[line][0], []).append(meaning)
+    for line, name, _ in bindings:
+        exercise, meanings = origins[line][0], by_name[name]
+        if name in _OWNERS:
+            yield Clash(line, name, "the supplied code")
+        for other in EXERCISES:
+            if other in meanings:
+                is_earlier = EXERCISES.index(other) < EXERCISES.index(exercise)
+                if is_earlier and meanings[other] != meanings[exercise]:
+                    yield Clash(line, name, label(other))
+            elif hasattr(builtins, name) and name in globals_read(sources.get(other.name, "")):
+                yield Clash(line, name, label(other))
+
+
+def method_clashes(methods: list[ast.FunctionDef], base: type, answers: set[str]) -> list[Clash]:
+    """Find the methods that replace a member of ``base`` by accident.
+
+    Args:
+        answers: the methods that the student was asked to write.
+    """
+    own = [one for one in methods if one.name in answers or not hasattr(base, one.name)]
+    helpers = {name for method in own for name in attributes_used(method)}
+    return [
+        Clash(method.lineno, method.name, f"the class {base.__name__} of Paxos Lab")
+        for method in methods
+        if method not in own and not _is_override(method, base, helpers)
+    ]
+
+
+def _is_override(method: ast.FunctionDef, base: type, helpers: set[str]) -> bool:
+    """Return whether a method can take the place of ours, and seems to be meant to."""
+    ours = inspect.getattr_static(base, method.name, None)
+    if inspect.ismemberdescriptor(ours):
+        return False
+    if method.decorator_list and not inspect.isfunction(ours):
+        return True
+    if method.name.startswith("__"):
+        return True
+    if not inspect.isfunction(ours):
+        return False
+    count = len(method.args.posonlyargs + method.args.args)
+    required_count = count - len(method.args.defaults)
+    given_count = ours.__code__.co_argcount + ours.__code__.co_kwonlyargcount
+    if required_count > given_count or (
+        count < ours.__code__.co_argcount and not method.args.vararg
+    ):
+        return False
+    calls_ours = method.name in attributes_used(method)
+    return calls_ours or method.name.startswith("_") or method.name not in helpers
+
+
+def _is_supplied(node: ast.stmt) -> bool:
+    docstring = ast.get_docstring(node) if isinstance(node, ast.FunctionDef) else None
+    return (docstring or "").startswith("Supplied:")
+
+
+def _class_clashes(owner: ast.ClassDef) -> Iterator[Clash]:
+    functions = (node for node in owner.body if isinstance(node, ast.FunctionDef))
+    methods = [method for method in functions if method.name not in _REPLACEABLE]
+    supplied = {method.name for method in methods if _is_supplied(method)}
+    own = [method for method in methods if not _is_supplied(method)]
+    for method in own:
+        if method.name in supplied:
+            yield Clash(method.lineno, method.name, "the supplied code")
+    yield from method_clashes(own, solved_names()[owner.name].__base__, set(_EXERCISE_NAMES))
+
+
+def _module_clashes(tree: ast.Module) -> Iterator[Clash]:
+    supplied, _ = assembled({})
+    ours = {one.name: one.meaning for one in _bindings(ast.parse(supplied))}
+    bindings = [one for one in _bindings(tree) if one.name not in _OWNERS]
+    # A student who has edited or removed our definition has replaced it on purpose.
+    kept = {name for _, name, meaning in bindings if name in ours and ours[name] == meaning}
+    built_in = globals_read(supplied) - ours.keys()
+    for line, name, meaning in bindings:
+        if name in built_in or (name in kept and ours[name] != meaning):
+            yield Clash(line, name, "the supplied code")
+
+
+def _bindings(node: ast.AST, statement: ast.AST | None = None) -> Iterator[_Binding]:
+    match node:
+        case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.ClassDef():
+            yield _Binding(node.lineno, node.name, ast.dump(node))
+        case ast.Name(name, ast.Store() | ast.Del()):
+            yield _Binding(node.lineno, name, ast.dump(statement or node))
+        case ast.Import() | ast.ImportFrom():
+            # Only the import itself shows what ``*`` means, and whether two paths lead to one
+            # object. An import that fails is reported when the file runs.
+            imported: dict[str, Any] = {}
+            with suppress(Exception):
+                exec(ast.unparse(node), {}, imported)  # noqa: S102 - the file is about to run
+            yield from (_Binding(node.lineno, name, id(one)) for name, one in imported.items())
+        case ast.If(ast.Compare(ast.Name("__name__"))):
+            return
+        case _ if not isinstance(node, _SCOPES):
+            for child in ast.iter_child_nodes(node):
+                yield from _bindings(child, statement or child)
