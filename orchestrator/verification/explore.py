@@ -145,6 +145,11 @@ def _run_default() -> int:
     paragraph(
         console, "Within these bounds, all rules hold: R1 to R7, agreement, validity.", "bold green"
     )
+    paragraph(
+        console,
+        "Not tested: a proposer's choice between two different reported proposals, which takes "
+        "three ballots. To test it, run `paxos-lab fuzz`.",
+    )
     return 0
 
 
