@@ -1,5 +1,8 @@
-"""Sequences with an unusual value, a late repeated Accept, or two concurrent requests."""
+"""Sequences with other values, a late repeated Accept, or two concurrent requests."""
 
+import random
+from dataclasses import replace
+from itertools import product
 from typing import Final
 
 from orchestrator.trial._values import ORDINARY
@@ -7,6 +10,7 @@ from orchestrator.trial.acceptor.sequences import Crash, Question, Questions
 from paxos.protocol import Accept, Prepare
 
 _RACE_REPEAT_COUNT: Final = 10
+_SMALL_VALUES: Final = (*ORDINARY[:2], "")
 
 
 def with_value(value: str) -> list[Questions]:
@@ -18,6 +22,31 @@ def with_value(value: str) -> list[Questions]:
         (prepare, Question(Accept, 0, Crash.KILL, value), Question(Prepare, 1)),
         (prepare, accept, *replaced),
     ]
+
+
+def value_pairs() -> list[Questions]:
+    """List sequences in which two ballots have each pair of values: equal, empty, in either order."""
+    found: list[Questions] = []
+    first, second, highest = (Question(Prepare, rank) for rank in range(3))
+    for older, newer in product(_SMALL_VALUES, repeat=2):
+        low, high = Question(Accept, 0, value=older), Question(Accept, 1, value=newer)
+        found += [
+            (low, high, highest),
+            (high, low, highest),
+            (first, low, highest, high),
+            (second, high, low, highest),
+            (first, low, second, high, highest),
+            (first, low, second, replace(high, then=Crash.KILL), highest),
+        ]
+    return found
+
+
+def with_random_values(steps: Questions, randomness: random.Random) -> Questions:
+    """Give each ballot of a sequence a value that does not depend on the order of the ballots."""
+    values = randomness.choices(_SMALL_VALUES, k=3)
+    return tuple(
+        replace(step, value=values[step.rank]) if step.call is Accept else step for step in steps
+    )
 
 
 def repeated_accepts() -> list[Questions]:

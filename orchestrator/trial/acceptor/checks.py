@@ -44,8 +44,8 @@ _MULTI_PAXOS: Final = (
 def short_sequences(trial: Trial) -> Result:
     """Test all sequences of up to three requests, with and without kills between them.
 
-    Then test late repeated Accepts, large rounds, unusual values, and concurrent requests for one
-    instance.
+    Then test late repeated Accepts, large rounds, unusual values, pairs of values, and concurrent
+    requests for one instance.
     """
     count = 0
     for batch in (sequences.every(1) + sequences.every(2), sequences.every(3)):
@@ -57,6 +57,7 @@ def short_sequences(trial: Trial) -> Result:
         _test_batch(trial, repeated)
         or _test_batch(trial, sequences.every(2), _LARGE)
         or _test_values(trial)
+        or _test_batch(trial, _extra_sequences.value_pairs())
         or _test_races(trial)
     ):
         return failed
@@ -138,11 +139,13 @@ def killed_at_write(trial: Trial) -> Result:
 def longer_sequences(trial: Trial) -> Result:
     """Test as many sequences of four requests as time allows, always in the same order."""
     every = _allowed(trial, sequences.every(4))
-    random.Random(0).shuffle(every)  # noqa: S311 - no secret
+    randomness = random.Random(0)  # noqa: S311 - no secret
+    randomness.shuffle(every)
     every.sort(key=lambda steps: max(1, sequences.fault_count(steps)))
     count, took_s = 0, 0.0
     while not count or (count < len(every) and time.monotonic() + took_s < trial.share_ends):
         began, batch = time.monotonic(), every[count : count + _BATCH_COUNT]
+        batch = [_extra_sequences.with_random_values(steps, randomness) for steps in batch]
         try:
             if failed := _test_batch(trial, batch):
                 return failed

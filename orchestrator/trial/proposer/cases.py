@@ -1,4 +1,4 @@
-"""The test cases for a proposer, simplest first."""
+"""The fixed test cases for a proposer, simplest first. ``_small_cases`` generates the others."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
@@ -32,14 +32,14 @@ class Case:
         late: maps each acceptor whose first Promise is delayed to the event that ends the delay.
             ``"accept"`` means that the node under test sends its first Accept. ``"prepare"``
             means that it starts its second ballot.
-        is_overtaken: another proposer gets its value chosen just before the first Accept arrives.
+        is_overtaken: another proposer gets ``values[1]`` chosen before the first Accept arrives.
         loses_accepted: every Accepted reply is lost.
         is_killed: after its proposal, the node is killed, restarted and given another value.
             The case is also run with a power loss in place of the kill.
         must_choose: the case is complete only when a value is chosen.
         members: the nodes of the cluster.
         values: the values that the two ``earlier`` proposers try to get chosen.
-        wanted: the client's value, if it is an unusual one. The node may refuse to propose it.
+        wanted: the client's value, if it matters. The node may refuse to propose an unusual one.
     """
 
     low: tuple[str, ...] = ()
@@ -74,37 +74,8 @@ def _reports_and_silence() -> list[Case]:
     return sorted(cases, key=lambda case: (len(case.low + case.high), len(case.reached[0][0])))
 
 
-def _five_members() -> list[Case]:
-    """List cases with five members, where a quorum has three acceptors.
-
-    Two Promises can then report an older proposal while only one reports the proposal with the
-    highest ballot. This catches a proposer that adopts the most often reported value.
-    """
-    five, heard = (*MEMBERS, "n4", "n5"), ("n1", "n3", "n5")
-    everyone, quorum = " ".join(five), " ".join(heard)
-    cases = [
-        Case(
-            low=tuple(node for node, state in zip(heard, states, strict=True) if state == "low"),
-            high=tuple(node for node, state in zip(heard, states, strict=True) if state == "high"),
-            reached=((quorum, quorum),),
-            must_choose=True,
-            members=five,
-        )
-        for states in product(("nothing", "low", "high"), repeat=len(heard))
-        if "high" in states
-    ]
-    return [
-        *sorted(cases, key=lambda case: len(case.low + case.high)),
-        # Two of five are not a quorum in either phase.
-        Case(reached=((_TWO, everyone),), members=five),
-        Case(reached=((everyone, _TWO),), members=five),
-    ]
-
-
 _ALL: Final = " ".join(MEMBERS)
 _TWO: Final = "n1 n3"
-# These ballots are in the wrong order if compared as text or by node ID first.
-_FAR: Final = (Ballot(9, 2), Ballot(10, 1))
 _REPORTED: Final = Case(low=("n1",), reached=((_TWO, _TWO),), must_choose=True)
 
 CASES: Final = (
@@ -113,8 +84,6 @@ CASES: Final = (
     *(Case(reached=((_ALL, node),)) for node in ("", "n1", "n3")),
     Case(loses_accepted=True),
     # A competing ballot is higher than the node's, so the node receives Nacks.
-    Case(low=("n1",), high=("n3",), earlier=_FAR, reached=((_TWO, _TWO),), must_choose=True),
-    Case(low=("n3",), high=("n1",), earlier=_FAR, reached=((_TWO, _TWO),), must_choose=True),
     Case(is_overtaken=True, must_choose=True),
     # Replies that would form a quorum only together with those for an earlier ballot.
     Case(reached=(("n1", ""), ("n3", _ALL))),
@@ -127,8 +96,6 @@ CASES: Final = (
     # Late replies.
     Case(reached=(("n1", ""), ("n3", _ALL)), late={"n1": "prepare"}),
     Case(low=("n2",), late={"n2": "accept"}, loses_accepted=True),
-    # The higher ballot has the value that is shorter and comes first in the alphabet.
-    replace(_REPORTED, high=("n3",), values=("banana", "apple")),
     # Unusual values, from an earlier proposer and from the client.
     *(replace(_REPORTED, values=(value, "banana")) for value in UNUSUAL),
     *(Case(wanted=value, must_choose=True) for value in UNUSUAL),
@@ -136,5 +103,4 @@ CASES: Final = (
     # has received the Prepare in the first case, but not in the second.
     Case(reached=((_ALL, ""),), is_killed=True),
     Case(reached=(("n1 n2", ""),), is_killed=True),
-    *_five_members(),
 )

@@ -12,11 +12,13 @@ import grpc
 from node.codec import WireError
 from node.wire import paxos_pb2 as wire
 from orchestrator.trial import _crashes
+from orchestrator.trial._values import UNUSUAL
 from orchestrator.trial.acceptor import _traced_power
 from orchestrator.trial.acceptor._file_system import Unobservable
 from orchestrator.trial.acceptor.failures import RESTART
 from orchestrator.trial.capture import codec
 from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.proposer._small_cases import small_cases
 from orchestrator.trial.proposer.cases import CASES, STRANGER, Case
 from orchestrator.trial.proposer.failures import sentence_of, story_of
 from orchestrator.trial.proposer.fake_acceptors import Acceptors, serving
@@ -31,6 +33,7 @@ from paxos.lab.world import ClientAnswer
 
 _AT_ONCE_COUNT: Final = 4
 """Keep this small: a node whose threads all block in ``Propose`` could not answer its own calls."""
+_BATCH_COUNT: Final = 40
 _REPEAT_COUNT: Final = 3
 _REQUEST_COUNT: Final = 3
 """The maximum number of client requests in a case without ``must_choose``."""
@@ -53,7 +56,7 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
         Trouble: no case failed, but not all cases could be run.
     """
     cases = [case for case in cases if trial.restarts or not case.is_killed]
-    sizes = dict.fromkeys(case.members for case in cases)
+    sizes = sorted({case.members for case in cases})
     results = []
     for members in sizes:
         results.append(_test(trial, [case for case in cases if case.members == members]))
@@ -74,8 +77,44 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
             note = f". Not checked: power loss ({alone.detail})"
     if why := next((one.detail for one in results if one.outcome is Outcome.NOT_JUDGED), ""):
         return Result(Outcome.NOT_JUDGED, f"no violation in {len(cases)} cases, but {why}")
-    counts = " and ".join(str(len(members)) for members in sizes)
+    counts = " or ".join(str(len(members)) for members in sizes)
+    counts = counts.replace(" or ", ", ", len(sizes) - 2)
     return Result(Outcome.KEPT, f"{len(cases)} cases with {counts} scripted acceptors{note}")
+
+
+def _play_all(trial: Trial) -> Result:
+    """Run the fixed cases and generated cases of every kind, then as many others as time allows."""
+    required, others = small_cases()
+    result = play(trial, [*CASES, *required])
+    if result.outcome is Outcome.BROKEN:
+        return result
+    count, took_s = 0, 0.0
+    for batch in _batches(others):
+        began = time.monotonic()
+        if began + took_s >= trial.share_ends:
+            break
+        try:
+            if (extra := _test(trial, batch)).outcome is Outcome.BROKEN:
+                return extra
+        except TimeIsUp:
+            if time.monotonic() < trial.deadline:
+                raise
+            break
+        count, took_s = count + len(batch), time.monotonic() - began
+    more = f"Time allowed {count:,} of {len(others):,} further cases"
+    return replace(result, detail=f"{result.detail}. {more}")
+
+
+def _batches(cases: Sequence[Case]) -> list[list[Case]]:
+    """Split cases into batches with the same members. The cluster sizes take turns."""
+    sizes = sorted({case.members for case in cases})
+    groups = [[case for case in cases if case.members == members] for members in sizes]
+    return [
+        group[start : start + _BATCH_COUNT]
+        for start in range(0, len(cases), _BATCH_COUNT)
+        for group in groups
+        if start < len(group)
+    ]
 
 
 def _test(trial: Trial, cases: Sequence[Case]) -> Result:
@@ -130,7 +169,7 @@ def _test_power_loss(trial: Trial, case: Case, attempt: int = 1) -> Result:
     return Result(Outcome.BROKEN, detail, RESTART, sentence, (), run, trouble.output, hint)
 
 
-PART: Final = Part("proposer.cases", play, 15, frozenset({"Propose"}))
+PART: Final = Part("proposer.cases", _play_all, 20, frozenset({"Propose"}))
 
 
 def _broken(recording: Recording, violation: Violation, detail: str) -> Result:
@@ -237,7 +276,7 @@ class _Session:
             if why := node.ended():
                 lost = _crashes.unanswered(self._unanswered)
                 raise Trouble(f"{STRANGER} {why} during a proposal.{lost}", node.output())
-            if case.wanted is not None and not acceptors.ballots:
+            if case.wanted in UNUSUAL and not acceptors.ballots:
                 # It is safe to refuse a client's value, such as the empty one.
                 return
             request_count += bool(acceptors.ballots)

@@ -19,6 +19,7 @@ from node.wire import paxos_pb2 as wire
 from node.wire import paxos_pb2_grpc
 from orchestrator.trial.capture import codec
 from orchestrator.trial.capture.recorder import Flight, TrafficRecorder
+from orchestrator.trial.proposer._small_cases import ReportsCase
 from orchestrator.trial.proposer.cases import STRANGER, Case
 from paxos import protocol
 from paxos.events import node_key
@@ -31,6 +32,10 @@ This guards against a node that retries nonstop.
 """
 _SILENCE_S: Final = 0.02
 _LATE_LIMIT_S: Final = 3.0
+_TURN_LIMIT_S: Final = 0.1
+"""How long a Promise waits for the one before it. A node may call its acceptors one by one."""
+_GAP_S: Final = 0.01
+"""The time between two Promises, so that the node receives them in the order of sending."""
 _THREAD_COUNT: Final = 48
 
 Ask = Callable[[codec.Request], protocol.Message | None]
@@ -61,10 +66,14 @@ class Acceptors:
         self._call_count = 0
         self._came = {"prepare": threading.Event(), "accept": threading.Event()}
         self._over = threading.Event()
+        self._promised = {node: threading.Event() for node in case.members}
 
     def set_up(self) -> None:
         """Run the earlier proposers, so that the acceptors hold the case's initial proposals."""
         case = self.case
+        if isinstance(case, ReportsCase):
+            for earlier in case.history:
+                self._rival(*earlier)
         if case.low:
             self._rival(case.earlier[0], case.values[0], case.members[: self._quorum], case.low)
         if case.high:
@@ -97,8 +106,21 @@ class Acceptors:
             return None
         if isinstance(back.message, protocol.Promise) and to in self.case.late:
             self._came[self.case.late[to]].wait(_LATE_LIMIT_S)
+        if isinstance(back.message, protocol.Promise):
+            self._await_turn(to, request.ballot)
         self._recorder.returned(back)
         return back.message
+
+    def _await_turn(self, node: str, ballot: protocol.Ballot) -> None:
+        """Put the Promises into the case's order, in the first ballot that can get a quorum."""
+        case = self.case
+        if not isinstance(case, ReportsCase) or ballot < case.history[-1].ballot:
+            return
+        position = case.arrival.index(node)
+        if position and not self._promised[node].is_set():
+            self._promised[case.arrival[position - 1]].wait(position * _TURN_LIMIT_S)
+            self._over.wait(_GAP_S)
+        self._promised[node].set()
 
     def _note(self, to: str, request: codec.Request) -> bool:
         """Trigger the case's actions for a request, and return whether the request arrives."""
@@ -113,8 +135,11 @@ class Acceptors:
         if is_accept and not self._came["accept"].is_set():
             self._came["accept"].set()
             if self.case.is_overtaken:
-                others = self.case.members[: self._quorum]
-                self._rival(protocol.Ballot(request.ballot.round + 1, 2), "banana", others, others)
+                # If possible, leave out the acceptors that this Accept reaches, so that they vote.
+                voters = self.case.reached[0][1].split()
+                others = sorted(self.case.members, key=lambda node: node in voters)[: self._quorum]
+                higher = protocol.Ballot(request.ballot.round + 1, 2)
+                self._rival(higher, self.case.values[1], others, others)
         turn = min(self.ballots.index(request.ballot), len(self.case.reached) - 1)
         return to in self.case.reached[turn][is_accept].split()
 

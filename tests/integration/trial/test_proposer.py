@@ -1,11 +1,16 @@
 """Proposer trials pass correct proposers and report each mistake."""
 
+import math
 import re
+from dataclasses import replace
 
 import pytest
 
+from orchestrator.trial.capture.recording import Recording
 from orchestrator.trial.proposer import checks
+from orchestrator.trial.proposer._small_cases import ReportsCase, small_cases
 from orchestrator.trial.proposer.cases import CASES
+from orchestrator.trial.proposer.fake_acceptors import Acceptors
 from orchestrator.trial.report import Outcome
 from orchestrator.trial.targets.base import TimeIsUp
 from orchestrator.trial.targets.process import LocalProgram
@@ -28,6 +33,8 @@ def tried(tmp_path, monkeypatch):
             program = lab_node(*name.split()[1:])
         else:
             program = LocalProgram(whole_node(tmp_path, *filter(None, [name])))
+        if fits is None:
+            return checks.PART.play(trial(program, serves))
         return checks.play(trial(program, serves), list(filter(fits, CASES)))
 
     return play
@@ -42,13 +49,13 @@ def two_answer(case):
 def test_correct_proposer_passes_all_cases(tried, name):
     result = tried(name)
     assert result.outcome is Outcome.KEPT, result
-    assert result.detail.startswith("116 cases")
+    assert result.detail.startswith(f"{len(CASES) + len(small_cases()[0])} cases with 3, 4 or 5")
 
 
 @pytest.mark.parametrize("name", ["lab", *if_thorough("answers itself inside")])
 def test_proposer_that_calls_itself_internally_is_not_checked(tried, name):
     """One reply in each of its quorums cannot be observed."""
-    result = tried(name)
+    result = tried(name, two_answer)
     assert result.outcome is Outcome.NOT_JUDGED, result
     assert "n3 may accept internally" in result.detail
 
@@ -73,6 +80,54 @@ def test_faulty_proposer_fails_and_its_run_shows_the_same_rule(tried, name, fits
     result = tried(name, fits)
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
     assert judge_path(result.run / "events.jsonl").violations[0].rule == rule
+
+
+@pytest.mark.parametrize(
+    ("name", "rule"),
+    [
+        ("never updates the highest ballot", "R4"),
+        ("keeps its value if reported", "R4"),
+        ("learns the first vote", "R5 R7"),
+        *if_thorough(
+            ("takes the greatest value", "R4"),
+            ("loses the empty value", "R4"),
+            ("compares only rounds", "R4"),
+            ("compares ballots as text", "R4"),
+            ("takes the most frequent report", "R4"),
+            ("takes the rarest report", "R4"),
+            ("half is a quorum", "R4"),
+            ("two are a quorum", "R4"),
+        ),
+    ],
+)
+@pytest.mark.usefixtures("tried")
+def test_required_small_cases_catch_a_faulty_node(tmp_path, name, rule):
+    program = LocalProgram(whole_node(tmp_path, name))
+    result = checks.play(trial(program, ["Prepare", "Accept", "Propose"]), small_cases()[0])
+    assert result.outcome is Outcome.BROKEN, result
+    assert result.rule in rule.split()
+
+
+@pytest.mark.usefixtures("tried")
+def test_further_cases_run_only_if_there_is_time(tmp_path, monkeypatch):
+    further = [case for case in CASES if two_answer(case) and case.low][:1]
+    monkeypatch.setattr(checks, "CASES", [])
+    monkeypatch.setattr(checks, "small_cases", lambda: ([], further))
+    hurried = trial(LocalProgram(whole_node(tmp_path, "ignores reports")), ["Propose"])
+    assert checks.PART.play(hurried).outcome is Outcome.KEPT
+    assert checks.PART.play(replace(hurried, share_ends=math.inf)).outcome is Outcome.BROKEN
+
+
+def test_earlier_ballots_of_a_small_case_obey_the_rules_and_leave_its_reports():
+    required, others = small_cases()
+    for case in (one for one in required + others[:100] if isinstance(one, ReportsCase)):
+        recording = Recording("case", "", {"case": 1}, "n3", members=case.members)
+        Acceptors(case, 1, recording.witness, None).set_up()
+        votes = [line for line in recording.lines() if line["event"] == "accepted_sent"]
+        assert {(line["node"], line["ballot"], line["value"]) for line in votes} == {
+            (node, str(one.ballot), one.value) for one in case.history for node in one.accepting
+        }
+        assert not recording.verdict().violations
 
 
 def test_report_describes_the_simplest_failing_case(tried):

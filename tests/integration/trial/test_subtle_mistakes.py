@@ -125,27 +125,23 @@ def test_reply_that_names_another_ballot_or_value_fails(as_acceptor, trait, word
     assert result.story[-1].endswith(words)
 
 
-def _three_reports(case):
-    return len(case.members) == 5 and len(case.low + case.high) == 3
-
-
 @pytest.mark.parametrize(
     ("name", "fits", "rule"),
     [
-        ("takes the most frequent report", _three_reports, "R4"),
-        *if_thorough(("takes the rarest report", _three_reports, "R4")),
-        *if_thorough(
-            ("two are a quorum", lambda case: len(case.members) == 5 and not case.high, "R4"),
-            ("takes the greatest value", lambda case: case.values[0] == "banana", "R4"),
-            ("ignores an empty report", lambda case: case.values[0] == "", "R4"),
-            ("strips the value", lambda case: case.wanted is not None, "R4"),
-        ),
+        ("ignores an empty report", lambda case: case.values[0] == "", "R4"),
+        *if_thorough(("strips the value", lambda case: case.wanted is not None, "R4")),
     ],
 )
 def test_faulty_proposer_fails(as_proposer, name, fits, rule):
     result = as_proposer(name, fits)
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
     assert judge_path(result.run).violations[0].rule == rule
+
+
+def test_acceptor_that_keeps_the_old_ballot_of_an_equal_value_fails(tmp_path):
+    program = LocalProgram(whole_node(tmp_path, "keeps the ballot of an equal value"))
+    result = acceptor.short_sequences(trial(program))
+    assert (result.outcome, result.rule) == (Outcome.BROKEN, "R2"), result
 
 
 def test_proposer_may_refuse_an_unusual_value_of_a_client(as_proposer):

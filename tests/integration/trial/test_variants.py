@@ -6,7 +6,7 @@ import pytest
 
 from orchestrator.cli.commands.trial import PARTS
 from orchestrator.trial.proposer import checks as proposer
-from orchestrator.trial.proposer.cases import CASES
+from orchestrator.trial.proposer._small_cases import small_cases
 from orchestrator.trial.report import Outcome
 from paxos.variants import VARIANTS
 from tests.support.skips import missing_tool
@@ -122,7 +122,7 @@ def test_crash_parts_catch_variant(variant):
 
 @pytest.mark.parametrize("variant", sample(BY_CASES, "most-reported"))
 def test_proposer_cases_catch_variant(variant):
-    cases = [case for case in CASES if case.must_choose and case.low and case.high]
+    cases = [case for case in small_cases()[0] if case.must_choose]
     assert_broken(proposer.play(trial(lab_node(variant), SERVES), cases), BY_CASES[variant])
 
 

@@ -18,6 +18,38 @@ MISTAKES = {
     ),
     "takes the greatest value": ("from_wire(report.ballot)", "report.value"),
     "ignores an empty report": ('r.promise.HasField("accepted")', "r.promise.accepted.value"),
+    "never updates the highest ballot": (
+        "max(reports, key=lambda report: from_wire(report.ballot))",
+        "[r for r in reports if from_wire(r.ballot) >= from_wire(reports[0].ballot)][-1]",
+    ),
+    "compares only rounds": ("from_wire(report.ballot)", "report.ballot.round"),
+    "compares ballots as text": ("from_wire(report.ballot)", "str(from_wire(report.ballot))"),
+    "keeps its value if reported": (
+        "if reports:",
+        "if reports and value not in [report.value for report in reports]:",
+    ),
+    "loses the empty value": ("(report.ballot)).value", "(report.ballot)).value or value"),
+    "learns the first vote": (
+        "        self.learned[instance] = pb.LearnRequest(",
+        (
+            '        value = self.disk.states[instance]["first vote"]\n'
+            "        self.learned[instance] = pb.LearnRequest("
+        ),
+        "            agreed[peer] = reply\n",
+        (
+            "            agreed[peer] = reply\n"
+            '            if method == "Accept":\n'
+            '                self.disk.states[request.instance].setdefault("first vote", request.value)\n'
+        ),
+    ),
+    "half is a quorum": ("len(ACCEPTORS) // 2 + 1", "(len(ACCEPTORS) + 1) // 2"),
+    "keeps the ballot of an equal value": (
+        "        self.disk.save(request.instance, promised=ballot, accepted",
+        (
+            '        if not state["accepted"] or state["accepted"][1] != request.value.decode():\n'
+            "            self.disk.save(request.instance, promised=ballot, accepted"
+        ),
+    ),
     "strips the value": (
         "AcceptRequest(**head, value=value)",
         "AcceptRequest(**head, value=value.strip())",
@@ -110,9 +142,10 @@ def whole_node(folder, *patches):
     """Write the example with the named patches into a folder, and return its command."""
     text = (ROOT / "examples/node.py").read_text()
     for name in patches:
-        old, new = (MISTAKES | HABITS)[name]
-        assert text.count(old) == 1, f"the patch {name!r} no longer fits the example"
-        text = text.replace(old, new)
+        patch = (MISTAKES | HABITS)[name]
+        for old, new in zip(patch[::2], patch[1::2], strict=True):
+            assert text.count(old) == 1, f"the patch {name!r} no longer fits the example"
+            text = text.replace(old, new)
     shutil.copy(ROOT / "proto/node/wire/paxos.proto", folder)
     (folder / "patched_node.py").write_text(text)
     return [sys.executable, str(folder / "patched_node.py")]
