@@ -35,7 +35,8 @@ async ([verb, args]) => {
 }
 """
 
-ENDLESS = "def on_accept(self, source, message):\n    while True:\n        pass\n"
+ENDLESS = "def on_accept(self, source, message):\n    sum(iter(int, 1))\n"
+"""The limit on loops cannot end one inside a built-in function."""
 REFUSES = "def on_accept(self, source, message):\n    return self, []\n"
 HOSTILE = {
     "closes its worker": f"import js\nx = js.close()\n{REFUSES}",
