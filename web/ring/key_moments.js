@@ -31,7 +31,7 @@ import { waitsOf } from "./waits.js";
  * @property {number} at the event at which it happens; -1 for the start
  * @property {number} rest the event at which playback stops to show it
  * @property {string} say the scenario's text for it, or ""
- * @property {boolean} [isOutcome] for a step: whether it was moved to the outcome that its text states
+ * @property {boolean} [isOutcome] whether `say` was moved from its step to the outcome that it states
  * @property {boolean} [yours] for a reply: whether the client's own value was chosen
  * @property {number[]} [more] the events of the same fault at other nodes
  * @property {string} [change] for a fault that is starting or ending: see `changeOf` in log/shown_faults.js
@@ -191,6 +191,8 @@ function withOutcome(timeline, turns, place) {
     .slice(1)
     .every((one, index) => JOINS.has(one.kind) && one.kind === passed[index].kind && one.at - passed[index].at < NEAR);
   if (passed.at(-1)?.at === at && isOneMoment && OPENS.has(passed[0].kind)) return turn;
+  // On real nodes, the key moments of an earlier request may come first.
+  if (passed.at(-1)?.at === at && passed.at(-1)?.kind === "propose") return { ...turn, at, rest: at, isOutcome: true };
 
   const instance = timeline.current[at];
   // Leave the other key moments their events and the broadcasts that their captions name.
@@ -227,7 +229,8 @@ function joined(timeline, settled, found) {
     if (announces(timeline, last, turn) && stepsAnnounce && !isOfEarlierStep)
       turns[turns.length - 1] = { ...turn, say: last.say };
     else if (last.at === turn.at)
-      turns[turns.length - 1] = weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say } : last;
+      turns[turns.length - 1] =
+        weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say, isOutcome: last.isOutcome } : last;
     // A node replies to its client right after it learns. That is a separate turn only if another
     // client's value was chosen. Otherwise playback stops after the reply, so that the ring shows it.
     else if (
@@ -356,12 +359,15 @@ function makeCaption(app, turn) {
   const choice = captionFor(timeline, turn.kind, entry);
   const parts = (/** @type {string | undefined} */ text) => (text === undefined ? [] : filled(text, facts, numbers));
   const label = turn.kind === "step" ? [] : parts(choice?.label);
+  // A scenario's text that was moved here must not hide a key moment such as a rejection or a violation.
+  const keepsText = turn.isOutcome && turn.kind !== "step" && !OPENS.has(turn.kind);
+  const addition = keepsText ? choice?.text : entry?.after_step;
   return {
     kind: turn.kind,
     parts:
       turn.say === ""
         ? parts(choice?.text)
-        : [...scenarioParts(timeline, turn.say), ...parts(entry?.after_step && ` ${entry.after_step}`)],
+        : [...scenarioParts(timeline, turn.say), ...parts(addition && ` ${addition}`)],
     label,
     why: parts(choice?.why),
   };
