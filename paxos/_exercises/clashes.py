@@ -15,7 +15,6 @@ _REPLACEABLE: Final = frozenset({"persist", "_persist", "_nack", "start_phase_2"
 """Our methods that only the answers call, so that a student may write their own."""
 _OWNERS: Final = frozenset(exercise.owner for exercise in EXERCISES)
 _EXERCISE_NAMES: Final = frozenset(exercise.name for exercise in EXERCISES)
-_SCOPES: Final = (ast.Lambda, ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
 
 
 class Clash(NamedTuple):
@@ -123,7 +122,12 @@ def _class_clashes(owner: ast.ClassDef) -> Iterator[Clash]:
     for method in own:
         if method.name in supplied:
             yield Clash(method.lineno, method.name, "the supplied code")
-    yield from method_clashes(own, solved_names()[owner.name].__base__, set(_EXERCISE_NAMES))
+    base = solved_names()[owner.name].__base__
+    yield from method_clashes(own, base, set(_EXERCISE_NAMES))
+    for assignment in (node for node in owner.body if isinstance(node, ast.Assign)):
+        for line, name, _ in _bindings(assignment):
+            if inspect.ismemberdescriptor(getattr(base, name, None)):
+                yield Clash(line, name, f"the class {base.__name__} of Paxos Lab")
 
 
 def _module_clashes(tree: ast.Module) -> Iterator[Clash]:
@@ -153,6 +157,8 @@ def _bindings(node: ast.AST, statement: ast.AST | None = None) -> Iterator[_Bind
             yield from (_Binding(node.lineno, name, id(one)) for name, one in imported.items())
         case ast.If(ast.Compare(ast.Name("__name__"))):
             return
-        case _ if not isinstance(node, _SCOPES):
+        case ast.Lambda() | ast.comprehension():
+            return
+        case _:
             for child in ast.iter_child_nodes(node):
                 yield from _bindings(child, statement or child)

@@ -48,8 +48,14 @@ def compile_limited(
             case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
                 for generator in node.generators:
                     generator.ifs.insert(0, count(node))
-    names[_COUNTER] = _Counter(filename, loops).count
-    return compile(ast.fix_missing_locations(tree), filename, "exec", flags, dont_inherit=True)
+            case _:
+                pass
+    ast.fix_missing_locations(tree)
+    # A check is too slow for every iteration, but a loop that sleeps has only a few.
+    interval_count = 1 if "sleep(" in ast.unparse(tree) else _CHECK_INTERVAL_COUNT
+    names[_COUNTER] = _Counter(filename, loops, interval_count).count
+    code: CodeType = compile(tree, filename, "exec", flags, dont_inherit=True)
+    return code
 
 
 def running_frames(filename: str) -> list[FrameType]:
@@ -61,7 +67,8 @@ def running_frames(filename: str) -> list[FrameType]:
 class _Counter:
     """The iterations of one file's loops. An outer loop is listed before its inner loops."""
 
-    def __init__(self, filename: str, loops: list[range]) -> None:
+    def __init__(self, filename: str, loops: list[range], interval_count: int) -> None:
+        self._interval_count = interval_count
         self._filename = filename
         self._loops = loops
         self._total = 0
@@ -90,7 +97,7 @@ class _Counter:
         ):
             self._error = self._error or EndlessLoop(self._filename, self._endless_line(frames))
             raise self._error
-        self._next_check = self._total + _CHECK_INTERVAL_COUNT
+        self._next_check = self._total + self._interval_count
 
     def _endless_line(self, frames: list[FrameType]) -> int:
         """Find the outermost running loop that still advanced in the second half of the call."""

@@ -21,6 +21,7 @@ from orchestrator.trial.report import Outcome, Result
 from orchestrator.utils._manual import with_manual_paths
 from orchestrator.utils.errors import LabError
 from paxos._exercises.file import empty_exercises
+from paxos._exercises.loops import EndlessLoop
 from paxos._exercises.texts import EXERCISES, Exercise, label
 
 _HANG_SHARE: Final = 1 / 6
@@ -43,7 +44,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         classes = guard.load()
     except BadClass as error:
         publish(launcher.HEADING, "")
-        publish(parts[0], vars(Result(Outcome.UNUSABLE, sentence=with_manual_paths(str(error)))))
+        publish(parts[0], vars(Result(_outcome(error), sentence=with_manual_paths(str(error)))))
         return
     # Read this only once, because the user may edit the file while it is being tested.
     empty = empty_exercises(path.read_bytes())
@@ -55,13 +56,18 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         try:
             result = _checked(guard, empty, plays[part], part, is_last=part == parts[-1])
         except (BadClass, LabError) as error:
-            result = Result(Outcome.UNUSABLE, sentence=str(error))
+            result = Result(_outcome(error), sentence=str(error))
         except Exception as error:  # Top level of the process.
             sentence = f"Testing {path.name} stopped with an unexpected error: {error!r}."
             result = Result(Outcome.UNUSABLE, sentence=sentence)
         publish(part, vars(result))
         if launcher.is_last(result):
             return
+
+
+def _outcome(error: Exception) -> Outcome:
+    """Give an endless loop the same outcome as any other call that does not return."""
+    return Outcome.OUT_OF_TIME if isinstance(error.__cause__, EndlessLoop) else Outcome.UNUSABLE
 
 
 def _checked(

@@ -355,7 +355,8 @@ def test_invalid_class_is_reported_with_its_source_line(judges, sentence):
 
 
 @pytest.mark.parametrize(
-    ("line", "exit_code"), [("if", 2), ("os._exit(0)", 2), ("while True: print('x' * 99)", 3)]
+    ("line", "exit_code"),
+    [("if", 2), ("os._exit(0)", 2), ("while True: print('x' * 99)", 3), ("sum(iter(int, 1))", 3)],
 )
 def test_trial_survives_a_class_that_exits_or_hangs(tried, line, exit_code):
     report = tried(preparing(line), time_s=45)

@@ -119,6 +119,11 @@ def test_a_name_of_ours_is_refused_in_a_repair(name):
         repaired(f"def {name}(self, seen): pass")
 
 
+def test_a_class_variable_that_hides_a_field_is_refused(load):
+    with pytest.raises(custom_roles.BadClass, match="the name 'highest'"):
+        load(file_text({}).replace(HEAD, f"highest = None\n    {HEAD}"))
+
+
 def test_an_override_on_purpose_loads(load):
     source = f"def begin(self):\n    return super().begin()\n{SOLUTIONS['pick_value']}"
     assert "begin" in vars(load(file_text({"pick_value": source}))["proposer"])
