@@ -47,6 +47,11 @@ class Exercise:
     variant: str
 
     @property
+    def role(self) -> str:
+        """The role that the method belongs to, such as "acceptor"."""
+        return self.owner.removeprefix("My").lower()
+
+    @property
     def starter(self) -> str:
         """The method with an empty body."""
         return self._method("\n    ...\n")

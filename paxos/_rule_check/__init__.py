@@ -5,20 +5,36 @@ checks what the node sends and stores, so correct code need not resemble ours.
 ``docs/internals/rule-check.md`` lists the inputs, and what the rules leave open.
 """
 
-from itertools import chain
+from dataclasses import replace
+from typing import Final
 
 from paxos._rule_check import acceptor, learner, proposer
 from paxos._rule_check.failed_call import FailedCall
-from paxos.protocol import Roles
+from paxos.protocol import ROLES, Roles
 
 __all__ = ["FailedCall", "first_failure"]
 
+_SEARCHES: Final = {
+    "acceptor": acceptor.searches,
+    "proposer": proposer.searches,
+    "learner": learner.searches,
+}
 
-def first_failure(roles: Roles) -> FailedCall | None:
+
+def first_failure(roles: Roles, only: str | None = None) -> FailedCall | None:
     """Return the first call that breaks a rule, trying small clusters and short inputs first.
 
     An exception from the roles propagates. What that call printed is then written to standard
     output, and what other calls print is not.
+
+    Args:
+        only: the one role to check, such as "acceptor". By default, each changed role is checked.
     """
-    searches = chain(acceptor.searches(roles), proposer.searches(roles), learner.searches(roles))
-    return next(filter(None, (search.run() for search in searches)), None)
+    shared = replace(roles, acceptor=ROLES.acceptor, proposer=ROLES.proposer, learner=ROLES.learner)
+    for role, searches in _SEARCHES.items():
+        is_changed = shared != ROLES or getattr(roles, role) is not getattr(ROLES, role)
+        if is_changed and only in (None, role):
+            for search in searches(roles):
+                if failure := search.run():
+                    return failure
+    return None

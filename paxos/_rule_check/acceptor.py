@@ -45,7 +45,7 @@ def searches(roles: Roles) -> Iterator[Search]:
     """Yield the searches, starting with the one that is easiest to read."""
     yield _Requests(roles, (Ballot(1, 1), Ballot(1, 2), Ballot(2, 1)), ("apple", "pear"))
     yield _Requests(roles, (Ballot(0, 1), *tricky_ballots(5)), ("apple", ""))
-    yield _Requests(roles, (Ballot(2, 3), Ballot(1000, 2), Ballot(1000, 4)), ODD_VALUES)
+    yield _Requests(roles, (Ballot(1000, 2), Ballot(1000, 4)), ODD_VALUES)
 
 
 class _Obligations(NamedTuple):
@@ -93,7 +93,9 @@ class _Requests(Search):
 
     def key(self, history: History) -> Hashable:
         last = history[-1]
-        return last.node.acceptor, last.disk, _obligations(history), _highest_request(history)
+        voted = frozenset(one.ballot for one in sent(history, Accepted))
+        owed = _obligations(history)
+        return last.node.acceptor, last.disk, owed, voted, _highest_request(history)
 
     def failure(self, history: History) -> FailedCall | None:
         match history[-1].given:
@@ -114,6 +116,7 @@ def _wrong_reply(history: History, request: Prepare | Accept) -> FailedCall | No
     ballot, sends = request.ballot, history[-1].sends
     promised, accepted = _obligations(history[:-1])
     highest = _highest_request(history[:-1])
+    votes = sent(history[:-1], Accepted)
     right: Promise | Accepted
     reject: clauses.Clause
     if isinstance(request, Prepare):
@@ -121,14 +124,17 @@ def _wrong_reply(history: History, request: Prepare | Accept) -> FailedCall | No
         is_due = ballot > highest
     else:
         right, reject = Accepted(INSTANCE, ballot, request.value), clauses.REJECT_ACCEPT
-        is_due = ballot == promised == highest and right not in sent(history[:-1], Accepted)
+        is_due = ballot == promised == highest and right not in votes
     for reply in (one.message for one in sends if isinstance(one.message, Promise | Accepted)):
-        if ballot < promised:
+        # Repeating an Accepted is safe, because the network may repeat it too.
+        if ballot < promised and reply not in votes:
             required = (
                 f"The acceptor has promised {promised}, so it must reject the lower {ballot}."
             )
             return _failed(history, required, reject)
-        if reply != right:
+        if reply != right and not (
+            isinstance(right, Promise) and reply in _promises(ballot, votes)
+        ):
             is_report = isinstance(right, Promise) and reply.ballot == ballot
             required = f"The reply must be {shown(right)}, not {shown(reply)}."
             return _failed(history, required, clauses.REPORT if is_report else None)
@@ -136,6 +142,21 @@ def _wrong_reply(history: History, request: Prepare | Accept) -> FailedCall | No
         required = f"No higher ballot was promised, so the sender must get {shown(right)}."
         return _failed(history, required)
     return None
+
+
+def _promises(ballot: Ballot, votes: Sequence[Accepted]) -> list[Promise]:
+    """List the safe Promises for a ballot.
+
+    The paper asks only for the highest vote below the ballot. After a vote at the ballot itself,
+    the proposer has picked its value, and needs no report.
+    """
+    least = max((one.ballot for one in votes if one.ballot < ballot), default=Ballot.ZERO)
+    reports: list[Proposal | None] = [
+        Proposal(one.ballot, one.value) for one in votes if one.ballot >= least
+    ]
+    if least == Ballot.ZERO or any(one.ballot == ballot for one in votes):
+        reports.append(None)
+    return [Promise(INSTANCE, ballot, report) for report in reports]
 
 
 def _wrong_write(history: History) -> FailedCall | None:

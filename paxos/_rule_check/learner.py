@@ -28,11 +28,12 @@ def searches(roles: Roles) -> Iterator[Search]:
     yield _Votes(roles, 3, (1, 2), dict.fromkeys((Ballot(0, 1), Ballot(1000, 1)), ODD_VALUES))
     yield _Votes(roles, 3, (2, 3), dict.fromkeys((Ballot(1, 2), second), ("apple",)))
     yield _Votes(roles, 4, (1, 2, 4), {first: ("apple",), second: ("apple", "pear")})
-    yield _Votes(roles, 5, (1, 2, 3, 5), {first: ("pear",), second: ("apple", "pear")})
+    yield _Votes(roles, 5, (1, 2, 3, 5), {first: ("pear",), second: ("pear",)})
+    yield _Votes(roles, 5, (5, 2, 3), {first: ("pear",), second: ("apple",)})
     # Two ballots can have more votes together than the ballot that chooses another value.
-    outvoted = {first: ("apple",), second: ("apple",), Ballot(3, 1): ("pear",)}
-    yield _Votes(roles, 5, (1, 4, 5), outvoted)
-    for node_count in (5, 1, 2, 6, 7):
+    outvoted = {first: ("apple",), second: ("apple", "pear"), Ballot(3, 1): ("apple", "pear")}
+    yield _Votes(roles, 5, (1, 4, 5), outvoted, is_ordered=True)
+    for node_count in range(1, 10):
         yield _Votes(roles, node_count, range(1, node_count + 1)[:5], {first: ("apple",)})
 
 
@@ -45,12 +46,17 @@ def _voters(history: History) -> dict[Accepted, set[NodeId]]:
 
 @dataclass(frozen=True)
 class _Votes(Search):
-    """Votes for ballots that each have one of their ``values``. The first sender is the learner."""
+    """Votes for ballots that each have one of their ``values``. The first sender is the learner.
+
+    Attributes:
+        is_ordered: whether the votes of each ballot arrive only in the order of ``senders``.
+    """
 
     roles: Roles
     node_count: int
     senders: Sequence[NodeId]
     values: Mapping[Ballot, Sequence[str]]
+    is_ordered: bool = False
 
     def start(self) -> History:
         return (started(self.roles, self.node_count, self.senders[0], Stored()),)
@@ -63,12 +69,13 @@ class _Votes(Search):
         for ballot, values in self.values.items():
             for proposal in proposals(ballot, values, used):
                 vote = Accepted(INSTANCE, proposal.ballot, proposal.value)
-                for source in self.senders:
-                    if self._can_occur(voters | {vote: {source, *voters.get(vote, ())}}):
+                nodes = voters.get(vote, set())
+                for source in self.senders[: len(nodes) + 1] if self.is_ordered else self.senders:
+                    if self._can_occur(voters | {vote: {source, *nodes}}):
                         yield Received(source, vote)
 
     def _can_occur(self, voters: Mapping[Accepted, set[NodeId]]) -> bool:
-        """Apply rule 2a: if every majority has a voter for a value, higher ballots have that value."""
+        """Apply rule 2a: a value with a voter in every majority binds all higher ballots."""
         return all(
             other.value == vote.value or other.ballot < vote.ballot
             for vote, nodes in voters.items()

@@ -1,7 +1,7 @@
 """Rule 2a: which Promises a proposer counts, and which value it picks from their reports."""
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Final
 
 from paxos import protocol
@@ -39,6 +39,9 @@ from paxos.protocol import (
 )
 
 _TIMEOUT_MS: Final = 20_000
+_SMALL_NODE_COUNT: Final = 3
+"""The cluster size in which all kinds of Promise go on arriving after phase 1."""
+_SENDER_LIMIT_COUNT: Final = 4
 _VALUES: Final = ("apple", "pear", "")
 _Reports = frozenset[tuple[NodeId, Proposal | None]]
 
@@ -51,9 +54,8 @@ def searches(roles: Roles) -> Iterator[Search]:
 
 def _picking_searches(roles: Roles) -> Iterator[Search]:
     for client_value in ("kiwi", *_VALUES, None):
-        node = _Node(roles, 3, 1, client_value)
-        yield _Picking(node, (1, 2), tricky_ballots(3), _VALUES)
-        yield _Picking(replace(node, node_id=2), (3, 2), tricky_ballots(3), _VALUES)
+        yield _Picking(_Node(roles, 3, 1, client_value), (1, 2), tricky_ballots(3), _VALUES)
+    yield _Picking(_Node(roles, 3, 2, "kiwi"), (3, 2), tricky_ballots(3), _VALUES)
     far_apart = (Ballot(0, 1), Ballot(1, 2), Ballot(1000, 2), Ballot(1000, 3))
     yield _Picking(_Node(roles, 3, 1, " Kiwi ", 1000), (2, 3), far_apart, ODD_VALUES)
     yield _Picking(_Node(roles, 4, 4, None), (4, 2, 1), tricky_ballots(4)[1:], _VALUES[1:])
@@ -66,14 +68,19 @@ def _picking_searches(roles: Roles) -> Iterator[Search]:
 
 def _counting_searches(roles: Roles) -> Iterator[Search]:
     low, high = Proposal(Ballot(1, 2), "pear"), Proposal(Ballot(2, 1), "apple")
-    for client_value in ("kiwi", None):
+    for client_value, interruption_count in (("kiwi", 2), (None, 1)):
         node = _Node(roles, 3, 1, client_value, last_round=9)
-        yield _Counting(node, {1: low, 3: high}, interruption_count=2)
+        yield _Counting(node, {1: low, 3: high}, interruption_count)
     for node_count in (3, 4, 5):
         node = _Node(roles, node_count, 2, "kiwi", last_round=9)
         yield _Counting(node, {})
-        yield _Counting(node, {1: high, 3: low, 4: low})
+        yield _Counting(node, {2: high, 3: low})
     yield _Counting(_Node(roles, 3, 3, None, last_round=1000), {3: low})
+    for node_count in range(2, 10):
+        node, senders = _Node(roles, node_count, 1, "kiwi"), range(1, node_count + 1)[:5]
+        yield _Picking(node, senders, (low.ballot,), (low.value,))
+        # Every Promise so far is repeated before the next acceptor's arrives.
+        yield _Picking(node, [one for last in senders for one in senders[:last]], (), ())
     if _promises_below_its_vote(roles, is_repeat=True):
         yield _Picking(_Node(roles, 3, 1, "kiwi"), (2, 2), (Ballot(20, 3),), _VALUES)
 
@@ -161,7 +168,9 @@ class _Counting(_Promises):
             return
         old = Ballot(self.node.last_round, self.node.node_id)
         accepts = [one for one in sent(history, Accept) if one.ballot == current][:1]
-        for source in history[0].node.config.members:
+        if accepts and self.node.node_count > _SMALL_NODE_COUNT:
+            return
+        for source in history[0].node.config.members[-_SENDER_LIMIT_COUNT:]:
             report = self.reports.get(source)
             yield _promise(source, current, report)
             for earlier in dict.fromkeys((None, report)):
@@ -224,13 +233,20 @@ def _client_values(history: History) -> list[str]:
     return [step.given.value for step in history if isinstance(step.given, ProposeRequested)]
 
 
-def _allowed_values(history: History, reports: _Reports) -> set[str]:
-    """Return the values that the rule gives for any majority among these Promises."""
+def _allowed_values(
+    history: History, reports: _Reports, known: Sequence[Proposal] = ()
+) -> set[str]:
+    """Return the values that the rule gives for any majority among these Promises.
+
+    Args:
+        known: proposals of earlier ballots. One that no report of a majority exceeds is safe too.
+    """
     quorum = majority(len(history[0].node.config.members))
     values: set[str] = set()
     for _, top in reports:
         if len({source for source, one in reports if _rank(one) <= _rank(top)}) >= quorum:
             values.update([top.value] if top else _client_values(history))
+            values.update(one.value for one in known if one.ballot >= _rank(top))
     return values
 
 
@@ -248,7 +264,10 @@ def _wrong_accept(history: History, accept: Accept) -> FailedCall | None:
     if first.value != accept.value:
         required = f"{shown(first)} was already sent, so {ballot} must never get another value."
         return handler_call(history, "proposer", required, clauses.PICK_ONCE)
-    if accept.value in _allowed_values(history, reports):
+    known = [one.accepted for _, one in received(history, Promise) if one.accepted]
+    known += [Proposal(one.ballot, one.value) for one in sent(history, Accept)]
+    earlier = [one for one in known if one.ballot < ballot]
+    if accept.value in _allowed_values(history, reports, earlier):
         return None
     _, required = _right_pick(
         (one for _, one in reports), next(iter(_client_values(history)), None)
@@ -259,11 +278,9 @@ def _wrong_accept(history: History, accept: Accept) -> FailedCall | None:
 
 def _missing_accept(history: History) -> FailedCall | None:
     """Require phase 2 at a majority. A proposer may wait for its own acceptor, which is up."""
-    if _interruptions(history):
+    if sent(history, Accept) or _interruptions(history):
         return None
     config, ballot = history[0].node.config, _latest_ballot(history)
-    if sent(history, Accept):
-        return None
     reports = _reports(history, ballot)
     senders = {source for source, _ in reports}
     is_due = len(senders) == config.promise_quorum and config.node_id in senders

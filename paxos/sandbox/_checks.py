@@ -1,8 +1,9 @@
 """The checks of code that a user has written in the web UI, as a fix or as an exercise.
 
 A wrong fix often replaces one known mistake with another, so it is not enough that one
-counterexample passes. The checks are all recorded counterexamples, directed tests, and the models
-and seeds that expose any variant of the same handler. The first failure ends the checking.
+counterexample passes. The checks are the printed rules on every small input, all recorded
+counterexamples, directed tests, and the models and seeds that expose any variant of the same
+handler. The first failure ends the checking.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -20,6 +21,7 @@ from paxos.judging import verdict_and_why
 from paxos.parts import accused_of
 from paxos.protocol import ROLES
 from paxos.sandbox._handler_tests import TESTS, HandlerTestFailed, healthy_cluster_decides
+from paxos.sandbox._report_stories import report_stories
 from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import Stories, read_recipe
@@ -44,8 +46,9 @@ class Subject:
     Attributes:
         variant: a broken variant of the handler that the user has written.
         state_limit: the state limit for the model that exposes ``variant``.
-        is_exercise: whether to look for a run in which the mistake does harm, and to leave out
-            the variants' own seeds, which take long.
+        is_exercise: whether to use the counterexamples and models only to find a run in which a
+            mistake does harm, and to leave out the variants' own seeds, which take long.
+        role: the only role that the rule check needs to cover, if the others have passed before.
     """
 
     parts: Parts
@@ -53,6 +56,7 @@ class Subject:
     stories: Stories
     state_limit: int
     is_exercise: bool = False
+    role: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,16 +113,30 @@ def run_checks(
     if subject.variant.keeping is not KEEPING:
         # Event IDs depend on the storage, so a broken one can make a run's log misleading.
         checks.reverse()
+    checks += [("model", _explored), ("seeds", _fuzzed)]
+    if subject.is_exercise:
+        checks = [("tests", _tested), ("seeds", _fuzzed)]
     reports: dict[str, Any] = dict.fromkeys(("counterexample", "tests", "model", "seeds"))
     check = Check(None)
-    for name, run_check in (*checks, ("model", _explored), ("seeds", _fuzzed)):
+    for name, run_check in checks:
         if on_check is not None:
             on_check(name)
         check = run_check(subject)
         reports[name] = check.report
         if check.failure:
             break
+    if check.failure and reports["tests"] is None:
+        check = replace(check, call=first_failure(subject.parts.roles))
+    elif check.call and subject.is_exercise:
+        check = replace(check, run=_run_with_violation(subject))
     return reports, check
+
+
+def _run_with_violation(subject: Subject) -> Run | None:
+    """Look for a run that shows the consequence of a failed call."""
+    subject = replace(subject, stories={**subject.stories, **report_stories()})
+    checks = (run_check(subject) for run_check in (_replayed, _directed, _explored))
+    return next((check.run for check in checks if check.failure), None)
 
 
 def _siblings(variant: Variant) -> list[Variant]:
@@ -193,9 +211,20 @@ def _replay_report(story: str, play: Play, count: int) -> dict[str, Any]:
 
 
 def _tested(subject: Subject) -> Check:
-    if call := first_failure(subject.parts.roles):
-        return Check({"count": 1, "passed": False, "can_choose": None}, call.sentence, call=call)
-    for count, test in enumerate(TESTS, start=1):
+    """Run the rule check, which counts as one test, and then the directed tests."""
+    call = first_failure(subject.parts.roles, subject.role)
+    if call is None:
+        return _directed(subject)
+    report = {"count": 1, "passed": False, "can_choose": True}
+    try:
+        healthy_cluster_decides(subject.parts)
+    except HandlerTestFailed:
+        report["can_choose"] = False
+    return Check(report, f"{call.sentence}. {call.required}", call=call)
+
+
+def _directed(subject: Subject) -> Check:
+    for count, test in enumerate(TESTS, start=2):
         try:
             test(subject.parts)
         except HandlerTestFailed as failure:
@@ -203,7 +232,7 @@ def _tested(subject: Subject) -> Check:
             report = {"count": count, "passed": False, "can_choose": can_choose}
             run = Run(failure.lines, failure.violations) if failure.violations else None
             return Check(report, str(failure), run=run)
-    return Check({"count": len(TESTS), "passed": True, "can_choose": True})
+    return Check({"count": 1 + len(TESTS), "passed": True, "can_choose": True})
 
 
 def _searches(subject: Subject) -> Iterator[Explored]:

@@ -10,7 +10,6 @@ from paxos.sandbox._answers import file_text, guarded_roles
 from paxos.sandbox._checks import QUICK_STATES, Check, Subject, run_checks
 from paxos.sandbox._edited_code import normalized
 from paxos.sandbox._mistakes import explained
-from paxos.sandbox._report_stories import report_stories
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
 from paxos.simulator.parts import Parts
 from paxos.variants import load
@@ -41,7 +40,7 @@ def check_exercise(
     sources = {one: solutions[one] for one in earlier if one in solutions} | {name: source}
     with guarded_roles(sources, exercise) as roles:
         check = _checked(roles, exercise, stories, on_check)
-    return _result(check, name, source)
+    return _result(check, source)
 
 
 def check_answers(
@@ -56,32 +55,34 @@ def check_answers(
     Raises:
         SandboxError: an answer is unusable, or it raised an exception.
     """
-    last = EXERCISES[-1]
     with guarded_roles(sources) as roles:
-        check = _checked(roles, last, stories, on_check)
+        check = _checked(roles, None, stories, on_check)
     method = check.call.as_json()["method"] if check.call else ""
     name = method if method in _BY_NAME else None
-    result = _result(check, name or last.name, sources.get(method, ""))
+    result = _result(check, sources.get(method, ""))
     return {**result, "exercise": name, "file": file_text(sources)}
 
 
 def _checked(
-    roles: Roles, exercise: Exercise, stories: Stories, on_check: Callable[[str], object] | None
+    roles: Roles,
+    exercise: Exercise | None,
+    stories: Stories,
+    on_check: Callable[[str], object] | None,
 ) -> Check:
     parts = Parts(roles, name=OWN_CLASSES)
-    known = {**stories, **(report_stories() if exercise.name == "pick_value" else {})}
-    unnarrated = {story: _unnarrated(data) for story, data in known.items()}
-    subject = Subject(parts, load(exercise.variant), unnarrated, QUICK_STATES, is_exercise=True)
+    unnarrated = {story: _unnarrated(data) for story, data in stories.items()}
+    variant, role = load((exercise or EXERCISES[0]).variant), exercise.role if exercise else None
+    subject = Subject(parts, variant, unnarrated, QUICK_STATES, is_exercise=True, role=role)
     return run_checks(subject, on_check)[1]
 
 
-def _result(check: Check, name: str, source: str) -> dict[str, Any]:
+def _result(check: Check, source: str) -> dict[str, Any]:
     return {
         "passed": not check.failure,
         "sentence": check.sentence,
         "source": normalized(source),
         "call": check.call and check.call.as_json(),
-        "violation": check.run and explained(check.run, name),
+        "violation": check.run and explained(check.run, check.call),
     }
 
 

@@ -1,14 +1,13 @@
 """Directed tests for an edited handler, covering what a search for violations would miss.
 
-A handler that does nothing violates no rule, so most tests here require progress. The others use
-inputs that need more nodes or ballots than the model checker can search in a browser. The tests
-observe only what a node sends, schedules and stores, so a fix need not resemble ours.
+A handler that does nothing violates no rule, so most tests here require progress. They cover what
+the printed rules leave out: timeouts, retries, replies to clients and disks. The tests observe only
+what a node sends, schedules and stores, so a fix need not resemble ours.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
-from itertools import permutations, product
 from typing import Final
 
 from paxos import protocol
@@ -118,14 +117,15 @@ def _proposer_keeps_retrying(parts: Parts) -> None:
 
 
 def _chosen_value_survives_power_loss(parts: Parts) -> None:
-    world = _cluster(parts)
-    world.kill(50, 3)
-    world.propose(100, 1, "apple")
-    world.power_loss(2_000, 1, 2)
-    world.start(2_100, 2, 3)
-    world.propose(2_200, 3, "pear")
-    situation = "n1 and n2 choose apple and lose power. n2 restarts, and n3 proposes pear"
-    _expect_replies(world, situation, "apple", "apple")
+    for value, name in (("apple", "apple"), ("", "the empty value")):
+        world = _cluster(parts)
+        world.kill(50, 3)
+        world.propose(100, 1, value)
+        world.power_loss(2_000, 1, 2)
+        world.start(2_100, 2, 3)
+        world.propose(2_200, 3, "pear")
+        situation = f"n1 and n2 choose {name} and lose power. n2 restarts, and n3 proposes pear"
+        _expect_replies(world, situation, value, value)
 
 
 def _every_waiting_client_gets_a_reply(parts: Parts) -> None:
@@ -225,47 +225,6 @@ def _old_nacks_leave_the_ballot_running(parts: Parts) -> None:
         _require(node.ballot > current, f"{situation}. If its Accepts are lost, it never retries")
 
 
-def _reports() -> Iterator[tuple[Proposal | None, ...]]:
-    """Yield the reports of three Promises, such that only comparing ballots always succeeds."""
-    # Sorting these by round alone, by node or as text gives a different order.
-    ballots = (None, Ballot(9, 5), Ballot(10, 2), Ballot(10, 3))
-    for right, wrong in permutations(("apple", "pear")):
-        for picked in product(ballots, repeat=3):
-            top = max((ballot for ballot in picked if ballot is not None), default=None)
-            yield tuple(
-                None if ballot is None else Proposal(ballot, right if ballot == top else wrong)
-                for ballot in picked
-            )
-
-
-def _highest_report_is_proposed(parts: Parts) -> None:
-    for reports in _reports():
-        node = _Node(parts)
-        node.preempt()
-        for source, report in enumerate(reports, start=1):
-            node.receive(protocol.Promise(1, node.ballot, report), source)
-        highest = max(filter(None, reports), key=lambda report: report.ballot, default=None)
-        expected = "kiwi" if highest is None else highest.value
-        listed = ", ".join(f"({one.ballot}, {one.value})" if one else "nothing" for one in reports)
-        _require(
-            node.proposed == {expected},
-            f"A client proposes kiwi at n1, and three of five acceptors report: {listed}. n1 must "
-            f"propose {expected}, but proposes {' and '.join(sorted(node.proposed)) or 'nothing'}",
-        )
-
-
-def _duplicates_make_no_majority(parts: Parts) -> None:
-    for sources in product((1, 2), repeat=4):
-        senders = ", ".join(map(protocol.node_name, sources))
-        minority = f"from {senders}, although these are no majority of five acceptors"
-        node = _Node(parts)
-        node.receive(protocol.Promise(1, node.ballot, None), *sources)
-        _require(not node.proposed, f"n1 sends Accept after Promises {minority}")
-        node.finish_phase_1()
-        node.receive(protocol.Accepted(1, node.ballot, "kiwi"), *sources)
-        _require(not node.outcomes, f"n1 replies to its client after Accepted messages {minority}")
-
-
 def _timeout_after_accept_is_unknown(parts: Parts) -> None:
     for timers, moment in (
         ((), "during phase 2"),
@@ -281,18 +240,6 @@ def _timeout_after_accept_is_unknown(parts: Parts) -> None:
             f"n1 sends Accept, and the client's request times out {moment}. The value may or may "
             f"not be chosen, so n1 must reply unknown, but it replies "
             f"{' and '.join(node.outcomes) or 'nothing'}",
-        )
-
-
-def _higher_ballot_replaces_the_accepted_value(parts: Parts) -> None:
-    node = _Node(parts)
-    for ballot, value in ((Ballot(1, 2), "apple"), (Ballot(1, 3), "pear"), (Ballot(2, 2), "pear")):
-        node.receive(protocol.Prepare(1, ballot), ballot.node_id)
-        node.receive(protocol.Accept(1, ballot, value), ballot.node_id)
-        _require(
-            protocol.Accepted(1, ballot, value) in node.sent,
-            f"n1 receives Prepare and Accept for rising ballots. It does not accept ({ballot}, "
-            f"{value}), although it has promised no higher ballot. That can block every proposer",
         )
 
 
@@ -345,13 +292,10 @@ TESTS: Final[tuple[Callable[[Parts], None], ...]] = (
     _node_with_a_bad_disk_does_not_vote,
     _exactly_a_majority_is_needed,
     _proposer_keeps_retrying,
-    _higher_ballot_replaces_the_accepted_value,
     _chosen_value_survives_power_loss,
     _every_waiting_client_gets_a_reply,
     _retry_exceeds_the_rival_ballot,
     _old_nacks_leave_the_ballot_running,
-    _highest_report_is_proposed,
-    _duplicates_make_no_majority,
     _timeout_after_accept_is_unknown,
 )
 """The tests, which raise :class:`HandlerTestFailed`. Each may assume that earlier ones passed."""

@@ -69,6 +69,19 @@ HARMLESS = {
     "prepare-without-nack": edited("on_prepare", "[Send(source, nack)]", "[]"),
     "accept-without-nack": edited("on_accept", "[Send(source, nack)]", "[]"),
     "accept-only-the-promised": edited("on_accept", _BELOW, "message.ballot != self.promised"),
+    "accepted-again-below-the-promise": edited(
+        "on_accept",
+        f"if {_BELOW}",
+        "if self.accepted == Proposal(message.ballot, message.value):\n"
+        "        return self, [Send(source, Accepted(self.instance, message.ballot, message.value))]\n"
+        f"    if {_BELOW}",
+    ),
+    "only-the-highest-ballot-counts": edited(
+        "find_chosen", "vote in votes:", "vote in [max(votes, key=lambda one: one.ballot)]:"
+    ),
+    "value-of-the-highest-ballot": edited(
+        "find_chosen", "return vote.value", "return max(votes, key=lambda one: one.ballot).value"
+    ),
     "last-of-the-highest": edited(
         "pick_value", _HIGHEST, "sorted(proposals, key=lambda one: one.ballot)[-1].value"
     ),
@@ -101,7 +114,7 @@ UNSAFE = {
     ),
     "promise-returns-old-state": (
         *edited("on_prepare", "return state", "return self"),
-        ("2b", _REJECT),
+        _SYNC_PROMISE,
     ),
     "promise-without-report": (*edited("on_prepare", "self.accepted", "None"), _REPORT),
     "accept-anything": (*edited("on_accept", _BELOW, "False"), ("2b", _REJECT)),
@@ -113,7 +126,7 @@ UNSAFE = {
         ),
         _SYNC_VOTE,
     ),
-    "accept-returns-old-state": (*edited("on_accept", "return state", "return self"), _REPORT),
+    "accept-returns-old-state": (*edited("on_accept", "return state", "return self"), _SYNC_VOTE),
     "accept-without-promising": (
         *edited("on_accept", "promised=message.ballot, ", ""),
         ("2b", "also promise b"),
@@ -132,6 +145,27 @@ UNSAFE = {
     "highest-value": (*edited("pick_value", "proposal.ballot", "proposal.value"), _PICK),
     "highest-round": (*edited("pick_value", "proposal.ballot", "proposal.ballot.round"), _PICK),
     "clients-value": (*edited("pick_value", _HIGHEST, "client_value"), _PICK),
+    "highest-never-updated": (
+        *edited(
+            "pick_value",
+            _HIGHEST,
+            "[p for p in proposals if p.ballot >= proposals[0].ballot][-1].value",
+        ),
+        _PICK,
+    ),
+    "clients-value-if-reported": (
+        *edited(
+            "pick_value",
+            "not proposals",
+            "not proposals or client_value in [p.value for p in proposals]",
+        ),
+        _PICK,
+    ),
+    "empty-value-lost": (*edited("pick_value", _HIGHEST, f"{_HIGHEST} or client_value"), _PICK),
+    "value-of-the-first-vote": (
+        *edited("find_chosen", "return vote.", "return votes[0]."),
+        _COUNT_VOTES,
+    ),
     "votes-across-ballots": (
         *edited("find_chosen", _SAME_BALLOT, "other.value == vote.value"),
         _COUNT_VOTES,

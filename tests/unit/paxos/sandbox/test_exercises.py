@@ -46,7 +46,8 @@ def test_an_unsafe_mistake_comes_back_as_a_run_with_its_clause(mistake):
     result = respond(name, source)["result"]
     violation = result["violation"]
     assert not result["passed"]
-    assert violation["clause"] == [rule, clause]
+    assert result["call"]["method"] == name
+    assert result["call"]["clause"] == violation["clause"] == [rule, clause]
     assert RULES[rule].count(clause) == 1
     events = {line_id(one): one for one in map(json.loads, violation["lines"].splitlines())}
     assert violation["cause"]["at"] in events
@@ -61,12 +62,17 @@ def test_a_mistake_that_stalls_fails_without_a_run(mistake):
     assert (result["passed"], result["violation"]) == (False, None)
 
 
-@pytest.mark.parametrize("check", ["model", "seeds"])
-def test_the_later_checks_return_a_run_too(check, monkeypatch):
-    for name in ("_replayed", "_tested", *(["_explored"] if check == "seeds" else [])):
-        monkeypatch.setattr(_checks, name, lambda _: _checks.Check(None))
-    name, source, clause = UNSAFE["promise-before-write"]
-    assert respond(name, source)["result"]["violation"]["clause"] == list(clause)
+def test_the_fuzzer_returns_a_run_too(monkeypatch):
+    monkeypatch.setattr(_checks, "_tested", lambda _: _checks.Check({}))
+    assert respond(*UNSAFE["promise-before-write"][:2])["result"]["violation"]["cause"]
+
+
+def test_a_lost_promise_is_blamed_on_a_node_that_restarts():
+    violation = respond(*UNSAFE["promise-without-write"][:2])["result"]["violation"]
+    events = {line_id(one): one for one in map(json.loads, violation["lines"].splitlines())}
+    cause = events[violation["cause"]["at"]]
+    assert cause["event"] == "promise_sent"
+    assert cause["node"] in {one["node"] for one in events.values() if one["incarnation"] > 1}
 
 
 @pytest.mark.parametrize(

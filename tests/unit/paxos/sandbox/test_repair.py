@@ -118,6 +118,7 @@ class TestStillBroken:
         """No other check runs, so the answer is immediate."""
         found = tried("accept-below-promise", GALLERY["accept-below-promise"]["handler"])
         assert found["violation"]["rule"] == "R1"
+        assert found["call"]["clause"][0] == "2b"
         assert found["sentence"].startswith("The counterexample still violates R1 (promise kept): ")
         assert found["model"] is None
         assert found["can_choose"] is None
@@ -135,6 +136,8 @@ class TestStillBroken:
         """The recorded interleaving is one of many."""
         look_at(monkeypatch)
         source = FIXES["accept-below-promise"].wrong["raises only the first promise"]
+        assert tried("accept-below-promise", source)["call"]["method"] == "on_accept"
+        monkeypatch.setattr(_checks, "first_failure", lambda *_: None)
         found = tried("accept-below-promise", source)
         assert not found["repaired"], found["sentence"]
         assert found["violation"] is None

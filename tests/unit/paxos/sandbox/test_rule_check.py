@@ -1,0 +1,66 @@
+"""The check of each role on every small input: mutants, and the call that a student reads."""
+
+import random
+
+import pytest
+
+from orchestrator.utils.paths import PROJECT
+from paxos._exercises.texts import RULES
+from paxos._rule_check import clauses
+from tests.support.core.answer_mutants import failed_call, mutants, outcome
+from tests.support.core.exercise_answers import OTHER_STYLE, SOLUTIONS, UNSAFE, edited
+from tests.support.thorough import THOROUGH
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.mark.parametrize("name", SOLUTIONS)
+def test_exactly_the_harmless_mutants_survive(name):
+    harmless = (PROJECT / "tests" / "data" / "harmless_mutants.txt").read_text().splitlines()
+    every = [one for one in mutants() if one.exercise == name]
+    sample = every if THOROUGH else random.Random(1).sample(every, 15)
+    survivors = [str(one) for one in sample if outcome(one) == "survived"]
+    assert survivors == [str(one) for one in sample if str(one) in harmless]
+
+
+def test_every_clause_is_part_of_its_printed_rule():
+    for rule, clause in (one for name, one in vars(clauses).items() if name.isupper()):
+        assert RULES[rule].count(clause) == 1
+
+
+def test_a_failure_has_the_arguments_result_and_output_of_one_call():
+    answer = edited(
+        "pick_value", "return max(", "print(len(reports))\n    reports.clear()\n    return min("
+    )
+    call = failed_call(*answer)
+    assert call.input == (
+        "reports = [Proposal(9.n3, 'apple'), Proposal(10.n1, 'pear')]",
+        "client_value = 'kiwi'",
+    )
+    assert (call.method, call.returned, call.printed) == ("pick_value", ("'apple'",), "2\n")
+
+
+def test_an_effect_that_is_not_returned_is_explained():
+    assert "Return the effect" in failed_call(*UNSAFE["promise-without-write"][:2]).required
+
+
+def test_a_promise_that_is_raised_only_in_memory_fails_after_a_restart():
+    answer = edited("on_accept", "state.persist()", "replace(self, accepted=proposal).persist()")
+    call = failed_call(*answer)
+    assert call.clause == clauses.ALSO_PROMISE
+    assert any("restarts" in line for line in call.input)
+
+
+def test_a_promise_that_on_accept_lowers_is_blamed_on_on_accept():
+    answer = edited("on_accept", "return self,", "return replace(self, promised=message.ballot),")
+    call = failed_call(*answer)
+    assert (call.method, call.clause[0]) == ("on_accept", "2b")
+
+
+def test_a_repeated_promise_has_another_report_only_if_the_acceptor_can_send_it():
+    answer = edited(
+        "on_promise", "report.node == source", "report == Report(source, message.accepted)"
+    )
+    assert failed_call(*answer) is None
+    promises_again = OTHER_STYLE | {"on_prepare": OTHER_STYLE["on_prepare"].replace("<=", "<")}
+    assert failed_call(*answer, promises_again).clause == clauses.COUNT_PROMISES
