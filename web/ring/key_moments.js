@@ -18,7 +18,7 @@ import { instanceOf } from "../log/reducer.js";
 import { pointsUpTo, stateAt } from "../log/timeline.js";
 import { words } from "../words.js";
 import { withFaultMoments } from "./fault_moments.js";
-import { MAX_OUTCOME_SEARCH, endOfStep, outcomeAt, statesOutcome } from "./outcomes.js";
+import { MAX_OUTCOME_SEARCH, endOfStep, isRequestFromBefore, outcomeAt, statesOutcome } from "./outcomes.js";
 import { FLIGHT_MS, paceOf } from "./pace.js";
 import { proposersOf } from "./proposers.js";
 import { earlierFacts } from "./recovered.js";
@@ -223,9 +223,7 @@ function joined(timeline, settled, found) {
     if (timeline.faults !== null && isRepeated(timeline, turns, turn)) continue;
     const last = turns[turns.length - 1];
     const sameNode = last.at >= 0 && timeline.nodeOf(last.at) === timeline.nodeOf(turn.at);
-    // A real node may receive a background request only after the next step has begun.
-    const asked = turn.kind === "propose" ? timeline.core.tables.lines.columns.cause[turn.at] : -1;
-    const isOfEarlierStep = timeline.faults !== null && asked >= 0 && asked < last.at;
+    const isOfEarlierStep = turn.kind === "propose" && isRequestFromBefore(timeline, turn.at, last.at);
     if (announces(timeline, last, turn) && stepsAnnounce && !isOfEarlierStep)
       turns[turns.length - 1] = { ...turn, say: last.say };
     else if (last.at === turn.at)

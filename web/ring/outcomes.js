@@ -70,6 +70,16 @@ export function endOfStep({ steps, length, multi }, step) {
 }
 
 /**
+ * Return whether a request was sent before an event. A real node may receive a background request
+ * only after the next step has begun.
+ * @param {Timeline} timeline @param {number} received @param {number} at
+ */
+export function isRequestFromBefore(timeline, received, at) {
+  const sent = timeline.core.tables.lines.columns.cause[received];
+  return timeline.faults !== null && sent >= 0 && sent < at;
+}
+
+/**
  * Return the event that completes the outcomes that a step's caption states, or else the step's own event.
  * @param {Timeline} timeline @param {number} step an index into `timeline.steps`
  * @param {{at: number, kind: string}[]} moments the key moments of the run
@@ -88,6 +98,7 @@ export function outcomeAt(timeline, step, moments) {
     for (const { at, kind } of candidates) {
       const node = timeline.nodeOf(at);
       if (!events.includes(kind) || (named && !named.includes(node))) continue;
+      if (kind === "propose_received" && isRequestFromBefore(timeline, at, start)) continue;
       // The orchestrator logs the faults of all nodes, so each of them counts.
       if (repeats || !seen.has(node) || !timeline.members.includes(node)) last = Math.max(last, at);
       seen.add(node);

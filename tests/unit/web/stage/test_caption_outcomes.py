@@ -108,3 +108,11 @@ def test_ring_shows_the_value_that_is_said_to_be_chosen(runs):
 def test_caption_of_a_request_does_not_wait_for_the_result(runs):
     _, (request, *_) = runs["basic.yaml"]
     assert (request["kind"], request["chosen"]) == ("propose", [])
+
+
+def test_caption_of_a_request_ignores_an_earlier_request_that_arrives_late():
+    text = (ROOT / "tests" / "data" / "real_runs" / "docker-partition.jsonl").read_text()
+    verdict = check_lines([json.loads(row) for row in text.splitlines()]).as_json()
+    request = {"text": text, "verdict": verdict, "run": {"v": 1, "world": "docker"}}
+    (caption,) = [one for one in ask_node("captions.mjs", request) if "asks n1" in one["text"]]
+    assert (caption["kind"], caption["event"]) == ("propose", "n1/1/19")
