@@ -28,7 +28,7 @@ def test_record_the_exercises(browser, sandbox_address):
             replace_code(page, source)
             page.keyboard.press("ControlOrMeta+Enter")
             page.locator("[data-verdict=passed] .next").click(timeout=180_000)
-        with page.expect_download() as download:
+        with page.expect_download(timeout=180_000) as download:
             page.get_by_role("button", name="Download").click()
         folder.mkdir()
         # The suffix keeps formatters away from the file.

@@ -178,7 +178,7 @@ function field(name, content) {
  */
 export function variantName({ timeline, recipe, meta, learn }) {
   // The page of a variant that only changes settings shows a scenario with the same settings.
-  if (learn.page === "variant") return learn.variant;
+  if (learn.page === "variant" && !learn.repair.showsRun) return learn.variant;
   const name = recipe?.variant ?? timeline?.run?.variant ?? meta?.variant;
   if (typeof name === "string") return name;
   const starts = timeline?.members.map((node) => timeline.at(`${node}/1/1`)).filter((at) => at >= 0) ?? [];

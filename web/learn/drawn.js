@@ -9,7 +9,7 @@ import { moveFocus } from "./focus.js";
 import { learned, sceneOf } from "../state/learn.js";
 import { aspectShown, storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
-import { prepareExercises } from "./write.js";
+import { loadCourse, prepareExercises } from "./write.js";
 
 /** The longest animation of the cursor to a moment. */
 const GLIDE_MS = 1400;
@@ -39,7 +39,7 @@ export function learnDrawn(app, acts) {
     return;
   }
   if (page === "write") return prepareExercises(app, acts);
-  if (page === "variant") return showVariant(app, acts);
+  if (page === "variant") return app.learn.repair.open ? loadCourse(app.learn, acts) : showVariant(app, acts);
   const wanted = sceneOf(app);
   if (wanted === null || opening !== "") return;
   const { key, scene } = wanted;

@@ -10,7 +10,7 @@ import { guide } from "./guide.js";
 import { lessonList } from "./lessons.js";
 import { isList, list, readVariants } from "./list.js";
 import { TOUR_KEY, placesOf } from "../lessons/guides.js";
-import { followed, guided, learned, left, predicted, mayGoOn, turned } from "../state/learn.js";
+import { followed, guided, learned, left, predicted, mayGoOn, showsOwnRun, turned } from "../state/learn.js";
 import { variantStage } from "./variant.js";
 import { storyOf } from "./variants.js";
 import { writePage } from "./write.js";
@@ -18,6 +18,7 @@ import { backToCode } from "./write_run.js";
 
 /** Render the open guide, list or broken variant. @param {App} app @param {Acts} acts */
 export function learnStage(app, acts) {
+  if (showsOwnRun(app)) return nothing;
   switch (app.learn.page) {
     case "tour":
     case "exhibit":
@@ -29,7 +30,7 @@ export function learnStage(app, acts) {
     case "variant":
       return variantStage(app, acts);
     case "write":
-      return app.learn.repair.showsRun ? nothing : writePage(app, acts);
+      return writePage(app, acts);
     default:
       return nothing;
   }
@@ -93,7 +94,7 @@ const ON_STAGE = new Set(["ArrowRight", " "]);
 
 /** @param {string} key @param {boolean} guiding @param {boolean} staged @returns {((app: App) => App) | null} */
 function keyOf(key, guiding, staged) {
-  if (key === "Escape") return (app) => (app.learn.page === "write" && app.learn.repair.showsRun ? backToCode(app) : left(app));
+  if (key === "Escape") return (app) => (showsOwnRun(app) ? backToCode(app) : left(app));
   if (!guiding) return null;
   if (ON.has(key) || (staged && ON_STAGE.has(key))) return (app) => turned(app, 1);
   if (BACK.has(key) || (staged && key === "ArrowLeft")) return (app) => turned(app, -1);

@@ -35,8 +35,7 @@ function openList(acts, page) {
 /** Return whether the open page has no run to show, and so fills the window: a list, the editor, or a variant without a story. @param {App} app */
 export function isList(app) {
   const { page, variants, repair } = app.learn;
-  if (page === "variant" && repair.open) return true;
-  if (page === "write") return !repair.showsRun;
+  if (page === "write" || (page === "variant" && repair.open)) return !repair.showsRun;
   return page === "lessons" || page === "variants" || (page === "variant" && variants !== null && storyOf(app) === null);
 }
 

@@ -7,10 +7,12 @@
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { NO_RESULT, checkChanged } from "../state/learn.js";
 import { recordResult } from "../state/progress.js";
+import { brokenRule, failedCall } from "./failed_call.js";
 import { liveStep } from "./next_steps.js";
 import { brokenSource, correctSource, isSetting, repairable } from "./variants.js";
 import { words } from "./words.js";
 import { putCode, workbench } from "./workbench.js";
+import { showRunButton } from "./write_run.js";
 
 /** Open or close the editor. It replaces the run, so the focus must move. @param {Acts} acts @param {boolean} open */
 function setOpen(acts, open) {
@@ -59,20 +61,25 @@ export function repair(app, acts, variant) {
     </dl>
   `;
   const found = app.learn.repair.answer;
-  return workbench(app, acts, task, { buttons, help, result: found === null ? nothing : answer(found) });
+  return workbench(app, acts, task, { buttons, help, result: found === null ? nothing : answer(app, acts, found) });
 }
 
 /** The keys of the fixes whose solution the user has asked for. @type {Set<string>} */
 const wasShown = new Set();
 
-/** Render the engine's result. @param {any} found */
-function answer(found) {
-  const { counterexample, tests, model, seeds, evidence = [] } = found;
+/** Render the engine's result. @param {App} app @param {Acts} acts @param {any} found */
+function answer({ learn }, acts, found) {
+  const { call, counterexample, tests, model, seeds, evidence = [] } = found;
+  const button = showRunButton(acts, found);
+  if (call) {
+    const rule = call.clause && learn.course && brokenRule(learn.course, call.clause[0], [call.clause]);
+    return html`${failedCall(call, button)} ${rule}`;
+  }
   const steps = evidence.map((/** @type {string} */ step) => html`<li>${step}</li>`);
   return html`
     <div class="answer-card ${found.repaired ? "ok" : "violated"}">
       <h4>${words.answerTitle}: <span class=${found.repaired ? "good" : "bad"}>${found.repaired ? `✓ ${model?.complete === false ? words.repairedSoFar : words.repaired}` : `✗ ${words.notRepaired}`}</span></h4>
-      <p>${found.sentence}</p>
+      <p>${found.sentence} ${button}</p>
       ${steps.length === 0 ? nothing : html`<ol class="small repair-evidence">${steps}</ol>`}
       <dl class="checks">
         ${counterexample ? row(words.checks.counterexample, played(counterexample)) : nothing}

@@ -10,6 +10,7 @@ import { codeOf, recordCode } from "../state/progress.js";
 import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { editor } from "./editor.js";
+import { raisedError } from "./failed_call.js";
 import { canRunCode } from "./next_steps.js";
 import { words } from "./words.js";
 
@@ -22,10 +23,10 @@ import { words } from "./words.js";
  * @property {string} label of the editor
  * @property {string} unavailable what to say if there is no Pyodide
  * @property {(engine: any, source: string, signal: AbortSignal, onCheck: (check: CheckName) => void) => Promise<any>} check
- * @property {(answer: any) => void} [answered] called with a result that is about the code on the screen
  */
 
-const CHECK_COUNT = 4;
+/** The number of checks that `run_checks` in paxos/sandbox/_checks.py reports. */
+const CHECK_COUNTS = { exercise: 2, repair: 4 };
 
 /** Aborts the running check. @type {AbortController | null} */
 let stopping = null;
@@ -33,11 +34,31 @@ let stopping = null;
 /** @param {Task} task */
 const sourceOf = (task) => codeOf(task.key) ?? task.starter;
 
-/** Replace a task's code, which invalidates its result and any running check. @param {Acts} acts @param {Task} task @param {string} source */
-export function putCode(acts, task, source) {
-  recordCode(task.key, source);
+/** The code that this tab last showed, and its page. @type {{acts: Acts, task: Task, source: string, page: string} | null} */
+let shown = null;
+
+/** Show the code that another tab has stored for the open task, and return whether there is any. */
+function followOtherTab() {
+  if (shown === null || shown.page !== learnHash(shown.acts.get()) || shown.source === sourceOf(shown.task))
+    return false;
+  discardResult(shown.acts);
+  return true;
+}
+for (const type of ["storage", "focus", "pageshow"]) globalThis.addEventListener?.(type, followOtherTab);
+
+/** @param {Acts} acts */
+function discardResult(acts) {
   stopping?.abort();
   acts.update((now) => checkChanged(now, NO_RESULT));
+}
+
+/** Replace a task's code, which invalidates its result and any running check. @param {Acts} acts @param {Task} task @param {string} source */
+export function putCode(acts, task, source) {
+  // An edit of outdated code must not replace the other tab's draft.
+  if (followOtherTab()) return;
+  recordCode(task.key, source);
+  if (shown !== null) shown.source = source;
+  discardResult(acts);
 }
 
 /**
@@ -45,9 +66,10 @@ export function putCode(acts, task, source) {
  * @param {{buttons: unknown, help: unknown, result: unknown}} parts
  */
 export function workbench(app, acts, task, { buttons, help, result }) {
-  const { running, progress, error } = app.learn.repair;
+  const { running, error } = app.learn.repair;
+  shown = { acts, task, source: sourceOf(task), page: learnHash(app) };
   const canRun = canRunCode(app);
-  const start = () => canRun && !acts.get().learn.repair.running && void run(acts, task);
+  const start = () => canRun && void runCheck(acts, () => sourceOf(task), task.check);
   const errorLine = Number(/^Line (\d+)/.exec(error ?? "")?.[1] ?? 0);
   const edit = (/** @type {string} */ source) => putCode(acts, task, source);
   return html`
@@ -59,50 +81,65 @@ export function workbench(app, acts, task, { buttons, help, result }) {
           <button class="primary" ?disabled=${!canRun} aria-disabled=${running || !canRun} @click=${start}>
             ${running ? words.running : words.run}
           </button>
-          ${running ? html`<button @click=${() => stopping?.abort()}>${words.stopRepair}</button>` : nothing}
+          ${stopButton(app)}
           <button @click=${() => edit(task.starter)}>${words.reset}</button>
           ${buttons}
           <span class="small muted editor-keys">${words.editorHelp}</span>
         </p>
         ${canRun ? nothing : html`<p class="reveal warn needs-pyodide">${prose(task.unavailable)}</p>`}
-        <div role="status" aria-live="polite">
-          ${running ? html`<p class="small muted"><progress aria-hidden="true"></progress> ${progress}</p>` : nothing}
-          ${error === null ? nothing : html`<p class="reveal bad">${error}</p>`} ${result}
-        </div>
+        ${checkStatus(app, result)}
       </div>
     </div>
   `;
 }
 
+/** @param {App} app */
+export const stopButton = ({ learn }) =>
+  learn.repair.running ? html`<button @click=${() => stopping?.abort()}>${words.stopRepair}</button>` : nothing;
+
+/** Render the progress, the error or the result of a check. @param {App} app @param {unknown} result */
+export function checkStatus(app, result) {
+  const { running, progress, error } = app.learn.repair;
+  return html`<div class="check-status" role="status" aria-live="polite">
+    ${running ? html`<p class="small muted"><progress aria-hidden="true"></progress> ${progress}</p>` : nothing}
+    ${error === null ? nothing : raisedError(error)} ${result}
+  </div>`;
+}
+
 /** Scroll to the result. The focus stays where it is, for the next attempt. */
 function showResult() {
   const behavior = matchMedia("(prefers-reduced-motion: reduce)").matches ? "auto" : "smooth";
-  const result = () => document.querySelector(".repair [role=status]");
+  const result = () => document.querySelector(".check-status");
   requestAnimationFrame(() => result()?.scrollIntoView({ block: "nearest", behavior }));
 }
 
-/** @param {Acts} acts @param {Task} task */
-async function run(acts, task) {
+/**
+ * Run a check and show its progress. Return its result, if that is about the code on the screen.
+ * @param {Acts} acts @param {() => string} currentSource @param {Task["check"]} check
+ */
+export async function runCheck(acts, currentSource, check) {
+  if (acts.get().learn.repair.running) return undefined;
   const set = (/** @type {Partial<Repair>} */ part) => acts.update((now) => checkChanged(now, part));
-  const [source, page] = [sourceOf(task), learnHash(acts.get())];
+  const [source, page] = [currentSource(), learnHash(acts.get())];
   stopping = new AbortController();
   const { signal } = stopping;
   set({ ...NO_RESULT, running: true, progress: words.engineStarts });
   showResult();
+  const count = CHECK_COUNTS[acts.get().learn.page === "write" ? "exercise" : "repair"];
   let number = 0;
-  const onCheck = (/** @type {CheckName} */ check) =>
-    set({ progress: words.checking((number += 1), CHECK_COUNT, words.checks[check]) });
+  const onCheck = (/** @type {CheckName} */ name) =>
+    set({ progress: words.checking((number += 1), count, words.checks[name]) });
   /** @type {Partial<Repair>} */
   let result;
   try {
-    result = { answer: await task.check(await acts.engine(), source, signal, onCheck) };
+    result = { answer: await check(await acts.engine(), source, signal, onCheck) };
   } catch (error) {
     const sentence = error instanceof Error && error.message !== "" ? error.message : words.needsSandbox;
     result = { error: signal.aborted ? words.repairStopped : sentence };
   }
   // The user may have edited the code or opened another page meanwhile.
-  const isCurrent = learnHash(acts.get()) === page && sourceOf(task) === source;
+  const isCurrent = learnHash(acts.get()) === page && currentSource() === source;
   set({ running: false, ...(isCurrent ? result : {}) });
-  if (isCurrent && result.answer) task.answered?.(result.answer);
   showResult();
+  return isCurrent ? result.answer : undefined;
 }

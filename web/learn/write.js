@@ -3,17 +3,17 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
 
-import { MULTI_LESSONS } from "../lessons/multi_lessons.js";
 import { getJson } from "../log/source.js";
 import { sentenceOf } from "../state/actions.js";
-import { checkChanged, guided, learned, left, writing } from "../state/learn.js";
+import { checkChanged, learned, left, writing } from "../state/learn.js";
 import { recordResult, recordSolution, solutionOf, WRITE_KEY } from "../state/progress.js";
-import { download } from "../utils/download.js";
-import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { brokenRule, failedCall } from "./failed_call.js";
+import { asSentence } from "./variants.js";
 import { words } from "./words.js";
 import { workbench } from "./workbench.js";
-import { brokenRule, openViolation, violationSummary } from "./write_run.js";
+import { filePage, solutions } from "./write_file.js";
+import { showRunButton } from "./write_run.js";
 
 /**
  * @typedef {object} Exercise see paxos/_exercises/texts.py
@@ -30,6 +30,7 @@ import { brokenRule, openViolation, violationSummary } from "./write_run.js";
 
 const texts = words.write;
 let isLoading = false;
+let hasStartedPython = false;
 
 /** Load the exercises and start Python, if that is still to do. Call this after each render. @param {App} app @param {Acts} acts */
 export function prepareExercises({ learn }, acts) {
@@ -38,6 +39,18 @@ export function prepareExercises({ learn }, acts) {
     const index = exercises.findIndex(({ name }) => solutionOf(name) === null);
     acts.update((now) => writing(now, (index < 0 ? exercises.length : index) + 1));
   }
+  loadCourse(learn, acts);
+  if (hasStartedPython) return;
+  hasStartedPython = true;
+  // Any request starts Python, which is then ready for the first Run. If it fails, Run says why.
+  acts
+    .engine()
+    .then((engine) => engine.variants())
+    .catch(() => {});
+}
+
+/** Load the exercises and the printed rules, if that is still to do. @param {App["learn"]} learn @param {Acts} acts */
+export function loadCourse(learn, acts) {
   if (learn.course !== null || learn.trouble !== null || isLoading) return;
   isLoading = true;
   getJson("exercises.json")
@@ -49,11 +62,6 @@ export function prepareExercises({ learn }, acts) {
       isLoading = false;
       acts.update((now) => learned(now, part));
     });
-  // Any request starts Python, which is then ready for the first Run. If it fails, Run says why.
-  acts
-    .engine()
-    .then((engine) => engine.variants())
-    .catch(() => {});
 }
 
 /** @param {App} app @param {Acts} acts */
@@ -71,7 +79,7 @@ export function writePage(app, acts) {
         <button class="guide-close" aria-label=${words.leave} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
       ${trouble === null ? nothing : html`<p class="reveal warn" role="alert">${trouble}</p>`}
-      ${!isReady ? nothing : exercise ? exercisePage(app, acts, course, exercise) : lastPage(acts, course)}
+      ${!isReady ? nothing : exercise ? exercisePage(app, acts, course, exercise) : filePage(app, acts, course, (other) => openExercise(acts, other))}
     </section>
   `;
 }
@@ -97,10 +105,6 @@ function steps(acts, { exercises }, current) {
   </nav>`;
 }
 
-/** Return the code with which the student passed each exercise, by name. @param {Course} course */
-const solutions = ({ exercises }) =>
-  Object.fromEntries(exercises.flatMap(({ name }) => (solutionOf(name) === null ? [] : [[name, solutionOf(name)]])));
-
 /** @param {App} app @param {Acts} acts @param {Course} course @param {Exercise} exercise */
 function exercisePage(app, acts, course, exercise) {
   const { answer, helpCount } = app.learn.repair;
@@ -117,11 +121,10 @@ function exercisePage(app, acts, course, exercise) {
       if (course.exercises.every((one) => solutionOf(one.name) !== null)) recordResult(WRITE_KEY, "solved");
       return found;
     },
-    answered: (found) => found.violation && void openViolation(acts, found.violation),
   };
   const more = () => acts.update((now) => checkChanged(now, { helpCount: (helpCount + 1) % texts.more.length }));
   const help = html`
-    ${brokenRule(course, rule, answer?.violation?.clause)}
+    ${brokenRule(course, rule, [answer?.call?.clause, answer?.violation?.clause])}
     <dl class="write-reference small">
       ${reference.map(([code, meaning]) => html`<dt><code>${code}</code></dt><dd>${meaning}</dd>`)}
     </dl>
@@ -138,38 +141,16 @@ function exercisePage(app, acts, course, exercise) {
 }
 
 /** @param {Acts} acts @param {Course} course @param {number} number @param {any} answer */
-function verdict(acts, course, number, { passed, sentence, violation }) {
-  if (violation) return violationSummary(acts, violation);
+function verdict(acts, course, number, answer) {
+  const { passed, sentence, call, violation } = answer;
+  const button = showRunButton(acts, answer);
+  if (call) return failedCall(call, button);
+  if (violation)
+    return html`<p class="reveal bad" data-verdict="violated">${asSentence(violation.cause.text)} ${button}</p>`;
   if (!passed) return html`<p class="reveal bad" data-verdict="failed">${sentence}</p>`;
   const next = course.exercises[number]?.title ?? texts.lastTitle;
   return html`<p class="guide-ways" data-verdict="passed">
     <span><strong class="good">✓ ${texts.passed}</strong> ${sentence}</span>
     <button class="primary next" @click=${() => openExercise(acts, number + 1)}>${words.nextStep(next)} →</button>
   </p>`;
-}
-
-/** Build the file as `assembled` in paxos/_exercises/file.py does. @param {Course} course */
-function assembled({ template, exercises }) {
-  return template.replace(/^<(\w+)>$/gm, (_, name) => {
-    const source = solutionOf(name) ?? exercises.find((one) => one.name === name)?.starter ?? "";
-    return source.trimEnd().replace(/^(?=.*\S)/gm, "    ");
-  });
-}
-
-/** @param {Acts} acts @param {Course} course */
-function lastPage(acts, course) {
-  const open = course.exercises.flatMap(({ name }, index) => (solutionOf(name) === null ? [index + 1] : []));
-  const save = () => download(new File([assembled(course)], course.file, { type: "text/x-python" }));
-  const [{ id }] = MULTI_LESSONS;
-  return html`
-    <div class="write-last stack">
-      <p data-unsolved=${open.length}>${open.length === 0 ? texts.allSolved : texts.unsolved(open)}</p>
-      <p><button class="primary" @click=${save}>${texts.download(course.file)}</button></p>
-      <p>${prose(texts.tryIt)}</p>
-      <pre>${texts.command(course.file)}</pre>
-      <p class="guide-ways">
-        <button @click=${() => acts.update((now) => guided(now, "exhibit", id, 0))}>${words.nextLesson(words.lessons[id].title)} →</button>
-      </p>
-    </div>
-  `;
 }

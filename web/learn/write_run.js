@@ -2,12 +2,12 @@
 
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
-/** @import {Course} from "./write.js" */
 
 import { MERGED } from "../log/files.js";
-import { checkChanged } from "../state/learn.js";
+import { checkChanged, learned } from "../state/learn.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { focusEditor } from "./editor.js";
+import { brokenRule } from "./failed_call.js";
 import { asSentence } from "./variants.js";
 import { words } from "./words.js";
 
@@ -16,13 +16,27 @@ import { words } from "./words.js";
 
 const texts = words.write;
 
+/** Return the run in the result of an exercise or a repair. @param {any} answer @returns {Violation | null} */
+function violationOf({ violation, counterexample }) {
+  if (!violation || "lines" in violation) return violation ?? null;
+  /** @type {(Spot & {rule: string})[]} */
+  const spots = counterexample.verdict.violations.map((/** @type {any} */ one) => ({ ...one, text: one.sentence }));
+  const harm = spots.find(({ rule }) => rule === "agreement") ?? spots.find(({ rule }) => rule === "R7") ?? null;
+  // Many nodes may reply before their sync. Prefer a node that then contradicts its reply.
+  const cause = spots.find(({ rule }) => /^R[1-5]$/.test(rule)) ?? spots[0];
+  return { ...counterexample, harm, cause, clause: null };
+}
+
 /** Show the run at its harm, or at the cause if it ends before any harm. @param {Acts} acts @param {Violation} violation */
-export async function openViolation(acts, violation) {
+async function openViolation(acts, violation) {
+  const { answer } = acts.get().learn.repair;
   const { lines, run, verdict, why } = violation;
   const companions = Object.entries({ run, verdict, why }).filter(([, content]) => content !== null);
   const files = companions.map(([name, content]) => new File([JSON.stringify(content)], `${name}.json`));
   await acts.openPicked([new File([lines], MERGED), ...files]);
-  if (acts.get().learn.repair.answer?.violation !== violation) return;
+  // A variant's own story must be opened again when its editor closes.
+  acts.update((now) => learned(now, { arrived: "" }));
+  if (acts.get().learn.repair.answer !== answer) return;
   acts.update((now) => checkChanged(now, { showsRun: true }));
   goTo(acts, violation.harm ?? violation.cause);
   scrollTo({ top: 0 });
@@ -38,28 +52,20 @@ export function backToCode(app) {
   return checkChanged({ ...app, playing: false }, { showsRun: false });
 }
 
-/** Render a printed rule, and mark the clause if it belongs to it. @param {Course} course @param {string} rule @param {Violation["clause"] | undefined} clause */
-export function brokenRule({ rules }, rule, clause) {
-  const marked = clause?.[0] === rule ? clause[1] : undefined;
-  const [before, after] = marked === undefined ? [rules[rule]] : rules[rule].split(marked);
-  const mark = marked && html`<mark class="algorithm-clause">${marked}</mark>`;
-  return html`<p class="write-rule" data-rule=${rule}><strong>${texts.rule(rule)}</strong> ${before}${mark}${after}</p>`;
-}
-
-/** The result below the editor. @param {Acts} acts @param {Violation} violation */
-export function violationSummary(acts, violation) {
-  return html`<p class="reveal bad" data-verdict="violated">
-    ${asSentence(violation.cause.text)}
-    <button @click=${() => void openViolation(acts, violation)}>${texts.showRun}</button>
-  </p>`;
+/** Render the button that opens a result's run, if it has one. @param {Acts} acts @param {any} answer */
+export function showRunButton(acts, answer) {
+  const violation = violationOf(answer);
+  if (violation === null) return nothing;
+  return html`<button data-action="show-run" @click=${() => void openViolation(acts, violation)}>${texts.showRun}</button>`;
 }
 
 /** The card above the ring's caption, if such a run is shown. @param {App} app @param {Acts} acts */
 export function violationCard({ learn, timeline, cursor }, acts) {
-  /** @type {Violation | undefined} */
-  const violation = learn.repair.answer?.violation;
-  if (learn.page !== "write" || !learn.repair.showsRun || !violation || learn.course === null) return nothing;
+  const { answer, showsRun } = learn.repair;
+  const violation = showsRun ? violationOf(answer) : null;
+  if (violation === null) return nothing;
   const { harm, cause, clause } = violation;
+  const rule = learn.page === "write" ? learn.course?.exercises[learn.exercise - 1]?.rule : answer.call?.clause?.[0];
   /** @param {"harm" | "cause"} aspect @param {Spot} spot */
   const button = (aspect, spot) =>
     html`<button data-aspect=${aspect} aria-pressed=${timeline?.at(spot.at) === cursor} @click=${() => goTo(acts, spot)}>${texts.aspects[aspect]}</button>`;
@@ -70,7 +76,7 @@ export function violationCard({ learn, timeline, cursor }, acts) {
         ${harm && button("harm", harm)} ${button("cause", cause)}
       </div>
       <p role="status"><strong>${texts.mistake}</strong> ${asSentence(cause.text)} ${harm ? nothing : words.noHarmYet}</p>
-      ${clause && brokenRule(learn.course, clause[0], clause)}
+      ${rule && learn.course && brokenRule(learn.course, rule, [answer.call?.clause, clause])}
     </section>
   `;
 }

@@ -4,7 +4,7 @@ import { words as base } from "../words.js";
 
 export const write = {
   title: "Write Paxos",
-  insight: "Write the rules in Python, in five short exercises. Each mistake comes back as a run.",
+  insight: "Write the rules in Python, in five short exercises. See the call that fails, and the harm that it does.",
   /** @param {number} number @param {string} title */
   heading: (number, title) => `Write Paxos ${number}: ${title}`,
   /** @param {string} key */
@@ -17,7 +17,10 @@ export const write = {
     "Running your code here needs Pyodide (Python in the browser): run `make pyodide`, which needs npm, and reload " +
     "this page. Or use your own editor: `paxos-lab try --skeleton classes mine` writes these exercises to a file.",
   passed: "Passed.",
-  showRun: "Show the run",
+  /** @param {string} method */
+  callFailed: (method) => `This call of ${method} is wrong.`,
+  call: { input: "Input", returned: "Returned", required: "Required", printed: "Printed" },
+  showRun: "Show a run that fails",
   runLabel: "A violation with your code",
   mistake: "The mistake:",
   aspects: { harm: "The harm", cause: "The mistake" },
@@ -29,6 +32,11 @@ export const write = {
     `The file has the code with which you passed. Still empty: ${numbers.length === 1 ? "exercise" : "exercises"} ${base.joined(numbers.map(String))}.`,
   /** @param {string} file */
   download: (file) => `Download ${file}`,
+  checkedFirst: "Your answers are first checked together.",
+  notChecked: "Without Pyodide, your answers cannot be checked together here. The command below does that.",
+  /** @param {number} number */
+  goToExercise: (number) => `Go to exercise ${number}`,
+  saveAnyway: "Save the file anyway",
   tryIt:
     "With Paxos Lab installed, this command checks it more thoroughly. It then runs it on three real processes, " +
     "with gRPC, disks and crashes:",

@@ -67,11 +67,13 @@ export function evidenceOf(app, geo) {
     chosen.length > 0 ? chosen : (sceneOf(app)?.scene.majorities ?? []).map((names) => majority(names, null, [], 0));
   /** @type {EvidenceItem[]} */
   const evidence = [];
-  for (const { at, choice, pin } of proof) {
+  for (const { at, choice, pin, isLegal } of proof) {
     const line = timeline.line(at);
     const node = geo.spots.has(line.node) ? line.node : line.of;
     const spot = geo.spots.get(node);
     if (choice !== undefined || spot === undefined) continue;
+    // A restart has no label, and two majorities leave room only for the mistake. The list has all steps.
+    if (isLegal && (chosen.length > 0 || line.event === "node_started")) continue;
     // Of an Accept that got a value chosen, only the copies sent to that majority matter.
     const receivers = proof.find((one) => one.choice?.ballot === line.ballot)?.choice?.acceptors ?? timeline.lanes;
     const flights = line.event.endsWith("_sent")
@@ -82,6 +84,10 @@ export function evidenceOf(app, geo) {
       return to === undefined || to === spot ? [] : [route(geo, spot, to)];
     });
     const rows = eventRows(timeline, at, line, geo);
+    // This message is sent too early. Its report may be true, so it must not be marked as the mistake.
+    if (violation?.rule === "R6" && at === violation.at && line.event === "promise_sent") {
+      rows.splice(1, rows.length, { text: texts.notOnDisk(null), minor: true });
+    }
     const isRepeat =
       flights.length > 0 && evidence.some((other) => other.node === node && other.rows[0]?.text === rows[0].text);
     const note = timeline.groundless.has(at) ? texts.wrongAccept : isRepeat ? texts.sentAgain : "";

@@ -8,9 +8,10 @@
 import { compareBallots, compareNodes, sameValue } from "../log/lines.js";
 import { shortText } from "../log/values.js";
 import { proofOf } from "../log/verdict.js";
+import { forgetting } from "./forgetting.js";
 import { ring as texts } from "./ring_words.js";
 
-/** @typedef {{at: number, choice?: Choice, text?: string}} Evidence `choice`: the event completes this majority; `text`: replaces the event's own sentence */
+/** @typedef {{at: number, choice?: Choice, text?: string, isLegal?: boolean}} Evidence `choice`: the event completes this majority; `text`: replaces the event's own sentence; `isLegal`: the event is needed for the harm, but is not the mistake */
 
 /** The violation at the cursor, or the one whose proof the user is stepping through. @param {Pick<App, "timeline" | "cursor" | "proof">} app @returns {Violation | null} */
 export function violationAt({ timeline, cursor, proof }) {
@@ -25,7 +26,7 @@ const cache = new WeakMap();
 
 /** The events in this log that prove a violation. @param {Timeline} timeline @param {Violation} violation @returns {Evidence[]} */
 export function provedBy(timeline, violation) {
-  const evidence = cache.get(violation) ?? twoChoices(timeline, violation) ?? proofOf(violation).filter(({ at }) => at >= 0);
+  const evidence = cache.get(violation) ?? twoChoices(timeline, violation) ?? forgetting(timeline, violation) ?? proofOf(violation).filter(({ at }) => at >= 0);
   cache.set(violation, evidence);
   return evidence;
 }
@@ -40,12 +41,30 @@ function twoChoices(timeline, violation) {
   const [first, ...later] = timeline.chosen.filter(({ instance, at }) => instance === violation.instance && at <= violation.at);
   const second = later.find(({ value }) => !sameValue(value, first.value));
   if (second === undefined) return null;
-  const earlier = (timeline.verdict?.violations ?? []).filter(({ instance, at }) => instance === violation.instance && at >= 0 && at < second.at);
-  const ballot = compareBallots(first.ballot, second.ballot) > 0 ? first.ballot : second.ballot;
-  // If the proposer followed its rule, the fault is an acceptor's or a disk's.
-  const cause = earlier.find(({ request, at }) => request !== null && timeline.line(at).ballot === ballot) ?? earlier[0];
   const choices = [first, second].map((choice) => ({ at: choice.at, choice, text: texts.choice(shortText(choice.value), choice.acceptors.toSorted(compareNodes), choice.ballot, timeline.quorums !== null) }));
-  return [...choices, ...(cause === undefined || cause.at === first.at ? [] : [{ at: cause.at }])].sort((one, other) => one.at - other.at);
+  const causes = causesOf(timeline, first, second).filter(({ at }) => at !== first.at && at !== second.at);
+  return [...choices, ...causes].sort((one, other) => one.at - other.at);
+}
+
+/** Return the events that allowed two values to be chosen. @param {Timeline} timeline @param {Choice} first @param {Choice} second @returns {Evidence[]} */
+function causesOf(timeline, first, second) {
+  const violations = (timeline.verdict?.violations ?? []).filter(({ instance, at }) => instance === first.instance && at >= 0);
+  const earlier = violations.filter(({ at }) => at < second.at);
+  const ballotOf = (/** @type {Violation} */ { at }) => timeline.line(at).ballot;
+  const higher = compareBallots(first.ballot, second.ballot) > 0 ? first.ballot : second.ballot;
+  const accept = earlier.find((one) => one.request !== null && ballotOf(one) === higher);
+  if (accept !== undefined) return forgetting(timeline, accept) ?? [{ at: accept.at }];
+  // The proposer followed its rule, so the fault is an acceptor's or a disk's. The last acceptor replies after the
+  // write that makes the second value chosen.
+  const lastReply = violations.filter((one) => timeline.nodeOf(one.at) === timeline.nodeOf(second.at) && ballotOf(one) === second.ballot);
+  const related = [...earlier, ...lastReply].filter((one) => [first.ballot, second.ballot].includes(ballotOf(one)));
+  for (const one of [...related, ...earlier]) {
+    const steps = forgetting(timeline, one);
+    if (steps !== null) return steps;
+  }
+  // A reply that is sent before its sync (R6) does no harm until its node forgets it.
+  const cause = earlier.find(({ rule, at }) => rule !== "R6" || !timeline.eventOf(at).endsWith("_sent")) ?? earlier[0];
+  return cause === undefined ? [] : [{ at: cause.at }];
 }
 
 /** The number of each event in the current proof, by the event's index. @param {Pick<App, "timeline" | "cursor" | "proof">} app @returns {Map<number, number>} */

@@ -114,6 +114,12 @@ export const ring = {
   choice: (value, acceptors, ballot, hasSizes) =>
     `${value} is chosen: the ${hasSizes ? "phase 2 quorum" : "majority"} ${list(acceptors)} accepted it at ballot ${ballot}.`,
   wrongAccept: "unjustified Accept",
+  /** @param {string} node */
+  restarts: (node) => `${node} crashes and restarts.`,
+  /** @param {string} node @param {string} ballot */
+  losesPromise: (node, ballot) => `${node} crashes, and restarts without its promise of ${ballot}.`,
+  /** @param {string} node @param {string} ballot */
+  losesVote: (node, ballot) => `${node} crashes, and restarts without the value that it accepted at ${ballot}.`,
   received: "received",
   sentAgain: "sent again",
   /** @param {string} ballot @param {string} value */

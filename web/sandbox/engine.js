@@ -29,6 +29,11 @@ class EngineError extends Error {
 /** The number of attempts to start a worker. */
 const TRIES = 3;
 
+/** The time limit of one check of edited code. Python ends an endless loop sooner, but cannot interrupt a built-in. */
+const CHECK_LIMIT_S = 30;
+/** The limit for a repair's model checker and fuzzer, which search far more than an exercise's. */
+const SEARCH_LIMIT_S = 300;
+
 /** Start a Pyodide worker, and wait until it is ready. @param {(progress: Progress) => void} onProgress @returns {Promise<Worker>} */
 async function started(onProgress, tries = TRIES) {
   /** @type {Worker} */
@@ -59,6 +64,8 @@ export class Engine {
   /** If a worker is ready, the first request is in progress. @type {Pending[]} */
   #queue = [];
   #onProgress;
+  /** The timer that ends the current check of edited code. @type {ReturnType<typeof setTimeout> | undefined} */
+  #deadline;
   /** If the server is the engine, the reason why edited code cannot run. @type {string | null} */
   #noCode = null;
 
@@ -156,6 +163,18 @@ export class Engine {
     return this.#ask({ do: "exercise", exercise, source, solutions }, true, signal, onCheck);
   }
 
+  /**
+   * Check the answers of "Write Paxos" together and build their file, with the same precautions as `repair`.
+   *
+   * @param {Record<string, string>} sources by exercise
+   * @param {AbortSignal} [signal] @param {Pending["onCheck"]} [onCheck]
+   * @returns {Promise<any>}
+   */
+  answers(sources, signal, onCheck) {
+    if (this.#noCode !== null) return Promise.reject(new EngineError(this.#noCode));
+    return this.#ask({ do: "answers", sources }, true, signal, onCheck);
+  }
+
   /** Cancel the request in progress and restart the worker. Queued requests are kept. */
   cancel() {
     if (this.#queue.length > 0) this.#abort(this.#queue[0]);
@@ -163,6 +182,7 @@ export class Engine {
 
   /** Replace the worker. If that fails, all queued requests are rejected. */
   async #begin() {
+    clearTimeout(this.#deadline);
     this.#worker?.terminate();
     this.#worker = null;
     this.#isStarting = true;
@@ -192,13 +212,25 @@ export class Engine {
   #sendFirst() {
     const [first] = this.#queue;
     if (first !== undefined) this.#worker?.postMessage({ id: first.id, request: first.request });
+    if (first?.taints) this.#limit(first, "");
+  }
+
+  /** Start the time limit of a check. Replacing the worker clears it. @param {Pending} asked @param {string} check */
+  #limit(asked, check) {
+    const isSearch = ["model", "seeds"].includes(check) && JSON.parse(asked.request).do === "repair";
+    const seconds = isSearch ? SEARCH_LIMIT_S : CHECK_LIMIT_S;
+    clearTimeout(this.#deadline);
+    this.#deadline = setTimeout(() => this.#abort(asked, new EngineError(WORDS.tooSlow(seconds))), seconds * 1000);
   }
 
   /** @param {{id: number, answer: string, lines: ArrayBuffer, check?: string}} message */
   #answered({ id, answer, lines, check }) {
     const [asked] = this.#queue;
     if (asked === undefined || asked.id !== id) return;
-    if (check !== undefined) return asked.onCheck?.(check);
+    if (check !== undefined) {
+      this.#limit(asked, check);
+      return asked.onCheck?.(check);
+    }
     this.#queue.shift();
     if (asked.taints) this.#restart();
     else this.#sendFirst();
@@ -221,9 +253,9 @@ export class Engine {
   }
 
   /** Cancel one request, whether it is in progress or queued. @param {Pending} asked */
-  #abort(asked) {
+  #abort(asked, error = new EngineError(WORDS.cancelled, true)) {
     if (asked === this.#queue[0]) this.#restart();
     this.#queue = this.#queue.filter((one) => one !== asked);
-    asked.reject(new EngineError(WORDS.cancelled, true));
+    asked.reject(error);
   }
 }

@@ -24,6 +24,7 @@ export function splitEngine(server, tab) {
     judge: tab.judge.bind(tab),
     repair: tab.repair.bind(tab),
     exercise: tab.exercise.bind(tab),
+    answers: tab.answers.bind(tab),
     variants: tab.variants.bind(tab),
     cancel: tab.cancel.bind(tab),
   };

@@ -71,6 +71,11 @@ export function checkChanged(app, part) {
   return learned(app, { repair: { ...app.learn.repair, ...part } });
 }
 
+/** Whether a run with the student's code is shown in place of the editor. @param {Pick<App, "learn">} app */
+export function showsOwnRun({ learn }) {
+  return (learn.page === "write" || learn.page === "variant") && learn.repair.showsRun;
+}
+
 /** Open an exercise of "Write Paxos". @param {App} app @param {number} [exercise] @returns {App} */
 export function writing(app, exercise = 0) {
   const opened = learned({ ...app, playing: false, sheet: null }, { page: "write", exercise, arrived: "", trouble: null });

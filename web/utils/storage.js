@@ -1,5 +1,5 @@
-// Access to web storage. A browser that blocks site data throws on access, so values are also kept in
-// memory while the page is open.
+// Access to web storage. A browser that blocks site data throws on access, so values that cannot be stored
+// are kept in memory while the page is open.
 
 /** @type {Map<string, string>} */
 const here = new Map();
@@ -13,6 +13,8 @@ export function keep(where, name, text) {
   here.set(name, text);
   try {
     window[where].setItem(name, text);
+    // A suspended tab misses storage events, so a copy could hide another tab's newer value.
+    here.delete(name);
   } catch {
     // The copy in memory lasts until the page is closed.
   }

@@ -6,6 +6,7 @@ import shutil
 import pytest
 from playwright.sync_api import expect
 
+from paxos._exercises.file import assembled
 from paxos._exercises.texts import EXERCISES
 from tests.released.lab_home import lab
 from tests.support.paths import RELEASED
@@ -31,6 +32,24 @@ def test_saved_answers_are_solved_and_pass_again(browser, sandbox_address, folde
         page.goto(f"{sandbox_address}#write={len(EXERCISES)}")
         page.get_by_role("button", name="Run", exact=True).click()
         page.locator("[data-verdict=passed] .next").click(timeout=180_000)
+        with page.expect_download(timeout=180_000):
+            page.get_by_role("button", name="Download").click()
+
+
+def test_saved_answers_are_downloaded_without_pyodide(visit, folder):
+    saved = json.loads((folder / "local-storage.json").read_bytes())
+
+    def restore(page):
+        page.add_init_script(f"Object.assign(localStorage, {json.dumps(saved)})")
+        offer = {"available": False, "why": ""}
+        page.route("**/sandbox.json", lambda route: route.fulfill(json=offer))
+
+    page = visit("#write", prepare=restore, details=False)
+    expect(page.locator(".write-last")).to_contain_text("Without Pyodide")
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Download").click()
+    sources = {one.name: saved[f"code-of-passed-{one.name}"] for one in EXERCISES}
+    assert download.value.path().read_text() == assembled(sources)[0]
 
 
 def test_downloaded_file_passes_try(folder, tmp_path):

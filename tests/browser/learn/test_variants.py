@@ -482,9 +482,8 @@ def test_solution_is_accepted_for_a_hook_and_a_setting(
 
 def test_wrong_repair_is_rejected(python: Page) -> None:
     answer = repaired(python, lambda text: text.replace("None)", "None and self.accepted)"))
-    expect(answer.locator("h4")).to_contain_text("✗ Not fixed")
-    expect(answer).to_contain_text("still violates R2")
-    expect(answer.locator(".repair-evidence li").first).to_be_visible()
+    expect(answer.locator("[data-call=returned]")).to_contain_text("Promise")
+    expect(answer.locator("[data-action=show-run]")).to_be_visible()
 
 
 def test_refusing_everything_is_no_repair(python: Page) -> None:
@@ -493,8 +492,7 @@ def test_refusing_everything_is_no_repair(python: Page) -> None:
         python,
         lambda text: text.replace("if message.ballot < self.promised:", "if True:"),
     )
-    expect(answer.locator("h4")).to_contain_text("✗ Not fixed")
-    expect(answer).to_contain_text("to a healthy cluster")
+    expect(answer.locator("[data-call=returned]")).to_contain_text("Nack")
 
 
 def test_syntax_error_is_reported_with_its_line(python: Page) -> None:

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import runpy
 import subprocess
 import sys
 from pathlib import Path
@@ -44,7 +45,8 @@ def test_from_an_empty_exercise_to_a_file_that_passes(browser, sandbox_address, 
 
         _, source, (_, clause) = UNSAFE["promise-without-report"]
         run(page, source)
-        expect(page.locator("#ring .result-broken")).to_be_visible(timeout=STARTS_PYTHON_MS)
+        page.locator(".failed-call [data-action=show-run]").click(timeout=STARTS_PYTHON_MS)
+        expect(page.locator("#ring .result-broken")).to_be_visible()
         expect(page.locator(".write-run mark")).to_have_text(clause)
         expect(page.locator("#back-to-code")).to_be_focused()
         page.set_viewport_size({"width": 390, "height": 844})
@@ -60,7 +62,7 @@ def test_from_an_empty_exercise_to_a_file_that_passes(browser, sandbox_address, 
             page.locator("[data-verdict=passed] .next").click(timeout=STARTS_PYTHON_MS)
         page.goto("about:blank")
         page.goto(f"{sandbox_address}#write")
-        with page.expect_download() as download:
+        with page.expect_download(timeout=STARTS_PYTHON_MS) as download:
             page.get_by_role("button", name="Download").click()
         file = tmp_path / download.value.suggested_filename
         download.value.save_as(file)
@@ -107,6 +109,42 @@ def test_typing_indents_is_undone_and_survives_a_reload(visit):
     expect(lines.nth(2)).to_have_text("...")
     page.locator(".cm-content").press("ControlOrMeta+z")
     expect(lines.nth(3)).to_have_text("return d")
+
+
+def test_a_second_tab_continues_the_draft_of_the_first(visit):
+    older = visit("#write=3", prepare=without_pyodide, **LAPTOP)
+    replace_code(older, "# old")
+    with older.context.new_page() as newer:
+        without_pyodide(newer)
+        newer.goto(older.url)
+        replace_code(newer, "# new")
+        expect(older.locator(".cm-content")).to_have_text("# new")
+        older.keyboard.press("End")
+        older.keyboard.type("er")
+        expect(newer.locator(".cm-content")).to_have_text("# newer")
+
+
+def test_a_tab_that_missed_a_newer_draft_does_not_overwrite_it(visit):
+    page = visit("#write=3", prepare=without_pyodide, **LAPTOP)
+    replace_code(page, "# old")
+    # A tab gets no storage event for its own write.
+    page.evaluate("localStorage.setItem('code-of-pick_value', '# new')")
+    page.keyboard.type("x")
+    expect(page.locator(".cm-content")).to_contain_text("# new")
+
+
+def test_without_pyodide_imports_and_functions_stay_outside_the_class(visit):
+    source = (
+        "from functools import cache\nEND = '!'\n"
+        "def pick_value(self, reports, client_value):\n    return loud(client_value)\n"
+        "@cache\ndef loud(value):\n    return value + END\n"
+    )
+    page = visit("#write=6", prepare=without_pyodide, **LAPTOP)
+    page.evaluate("source => localStorage.setItem('code-of-passed-pick_value', source)", source)
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Download").click()
+    proposer = runpy.run_path(str(download.value.path()))["MyProposer"]
+    assert proposer.pick_value(None, [], "apple") == "apple!"
 
 
 def test_the_hint_comes_before_the_solution(visit):

@@ -158,4 +158,5 @@ def test_two_chosen_values_are_proved_by_majorities_and_the_wrong_accept(
 
 def test_both_uses_of_a_reused_ballot_are_labelled(visit: Visit) -> None:
     page = visit("#story=broken--number-reused-shortest", **CALM)
-    assert labels(page, ".exhibit") == ["Prepare(1.n1) / 1", "Prepare(1.n1) / sent again / 2"]
+    assert labels(page, ".exhibit") == ["Prepare(1.n1) / 1", "Prepare(1.n1) / sent again / 3"]
+    expect(page.locator(".proofs li").nth(1)).to_contain_text("n1 crashes")

@@ -11,6 +11,7 @@ const { buildTimeline } = await import("../../../web/log/timeline.js");
 const { FIRST, opened } = await import("../../../web/state/app.js");
 const { verdictPanel } = await import("../../../web/details/verdict_panel.js");
 const { currentSentence } = await import("../../../web/details/event_panel.js");
+const { provedBy } = await import("../../../web/ring/proofs.js");
 const { LEARN_FIRST } = await import("../../../web/state/learn.js");
 const { variantStage } = await import("../../../web/learn/variant.js");
 
@@ -45,6 +46,7 @@ process.stdout.write(
   JSON.stringify({
     tab: quotes(verdictPanel(app, { go() {} })),
     variant: quotes(variantStage(beside, { go() {} })),
+    steps: timeline.verdict.violations.map((one) => provedBy(timeline, one).map(({ at }) => timeline.eventOf(at))),
     marked: marked.map((at) => timeline.nameOf(at)),
     headlines: marked.map((cursor) => currentSentence({ ...app, cursor })),
     duties: timeline.points.filter(({ kind }) => kind === "yield").map(({ at }) => timeline.nameOf(at)),

@@ -81,3 +81,16 @@ def test_higher_of_two_reports_had_to_be_proposed() -> None:
     assert at == line_id(breach)
     assert sentence == "n3 sends Accept(1.n3, 'apple') to n1."
     assert page["headlines"][0] == sentence
+
+
+@pytest.mark.parametrize(
+    ("name", "needs_crash"),
+    [
+        ("reply-before-write-by-hand", True),
+        ("number-reused-shortest", True),
+        ("promise-omits-accepted-shortest", False),
+    ],
+)
+def test_numbered_steps_include_the_restart_that_the_violation_needs(name, needs_crash):
+    _, _, page = judged(name)
+    assert any("node_started" in steps for steps in page["steps"]) == needs_crash

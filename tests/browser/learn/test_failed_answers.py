@@ -1,0 +1,127 @@
+"""What a student sees of a wrong answer. Python runs in this process, in place of Pyodide."""
+
+import json
+
+import pytest
+from playwright.sync_api import expect
+
+from orchestrator.web.assets.core_archive import scenario_data
+from paxos.sandbox import border
+from tests.support.core.exercise_answers import OTHER_STYLE, SOLUTIONS, edited
+from tests.support.web.accessibility import assert_accessible
+from tests.support.web.lessons import replace_code
+from tests.support.web.stage import CALM
+
+CHECK_MS = 60_000
+FAKE_WORKER = """
+window.Worker = new Proxy(Worker, {
+  construct(Real, [url, options]) {
+    if (!String(url).endsWith("sandbox/worker.js")) return new Real(url, options);
+    const worker = {
+      terminate() {},
+      async postMessage({ id, request }) {
+        const data = request.includes("# never returns")
+          ? { check: "tests" }
+          : { answer: await answerHere(request), lines: new ArrayBuffer(0) };
+        worker.onmessage({ data: { id, ...data } });
+      },
+    };
+    queueMicrotask(() => worker.onmessage({ data: { kind: "ready" } }));
+    return worker;
+  },
+});
+"""
+
+
+def open_page(visit, link, solutions=None):
+    saved = {
+        prefix + name: source
+        for name, source in (solutions or {}).items()
+        for prefix in ("code-of-", "code-of-passed-")
+    }
+
+    def prepare(page):
+        page.route("**/sandbox.json", lambda route: route.fulfill(json={"available": True}))
+        page.expose_function("answerHere", lambda asked: border.answer(asked, scenario_data())[0])
+        page.add_init_script(f"{FAKE_WORKER} Object.assign(localStorage, {json.dumps(saved)})")
+
+    return visit(link, prepare=prepare, viewport={"width": 1366, "height": 650}, **CALM)
+
+
+def run(page, source):
+    replace_code(page, source)
+    page.keyboard.press("ControlOrMeta+Enter")
+
+
+def test_the_failing_call_comes_first_and_its_run_shows_the_crash(visit):
+    page = open_page(visit, "#write=1")
+    changes = "return state, [state.persist(), ", "print('<b>hi</b>')\n    return state, ["
+    run(page, edited("on_prepare", *changes)[1])
+    expect(page.locator("[data-call=input]")).to_contain_text("Prepare", timeout=CHECK_MS)
+    expect(page.locator("[data-call=returned]")).to_contain_text("Promise")
+    expect(page.locator("[data-call=required]")).to_be_in_viewport()
+    expect(page.locator("[data-call=printed]")).to_have_text("<b>hi</b>")
+    expect(page.locator("[data-rule='1b'] mark")).to_be_in_viewport()
+    assert_accessible(page)
+
+    page.locator("[data-action=show-run]").click()
+    crash = page.locator(".proofs li").filter(has_text="restarts without its promise")
+    blamed = page.locator("#ring .exhibit.fault").get_attribute("data-of")
+    expect(crash).to_contain_text(f"{blamed} crashes")
+
+
+def test_a_fix_shows_its_call_and_its_run_and_returns_to_the_variant(visit):
+    page = open_page(visit, "#variant=promise-omits-accepted")
+    page.locator("#repair-start").click()
+    page.get_by_role("button", name="Run", exact=True).click()
+    expect(page.locator("[data-call=returned]")).to_contain_text("Promise", timeout=CHECK_MS)
+    expect(page.locator("[data-rule='1b'] mark")).to_be_visible()
+    page.locator("[data-action=show-run]").click()
+    expect(page.locator(".proofs li").first).to_be_visible()
+    page.locator("#back-to-code").click()
+    page.get_by_role("button", name="Close the editor").click()
+    expect(page.locator(".variant-aspect")).to_be_visible()
+
+
+@pytest.mark.parametrize(
+    ("name", "change", "marked"),
+    [
+        # The answer to on_accept uses methods that were defined beside on_prepare.
+        ("on_accept", ("on_prepare", SOLUTIONS["on_prepare"]), ".error-line"),
+        ("pick_value", edited("pick_value", "max(", "min("), ".write-rule mark"),
+    ],
+    ids=["removed method", "unsafe"],
+)
+def test_a_failure_before_the_download_leads_to_its_exercise(visit, name, change, marked):
+    page = open_page(visit, "#write", OTHER_STYLE | dict([change]))
+    downloads = []
+    page.on("download", lambda download: downloads.append(download.url))
+    page.get_by_role("button", name="Download").click()
+    page.locator("[data-at-fault]").click(timeout=CHECK_MS)
+    expect(page.locator(f"[data-exercise={name}] {marked}")).to_be_visible()
+    assert downloads == []
+
+
+def test_some_of_the_answers_can_be_downloaded(visit):
+    page = open_page(visit, "#write=6", {"pick_value": OTHER_STYLE["pick_value"]})
+    with page.expect_download(timeout=CHECK_MS) as download:
+        page.get_by_role("button", name="Download").click()
+    assert "best = report" in download.value.path().read_text()
+
+
+def test_a_call_that_python_cannot_interrupt_ends_by_itself(visit):
+    page = open_page(visit, "#write=3")
+    page.evaluate("""() => {
+      const plain = setTimeout;
+      window.setTimeout = (act, ms) => {
+        if (ms === 30_000) window.timeOut = act;
+        return plain(act, ms);
+      };
+    }""")
+    status = page.locator(".check-status")
+    run(page, "# never returns")
+    expect(status).to_contain_text("Check 1")
+    page.evaluate("timeOut()")
+    expect(status).to_contain_text("more than 30 seconds")
+    run(page, "def")
+    expect(status).to_contain_text("not valid Python")

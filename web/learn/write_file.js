@@ -1,0 +1,116 @@
+// The last screen of "Write Paxos", which checks the answers together and then downloads them as one file.
+
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
+/** @import {Course} from "./write.js" */
+
+import { MULTI_LESSONS } from "../lessons/multi_lessons.js";
+import { checkChanged, guided } from "../state/learn.js";
+import { codeOf, solutionOf } from "../state/progress.js";
+import { download } from "../utils/download.js";
+import { prose } from "../utils/prose.js";
+import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { failedCall } from "./failed_call.js";
+import { canRunCode } from "./next_steps.js";
+import { words } from "./words.js";
+import { checkStatus, runCheck, stopButton } from "./workbench.js";
+
+const texts = words.write;
+
+/** The start of an exception's message, with the name of the exercise that raised it. */
+const IN_EXERCISE = /^In exercise \d+ \((\w+)\)/;
+/** The start of an unindented definition with its decorators, of an import, or of an assignment. */
+const STATEMENT_START = /^(?<!^@.*\n)(?=@|(?:def|class|import|from) |\w+(?::.+)? *=)/m;
+
+/** Return the code with which the student passed each exercise, by name. @param {Course} course */
+export const solutions = ({ exercises }) =>
+  Object.fromEntries(exercises.flatMap(({ name }) => (solutionOf(name) === null ? [] : [[name, solutionOf(name)]])));
+
+/** @param {App} app @param {Acts} acts @param {Course} course @param {(number: number) => void} openExercise */
+export function filePage(app, acts, course, openExercise) {
+  const open = course.exercises.flatMap(({ name }, index) => (solutionOf(name) === null ? [index + 1] : []));
+  const hasAnswers = open.length < course.exercises.length;
+  const start = () =>
+    hasAnswers && canRunCode(app) ? checkAndSave(acts, course) : save(course, assembledWithoutPython(course));
+  const [{ id }] = MULTI_LESSONS;
+  return html`
+    <div class="write-last stack">
+      <p data-unsolved=${open.length}>${open.length === 0 ? texts.allSolved : texts.unsolved(open)}</p>
+      <p class="guide-ways">
+        <button class="primary" aria-disabled=${app.learn.repair.running} @click=${start}>${texts.download(course.file)}</button>
+        ${stopButton(app)}
+        ${hasAnswers ? html`<span class="small muted">${canRunCode(app) ? texts.checkedFirst : texts.notChecked}</span>` : nothing}
+      </p>
+      ${checkStatus(app, result(app, acts, course, openExercise))}
+      <p>${prose(texts.tryIt)}</p>
+      <pre>${texts.command(course.file)}</pre>
+      <p class="guide-ways">
+        <button @click=${() => acts.update((now) => guided(now, "exhibit", id, 0))}>${words.nextLesson(words.lessons[id].title)} →</button>
+      </p>
+    </div>
+  `;
+}
+
+/** @param {Course} course @param {string} text */
+const save = (course, text) => download(new File([text], course.file, { type: "text/x-python" }));
+
+/** @param {Acts} acts @param {Course} course */
+async function checkAndSave(acts, course) {
+  const answer = await runCheck(
+    acts,
+    () => JSON.stringify(solutions(course)),
+    (engine, sources, signal, onCheck) => engine.answers(JSON.parse(sources), signal, onCheck),
+  );
+  if (answer?.passed) save(course, answer.file);
+}
+
+/** @param {App} app @param {Acts} acts @param {Course} course @param {(number: number) => void} openExercise */
+function result(app, acts, course, openExercise) {
+  const { answer, error } = app.learn.repair;
+  if (answer === null && error === null) return nothing;
+  if (answer?.passed) {
+    return html`<p data-verdict="passed"><strong class="good">✓ ${texts.passed}</strong> ${answer.sentence}</p>`;
+  }
+  const name = answer?.exercise ?? IN_EXERCISE.exec(error ?? "")?.[1];
+  const number = course.exercises.findIndex((one) => one.name === name) + 1;
+  const openAtFault = () => {
+    openExercise(number);
+    // The result is about the code that last passed, and the editor may have a later draft.
+    if (codeOf(name)?.trimEnd() !== solutionOf(name)?.trimEnd()) return;
+    const ownError = error?.replace(new RegExp(`${IN_EXERCISE.source}, line`), "Line") ?? null;
+    acts.update((now) => checkChanged(now, { answer, error: ownError }));
+  };
+  const saveAnyway = () => save(course, answer?.file ?? assembledWithoutPython(course));
+  return html`
+    ${answer?.call ? failedCall(answer.call, nothing) : answer && html`<p class="reveal bad" data-verdict="failed">${answer.sentence}</p>`}
+    <p class="guide-ways">
+      ${number === 0 ? nothing : html`<button class="primary" data-at-fault=${name} @click=${openAtFault}>${texts.goToExercise(number)} →</button>`}
+      <button data-action="save-anyway" @click=${saveAnyway}>${texts.saveAnyway}</button>
+    </p>
+  `;
+}
+
+/**
+ * Build the file if Python cannot. Methods go into their class, and other code goes above the classes. Unlike
+ * paxos/_exercises/layout.py, this goes only by how lines start.
+ * @param {Course} course
+ */
+function assembledWithoutPython({ template, exercises }) {
+  const answers = new Map(exercises.map(({ name, starter }) => [name, solutionOf(name) ?? starter]));
+  const allCode = [...answers.values()].join("\n");
+  const isMethod = (/** @type {string} */ statement) => {
+    const [, name, first] = /^def (\w+)\s*\(\s*(\w*)/m.exec(statement) ?? [];
+    return name !== undefined && (first === "self" || answers.has(name) || allCode.includes(`.${name}(`));
+  };
+  let above = "";
+  const file = template.replace(/^<(\w+)>$/gm, (_, name) => {
+    const statements = (answers.get(name) ?? "").split(STATEMENT_START);
+    for (const statement of statements) if (!isMethod(statement)) above += `${statement.trimEnd()}\n\n\n`;
+    return statements
+      .filter(isMethod)
+      .join("")
+      .trimEnd()
+      .replace(/^(?=.*\S)/gm, "    ");
+  });
+  return file.replace(/^(?=class )/m, () => above);
+}
