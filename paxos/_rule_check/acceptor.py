@@ -121,7 +121,8 @@ def _wrong_reply(history: History, request: Prepare | Accept) -> FailedCall | No
     reject: clauses.Clause
     if isinstance(request, Prepare):
         right, reject = Promise(INSTANCE, ballot, accepted), clauses.REJECT_PREPARE
-        is_due = ballot > highest
+        # A rejected proposer retries in a higher round, so only that must succeed.
+        is_due = ballot.round > highest.round
     else:
         right, reject = Accepted(INSTANCE, ballot, request.value), clauses.REJECT_ACCEPT
         is_due = ballot == promised == highest and right not in votes

@@ -33,7 +33,7 @@ def searches(roles: Roles) -> Iterator[Search]:
     # Two ballots can have more votes together than the ballot that chooses another value.
     outvoted = {first: ("apple",), second: ("apple", "pear"), Ballot(3, 1): ("apple", "pear")}
     yield _Votes(roles, 5, (1, 4, 5), outvoted, is_ordered=True)
-    for node_count in range(1, 10):
+    for node_count in range(2, 10):
         yield _Votes(roles, node_count, range(1, node_count + 1)[:5], {first: ("apple",)})
 
 

@@ -4,6 +4,7 @@
 """
 
 import ast
+import sys
 from collections import Counter
 from copy import deepcopy
 from typing import NamedTuple
@@ -130,5 +131,5 @@ if __name__ == "__main__":
     for one in mutants():
         counts[result := outcome(one)] += 1
         if result not in ("error", "failed"):
-            print(f"{result}: {one}", flush=True)
-    print(dict(counts))
+            sys.stdout.write(f"{result}: {one}\n")
+    sys.stdout.write(f"{dict(counts)}\n")
