@@ -53,14 +53,18 @@ def searches(roles: Roles) -> Iterator[Search]:
 
 
 def _picking_searches(roles: Roles) -> Iterator[Search]:
+    # Plain inputs come first, so that a failure shows an odd one only if that is its cause.
+    for plain in ("kiwi", "apple"):
+        yield _Picking(_Node(roles, 3, 1, plain), (1, 2), (Ballot(1, 2), Ballot(2, 3)), _VALUES[:2])
     for client_value in ("kiwi", *_VALUES, None):
         yield _Picking(_Node(roles, 3, 1, client_value), (1, 2), tricky_ballots(3), _VALUES)
     yield _Picking(_Node(roles, 3, 2, "kiwi"), (3, 2), tricky_ballots(3), _VALUES)
     far_apart = (Ballot(0, 1), Ballot(1, 2), Ballot(1000, 2), Ballot(1000, 3))
     yield _Picking(_Node(roles, 3, 1, " Kiwi ", 1000), (2, 3), far_apart, ODD_VALUES)
-    yield _Picking(_Node(roles, 4, 4, None), (4, 2, 1), tricky_ballots(4)[1:], _VALUES[1:])
+    yield _Picking(_Node(roles, 4, 4, None), (4, 2, 1), tricky_ballots(4)[:1], _VALUES)
     yield _Picking(_Node(roles, 5, 1, "kiwi"), (1, 2, 3), tricky_ballots(5), _VALUES)
     yield _Picking(_Node(roles, 5, 5, "pear"), (4, 5, 2), tricky_ballots(5), _VALUES[:2])
+    yield _Picking(_Node(roles, 5, 2, None), (2, 3, 4), tricky_ballots(5)[1:], _VALUES[1:])
     yield _Picking(_Node(roles, 7, 3, "kiwi"), (1, 3, 6, 7), tricky_ballots(7)[:2], _VALUES[:2])
     if _promises_below_its_vote(roles, is_repeat=False):
         yield _Picking(_Node(roles, 3, 1, "kiwi"), (1, 2), far_apart[1:3], _VALUES)

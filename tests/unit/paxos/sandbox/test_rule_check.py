@@ -34,7 +34,7 @@ def test_a_failure_has_the_arguments_result_and_output_of_one_call():
     )
     call = failed_call(*answer)
     assert call.input == (
-        "reports = [Proposal(9.n3, 'apple'), Proposal(10.n1, 'pear')]",
+        "reports = [Proposal(1.n2, 'apple'), Proposal(2.n3, 'pear')]",
         "client_value = 'kiwi'",
     )
     assert (call.method, call.returned, call.printed) == ("pick_value", ("'apple'",), "2\n")
