@@ -9,6 +9,7 @@ from xml.etree import ElementTree as ET
 
 from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
+from paxos._rule_check import FailedCall
 from paxos.events.rules import rule_label
 
 
@@ -60,6 +61,8 @@ class Result:
         output: an excerpt of the program's output, if it may explain the failure.
         hint: what the user could do next.
         output_file: the file with the program's complete output.
+        call: the smallest call in which a Python class breaks a rule. It is shown in place of
+            ``sentence``.
     """
 
     outcome: Outcome
@@ -71,6 +74,7 @@ class Result:
     output: str = ""
     hint: str = ""
     output_file: Path | None = None
+    call: FailedCall | None = field(default=None, kw_only=True)
 
     def row(self, name: str, width: int) -> str:
         """Format the part's row in the table of parts."""
@@ -80,6 +84,8 @@ class Result:
     def told(self, width: int) -> list[str]:
         """Return the lines that explain what went wrong."""
         rows = wrapped(self.sentence, width)
+        if self.call:
+            rows = printable(self.call.text()).split("\n")
         steps = [step.partition("\t") for step in self.story]
         column = max((len(step) for step, tab, _ in steps if tab), default=0)
         for number, (step, tab, answer) in enumerate(steps, 1):
@@ -160,6 +166,8 @@ class Report:
             last = f"No verdict: required parts were not checked: {', '.join(self.missed)}."
         elif self.outcome is Outcome.NOT_JUDGED and len(alike) < len(self.results):
             last = "No verdict: some parts could not be checked."
+        elif any(result.detail == "endless loop" for result in alike):
+            last = "No verdict: the code has an endless loop."
         if not self.restarts:
             last += " Durability was not checked, because of --no-restarts."
         summary = [row for text in (*self._gaps(), last) for row in wrapped(text, width)]
@@ -200,6 +208,7 @@ class Report:
                 "story": [step.replace("\t", ": ") for step in result.story],
                 "run": result.run and str(result.run),
                 "output_file": result.output_file and str(result.output_file),
+                "call": result.call and result.call.as_json(),
             }
             for name, result in self.results.items()
         ]

@@ -18,6 +18,8 @@ ODD_VALUES: Final = ("None", " Pear ", "0")
 """Values that code might normalize, or mistake for the absence of a value."""
 _CALL_LIMIT_COUNT: Final = 10_000
 """Ends the search of a role with endlessly many states, such as one that counts its messages."""
+_HISTORY_LIMIT_COUNT: Final = 24
+"""Without this, such a role gets one message thousands of times, and each check reads them all."""
 _PRINTED_LIMIT_CHARS: Final = 2_000
 _Message = TypeVar("_Message")
 
@@ -106,7 +108,7 @@ class Search(ABC):
                 history = (*earlier, earlier[-1].then(given))
                 if failure := self.failure(history):
                     return failure
-                if (key := self.key(history)) not in seen:
+                if len(history) < _HISTORY_LIMIT_COUNT and (key := self.key(history)) not in seen:
                     seen.add(key)
                     queue.append(history)
         return None

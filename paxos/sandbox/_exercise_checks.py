@@ -39,7 +39,7 @@ def check_exercise(
     earlier = [one.name for one in EXERCISES[: EXERCISES.index(exercise)]]
     sources = {one: solutions[one] for one in earlier if one in solutions} | {name: source}
     with guarded_roles(sources, exercise) as roles:
-        check = _checked(roles, exercise, stories, on_check)
+        check = check_roles(roles, exercise, stories, on_check)
     return _result(check, source)
 
 
@@ -56,19 +56,20 @@ def check_answers(
         SandboxError: an answer is unusable, or it raised an exception.
     """
     with guarded_roles(sources) as roles:
-        check = _checked(roles, None, stories, on_check)
+        check = check_roles(roles, None, stories, on_check)
     method = check.call.as_json()["method"] if check.call else ""
     name = method if method in _BY_NAME else None
     result = _result(check, sources.get(method, ""))
     return {**result, "exercise": name, "file": file_text(sources)}
 
 
-def _checked(
+def check_roles(
     roles: Roles,
     exercise: Exercise | None,
     stories: Stories,
     on_check: Callable[[str], object] | None,
 ) -> Check:
+    """Run the checks of one exercise, or of all. ``paxos-lab try FILE.py`` runs them too."""
     parts = Parts(roles, name=OWN_CLASSES)
     unnarrated = {story: _unnarrated(data) for story, data in stories.items()}
     variant, role = load((exercise or EXERCISES[0]).variant), exercise.role if exercise else None

@@ -89,7 +89,8 @@ class _DashAwareCommand(click.Command):
     "time_s",
     type=click.IntRange(1, 86_400),
     metavar="SECONDS",
-    help="Total time limit. Default: about 30 for an acceptor, 100 for a node, 180 with --kv.",
+    help="Total time limit. Default: about 30 for an acceptor, 100 for a node, 180 with --kv, "
+    "300 for FILE.py.",
 )
 @click.option(
     "--only",

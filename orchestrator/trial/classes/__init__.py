@@ -4,4 +4,6 @@
 ``worker``    is the process that loads the file. It exits if a handler hangs.
 ``purity``    verifies that each handler is a pure function.
 ``checks``    runs the model checker, the fuzzer and real processes.
+
+The checks that the web UI runs come first, and are called from ``_shared_checks``.
 """

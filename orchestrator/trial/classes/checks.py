@@ -21,7 +21,6 @@ from orchestrator.harness import simulation
 from orchestrator.harness.runner import Runner
 from orchestrator.results import writer
 from orchestrator.trial._contract import explained
-from orchestrator.trial.classes import _five_members
 from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.targets.process import last_rows
@@ -58,10 +57,7 @@ _STATE_LIMIT_COUNT: Final = 100_000
 A user's class may have infinitely many states, for example if it keeps a counter.
 """
 _SEED_COUNT: Final = 200
-"""The number of random runs. It is enough to catch all but one of the built-in broken variants.
-
-The remaining variant, ``most-reported``, is caught by the scripted runs in ``_five_members``.
-"""
+"""The number of random runs. They catch every built-in broken variant but ``most-reported``."""
 _SHRINK_LINE_COUNT: Final = 50_000
 """Roughly how many events may be simulated in total while a failing run is shrunk.
 
@@ -144,7 +140,7 @@ class Judges:
         return Result(Outcome.KEPT, _extent(searched))
 
     def fuzz(self) -> Result:
-        """Simulate runs with random faults, and then some scripted scenarios on five nodes.
+        """Simulate runs with random faults.
 
         A random run also fails if the nodes do not learn a value after the faults have ended.
         """
@@ -154,7 +150,7 @@ class Judges:
             inconclusive = (
                 f", {tally.unknown_count} of them inconclusive" if tally.unknown_count else ""
             )
-            return self._scripted(f"{tally.seed_count} runs with random faults{inconclusive}")
+            return Result(Outcome.KEPT, f"{tally.seed_count} runs with random faults{inconclusive}")
         run_limit = _SHRINK_LINE_COUNT // len(found.lines)
         least = shrink.shrink(found, self._parts, run_limit=run_limit).outcome
         record = shrink.replayed(least, self._parts)
@@ -208,24 +204,6 @@ class Judges:
             sentence = f"The run on real processes did not finish: {why}"
             return Result(Outcome.OUT_OF_TIME, sentence=sentence, run=run.folder)
         return Result(Outcome.KEPT, scenario.title, run=run.folder)
-
-    def _scripted(self, fuzzed: str) -> Result:
-        """Run the scripted scenarios on five nodes.
-
-        Args:
-            fuzzed: a summary of the random runs, to include in the result.
-        """
-        complete_count, node_count = 0, len(_five_members.MEMBERS)
-        for scenario in _five_members.scenarios():
-            # The scenario might try to deliver a message that the user's class never sent. The
-            # scenario then ends early, which is not a failure.
-            record = play(scenario, node_count, 1, self._parts)
-            if check_lines(record.world.lines).violations:
-                run = self._saved(simulation.Place(record.members), record.record)
-                story = _five_members.story(record.lines, run.verdict.violations[0])
-                return _broken(run, f"{scenario.title}, {node_count} nodes", story)
-            complete_count += record.failure is None
-        return Result(Outcome.KEPT, f"{fuzzed}; {complete_count} scripted runs on 5 nodes")
 
     def _searched(self, model: explorer.Model, rules: Sequence[str]) -> explorer.Explored:
         if model is not _LATE:

@@ -13,9 +13,11 @@ from orchestrator.trial.runner import troubled
 from orchestrator.trial.targets.base import TimeIsUp, Trouble
 from orchestrator.trial.targets.process import LocalProgram, Processes
 from orchestrator.utils import interpreter
+from paxos._rule_check import FailedCall
 
-PARTS: Final = ("class.explorer", "class.fuzz", "class.processes")
-TIME_S: Final = 30
+PARTS: Final = ("class.rules", "class.explorer", "class.fuzz", "class.processes")
+TIME_S: Final = 300
+"""The default time limit. The parts do a fixed amount of work, so only a slow machine needs it."""
 HEADING: Final = "heading"
 STACK: Final = "stack"
 """The name of the file to which the worker writes its stack trace if it crashes."""
@@ -58,6 +60,7 @@ def _play_in_worker(
                     if heading := _awaited(worker, HEADING, path, deadline):
                         say(heading)
                 fields = _awaited(worker, part, path, deadline)
+                fields["call"] = fields["call"] and FailedCall(**fields["call"])
                 run = fields["run"] and Path(fields["run"])
                 result = Result(**fields | {"outcome": Outcome(fields["outcome"]), "run": run})
             except Trouble as trouble:

@@ -12,6 +12,7 @@ from typing import Any, Final
 
 from node import custom_roles
 from node.custom_roles import BadClass
+from orchestrator.trial.classes._call_output import CallOutput
 from paxos import protocol
 from paxos._exercises.file import empty_exercises, fill_in
 from paxos._handler_errors import content_error, field_values, mutable_part, shape_error
@@ -29,6 +30,8 @@ Call = tuple[str, Handler, Any, tuple[Any, ...], tuple[tuple[str, Any], ...]]
 class Guard:
     """The loader and monitor of a file of classes. An invalid handler call raises ``BadClass``.
 
+    What that call printed is attached to the exception as a note.
+
     Attributes:
         call: a token that identifies the running call of the user's code; ``None`` between calls.
             The worker detects a hang when the token stays the same for too long.
@@ -40,6 +43,7 @@ class Guard:
         self.call: object = None
         self.replies_unasked = False
         self._answers: dict[Call, Hashable] = {}
+        self._output = CallOutput()
 
     def load(self) -> dict[str, Any]:
         """Load the classes, wrap their handlers with checks, and return them by role."""
@@ -57,7 +61,7 @@ class Guard:
     def ask_again(self) -> None:
         """Repeat earlier calls. A different result reveals state kept outside the dataclass."""
         for call, answer in self._answers.items():
-            self._compare(call, answer, self._answer(call))
+            self._compare(call, answer, self._answer(call, is_repeat=True))
 
     def _make_one(self, role: str, kind: Any) -> None:
         where = custom_roles.place_of(self.path, kind)
@@ -82,7 +86,7 @@ class Guard:
             known = self._answers.get(call)
             if known is None:
                 self._examine(call, *answer)
-                known = self._answer(call)
+                known = self._answer(call, is_repeat=True)
                 if len(self._answers) < _MEMORY_COUNT:
                     self._answers[call] = known
             self._compare(call, known, answer)
@@ -90,15 +94,18 @@ class Guard:
 
         return guarded
 
-    def _answer(self, call: Call) -> tuple[Any, tuple[Any, ...]]:
+    def _answer(self, call: Call, *, is_repeat: bool = False) -> tuple[Any, tuple[Any, ...]]:
         name, handler, state, given, named = call
         values = field_values(state.__class__)
         before = values(state)
         self.call = object()
+        self._output.is_muted = is_repeat
         try:
-            answer = handler(state, *given, **dict(named))
+            with self._output:
+                answer = handler(state, *given, **dict(named))
         except BaseException as error:  # User code may raise anything.
-            raise custom_roles.raised(self.path, error, name, self._place(call)) from error
+            located = custom_roles.raised(self.path, error, name, self._place(call))
+            raise self._with_output(located) from error
         finally:
             self.call = None
         if values(state) != before:
@@ -130,4 +137,9 @@ class Guard:
         return where if where != self.path.name else custom_roles.place_of(self.path, type(state))
 
     def _fault(self, call: Call, did: str) -> BadClass:
-        return BadClass(f"{self._place(call)}: {call[0]} {did}.")
+        return self._with_output(BadClass(f"{self._place(call)}: {call[0]} {did}."))
+
+    def _with_output(self, error: BadClass) -> BadClass:
+        if self._output.text:
+            error.add_note(self._output.text)
+        return error

@@ -10,22 +10,28 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from dataclasses import asdict
+from functools import cache
 from pathlib import Path
 from typing import Final
 
 from node.custom_roles import BadClass
 from orchestrator.trial.classes import launcher
+from orchestrator.trial.classes._shared_checks import check_rules
 from orchestrator.trial.classes.checks import Judges
 from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.targets.process import last_rows
 from orchestrator.utils._manual import with_manual_paths
 from orchestrator.utils.errors import LabError
 from paxos._exercises.file import empty_exercises
 from paxos._exercises.loops import EndlessLoop
 from paxos._exercises.texts import EXERCISES, Exercise, label
+from paxos.protocol import Roles
 
-_HANG_SHARE: Final = 1 / 6
+_HANG_SHARE: Final = 1 / 30
 """A method of the user's class counts as hung if it runs for this fraction of the time limit."""
+_HANG_LEAST_S: Final = 5
 
 
 def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
@@ -36,7 +42,8 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
     guard = Guard(path)
     stack = os.open(folder / launcher.STACK, os.O_WRONLY | os.O_CREAT)
     faulthandler.enable(stack)
-    threading.Thread(target=_watch, args=(guard, time_s * _HANG_SHARE, stack), daemon=True).start()
+    hang_s = max(time_s * _HANG_SHARE, min(_HANG_LEAST_S, time_s / 2))
+    threading.Thread(target=_watch, args=(guard, hang_s, stack), daemon=True).start()
     # If the user's code calls os._exit, raise SystemExit instead, so that the traceback shows which
     # line made the call.
     os._exit = sys.exit  # type: ignore[assignment]
@@ -44,30 +51,42 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         classes = guard.load()
     except BadClass as error:
         publish(launcher.HEADING, "")
-        publish(parts[0], vars(Result(_outcome(error), sentence=with_manual_paths(str(error)))))
+        publish(parts[0], asdict(_stopped_by(error)))
         return
     # Read this only once, because the user may edit the file while it is being tested.
     empty = empty_exercises(path.read_bytes())
     names = ", ".join(f"{one.__name__} as {role}" for role, one in classes.items())
     publish(launcher.HEADING, f"Testing {names}, inside Paxos Lab's nodes.\n")
     judges = Judges(guard, classes, folder)
-    plays = dict(zip(launcher.PARTS, (judges.explore, judges.fuzz, judges.processes), strict=True))
+    rules: Callable[[], Result] = cache(lambda: check_rules(Roles(**classes)))
+
+    def fuzz() -> Result:
+        # Random runs rarely make a proposer choose among three reports. Grading scripts select
+        # this part by name, and rely on it to catch a wrong choice.
+        result = judges.fuzz()
+        return rules() if result.outcome is Outcome.KEPT and rules().call else result
+
+    plays = dict(zip(launcher.PARTS, (rules, judges.explore, fuzz, judges.processes), strict=True))
     for part in parts:
         try:
             result = _checked(guard, empty, plays[part], part, is_last=part == parts[-1])
         except (BadClass, LabError) as error:
-            result = Result(_outcome(error), sentence=str(error))
+            result = _stopped_by(error)
         except Exception as error:  # Top level of the process.
             sentence = f"Testing {path.name} stopped with an unexpected error: {error!r}."
             result = Result(Outcome.UNUSABLE, sentence=sentence)
-        publish(part, vars(result))
+        publish(part, asdict(result))
         if launcher.is_last(result):
             return
 
 
-def _outcome(error: Exception) -> Outcome:
-    """Give an endless loop the same outcome as any other call that does not return."""
-    return Outcome.OUT_OF_TIME if isinstance(error.__cause__, EndlessLoop) else Outcome.UNUSABLE
+def _stopped_by(error: Exception) -> Result:
+    """Describe an error, with what the failing call printed."""
+    sentence = with_manual_paths(str(error))
+    output = last_rows("".join(getattr(error, "__notes__", ())).encode())
+    if isinstance(error.__cause__, EndlessLoop):
+        return Result(Outcome.OUT_OF_TIME, "endless loop", sentence=sentence, output=output)
+    return Result(Outcome.UNUSABLE, sentence=sentence, output=output)
 
 
 def _checked(

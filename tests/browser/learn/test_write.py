@@ -78,7 +78,7 @@ def test_from_an_empty_exercise_to_a_file_that_passes(browser, sandbox_address, 
         capture_output=True,
         check=True,
     )
-    assert [part["outcome"] for part in json.loads(done.stdout)["parts"]] == ["kept"] * 3
+    assert [part["outcome"] for part in json.loads(done.stdout)["parts"]] == ["kept"] * 4
 
 
 def test_the_last_single_decree_lesson_leads_here_and_only_then_the_editor_loads(visit):

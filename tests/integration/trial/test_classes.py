@@ -8,13 +8,16 @@ import sys
 import textwrap
 from dataclasses import replace
 from pathlib import Path
+from xml.etree import ElementTree as ET
 
 import pytest
 
 from node import custom_roles
+from orchestrator.trial.classes._shared_checks import check_rules
 from orchestrator.trial.classes.checks import _ON_PROCESSES, Judges
 from orchestrator.trial.classes.purity import Guard
 from paxos import explorer
+from paxos._exercises.file import assembled
 from paxos._exercises.texts import EXERCISES
 from paxos.checker import check_path
 from paxos.protocol import ROLES, Roles
@@ -100,7 +103,7 @@ def tried(tmp_path, lab):
 def test_acceptor_from_the_paper_passes(tried, lab):
     """The paper's acceptor refuses a repeated Prepare, always writes, and accepts 1 after 2."""
     parts = tried(EXAMPLE.read_text())["parts"]
-    assert [part["outcome"] for part in parts] == ["kept"] * 3
+    assert [part["outcome"] for part in parts] == ["kept"] * 4
     checked = lab("check", parts[-1]["run"])
     assert checked.returncode == 0
     assert "broken" not in checked.stdout
@@ -204,11 +207,12 @@ BROKEN = {
     name: getattr(variant.roles, role)
     for name, variant in VARIANTS.items()
     for role in ("acceptor", "proposer", "learner", "config")
-    if getattr(variant.roles, role) is not getattr(ROLES, role)
+    if getattr(variant.roles, role) is not getattr(ROLES, role) and name != "most-reported"
 }
+"""Only the rule check catches ``most-reported``."""
 
 
-SAMPLE = ("promise-not-raised", "most-reported", "across-ballots", "half-quorum")
+SAMPLE = ("promise-not-raised", "ignore-accepted", "across-ballots", "half-quorum")
 """A variant of the acceptor, the proposer, the learner and the configuration."""
 
 
@@ -224,9 +228,6 @@ def test_a_broken_variant_is_caught_as_a_file(judges, monkeypatch, name):
     rule = "R2" if name == "promise-not-raised" else variant.breaks
     assert (result.outcome, result.rule) == ("broken", rule)
     assert result.story
-    if name == "most-reported":
-        assert "Accept(1.n5, 'apple')" in result.story[-1]
-        assert "must propose" not in result.story[-1]
 
 
 RELAXED = """
@@ -247,12 +248,10 @@ class Remembers(Proposer):
 
 
 def test_classes_that_use_both_relaxed_rules_pass(judges, monkeypatch):
-    """The classes must complete every scripted run, so that no run passes by ending early."""
     monkeypatch.setattr("orchestrator.trial.classes.checks._STATE_LIMIT_COUNT", 3_000)
     mine = judges(HEAD + RELAXED)
     results = [part() for part in (mine.explore, mine.fuzz, mine.processes)]
     assert [result.outcome for result in results] == ["kept"] * 3, results
-    assert results[1].detail.endswith("; 12 scripted runs on 5 nodes")
 
 
 @pytest.mark.parametrize(
@@ -283,7 +282,7 @@ FORGETFUL = preparing("self = replace(self, promised=max(self.promised, message.
 
 def test_shortest_counterexample_is_checkable_without_the_class_file(tried, lab, tmp_path):
     """A Promise that is not written to disk takes two steps to expose."""
-    report = tried(FORGETFUL)
+    report = tried(FORGETFUL, "--only=class.explorer", "--only=class.fuzz")
     first, *others = report["parts"]
     assert (report["exit_code"], first["rule"], len(first["story"])) == (1, "R6", 2)
     assert "within 3 nodes" in first["detail"]
@@ -384,3 +383,66 @@ def test_written_exercises_are_tested_and_empty_ones_are_reported(lab, tmp_path,
     assert [part["outcome"] for part in parts] == outcomes
     named = re.findall(r"exercise (\d)", " ".join(part["sentence"] for part in parts))
     assert "".join(named) == ("" if "broken" in outcomes else "2345" if answer else "12345")
+
+
+def rules_result(folder, source):
+    (folder / "mine.py").write_text(source)
+    return check_rules(Roles(**Guard(folder / "mine.py").load()))
+
+
+def picking(expression):
+    """Return the file of exercises with a ``pick_value`` that prints and returns the expression."""
+    answer = f"""def pick_value(self, reports, client_value):
+    seen = [report for report in reports if report]
+    print("seen", len(seen), chr(27))
+    return {expression}
+"""
+    return assembled(SOLUTIONS | {"pick_value": answer})[0]
+
+
+@pytest.mark.parametrize("source", [*DIFFERENT.values(), RELAXED], ids=[*DIFFERENT, "relaxed"])
+def test_correct_class_that_differs_from_the_core_follows_the_rules(tmp_path, monkeypatch, source):
+    monkeypatch.setattr("paxos._rule_check.search._CALL_LIMIT_COUNT", 10_000 if THOROUGH else 500)
+    result = rules_result(tmp_path, HEAD + source)
+    assert result.outcome == "kept", result
+
+
+@pytest.mark.parametrize("name", UNSAFE if THOROUGH else list(UNSAFE)[::12])
+def test_answer_that_the_web_ui_rejects_fails(tmp_path, name):
+    exercise, answer, *_ = UNSAFE[name]
+    result = rules_result(tmp_path, assembled(SOLUTIONS | {exercise: answer})[0])
+    assert result.outcome == "broken"
+    assert result.run is None or check_path(result.run).violations[0].rule == result.rule
+
+
+def test_failure_starts_with_the_call_and_names_a_run(tried, lab, tmp_path):
+    source = picking("max((report.value for report in seen), default=client_value)")
+    first, *others = tried(source, "--junit=grade.xml")["parts"]
+    assert (first["name"], first["outcome"], first["rule"]) == ("class.rules", "broken", "R4")
+    assert first["call"]["method"] == "pick_value"
+    assert first["call"]["printed"].count("seen 2") == 1
+    assert {part["outcome"] for part in others} == {"not judged"}
+    assert lab("check", first["run"]).returncode == 1
+    text = ET.parse(tmp_path / "grade.xml").find("testcase/failure").text  # noqa: S314
+    assert text.splitlines()[1].startswith("pick_value")
+    assert "seen 2" in text
+
+
+def test_error_shows_what_only_the_failing_call_printed(tried):
+    first, *_ = tried(picking("1 / 0 if seen else client_value"))["parts"]
+    assert first["outcome"] == "unusable"
+    assert re.findall(r"seen \d", first["output"]) == ["seen 1"]
+
+
+def test_fuzz_part_alone_catches_a_wrong_choice_among_three_reports(tried):
+    module = sys.modules[VARIANTS["most-reported"].roles.proposer.__module__]
+    (part,) = tried(Path(module.__file__).read_text(), "--only=class.fuzz")["parts"]
+    assert (part["outcome"], part["rule"]) == ("broken", "R4")
+
+
+def test_violation_outside_the_printed_rules_is_saved_as_a_run(tmp_path):
+    """Only a run with random faults gives this acceptor a second instance."""
+    result = rules_result(tmp_path, preparing("self = Mine(2) if self.instance == 2 else self"))
+    assert (result.outcome, result.call) == ("broken", None)
+    assert json.loads((result.run / "run.json").read_text())["members"][0] == "n1"
+    assert check_path(result.run).violations[0].rule == result.rule
