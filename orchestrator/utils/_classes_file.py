@@ -1,0 +1,72 @@
+"""A snapshot of a user's file of role classes, as given with ``--classes``.
+
+The file is read once. Every node and worker runs the snapshot, so an edit cannot change a run that
+has started.
+"""
+
+import hashlib
+import io
+import tokenize
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final
+
+from orchestrator.utils.errors import LabError
+
+_SIZE_LIMIT_BYTES: Final = 64 * 1024
+
+
+@dataclass(frozen=True, slots=True)
+class ClassesFile:
+    """The name, hash and text of the file.
+
+    Attributes:
+        sha256: the hash of the file's bytes, as ``sha256sum`` prints it.
+        text: the decoded source, without a byte order mark and with Unix line endings.
+        path: the path as the user gave it, only for commands that are printed.
+    """
+
+    name: str
+    sha256: str
+    text: str = field(repr=False)
+    path: str = field(default="", compare=False)
+
+    @classmethod
+    def of(cls, path: Path, data: bytes) -> "ClassesFile":
+        """Decode a file's bytes as Python does."""
+        encoding, _ = tokenize.detect_encoding(io.BytesIO(data).readline)
+        text = io.TextIOWrapper(io.BytesIO(data), encoding).read()
+        return cls(path.name, hashlib.sha256(data).hexdigest(), text, str(path))
+
+    def as_json(self) -> dict[str, str]:
+        """Return the value of ``classes`` in a run's record."""
+        return {"name": self.name, "sha256": self.sha256, "text": self.text}
+
+    def source(self) -> bytes:
+        """Return the text in the encoding that it declares, for writing to a file."""
+        encoding, _ = tokenize.detect_encoding(io.BytesIO(self.text.encode()).readline)
+        return self.text.encode(encoding)
+
+
+def read_snapshot(path: Path) -> ClassesFile:
+    """Read a file without executing it.
+
+    Raises:
+        LabError: the file is missing, too large or not text.
+    """
+    try:
+        if not path.is_file():
+            problem = "is not a file" if path.exists() else "does not exist"
+            raise LabError(f"{path} {problem}; give the path of your Python file")
+        with path.open("rb") as file:
+            data = file.read(_SIZE_LIMIT_BYTES + 1)
+    except OSError as error:
+        raise LabError(f"{path} cannot be read: {error.strerror}") from error
+    if len(data) > _SIZE_LIMIT_BYTES:
+        raise LabError(
+            f"{path} is larger than {_SIZE_LIMIT_BYTES // 1024} KiB; keep only your classes in it"
+        )
+    try:
+        return ClassesFile.of(path, data)
+    except (SyntaxError, UnicodeError, LookupError) as error:
+        raise LabError(f"{path} cannot be decoded; save it as UTF-8 text") from error
