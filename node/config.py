@@ -255,6 +255,12 @@ class Config:
         "Never use with real data.",
         default="",
     )
+    unsafe_classes_base64: str = _setting(
+        _text("([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?", "Base64 text"),
+        "The contents of that file, for a container. `--unsafe-classes` then gives only its name. "
+        "Never use with real data.",
+        default="",
+    )
     unsafe_manual: bool = _switch(
         "Manual delivery: the orchestrator delivers each message and fires each timer, "
         "so it can also forge messages. Never use with real data."
@@ -548,7 +554,7 @@ def _checked_text(text: str) -> str:
 def _quorums_problem(config: Config) -> str:
     if config.protocol == "multi":
         return NOT_WITH_MULTI
-    if config.unsafe_variant:
+    if config.unsafe_variant and not config.unsafe_classes:
         return NOT_WITH_VARIANT
     return problem_with(config.unsafe_quorums, len(config.members))
 
@@ -568,6 +574,8 @@ def _check_consistency(config: Config) -> None:
             )
     if config.protocol == "multi" and config.unsafe_classes:
         raise BadConfiguration("PAXOS_UNSAFE_CLASSES requires PAXOS_PROTOCOL=single")
+    if config.unsafe_classes_base64 and not config.unsafe_classes:
+        raise BadConfiguration("PAXOS_UNSAFE_CLASSES_BASE64 requires PAXOS_UNSAFE_CLASSES")
     if config.protocol != "multi" and config.unsafe_limits:
         raise BadConfiguration("PAXOS_UNSAFE_LIMITS requires PAXOS_PROTOCOL=multi")
     if config.unsafe_quorums and (problem := _quorums_problem(config)):

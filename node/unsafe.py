@@ -5,15 +5,18 @@ enabled by accident. Each needs a ``PAXOS_UNSAFE_*`` setting and an installation
 includes ``paxos.variants``. The image that ``make up`` starts does not include it.
 """
 
+import base64
 import importlib
 import importlib.util
 import sys
+import tempfile
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
 
 from node import custom_roles
+from node._guarded_roles import load_guarded
 from node.config import BadConfiguration, Config
 from paxos.protocol import ROLES, Roles
 from paxos.storage import KEEPING, Keeping
@@ -74,8 +77,12 @@ def _load_classes(config: Config) -> NodeParts:
         )
     # Keep the classes' print() output out of the log, which is written directly to descriptor 1.
     sys.stdout = sys.stderr
+    path = Path(config.unsafe_classes)
+    if config.unsafe_classes_base64:
+        path = Path(tempfile.mkdtemp(), path.name)
+        path.write_bytes(base64.b64decode(config.unsafe_classes_base64))
     try:
-        return NodeParts(Roles(**custom_roles.load(Path(config.unsafe_classes).resolve())))
+        return NodeParts(Roles(**load_guarded(path.resolve()), quorums=config.unsafe_quorums))
     except custom_roles.BadClass as error:
         raise BadConfiguration(f"PAXOS_UNSAFE_CLASSES: {error}") from error
 

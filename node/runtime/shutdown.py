@@ -8,7 +8,9 @@ import traceback
 from collections.abc import Coroutine
 from typing import Any, Final, NoReturn
 
+from node.custom_roles import BadClass
 from node.log import Log, LogBroken
+from paxos.events._class_errors import REASON_PREFIX
 from paxos.storage import StorageError
 
 EXIT_STOPPED: Final = 0
@@ -70,6 +72,8 @@ class Tasks:
         match error:
             case StorageError() | LogBroken():
                 code, reason = EXIT_DISK_FAILED, str(error)
+            case BadClass():
+                code, reason = EXIT_BUG, f"{REASON_PREFIX}{error}".removesuffix(".")
             case AssertionError():
                 code, reason = EXIT_BUG, f"a bug of this program: {error}"
             case _:
@@ -77,7 +81,9 @@ class Tasks:
         try:
             # Standard error and the log may be on the failed disk, or have no reader.
             with contextlib.suppress(OSError, ValueError):
-                if code == EXIT_BUG:
+                if isinstance(error, BadClass):
+                    print(error, file=sys.stderr)  # noqa: T201 - a fatal error
+                elif code == EXIT_BUG:
                     traceback.print_exception(error, file=sys.stderr)
                 else:
                     print(f"error: {reason}", file=sys.stderr)  # noqa: T201 - a fatal error

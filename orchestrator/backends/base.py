@@ -7,14 +7,16 @@ their names in the log (``n1``).
 """
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Protocol
 
 from orchestrator.backends.membership import Membership
+from orchestrator.utils._classes_file import ClassesFile
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import Line
+from paxos.events.rules import OWN_CLASSES
 from paxos.lab._outcomes import Exit
 
 if TYPE_CHECKING:
@@ -43,6 +45,7 @@ class Unsafe:
             a separate cluster, because its replicated log must start at slot 1.
         limits: the lowered Multi-Paxos limits, as for ``--unsafe-limits``.
         quorums: the quorum sizes, as for ``--unsafe-quorums``, or empty for majorities.
+        snapshot: the file of ``--classes``; see :meth:`with_classes`.
     """
 
     variant: str = ""
@@ -53,6 +56,7 @@ class Unsafe:
     protocol: str = field(default=SINGLE.name, kw_only=True)
     limits: str = field(default="", kw_only=True)
     quorums: str = field(default="", kw_only=True)
+    snapshot: ClassesFile | None = field(default=None, kw_only=True)
 
     @classmethod
     def of(cls, scenario: "Scenario") -> "Unsafe":
@@ -77,6 +81,10 @@ class Unsafe:
             return SAFE
         flag, _, variant = flag.partition(" --variant ")
         return cls(variant, manual=flag == "manual", faults=True, apart="live", protocol=protocol)
+
+    def with_classes(self, classes: ClassesFile | None) -> "Unsafe":
+        """Return these settings for nodes that run a user's classes, or unchanged for ``None``."""
+        return replace(self, variant=OWN_CLASSES, snapshot=classes) if classes else self
 
     def __bool__(self) -> bool:
         return self != SAFE

@@ -230,7 +230,7 @@ def _node_service(layout: Layout, node_id: int) -> dict[str, Any]:
             "PAXOS_HEALTH_FILE": names.HEALTH_FILE,
             **protocol_info(layout.protocol).environment,
             # Compose v1 reads YAML 1.1, in which an unquoted ``yes`` is a boolean.
-            **{name: Quoted(text) for name, text in layout.unsafe},
+            **{name: Quoted(text.replace("$", "$$")) for name, text in layout.unsafe},
         },
         "volumes": [f"{node}:/state", f"identity:{_IDENTITY_FOLDER}:ro"],
         "ports": [

@@ -4,6 +4,7 @@ Every object that the orchestrator creates has our label and the project name as
 queries require both, so they never return anyone else's objects.
 """
 
+import base64
 import contextlib
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -150,7 +151,15 @@ def unsafe_layout_of(node_count: int, unsafe: Unsafe) -> Layout:
     Raises:
         LabError: a setting is invalid.
     """
-    variables = tuple(sorted(unsafe.environment.items()))
+    environment = unsafe.environment
+    if unsafe.snapshot:
+        # A container's environment needs no image build or shared folder, and survives a restart.
+        environment |= {
+            "PAXOS_UNSAFE_CLASSES": unsafe.snapshot.name,
+            "PAXOS_UNSAFE_CLASSES_BASE64": base64.b64encode(unsafe.snapshot.source()).decode(),
+            "TMPDIR": "/run/paxos",
+        }
+    variables = tuple(sorted(environment.items()))
     return replace(layout_of(node_count), unsafe=variables, protocol=unsafe.protocol)
 
 

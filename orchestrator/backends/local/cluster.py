@@ -78,6 +78,7 @@ class LocalCluster:
         self.roster = Membership(self.world, self.members, protocol=self._protocol)
         self._log_starts: dict[str, int] = {}
         self._identity = ""
+        self._classes_path: Path | None = None
         self._places = places
         self._unsafe = unsafe
         self._keeps_disks = keeps_disks
@@ -124,6 +125,7 @@ class LocalCluster:
             for node in self.members:
                 shutil.rmtree(self._folder / node, ignore_errors=True)
         self._format()
+        self._write_classes()
         for node in self.members:
             self._roll_log(node)
             if self._protocol == MULTI.name:
@@ -270,6 +272,15 @@ class LocalCluster:
         self.roster = Membership.of(self.world, found, protocol=self._protocol)
         self._identity = found.identity
 
+    def _write_classes(self) -> None:
+        """Store the user's classes beside the disks, so that a restart loads the same code."""
+        if snapshot := self._unsafe.snapshot:
+            folder = self._folder / "classes"
+            shutil.rmtree(folder, ignore_errors=True)
+            folder.mkdir()
+            self._classes_path = folder / snapshot.name
+            self._classes_path.write_bytes(snapshot.source())
+
     def _choose_ports(self) -> None:
         if self._has_fixed_ports:
             for own in self._endpoints.values():
@@ -298,6 +309,8 @@ class LocalCluster:
             "PAXOS_CONTROL_LISTEN": self._endpoints[node].control,
             "PAXOS_PEERS": ",".join(peers),
         }
+        if self._classes_path:
+            given["PAXOS_UNSAFE_CLASSES"] = str(self._classes_path)
         return {**given, **protocol_info(self._protocol).environment, **self._unsafe.environment}
 
     def _log_path(self, node: str) -> Path:
