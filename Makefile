@@ -25,6 +25,8 @@ step := $(if $(filter-out 0,$(STEP)), --step)
 port := $(if $(PORT),--port '$(PORT)')
 seed := $(if $(SEED),--seed '$(SEED)')
 variant := $(if $(VARIANT),--variant '$(VARIANT)')
+# `demo` and `scenarios` get this flag too, so that they fail instead of silently running our code.
+classes := $(if $(CLASSES), --classes '$(CLASSES)')
 # A WORLD from the environment does not move `make fuzz` out of the simulator.
 fuzz_world := $(if $(and $(real_world),$(findstring command,$(origin WORLD))),$(real_world) $(seed) )
 # Run on all cores, report progress and list the slowest files. Bytecode caching must be on,
@@ -39,14 +41,14 @@ disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
 
 .PHONY: demo
 demo: setup ## Show Paxos at work in a few short scenarios
-	@$(LAB) demo $(nodes)$(cluster_protocol)
+	@$(LAB) demo $(nodes)$(cluster_protocol)$(classes)
 
-scenario-%: setup ## Run one scenario (WORLD=docker|local|sim SEED= STEP=1)
-	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)$(scenario_protocol)$(step)
+scenario-%: setup ## Run one scenario (WORLD= SEED= STEP=1 CLASSES=FILE)
+	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)$(scenario_protocol)$(step)$(classes)
 
 .PHONY: scenarios
 scenarios: setup ## Run all scenarios (WORLD=docker|local|sim SEED=)
-	@$(LAB) scenarios $(world) $(nodes) $(seed)$(cluster_protocol)
+	@$(LAB) scenarios $(world) $(nodes) $(seed)$(cluster_protocol)$(classes)
 
 .PHONY: web
 web: setup ## Web UI (PORT= WORLD= NODES= PROTOCOL= DISK_FAULTS=1)
@@ -68,8 +70,8 @@ check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
 ##@ Find bugs
 
 .PHONY: fuzz
-fuzz: setup ## Fuzz (SEEDS=A..B VARIANT= TIME= WORLD= SEED= PROTOCOL=)
-	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)
+fuzz: setup ## Fuzz (SEEDS=A..B VARIANT= CLASSES= TIME= WORLD= PROTOCOL=)
+	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)$(classes)
 
 .PHONY: explore
 explore: setup ## Run the model checker (MODEL= PROTOCOL= EXPLORE_ARGS=)
@@ -82,8 +84,8 @@ variants: setup ## Check that each broken variant is caught (PROTOCOL=)
 ##@ Manage a live cluster
 
 .PHONY: up
-up: setup ## Start a live cluster (WORLD= NODES=5 PROTOCOL=multi)
-	@$(LAB) up $(real_world) $(nodes)$(cluster_protocol)
+up: setup ## Start a cluster (WORLD= NODES=5 PROTOCOL=multi CLASSES=)
+	@$(LAB) up $(real_world) $(nodes)$(cluster_protocol)$(classes)
 
 .PHONY: down
 down: setup ## Stop the cluster and check the live run; keeps the disks

@@ -34,7 +34,8 @@ def parts_of(variant: str | None, *, protocol: str = "single") -> Parts:
     if Parts(name=variant).are_own:
         raise UnknownVariant(
             f"{variant} is not a variant: it marks a run of a user's own classes; "
-            "run them with `paxos-lab try FILE`"
+            "give their file to `scenario` or `fuzz` with --classes FILE, "
+            "or test it with `paxos-lab try FILE`"
         )
     found = load(variant)
     return Parts(found.roles, found.keeping, dict(found.settings), found.name)

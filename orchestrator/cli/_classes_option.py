@@ -38,10 +38,10 @@ def read_classes(
         raise LabError("--classes applies only to single-decree Paxos; leave out --protocol multi")
     if variant is not None:
         raise LabError("--classes and --variant both replace the roles; leave out one of the two")
-    from orchestrator.harness._classes import load_roles  # noqa: PLC0415 - fast --help
+    from orchestrator.harness._classes import load_classes  # noqa: PLC0415 - fast --help
     from orchestrator.utils._classes_file import read_snapshot  # noqa: PLC0415
 
     # A shell does not always expand the tilde in CLASSES=~/my_paxos.py.
     classes = read_snapshot(Path(os.path.expanduser(path)))  # noqa: PTH111 - this never raises
-    load_roles(classes)
+    load_classes(classes)
     return classes

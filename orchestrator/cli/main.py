@@ -12,6 +12,7 @@ from typing import Any, Final, NoReturn
 
 import click
 
+from orchestrator.cli._classes_option import CLASSES, read_classes
 from orchestrator.cli._protocol_option import protocol_option
 from orchestrator.cli._root_group import RootGroup, print_complete_help
 from orchestrator.cli.commands.explore import explore_command
@@ -127,6 +128,7 @@ def demo(nodes: str | None, detail: int, protocol: str = "single") -> None:
 @NODES
 @_SEED
 @click.option("--variant", help="UNSAFE: run this broken variant of Paxos.")
+@CLASSES
 @click.option(
     "--protocol",
     type=click.Choice(PROTOCOL_NAMES),
@@ -150,6 +152,7 @@ def scenario(
     as_json: bool,
     protocol: str | None = None,
     step: bool = False,
+    classes: str | None = None,
 ) -> None:
     """Run one scenario and check its log.
 
@@ -160,6 +163,7 @@ def scenario(
 
     # Read the file before the slow imports below, so that an error in the file is reported at once.
     counts, found = _counts(nodes), [read_scenario(find_scenario(name))]
+    snapshot = read_classes(classes, protocol=protocol, variant=variant)
     if protocol not in {None, found[0].protocol}:
         from orchestrator.scenarios._counterparts import wrong_protocol
 
@@ -178,6 +182,7 @@ def scenario(
             as_json=as_json,
             scenarios=found,
             step=step,
+            classes=snapshot,
         )
     )
 

@@ -29,7 +29,7 @@ from paxos.events import line_id
 from paxos.events._multi.rules import LOG_RULES
 from paxos.events._multi.slots import with_slot_names
 from paxos.events._wording import display_text, unmet_text
-from paxos.events.rules import rule_label
+from paxos.events.rules import OWN_CLASSES, rule_label
 from paxos.scenario import Scenario
 
 _STYLES: Final = {OK: "green", VIOLATED: "bold red", UNKNOWN: "yellow"}
@@ -53,7 +53,7 @@ def show_opening(
     console.print()
     console.rule(Text(f"{scenario.name}, {node_count} nodes, {world}", "bold"), align="left")
     paragraph(console, scenario.title + ".", "bold")
-    if scenario.variant is not None:
+    if scenario.variant not in {None, OWN_CLASSES}:
         goal = f", which should violate {rule_label(scenario.breaks)}" if scenario.breaks else ""
         text = f"UNSAFE: every node runs the broken variant {scenario.variant}{goal}."
         paragraph(console, text, "bold red")

@@ -25,6 +25,7 @@ from orchestrator.results._announcements import Announcement, announcing
 from orchestrator.results._scenario_faults import sharing_faults
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.writer import Result, collect, new_run_name
+from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils._protocol_errors import need_single
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -63,6 +64,7 @@ class Session:
         keeps_disks: keep the disks of local processes for inspection.
         is_demo: each run has a numbered title and its own verdict, and no table follows.
         step: wait for Enter after each step that has ``look``.
+        classes: the user's role classes, which every node runs.
     """
 
     places: Places
@@ -76,6 +78,7 @@ class Session:
     keeps_disks: bool = True
     is_demo: bool = False
     step: bool = False
+    classes: ClassesFile | None = None
 
     def __post_init__(self) -> None:
         self.name_width = 0
@@ -162,6 +165,8 @@ class Session:
         elif is_shown:
             asks = self.alone or self.detail > BRIEF
             report.show_opening(self.console, scenario, world, node_count, asks=asks)
+            if self.classes is not None:
+                self.say(self.classes.sentence)
         if self.step and not self._has_stops(scenario):
             self._warn(
                 f"{scenario.name} marks no place to stop, so it runs without waiting. "
@@ -181,7 +186,8 @@ class Session:
                 report.paragraph(self.console, hidden, "dim")
         if is_shown:
             # The lesson describes the expected run, and may be false of any other.
-            has_lesson = not result.exit_code or result.caught or scenario.variant is not None
+            is_broken = scenario.variant is not None and self.classes is None
+            has_lesson = not result.exit_code or result.caught or is_broken
             report.show_closing(
                 self.console,
                 scenario,
@@ -203,12 +209,14 @@ class Session:
             return self._play_sim(scenario, node_count, run)
         if any(is_virtual(step.action) for step in scenario.steps):
             raise LabError(ONLY_VIRTUAL)
-        unsafe = Unsafe.of(scenario)
+        unsafe = Unsafe.of(scenario).with_classes(self.classes)
         cluster, clients = self._open(world, node_count, unsafe)
         scenario = cast(scenario, cluster.roster)
         with (
             braked() as brake,
-            announcing(self.places, scenario, run, world, cluster.members) as announcement,
+            announcing(
+                self.places, scenario, run, world, cluster.members, self.classes
+            ) as announcement,
             self._event_sink(world, node_count, unsafe, announcement) as sink,
         ):
             on_stop = self._stop if self._has_stops(scenario) else None
@@ -219,7 +227,7 @@ class Session:
                 record, aborted = error.record, error
             finally:
                 self._is_interrupted = brake.is_on
-            result = collect(self.places, cluster, record)
+            result = collect(self.places, cluster, record, classes=self.classes)
             announcement.set_result(result, is_interrupted=record.is_interrupted)
         if aborted or record.timed_out or (record.is_disturbed and record.failure):
             result = StoppedResult.of(result, timed_out=record.timed_out, aborted=bool(aborted))
@@ -319,8 +327,10 @@ class Session:
 
         self._narrated.clear()
         on_stop = self._stop_sim if self.step else None
-        place, record = play_sim(scenario, node_count, self.seed, run, on_stop=on_stop)
-        result = collect(self.places, place, record)
+        place, record = play_sim(
+            scenario, node_count, self.seed, run, on_stop=on_stop, classes=self.classes
+        )
+        result = collect(self.places, place, record, classes=self.classes)
         self._narrate_sim(record)
         return result, record
 
@@ -414,6 +424,7 @@ class Session:
         cluster: tracked.TrackedCluster
         if unsafe:
             kind = "new disks" if unsafe.protocol == MULTI.name else "unsafe settings"
+            kind = self.classes.name if self.classes else kind
             self.say(f"Starting {node_count} temporary containers with {kind}, for this run only.")
             cluster = tracked.TrackedUnsafeCluster(self.places, node_count, unsafe, self._show)
         else:

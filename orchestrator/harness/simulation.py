@@ -3,7 +3,8 @@
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from orchestrator.harness.variants import parts_of
+from orchestrator.harness._classes import running_parts
+from orchestrator.utils._classes_file import ClassesFile
 from paxos.lab.run import RunRecord
 from paxos.scenario import Scenario
 from paxos.simulator.player import WORLD
@@ -25,6 +26,7 @@ def play_sim(
     run: str,
     *,
     on_stop: Callable[[RunRecord], None] | None = None,
+    classes: ClassesFile | None = None,
 ) -> tuple[Place, RunRecord]:
     """Run a scenario in the simulator.
 
@@ -33,8 +35,8 @@ def play_sim(
         on_stop: called with the run so far after each step that has ``look``.
 
     Raises:
-        LabError: there is no such variant.
+        LabError: there is no such variant, or the user's classes failed.
     """
-    parts = parts_of(scenario.variant, protocol=scenario.protocol)
-    result = play_in_virtual_time(scenario, node_count, seed, parts, on_stop=on_stop)
+    with running_parts(scenario.variant, classes, protocol=scenario.protocol, prints=True) as parts:
+        result = play_in_virtual_time(scenario, node_count, seed, parts, on_stop=on_stop)
     return Place(result.members), replace(result.record, run=run)

@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.results.writer import Result
+from orchestrator.utils._classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import compact
 from orchestrator.utils.paths import Places
 from paxos.events import Line, encode
@@ -96,7 +97,12 @@ class Announcement:
 
 @contextlib.contextmanager
 def announcing(
-    places: Places, scenario: Scenario, run: str, world: str, members: Sequence[str]
+    places: Places,
+    scenario: Scenario,
+    run: str,
+    world: str,
+    members: Sequence[str],
+    classes: ClassesFile | None = None,
 ) -> Iterator[Announcement]:
     """Announce a run as running during the block, and as ended afterwards."""
     description = {
@@ -105,6 +111,7 @@ def announcing(
         "title": scenario.title,
         "world": world,
         "members": list(members),
+        **classes_field(classes),
     }
     folder = announcements_folder(places) / f"{time.time_ns()}-{os.getpid()}"
     announcement = Announcement(folder, description)

@@ -13,6 +13,7 @@ from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.staging import clear_leftovers
 from orchestrator.results.worker import COLUMNS
+from orchestrator.utils._classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import compact, indented
 from orchestrator.utils.paths import Places
 from paxos.checker import OK, RULES, VIOLATED, Verdict, merge
@@ -102,7 +103,12 @@ def new_run_name(places: Places, scenario: str) -> str:
 
 
 def collect(
-    places: Places, place: Place, played: RunRecord, tell: Callable[[str], None] = lambda _: None
+    places: Places,
+    place: Place,
+    played: RunRecord,
+    tell: Callable[[str], None] = lambda _: None,
+    *,
+    classes: ClassesFile | None = None,
 ) -> Result:
     """Check a run, write its directory and point ``logs/latest`` at it.
 
@@ -110,6 +116,7 @@ def collect(
 
     Args:
         tell: receives a progress message before each stage, since a long run takes a while.
+        classes: the user's role classes, if the nodes ran them.
     """
     clear_leftovers(places.logs)
     lines = merge(line for own in played.world.logs().values() for line in own)
@@ -126,8 +133,9 @@ def collect(
     tell(f"Merging and writing {events}.")
     with new_folder(places, played.run) as part:
         _write_lines(part, {node: [] for node in played.pieces} | played.world.logs())
+        _write_json(part / "run.json", _table(place, played) | classes_field(classes))
         tell(f"Checking {events}.")
-        verdict = _write_folder(part, place, played, findings, rows, len(lines))
+        verdict = _write_folder(part, played, findings, rows, len(lines))
     return Result(
         scenario=played.scenario.name,
         node_count=len(place.members),
@@ -164,13 +172,11 @@ def keep_log(
 
 def _write_folder(
     folder: Path,
-    place: Place,
     record: RunRecord,
     findings: list[Finding],
     rows: dict[str, Figures],
     event_count: int,
 ) -> Verdict:
-    _write_json(folder / "run.json", _table(place, record))
     if record.initial_stores:
         Start(record.initial_stores).write(folder, record.run)
     history = record.operations.history()

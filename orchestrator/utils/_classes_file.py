@@ -38,6 +38,11 @@ class ClassesFile:
         text = io.TextIOWrapper(io.BytesIO(data), encoding).read()
         return cls(path.name, hashlib.sha256(data).hexdigest(), text, str(path))
 
+    @property
+    def sentence(self) -> str:
+        """A sentence that says whose code runs."""
+        return f"Every node runs your classes from {self.name} (SHA-256 {self.sha256[:8]})."
+
     def as_json(self) -> dict[str, str]:
         """Return the value of ``classes`` in a run's record."""
         return {"name": self.name, "sha256": self.sha256, "text": self.text}
@@ -46,6 +51,11 @@ class ClassesFile:
         """Return the text in the encoding that it declares, for writing to a file."""
         encoding, _ = tokenize.detect_encoding(io.BytesIO(self.text.encode()).readline)
         return self.text.encode(encoding)
+
+
+def classes_field(classes: ClassesFile | None) -> dict[str, dict[str, str]]:
+    """Return the field to add to a run's record. A run of our own code has none."""
+    return {} if classes is None else {"classes": classes.as_json()}
 
 
 def read_snapshot(path: Path) -> ClassesFile:

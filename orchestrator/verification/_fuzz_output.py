@@ -1,5 +1,6 @@
 """The progress displays and the output that the fuzzers of both protocols share."""
 
+import shlex
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -55,6 +56,7 @@ def repeat_command(order: FuzzOrder, seed_count: int) -> str:
     options += [] if order.protocol == "single" else [("protocol", order.protocol)]
     options += [("nodes", str(nodes)) for nodes in order.node_counts]
     options += [] if order.variant is None else [("variant", order.variant)]
+    options += [] if order.classes is None else [("classes", shlex.quote(order.classes.path))]
     options += [] if order.quorums is None else [("quorums", ",".join(map(str, order.quorums)))]
     if order.recovers or order.replaces or order.quorums:
         flag = " --recover" if order.recovers else " --replace" if order.replaces else ""

@@ -11,9 +11,11 @@ from rich.console import Console
 
 from orchestrator.console.narrator import make_console
 from orchestrator.console.report import paragraph, whole
+from orchestrator.harness._classes import running_parts
 from orchestrator.harness.session import Session
-from orchestrator.harness.variants import MOST_SEED, new_seed, parts_of
+from orchestrator.harness.variants import MOST_SEED, new_seed
 from orchestrator.scenarios.files import write_scenario
+from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
@@ -32,10 +34,12 @@ from paxos.simulator.fuzz import LIVENESS, LIVENESS_S, SOMETIMES, Outcome, run_s
 from paxos.simulator.parts import Parts
 from paxos.simulator.plan import NODE_COUNTS
 from paxos.simulator.saved import as_scenario
-from paxos.simulator.shrink import reproduces, shrink
+from paxos.simulator.shrink import RUN_LIMIT, reproduces, shrink
 
 DEFAULT_COUNT: Final = 1_000
 EXIT_INTERRUPTED: Final = 130
+_STALLED_SHRINK_EVENT_COUNT: Final = 100_000
+"""Limits the shrinking for a user's classes, whose runs are very long if they never decide."""
 
 _COVERAGE_LABELS: Final = {
     "an acceptor refused": "an acceptor sent a Nack",
@@ -56,13 +60,21 @@ def run_fuzz(wish: FuzzOrder, places: Places, *, as_json: bool) -> int:
     """Run the fuzzer, print the result, and return the exit code.
 
     Raises:
-        LabError: there is no such variant.
+        LabError: there is no such variant, or the user's classes failed.
     """
-    parts = with_sizes(parts_of(wish.variant), wish.quorums)
+    with running_parts(wish.variant, wish.classes) as parts:
+        return _run(wish, places, with_sizes(parts, wish.quorums), as_json=as_json)
+
+
+def _run(wish: FuzzOrder, places: Places, parts: Parts, *, as_json: bool) -> int:
     # With --json, progress goes to stderr and the report is suppressed.
     console, output = make_console(stderr=as_json), make_console(quiet=as_json)
     last = "" if wish.seconds is not None else f" to {wish.first + wish.count - 1}"
     paragraph(output, f"Seeds {wish.first}{last}.")
+    if wish.classes is not None:
+        paragraph(output, wish.classes.sentence)
+        if "print(" in wish.classes.text:
+            paragraph(output, "What they print is shown only for a run that fails.")
     with progress_bar(console, wish) as progress:
         found = fuzz(wish, progress)
     report = result_json(found)
@@ -72,11 +84,11 @@ def run_fuzz(wish: FuzzOrder, places: Places, *, as_json: bool) -> int:
             found.seed, parts, wish.node_counts or NODE_COUNTS, recovers=wish.recovers
         )
         paragraph(output, f"Seed {found.seed} {_describe_failure(outcome)}.", "bold red")
-        saved = _save(console, places, outcome, parts)
+        saved = _save(console, places, outcome, parts, wish.classes)
     if as_json:
         click.echo(indented({**report, "found": saved}))
     else:
-        _print_tally(console, found)
+        _print_tally(console, wish, found)
         _print_conclusion(console, wish, found, saved)
     if found.seed is not None:
         return 1
@@ -125,14 +137,22 @@ def _describe_failure(outcome: Outcome) -> str:
     return f"violates {rule_label(str(outcome.rule))}"
 
 
-def _save(console: Console, places: Places, found: Outcome, parts: Parts) -> dict[str, Any]:
+def _save(
+    console: Console,
+    places: Places,
+    found: Outcome,
+    parts: Parts,
+    classes: ClassesFile | None = None,
+) -> dict[str, Any]:
     """Shrink a failing plan, replay and save it, and return its JSON description."""
+    is_stalled = classes is not None and found.rule == LIVENESS
+    run_limit = _STALLED_SHRINK_EVENT_COUNT // len(found.lines) if is_stalled else RUN_LIMIT
     with shrinking(console) as progress:
-        shrunk = shrink(found, parts, progress)
+        shrunk = shrink(found, parts, progress, run_limit)
     least = shrunk.outcome
     name = f"fuzz-{parts.name or 'default'}-seed-{least.plan.seed}"
     data = as_scenario(least, parts)
-    session = Session(places, 0, silent=True, seed=least.plan.seed)
+    session = Session(places, 0, silent=True, seed=least.plan.seed, classes=classes)
     result = session.play(parse(name, data), "sim", least.plan.node_count)
     path = result.folder / f"{name}.yaml"
     write_scenario(path, data)
@@ -165,7 +185,7 @@ def _step_text(step: dict[str, Any]) -> str:
     return f"{verb}: {json.dumps(data, ensure_ascii=False)}".replace('"', "")
 
 
-def _print_tally(console: Console, found: FuzzResult) -> None:
+def _print_tally(console: Console, order: FuzzOrder, found: FuzzResult) -> None:
     tally, seconds = found.tally, max(found.seconds, 0.001)
     paragraph(
         console,
@@ -183,7 +203,8 @@ def _print_tally(console: Console, found: FuzzResult) -> None:
         )
     if tally.unseen:
         unseen = "; ".join(_COVERAGE_LABELS.get(fact, fact) for fact in tally.unseen)
-        paragraph(console, f"Not seen in any seed: {unseen}. Run more seeds.", "yellow")
+        advice = "Run more seeds" + (", unless your code never does that" if order.classes else "")
+        paragraph(console, f"Not seen in any seed: {unseen}. {advice}.", "yellow")
 
 
 def _print_conclusion(
@@ -229,8 +250,10 @@ def _print_conclusion(
         paragraph(console, "The saved scenario does NOT reproduce this, which is a Paxos Lab bug.")
     path = shlex.quote(Places.shown(Path(saved["scenario"])))
     paragraph(console, f"Log: {Places.shown(Path(saved['folder']))}")
-    again = command(f"paxos-lab scenario {path} --world sim --seed {saved['seed']}")
-    whole(console, f"Again: {again}")
+    again = f"paxos-lab scenario {path} --world sim --seed {saved['seed']}"
+    if order.classes is not None:
+        again += f" --classes {shlex.quote(order.classes.path)}"
+    whole(console, f"Again: {command(again)}")
 
 
 def _is_inconclusive(found: FuzzResult) -> bool:

@@ -11,7 +11,9 @@ from dataclasses import dataclass, field
 from functools import cache, partial
 from typing import Final
 
+from orchestrator.harness._classes import ClassesError, running_parts
 from orchestrator.harness.variants import parts_of
+from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
 from orchestrator.verification import parallel
 from orchestrator.verification.parallel.base import go_on
@@ -63,6 +65,7 @@ class FuzzOrder:
         protocol: ``single`` or ``multi``.
         replaces: whether the disks of Multi-Paxos nodes are replaced.
         quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities.
+        classes: the user's role classes, if they are to run.
     """
 
     first: int
@@ -76,6 +79,7 @@ class FuzzOrder:
     protocol: str = field(default="single", kw_only=True)
     replaces: bool = field(default=False, kw_only=True)
     quorums: tuple[int, int] | None = field(default=None, kw_only=True)
+    classes: ClassesFile | None = field(default=None, kw_only=True)
 
 
 def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
@@ -102,7 +106,7 @@ def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
         except KeyboardInterrupt:
             found.interrupted = True
         except LabError as error:
-            if not found.tally.seed_count:
+            if not found.tally.seed_count or isinstance(error, ClassesError):
                 raise
             last = wish.first + found.tally.seed_count - 1
             raise LabError(f"{error}. Nothing was found in seeds {wish.first}..{last}") from error
@@ -120,11 +124,18 @@ def _blocks(order: FuzzOrder) -> Iterator[Callable[[], tuple[Tally, int | None]]
 
 
 def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
-    tally, parts = Tally(), _parts_of(order.variant, protocol=order.protocol)
+    tally = Tally()
     if order.protocol == "multi":
+        parts = _parts_of(order.variant, protocol=order.protocol)
         tally, sizes = multi_fuzz.MultiTally(), tuple(order.node_counts) or multi_plan.NODE_COUNTS
         failed = multi_fuzz.find(filter(go_on, seeds), parts, sizes, tally, replaces=order.replaces)
         return tally, None if failed is None else failed.plan.seed
-    node_counts, parts = tuple(order.node_counts) or NODE_COUNTS, with_sizes(parts, order.quorums)
-    outcome = find(filter(go_on, seeds), parts, node_counts, tally, recovers=order.recovers)
+    node_counts = tuple(order.node_counts) or NODE_COUNTS
+    try:
+        with running_parts(order.variant, order.classes) as parts:
+            sized = with_sizes(parts, order.quorums)
+            outcome = find(filter(go_on, seeds), sized, node_counts, tally, recovers=order.recovers)
+    except ClassesError as error:
+        seed = seeds.start + tally.seed_count
+        raise ClassesError(f"{error}\nTo repeat this, use --seeds {seed}..{seed}.") from error
     return tally, None if outcome is None else outcome.plan.seed

@@ -41,8 +41,9 @@ def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
     data["must_happen"] = [
         {"fact": "a client proposed a value", "lines": {"event": "propose_invoked"}},
     ]
+    flags = f"--world sim --seed {plan.seed}" + (" --classes FILE" if parts.are_own else "")
     data["notice"] = (
-        f"Run it with --world sim --seed {plan.seed}. Each command waits for a particular event "
+        f"Run it with {flags}. Each command waits for a particular event "
         "of the original run, and that event may never occur with another seed or world."
     )
     return data

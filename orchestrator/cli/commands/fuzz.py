@@ -8,6 +8,7 @@ import sys
 
 import click
 
+from orchestrator.cli._classes_option import CLASSES, read_classes
 from orchestrator.cli._quorums_option import QUORUMS
 from orchestrator.cli.options import JSON, SCHEDULER, jobs_option
 from orchestrator.utils.errors import LabError
@@ -20,6 +21,7 @@ from paxos._quorums import NOT_WITH_VARIANT, overlap_warning, problem_with
 @click.option("--nodes", type=click.Choice(["3", "4", "5", "7", "9"]), help="Number of nodes.")
 @QUORUMS
 @click.option("--variant", help="UNSAFE: fuzz this broken variant instead of correct Paxos.")
+@CLASSES
 @click.option("--time", "seconds", type=click.FloatRange(min=0), help="Time limit in seconds.")
 @jobs_option("one per core")
 @SCHEDULER
@@ -65,6 +67,7 @@ def fuzz_command(
     protocol: str = "single",
     replace: bool = False,
     quorums: tuple[int, int] | None = None,
+    classes: str | None = None,
 ) -> None:
     """Fuzz Paxos with random clients and faults, simulated or on real nodes.
 
@@ -94,6 +97,11 @@ def fuzz_command(
         _refuse(single, "single-decree Paxos", "leave out one of the two")
     else:
         _refuse({"replace": replace or None}, "Multi-Paxos", "add --protocol multi")
+    if quorums and classes is not None:
+        raise LabError(
+            "your classes are fuzzed only with majorities; leave out --quorums or --classes"
+        )
+    snapshot = read_classes(classes, protocol=protocol, variant=variant)
     if world in {"local", "docker"}:
         _refuse({"quorums": quorums}, "the simulator", f"leave out --world {world}")
         _refuse(
@@ -116,6 +124,7 @@ def fuzz_command(
             variant,
             protocol=protocol,
             replaces=replace,
+            classes=snapshot,
         )
         sys.exit(command.run_real_fuzz(chosen, Places.from_environment(), as_json=as_json))
     _refuse(
@@ -145,6 +154,7 @@ def fuzz_command(
         protocol=protocol,
         replaces=replace,
         quorums=quorums,
+        classes=snapshot,
     )
     if protocol == "multi":
         from orchestrator.verification._multi.fuzz import run_multi_fuzz  # noqa: PLC0415

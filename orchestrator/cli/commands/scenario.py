@@ -9,20 +9,23 @@ from typing import Any, Final
 
 from orchestrator.admin.live_session import borrowed
 from orchestrator.backends.base import Unsafe
-from orchestrator.backends.selection import choose_world
-from orchestrator.console.report import show_caught, show_next, show_places
+from orchestrator.backends.selection import Choice, choose_world
+from orchestrator.console.report import paragraph, show_caught, show_next, show_places
+from orchestrator.harness._classes_preflight import advice, for_classes
 from orchestrator.harness.session import BRIEF, SCREEN, Session, counts_for, show_end
 from orchestrator.harness.variants import new_seed, parts_of
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.scenarios._multi_catalog import broken_multi_names, multi_paths
 from orchestrator.scenarios.catalog import broken_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible
 from paxos._quorums import NOT_WITH_VARIANT
+from paxos.events.rules import OWN_CLASSES
 from paxos.scenario import Scenario
 
 _FILES: Final = (".yaml", ".yml")
@@ -85,11 +88,13 @@ def run_scenarios(
     as_json: bool,
     scenarios: Sequence[Scenario] = (),
     step: bool = False,
+    classes: ClassesFile | None = None,
 ) -> int:
     """Run scenarios in order, and return the exit code.
 
     ``scenarios`` holds the named scenarios, if the caller has already read them. With ``step``,
-    each run waits for Enter at the places that its file marks.
+    each run waits for Enter at the places that its file marks. With ``classes``, the nodes run a
+    user's role classes.
 
     Raises:
         LabError: a seed was given for real nodes, a scenario is invalid, or its cluster is
@@ -113,7 +118,12 @@ def run_scenarios(
     whys = []
     left_out: dict[str, LabError] = {}
     for scenario in found:
-        chosen = choose_world(world, scenario, counts)
+        if scenario.variant == OWN_CLASSES and classes is None:
+            raise LabError(
+                f"{scenario.name} was saved from a run of a user's own classes; "
+                "give their file with --classes FILE"
+            )
+        chosen = _world_for(scenario, world, counts, classes)
         try:
             sizes = counts_for(scenario, chosen.counts)
         except LabError as error:
@@ -125,6 +135,8 @@ def run_scenarios(
         plays += [(scenario, chosen.world, size) for size in sizes]
     if not plays:
         raise next(iter(left_out.values()))
+    if classes is not None:
+        plays = [(for_classes(one, classes, size, seed), where, size) for one, where, size in plays]
     alone = len(plays) == 1
     session = Session(
         places,
@@ -135,6 +147,7 @@ def run_scenarios(
         alone=alone,
         seed=seed or 0,
         step=step,
+        classes=classes,
     )
     session.name_width = _name_width([(one, count) for one, _, count in plays])
     if seed is not None:
@@ -148,8 +161,11 @@ def run_scenarios(
     free = borrowed(places, [(where, size) for one, where, size in plays if not Unsafe.of(one)])
     with interruptible(), free, contextlib.closing(session):
         session.play_all(plays)
-        again = None if seed is None else _replay(names, counts, variant, seed)
+        again = None if seed is None else _replay(names, counts, variant, seed, classes)
         code = show_end(session, again)
+    failed = [result for result in session.results if result.exit_code]
+    if classes is not None and failed and (text := advice(classes, failed[0])):
+        paragraph(session.console, text, "yellow")
     if as_json:
         entries: list[dict[str, Any]] = [
             {
@@ -167,14 +183,31 @@ def run_scenarios(
     return code
 
 
+def _world_for(
+    scenario: Scenario, world: str | None, counts: Sequence[int], classes: ClassesFile | None
+) -> Choice:
+    if classes is None:
+        return choose_world(world, scenario, counts)
+    # The classes get a cluster of their own, so it does not matter which containers are up.
+    return Choice(world or "local", counts, "World: local processes, the default for your classes.")
+
+
 def _name_width(plays: Sequence[tuple[Scenario, int]]) -> int:
     return max(len(f"{scenario.name}, {count} nodes") for scenario, count in plays)
 
 
-def _replay(names: Sequence[str], counts: Sequence[int], variant: str | None, seed: int) -> str:
+def _replay(
+    names: Sequence[str],
+    counts: Sequence[int],
+    variant: str | None,
+    seed: int,
+    classes: ClassesFile | None = None,
+) -> str:
     """Return the command that repeats a simulated run exactly."""
     settings = {"WORLD": "sim", "NODES": next(iter(counts), None), "VARIANT": variant, "SEED": seed}
     given = {name: value for name, value in settings.items() if value is not None}
+    if classes is not None:
+        given["CLASSES"] = shlex.quote(classes.path)
     if len(names) == 1 and names[0].lower().endswith(_FILES):
         # No make target takes a file. Resolve links, because `logs/latest` will soon point to
         # another run.

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import IO, Any, Final
 
 from orchestrator.results.journal import NODE as LAB
+from orchestrator.utils._classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import compact, indented
 from paxos.events import Line, closing_fields, encode, line_id
 from paxos.lab._run_table import table_from_event
@@ -84,7 +85,7 @@ class StreamedLog:
         self._lasts[node][line["incarnation"]] = line
         self._files[node].write(encode(line))
 
-    def write_table(self, instance_count: int) -> Line:
+    def write_table(self, instance_count: int, classes: ClassesFile | None = None) -> Line:
         """Write ``run.json`` after every node has exited, and return the ``log_closed`` event."""
         instances = {str(number): number for number in range(1, instance_count + 1)}
         with self._lock:
@@ -97,6 +98,7 @@ class StreamedLog:
             for node, own in closed["pieces"].items()
         }
         table = table_from_event(self._started | {"instances": instances}, pieces)
+        table |= classes_field(classes)
         (self._folder / "run.json").write_text(indented(table) + "\n", encoding="utf-8")
         return closed
 

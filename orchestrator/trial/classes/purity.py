@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from node import custom_roles
 from node.custom_roles import BadClass
-from orchestrator.trial.classes._call_output import CallOutput
+from orchestrator.utils._call_output import CallOutput
 from paxos import protocol
 from paxos._exercises.file import empty_exercises, fill_in
 from paxos._handler_errors import content_error, field_values, mutable_part, shape_error

@@ -53,6 +53,8 @@ def run_real_fuzz(options: Options, places: Places, *, as_json: bool) -> int:
     )
     if options.variant is not None:
         paragraph(console, f"UNSAFE: the nodes run the broken variant {options.variant}.", "red")
+    if options.classes is not None:
+        paragraph(console, options.classes.sentence)
     with interruptible(), _progress_line(console) as progress:
         folder, outcome = _record(options, places, progress)
         progress("Checking the log")
@@ -108,7 +110,7 @@ def _start_cluster(options: Options, places: Places, stack: contextlib.ExitStack
         apart="fuzz",
         protocol=options.protocol,
         limits=",".join(f"{name}={limit}" for name, limit in options.limits.items()),
-    )
+    ).with_classes(options.classes)
     if options.world == "local":
         local = LocalCluster(places, options.node_count, unsafe, keeps_disks=False)
         stack.callback(local.close)

@@ -1,11 +1,14 @@
 """The settings of a run, and their defaults."""
 
+import shlex
 from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.verification._real_fuzz.draw import draw_limits
 from paxos._protocols import MULTI, SINGLE, protocol_info
+from paxos.events.rules import OWN_CLASSES
 from paxos.simulator.fuzz import LIVENESS_S
 
 DEFAULT_SECONDS: Final = 30.0
@@ -35,6 +38,12 @@ class Options:
     stall_limit_s: float = LIVENESS_S
     protocol: str = SINGLE.name
     replaces: bool = False
+    classes: ClassesFile | None = None
+
+    @property
+    def logged_variant(self) -> str | None:
+        """The name of the nodes' code in the log; ``None`` for our correct code."""
+        return OWN_CLASSES if self.classes else self.variant
 
     @property
     def is_multi(self) -> bool:
@@ -49,7 +58,7 @@ class Options:
     @property
     def name(self) -> str:
         """The run's name, without its date."""
-        nodes = f"{self.world}-{self.variant or 'default'}"
+        nodes = f"{self.world}-{self.logged_variant or 'default'}"
         return f"fuzz{protocol_info(self.protocol).path_suffix}-{nodes}-seed-{self.seed}"
 
     @property
@@ -64,6 +73,7 @@ class Options:
             ("clients", self.client_count, DEFAULT_CLIENT_COUNT),
             ("rate", self.rate, DEFAULT_RATES[self.world]),
             ("variant", self.variant, None),
+            ("classes", self.classes and shlex.quote(self.classes.path), None),
         ]
         flags = [f"--{name} {value}" for name, value, default in given if value != default]
         return " ".join([*flags, *["--replace"] * self.replaces])

@@ -201,7 +201,7 @@ class Runner:
             settings[node] = node_api(options.protocol).settings(self._rpc, node, info)
         heading = options.name, f"Random faults on real nodes, seed {options.seed}", ""
         Player(self._world).begin(
-            name, heading, starts, settings, identity=identity, variant=options.variant
+            name, heading, starts, settings, identity=identity, variant=options.logged_variant
         )
         self._began = time.monotonic()
 
@@ -390,7 +390,9 @@ class Runner:
         if self._kv is not None and (problem := self._kv.audit.problem()):
             self._expect(self._kv.audit.goal, problem)
         self._expect(_FAULTS_DONE, "; ".join(self._problems))
-        self._journal.write(**self._log.write_table(self._workload.instance_count))
+        self._journal.write(
+            **self._log.write_table(self._workload.instance_count, self._options.classes)
+        )
         for expectation in self._outcome.expectations:
             self._journal.write("expectation_checked", **expectation)
 

@@ -75,7 +75,7 @@ class Summary:
             "nodes": options.node_count,
             "clients": options.client_count,
             "rate": options.rate,
-            "variant": options.variant,
+            "variant": options.logged_variant,
             "seconds": _rounded(outcome.seconds),
             "requests": {name: outcome.requests[name] for name in OUTCOMES},
             "faults": {kind: outcome.faults[kind] for kind in self._kinds},

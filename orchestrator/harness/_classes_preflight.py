@@ -1,0 +1,141 @@
+"""Preflight check that a scenario can run with a user's role classes.
+
+A scenario describes our code, and may wait for something that Paxos does not require, such as a
+Nack. A dry run in the simulator finds that out, because waiting takes no real time there.
+"""
+
+import shlex
+from dataclasses import replace
+from functools import cache
+from typing import Final
+
+from orchestrator.harness._classes import ClassesError, load_classes
+from orchestrator.results._stopped import StoppedResult
+from orchestrator.results.writer import Result
+from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils.errors import LabError
+from paxos._rule_check import first_failure
+from paxos.checker import OK, check_lines
+from paxos.events._class_errors import REASON_PREFIX
+from paxos.events.rules import OWN_CLASSES
+from paxos.scenario import model as do
+from paxos.simulator.player import SimulatedRun, play
+
+_SEEDS: Final = (1, 2, 3)
+_STALLED_LIMIT_S: Final = 10.0
+"""How long a step waits on real nodes, if no dry run reached its end."""
+
+
+def for_classes(
+    scenario: do.Scenario, classes: ClassesFile, node_count: int, seed: int | None
+) -> do.Scenario:
+    """Return the scenario as it runs with these classes. For real nodes, ``seed`` is ``None``.
+
+    Raises:
+        LabError: the scenario needs other nodes, or a detail in which the classes differ from ours.
+    """
+    _check_kind(scenario)
+    # A scenario that the fuzzer saved expects a violation, which the user may have fixed since.
+    breaks = scenario.breaks if scenario.quorums else None
+    own = replace(scenario, variant=OWN_CLASSES, breaks=breaks)
+    seeds = _SEEDS if seed is None else (seed,)
+    try:
+        with load_classes(classes).running() as parts:
+            for one in seeds:
+                run = play(own, node_count, one, parts)
+                if run.failure is None and _first_violated(run) == breaks:
+                    return own
+    except ClassesError:
+        return own  # The run itself reports the error, after the output that led to it.
+    # Code that counts to a majority violates the rules for other sizes, without being wrong.
+    if scenario.variant is None and (scenario.quorums or _first_violated(run) is None):
+        ours = play(scenario, node_count, seeds[-1])
+        if ours.failure is None and _first_violated(ours) == breaks and not _mistake(classes):
+            raise LabError(_missing_detail(classes, run, ours))
+    return (
+        own
+        if seed is not None or run.failure is None
+        else replace(own, steps=tuple(map(_short_wait, own.steps)))
+    )
+
+
+def advice(classes: ClassesFile, result: Result) -> str:
+    """Say whether a run that did not go as expected points to a mistake in the classes."""
+    if REASON_PREFIX in (result.failure or ""):
+        return f"{result.failure}."
+    if mistake := _mistake(classes):
+        return f"{mistake} For details, run `paxos-lab try {shlex.quote(classes.path)}`."
+    is_aborted = isinstance(result, StoppedResult) and not result.timed_out
+    if result.verdict.verdict != OK or is_aborted:
+        return ""
+    return (
+        "A scenario's steps and expectations describe the code that it was written for. Correct "
+        f"code may differ, for example by sending no Nack, so this does not make {classes.name} "
+        "unsafe."
+    )
+
+
+def _check_kind(scenario: do.Scenario) -> None:
+    if scenario.protocol == "multi":
+        problem = "runs Multi-Paxos, but --classes applies only to single-decree Paxos"
+    elif scenario.variant not in {None, OWN_CLASSES}:
+        problem = f"runs the broken variant {scenario.variant}, so it cannot run your classes"
+    else:
+        return
+    raise LabError(f"{scenario.name} {problem}; choose another scenario, such as partition")
+
+
+def _first_violated(run: SimulatedRun) -> str | None:
+    violations = check_lines(run.world.lines, trusted=True).violations
+    return violations[0].rule if violations else None
+
+
+@cache
+def _mistake(classes: ClassesFile) -> str:
+    """Describe the first failure of the rule check, or return ``""`` if there is none."""
+    try:
+        with load_classes(classes).running() as parts:
+            call = first_failure(parts.roles)
+    except ClassesError as error:
+        return str(error).partition("\n")[0]
+    return f"In {classes.name}, {call.sentence}." if call else ""
+
+
+def _missing_detail(classes: ClassesFile, run: SimulatedRun, ours: SimulatedRun) -> str:
+    lacks_nack = _ignored_requests(run) & _nacked_requests(ours)
+    if (sizes := run.scenario.quorums) and (_first_violated(run) or not lacks_nack):
+        return (
+            f"{run.scenario.name} was not run, because it needs quorums of {sizes[0]} in phase 1 "
+            f"and {sizes[1]} in phase 2, and a dry run of {classes.name} with those sizes did not "
+            "go as expected. The exercises ask only for majorities. To support other sizes, count "
+            "Promises up to self.config.promise_quorum, and votes up to self.config.accept_quorum"
+        )
+    if lacks_nack:
+        need = f"a Nack, which {classes.name} does not send there. Paxos does not require Nacks"
+    else:
+        need = f"a detail of our code in which {classes.name} differs"
+    return (
+        f"{run.scenario.name} was not run, because it needs {need}. A dry run in the simulator "
+        f"violated no safety rule, but stopped at {run.failure}. Choose another scenario, or test "
+        f"the file with `paxos-lab try {shlex.quote(classes.path)}`"
+    )
+
+
+def _nacked_requests(run: SimulatedRun) -> set[str]:
+    return {line["request"] for line in run.lines if line["event"] == "nack_sent"}
+
+
+def _ignored_requests(run: SimulatedRun) -> set[str]:
+    """Return the kinds of request that got no Nack at all, although some were not granted."""
+    events = [line["event"] for line in run.lines]
+    return {
+        request
+        for request, reply in (("prepare", "promise"), ("accept", "accepted"))
+        if events.count(f"{request}_received") > events.count(f"{reply}_sent")
+    } - _nacked_requests(run)
+
+
+def _short_wait(step: do.Step) -> do.Step:
+    is_wait = isinstance(step.action, do.Propose | do.Wait | do.Await | do.Learned)
+    has_default = step.limit_s == do.Step(step.action).limit_s
+    return replace(step, limit_s=_STALLED_LIMIT_S) if is_wait and has_default else step
