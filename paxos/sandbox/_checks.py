@@ -136,7 +136,9 @@ def run_checks(
 def _run_with_violation(subject: Subject) -> Run | None:
     """Look for a run that shows the consequence of a failed call."""
     subject = replace(subject, stories={**subject.stories, **report_stories()})
-    checks = (run_check(subject) for run_check in (_replayed, _directed, _explored))
+    # The models take long, and rarely add a run for a mistake of another role.
+    models = [_explored] if subject.role == "acceptor" else []
+    checks = (run_check(subject) for run_check in (_replayed, _directed, *models))
     return next((check.run for check in checks if check.failure), None)
 
 
