@@ -59,6 +59,9 @@ def _picking_searches(roles: Roles) -> Iterator[Search]:
     for client_value in ("kiwi", *_VALUES, None):
         yield _Picking(_Node(roles, 3, 1, client_value), (1, 2), tricky_ballots(3), _VALUES)
     yield _Picking(_Node(roles, 3, 2, "kiwi"), (3, 2), tricky_ballots(3), _VALUES)
+    # This proposer uses 11.n3, so a report can be from its own round.
+    just_below = (Ballot(10, 3), Ballot(11, 1), Ballot(11, 2))
+    yield _Picking(_Node(roles, 3, 3, "kiwi"), (1, 3), just_below, _VALUES[:2])
     far_apart = (Ballot(0, 1), Ballot(1, 2), Ballot(1000, 2), Ballot(1000, 3))
     yield _Picking(_Node(roles, 3, 1, " Kiwi ", 1000), (2, 3), far_apart, ODD_VALUES)
     yield _Picking(_Node(roles, 4, 4, None), (4, 2, 1), tricky_ballots(4)[:1], _VALUES)

@@ -161,6 +161,10 @@ UNSAFE = {
         ),
         _PICK,
     ),
+    "own-round-ignored": (
+        *edited("pick_value", "is not None", "and report.ballot.round < self.ballot.round"),
+        _PICK,
+    ),
     "empty-value-lost": (*edited("pick_value", _HIGHEST, f"{_HIGHEST} or client_value"), _PICK),
     "value-of-the-first-vote": (
         *edited("find_chosen", "return vote.", "return votes[0]."),
