@@ -20,7 +20,12 @@ from paxos.explorer.latecomer import LatecomerSearch
 from paxos.judging import verdict_and_why
 from paxos.parts import accused_of
 from paxos.protocol import ROLES
-from paxos.sandbox._handler_tests import TESTS, HandlerTestFailed, healthy_cluster_decides
+from paxos.sandbox._handler_tests import (
+    NACK_TESTS,
+    TESTS,
+    HandlerTestFailed,
+    healthy_cluster_decides,
+)
 from paxos.sandbox._report_stories import report_stories
 from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import Play
@@ -227,7 +232,8 @@ def _tested(subject: Subject) -> Check:
 
 
 def _directed(subject: Subject) -> Check:
-    for count, test in enumerate(TESTS, start=2):
+    tests = [test for test in TESTS if not (subject.is_exercise and test in NACK_TESTS)]
+    for count, test in enumerate(tests, start=2):
         try:
             test(subject.parts)
         except HandlerTestFailed as failure:
@@ -235,7 +241,7 @@ def _directed(subject: Subject) -> Check:
             report = {"count": count, "passed": False, "can_choose": can_choose}
             run = Run(failure.lines, failure.violations) if failure.violations else None
             return Check(report, str(failure), run=run)
-    return Check({"count": 1 + len(TESTS), "passed": True, "can_choose": True})
+    return Check({"count": 1 + len(tests), "passed": True, "can_choose": True})
 
 
 def _searches(subject: Subject) -> Iterator[Explored]:

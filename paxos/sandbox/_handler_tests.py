@@ -286,6 +286,9 @@ def _node_with_a_bad_disk_does_not_vote(parts: Parts) -> None:
             _expect_apple_after_restart(parts, files, fault)
 
 
+NACK_TESTS: Final = (_retry_exceeds_the_rival_ballot, _old_nacks_leave_the_ballot_running)
+"""Tests for a repair of our proposer. Another proposer may ignore Nacks, and rely on timeouts."""
+
 TESTS: Final[tuple[Callable[[Parts], None], ...]] = (
     healthy_cluster_decides,
     _interrupted_write_keeps_the_old_state,
@@ -294,8 +297,7 @@ TESTS: Final[tuple[Callable[[Parts], None], ...]] = (
     _proposer_keeps_retrying,
     _chosen_value_survives_power_loss,
     _every_waiting_client_gets_a_reply,
-    _retry_exceeds_the_rival_ballot,
-    _old_nacks_leave_the_ballot_running,
+    *NACK_TESTS,
     _timeout_after_accept_is_unknown,
 )
 """The tests, which raise :class:`HandlerTestFailed`. Each may assume that earlier ones passed."""

@@ -446,3 +446,11 @@ def test_violation_outside_the_printed_rules_is_saved_as_a_run(tmp_path):
     assert (result.outcome, result.call) == ("broken", None)
     assert json.loads((result.run / "run.json").read_text())["members"][0] == "n1"
     assert check_path(result.run).violations[0].rule == result.rule
+
+
+def test_proposer_that_ignores_nacks_passes_the_rules(tmp_path):
+    source = f"""{HEAD}class Mine(Proposer):
+    def on_nack(self, source, message):
+        return self, []
+"""
+    assert rules_result(tmp_path, source).outcome is Outcome.KEPT
