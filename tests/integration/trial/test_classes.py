@@ -453,4 +453,4 @@ def test_proposer_that_ignores_nacks_passes_the_rules(tmp_path):
     def on_nack(self, source, message):
         return self, []
 """
-    assert rules_result(tmp_path, source).outcome is Outcome.KEPT
+    assert rules_result(tmp_path, source).outcome == "kept"
