@@ -43,7 +43,7 @@ disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
 demo: setup ## Show Paxos at work in a few short scenarios
 	@$(LAB) demo $(nodes)$(cluster_protocol)$(classes)
 
-scenario-%: setup ## Run one scenario (WORLD= SEED= STEP=1 CLASSES=FILE)
+scenario-%: setup ## Run a scenario (WORLD=docker|local|sim STEP=1 CLASSES=)
 	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)$(scenario_protocol)$(step)$(classes)
 
 .PHONY: scenarios
@@ -70,7 +70,7 @@ check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
 ##@ Find bugs
 
 .PHONY: fuzz
-fuzz: setup ## Fuzz (SEEDS=A..B VARIANT= CLASSES= TIME= WORLD= PROTOCOL=)
+fuzz: setup ## Fuzz (SEEDS= VARIANT= CLASSES= TIME= WORLD= PROTOCOL=)
 	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)$(classes)
 
 .PHONY: explore

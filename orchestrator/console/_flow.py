@@ -27,6 +27,7 @@ from paxos.events._quorums import phase_sizes
 from paxos.events.fold import empty, fold, quorum
 from paxos.events.lines import NO_BALLOT
 from paxos.events.narration import show
+from paxos.events.rules import OWN_CLASSES
 from paxos.lab.world import KILLED
 
 _REQUESTS: Final = frozenset({"prepare", "accept", "learn"})
@@ -77,6 +78,7 @@ class Flow:
         }
         self._fated = {one["message"] for one in events if one["event"] in _FATES}
         self._is_manual = self._may_lose = is_manual
+        self._runs_own_classes = any(one.get("variant") == OWN_CLASSES for one in events)
         self._state = empty()
         self._lost_disks: dict[str, str] = {}
         self._recovered: set[str] = set()
@@ -242,6 +244,9 @@ class Flow:
 
     def _receipt(self, event: Line) -> Row | None:
         kind, is_ignored = _kind_of(event, "_received"), "ignored" in event
+        if self._runs_own_classes and kind in {"promise", "accepted"}:
+            # A user's code may ignore a reply without giving a reason.
+            is_ignored |= "after" not in event
         is_required = line_id(event) in self.required
         if is_ignored and kind != "nack" and not is_required:
             return None

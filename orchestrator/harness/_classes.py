@@ -140,7 +140,9 @@ def running_parts(
     """Return a context with the user's classes if there are any, or else with the variant's."""
     if classes is None:
         return nullcontext(parts_of(variant, protocol=protocol))
-    return load_classes(classes).running(prints=prints)
+    # The simulator caches the result of each call, so classes that ran before would print nothing.
+    loaded = LoadedClasses(classes) if prints else load_classes(classes)
+    return loaded.running(prints=prints)
 
 
 def _with_import_advice(error: custom_roles.BadClass) -> str:

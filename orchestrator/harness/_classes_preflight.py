@@ -6,15 +6,14 @@ Nack. A dry run in the simulator finds that out, because waiting takes no real t
 
 import shlex
 from dataclasses import replace
-from functools import cache
 from typing import Final
 
 from orchestrator.harness._classes import ClassesError, load_classes
+from orchestrator.harness._classes_diagnosis import first_mistake, requests_without_nack
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.writer import Result
 from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
-from paxos._rule_check import first_failure
 from paxos.checker import OK, check_lines
 from paxos.events._class_errors import REASON_PREFIX
 from paxos.events.rules import OWN_CLASSES
@@ -50,24 +49,27 @@ def for_classes(
     # Code that counts to a majority violates the rules for other sizes, without being wrong.
     if scenario.variant is None and (scenario.quorums or _first_violated(run) is None):
         ours = play(scenario, node_count, seeds[-1])
-        if ours.failure is None and _first_violated(ours) == breaks and not _mistake(classes):
-            raise LabError(_missing_detail(classes, run, ours))
-    return (
-        own
-        if seed is not None or run.failure is None
-        else replace(own, steps=tuple(map(_short_wait, own.steps)))
-    )
+        is_ours_as_expected = ours.failure is None and _first_violated(ours) == breaks
+        if is_ours_as_expected and (need := _missing_detail(classes, run, ours)):
+            raise LabError(f"{scenario.name} was not run, because it needs {need}")
+    if seed is not None or run.failure is None:
+        return own
+    return replace(own, steps=tuple(map(_short_wait, own.steps)))
 
 
 def advice(classes: ClassesFile, result: Result) -> str:
     """Say whether a run that did not go as expected points to a mistake in the classes."""
     if REASON_PREFIX in (result.failure or ""):
         return f"{result.failure}."
-    if mistake := _mistake(classes):
-        return f"{mistake} For details, run `paxos-lab try {shlex.quote(classes.path)}`."
+    if result.caught:
+        return ""
+    if result.verdict.violations:
+        return f"To look for the mistake in your code, run {_try_command(classes)}."
     is_aborted = isinstance(result, StoppedResult) and not result.timed_out
     if result.verdict.verdict != OK or is_aborted:
         return ""
+    if mistake := first_mistake(classes):
+        return f"{mistake} For details, run {_try_command(classes)}."
     return (
         "A scenario's steps and expectations describe the code that it was written for. Correct "
         f"code may differ, for example by sending no Nack, so this does not make {classes.name} "
@@ -90,49 +92,31 @@ def _first_violated(run: SimulatedRun) -> str | None:
     return violations[0].rule if violations else None
 
 
-@cache
-def _mistake(classes: ClassesFile) -> str:
-    """Describe the first failure of the rule check, or return ``""`` if there is none."""
-    try:
-        with load_classes(classes).running() as parts:
-            call = first_failure(parts.roles)
-    except ClassesError as error:
-        return str(error).partition("\n")[0]
-    return f"In {classes.name}, {call.sentence}." if call else ""
-
-
 def _missing_detail(classes: ClassesFile, run: SimulatedRun, ours: SimulatedRun) -> str:
-    lacks_nack = _ignored_requests(run) & _nacked_requests(ours)
-    if (sizes := run.scenario.quorums) and (_first_violated(run) or not lacks_nack):
+    """Describe what the scenario needs, or return ``""`` if a mistake may have stopped it."""
+    nacked = {line["request"] for line in ours.lines if line["event"] == "nack_sent"}
+    missing = " or ".join(map(str.capitalize, sorted(nacked & requests_without_nack(classes))))
+    if (sizes := run.scenario.quorums) and (_first_violated(run) or not missing):
         return (
-            f"{run.scenario.name} was not run, because it needs quorums of {sizes[0]} in phase 1 "
-            f"and {sizes[1]} in phase 2, and a dry run of {classes.name} with those sizes did not "
-            "go as expected. The exercises ask only for majorities. To support other sizes, count "
-            "Promises up to self.config.promise_quorum, and votes up to self.config.accept_quorum"
+            f"quorums of {sizes[0]} in phase 1 and {sizes[1]} in phase 2.\n"
+            f"With those sizes, a dry run of {classes.name} did not go as expected.\n"
+            "The exercises ask only for majorities. To support other sizes, use\n"
+            "self.config.promise_quorum for Promises and self.config.accept_quorum for votes."
         )
-    if lacks_nack:
-        need = f"a Nack, which {classes.name} does not send there. Paxos does not require Nacks"
+    if first_mistake(classes, "acceptor" if missing else None):
+        return ""
+    if missing:
+        need = f"Nacks.\n{classes.name} sends no Nack for a rejected {missing}, which Paxos allows."
     else:
-        need = f"a detail of our code in which {classes.name} differs"
-    return (
-        f"{run.scenario.name} was not run, because it needs {need}. A dry run in the simulator "
-        f"violated no safety rule, but stopped at {run.failure}. Choose another scenario, or test "
-        f"the file with `paxos-lab try {shlex.quote(classes.path)}`"
-    )
+        need = (
+            f"a detail of our code.\nA dry run of {classes.name} violated no safety rule, "
+            f"but stopped at {run.failure}."
+        )
+    return f"{need}\nChoose another scenario, or run {_try_command(classes)}."
 
 
-def _nacked_requests(run: SimulatedRun) -> set[str]:
-    return {line["request"] for line in run.lines if line["event"] == "nack_sent"}
-
-
-def _ignored_requests(run: SimulatedRun) -> set[str]:
-    """Return the kinds of request that got no Nack at all, although some were not granted."""
-    events = [line["event"] for line in run.lines]
-    return {
-        request
-        for request, reply in (("prepare", "promise"), ("accept", "accepted"))
-        if events.count(f"{request}_received") > events.count(f"{reply}_sent")
-    } - _nacked_requests(run)
+def _try_command(classes: ClassesFile) -> str:
+    return f"`paxos-lab try {shlex.quote(classes.path)}`"
 
 
 def _short_wait(step: do.Step) -> do.Step:

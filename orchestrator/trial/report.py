@@ -97,11 +97,12 @@ class Result:
         if self.output_file:
             rows += ["Complete output:", f"  {Places.shown(self.output_file)}"]
         if self.run and rows:
-            rows += [
-                "Run directory, for `paxos-lab web` and `paxos-lab check`:",
-                f"  {Places.shown(self.run)}",
-            ]
+            rows += _run_rows(self.run)
         return rows
+
+
+def _run_rows(run: Path) -> list[str]:
+    return ["Run directory, for `paxos-lab web` and `paxos-lab check`:", f"  {Places.shown(run)}"]
 
 
 def _reason(result: Result) -> str:
@@ -156,6 +157,8 @@ class Report:
         rows = self._several_failures(width) or next(
             filter(None, (result.told(width) for result in alike)), []
         )
+        if self.judged_as == "class" and not rows:
+            rows = [row for one in self.results.values() if one.run for row in _run_rows(one.run)]
         last = _ENDS[self.outcome][1]
         if self.outcome is Outcome.KEPT:
             left = len(self.results) - len(alike)

@@ -12,6 +12,7 @@ from rich.console import Console
 from orchestrator.console.narrator import make_console
 from orchestrator.console.report import paragraph, whole
 from orchestrator.harness._classes import running_parts
+from orchestrator.harness._classes_diagnosis import requests_without_nack
 from orchestrator.harness.session import Session
 from orchestrator.harness.variants import MOST_SEED, new_seed
 from orchestrator.scenarios.files import write_scenario
@@ -215,6 +216,12 @@ def _print_conclusion(
         paragraph(console, "Interrupted: the results so far are shown.", "yellow")
     if tally.unknown_count:
         paragraph(console, f"Not completely checked: {tally.unknown_count} seeds.", "yellow")
+        if order.classes is not None and requests_without_nack(order.classes):
+            text = (
+                f"{order.classes.name} rejects some requests without a Nack. Paxos allows that, "
+                f"but the limit of {LIVENESS_S} s assumes Nacks, so slower seeds are counted here."
+            )
+            paragraph(console, text, "yellow")
     if saved is None:
         if _is_inconclusive(found):
             text = (

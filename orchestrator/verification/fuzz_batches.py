@@ -12,6 +12,7 @@ from functools import cache, partial
 from typing import Final
 
 from orchestrator.harness._classes import ClassesError, running_parts
+from orchestrator.harness._classes_diagnosis import may_be_slow
 from orchestrator.harness.variants import parts_of
 from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
@@ -20,7 +21,7 @@ from orchestrator.verification.parallel.base import go_on
 from paxos.simulator._multi import fuzz as multi_fuzz
 from paxos.simulator._multi import plan as multi_plan
 from paxos.simulator._sizes import with_sizes
-from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, Tally, find
+from paxos.simulator.fuzz import LIVENESS, SOMETIMES, SOMETIMES_RECOVERED, Tally, find
 from paxos.simulator.plan import NODE_COUNTS
 
 BLOCK: Final = 10
@@ -134,7 +135,11 @@ def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
     try:
         with running_parts(order.variant, order.classes) as parts:
             sized = with_sizes(parts, order.quorums)
-            outcome = find(filter(go_on, seeds), sized, node_counts, tally, recovers=order.recovers)
+            left = filter(go_on, seeds)
+            while outcome := find(left, sized, node_counts, tally, recovers=order.recovers):
+                if not (outcome.rule == LIVENESS and order.classes and may_be_slow(order.classes)):
+                    break
+                tally.unknown_count += 1
     except ClassesError as error:
         seed = seeds.start + tally.seed_count
         raise ClassesError(f"{error}\nTo repeat this, use --seeds {seed}..{seed}.") from error

@@ -51,9 +51,7 @@ def compile_limited(
             case _:
                 pass
     ast.fix_missing_locations(tree)
-    # A check is too slow for every iteration, but a loop that sleeps has only a few.
-    interval_count = 1 if "sleep(" in ast.unparse(tree) else _CHECK_INTERVAL_COUNT
-    names[_COUNTER] = _Counter(filename, loops, interval_count).count
+    names[_COUNTER] = _Counter(filename, loops, sleeps="sleep(" in ast.unparse(tree)).count
     code: CodeType = compile(tree, filename, "exec", flags, dont_inherit=True)
     return code
 
@@ -67,8 +65,11 @@ def running_frames(filename: str) -> list[FrameType]:
 class _Counter:
     """The iterations of one file's loops. An outer loop is listed before its inner loops."""
 
-    def __init__(self, filename: str, loops: list[range], interval_count: int) -> None:
-        self._interval_count = interval_count
+    def __init__(self, filename: str, loops: list[range], *, sleeps: bool) -> None:
+        # A check is too slow for every iteration, but a loop that sleeps has only a few. Such a
+        # loop also uses almost no CPU time.
+        self._interval_count = 1 if sleeps else _CHECK_INTERVAL_COUNT
+        self._clock = time.monotonic if sleeps else time.process_time
         self._filename = filename
         self._loops = loops
         self._total = 0
@@ -90,10 +91,10 @@ class _Counter:
         frames = running_frames(self._filename)
         if frames[0] is not self._call:
             self._call, self._error = frames[0], None
-            self._total_at_start, self._started_s = self._total, time.process_time()
+            self._total_at_start, self._started_s = self._total, self._clock()
         elif (
             self._total - self._total_at_start >= ITERATION_LIMIT_COUNT
-            or time.process_time() - self._started_s >= CPU_LIMIT_S
+            or self._clock() - self._started_s >= CPU_LIMIT_S
         ):
             self._error = self._error or EndlessLoop(self._filename, self._endless_line(frames))
             raise self._error

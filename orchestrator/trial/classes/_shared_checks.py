@@ -10,6 +10,7 @@ from orchestrator.scenarios.catalog import BROKEN, broken_names
 from orchestrator.scenarios.files import read_with_data
 from orchestrator.trial.proposer.failures import sentence_of
 from orchestrator.trial.report import Outcome, Result
+from orchestrator.utils._classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from paxos._protocols import SINGLE
@@ -23,7 +24,7 @@ from paxos.sandbox._checks import Check, Run
 from paxos.sandbox._exercise_checks import check_roles
 
 
-def check_rules(roles: Roles) -> Result:
+def check_rules(roles: Roles, classes: ClassesFile | None = None) -> Result:
     """Check each rule on every small input, and then run the web UI's other tests."""
     check = _first_failed_check(roles)
     if not check.failure:
@@ -39,7 +40,7 @@ def check_rules(roles: Roles) -> Result:
         violations[0].rule if violations else None,
         check.sentence,
         check.evidence,
-        _saved(check.run) if check.run else None,
+        _saved(check.run, classes) if check.run else None,
         hint=hint,
         call=check.call,
     )
@@ -58,7 +59,7 @@ def _first_failed_check(roles: Roles) -> Check:
         raise
 
 
-def _saved(run: Run) -> Path:
+def _saved(run: Run, classes: ClassesFile | None) -> Path:
     places = Places.from_environment()
     name = new_run_name(places, OWN_CLASSES)
     lines = (
@@ -66,7 +67,7 @@ def _saved(run: Run) -> Path:
     )
     with new_folder(places, name) as folder:
         (folder / "events.jsonl").write_bytes(b"".join(map(encode, merge(lines))))
-        table = {**(run.table or _table_of(run)), "run": name}
+        table = {**(run.table or _table_of(run)), "run": name, **classes_field(classes)}
         (folder / "run.json").write_text(indented(table) + "\n", encoding="utf-8")
         write_verdict(folder, *judge_and_explain(folder, is_long=False))
     return places.logs / name

@@ -180,7 +180,7 @@ class Judges:
                 make_whole(cluster, clients)
                 name = writer.new_run_name(self._places, OWN_CLASSES)
                 record = Runner(cluster, clients).play(scenario, name)
-            run = writer.collect(self._places, cluster, record)
+            run = writer.collect(self._places, cluster, record, classes=self._guard.snapshot)
             ends = {node: cluster.wait_exit(node, 0) for node in cluster.members}
             failed = [
                 node
@@ -233,7 +233,9 @@ class Judges:
     def _saved(self, place: simulation.Place, record: RunRecord) -> writer.Result:
         self._guard.ask_again()
         name = writer.new_run_name(self._places, OWN_CLASSES)
-        return writer.collect(self._places, place, replace(record, run=name))
+        return writer.collect(
+            self._places, place, replace(record, run=name), classes=self._guard.snapshot
+        )
 
 
 def _broken(run: writer.Result, detail: str, story: Sequence[str]) -> Result:

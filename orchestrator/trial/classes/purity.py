@@ -13,6 +13,7 @@ from typing import Any, Final
 from node import custom_roles
 from node.custom_roles import BadClass
 from orchestrator.utils._call_output import CallOutput
+from orchestrator.utils._classes_file import ClassesFile
 from paxos import protocol
 from paxos._exercises.file import empty_exercises, fill_in
 from paxos._handler_errors import content_error, field_values, mutable_part, shape_error
@@ -35,11 +36,13 @@ class Guard:
     Attributes:
         call: a token that identifies the running call of the user's code; ``None`` between calls.
             The worker detects a hang when the token stays the same for too long.
+        snapshot: the file as it was loaded, for the record of a saved run.
         replies_unasked: whether a handler sent a reply that no gRPC call would be waiting for.
     """
 
     def __init__(self, path: Path) -> None:
         self.path = path
+        self.snapshot: ClassesFile | None = None
         self.call: object = None
         self.replies_unasked = False
         self._answers: dict[Call, Hashable] = {}
@@ -49,7 +52,8 @@ class Guard:
         """Load the classes, wrap their handlers with checks, and return them by role."""
         self.call = object()
         found = custom_roles.load(self.path)
-        fill_in(found.values(), empty_exercises(self.path.read_bytes()))
+        self.snapshot = ClassesFile.of(self.path, self.path.read_bytes())
+        fill_in(found.values(), empty_exercises(self.snapshot.text))
         for role, kind in found.items():
             self._make_one(role, kind)
             for name in dir(getattr(protocol.ROLES, role)):

@@ -58,7 +58,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
     names = ", ".join(f"{one.__name__} as {role}" for role, one in classes.items())
     publish(launcher.HEADING, f"Testing {names}, inside Paxos Lab's nodes.\n")
     judges = Judges(guard, classes, folder)
-    rules: Callable[[], Result] = cache(lambda: check_rules(Roles(**classes)))
+    rules: Callable[[], Result] = cache(lambda: check_rules(Roles(**classes), guard.snapshot))
 
     def fuzz() -> Result:
         # Random runs rarely make a proposer choose among three reports. Grading scripts select

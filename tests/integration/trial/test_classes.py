@@ -104,6 +104,8 @@ def test_acceptor_from_the_paper_passes(tried, lab):
     """The paper's acceptor refuses a repeated Prepare, always writes, and accepts 1 after 2."""
     parts = tried(EXAMPLE.read_text())["parts"]
     assert [part["outcome"] for part in parts] == ["kept"] * 4
+    table = json.loads(Path(parts[-1]["run"], "run.json").read_text())
+    assert table["classes"]["text"] == EXAMPLE.read_text()
     checked = lab("check", parts[-1]["run"])
     assert checked.returncode == 0
     assert "broken" not in checked.stdout
@@ -287,6 +289,7 @@ def test_shortest_counterexample_is_checkable_without_the_class_file(tried, lab,
     assert (report["exit_code"], first["rule"], len(first["story"])) == (1, "R6", 2)
     assert "within 3 nodes" in first["detail"]
     assert {part["outcome"] for part in others} == {"not judged"}
+    assert json.loads(Path(first["run"], "run.json").read_text())["classes"]["text"] == FORGETFUL
     (tmp_path / "mine.py").unlink()
     assert lab("check", first["run"]).returncode == 1
     assert all(str(tmp_path) not in file.read_text() for file in Path(first["run"]).iterdir())

@@ -154,3 +154,8 @@ def test_summary_names_parts_that_did_not_run_or_timed_out():
         80
     )
     assert Report("node", {"a": results["a"]}).ending(80) == "\nPassed: 1 of 1 parts."
+
+
+def test_passing_trial_of_classes_names_its_run(tmp_path):
+    results = {"class.processes": Result(Outcome.KEPT, run=tmp_path / "saved-run")}
+    assert "saved-run" in Report("class", results).ending(80)
