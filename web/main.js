@@ -12,7 +12,7 @@ import { learnDrawn } from "./learn/drawn.js";
 import { startTour } from "./learn/index.js";
 import { openVariants, openLessons } from "./learn/list.js";
 import { MULTI_LESSONS } from "./lessons/multi_lessons.js";
-import { guided, left } from "./state/learn.js";
+import { guided, left, writing } from "./state/learn.js";
 import { recordPlace } from "./state/progress.js";
 import { drawn } from "./utils/field.js";
 import { post } from "./live/api.js";
@@ -95,6 +95,7 @@ const pageActs = {
     sections: {
       tour: () => pageActs.tour(),
       lessons: () => openLessons(acts),
+      write: () => update((now) => writing(now, now.learn.exercise)),
       sandbox: () => mode("sandbox"),
       live: () => mode("live"),
       runs: () => {

@@ -28,7 +28,7 @@ export const words = {
   closeWelcome: "Close the welcome message",
 
   // Header and sheets
-  sections: { tour: "Tour", lessons: "Lessons", sandbox: "Sandbox", live: "Live cluster", runs: "Runs", bugs: "Broken variants" },
+  sections: { tour: "Tour", lessons: "Lessons", write: "Write Paxos", sandbox: "Sandbox", live: "Live cluster", runs: "Runs", bugs: "Broken variants" },
   header: {
     navigation: "Main",
     latest: "Latest run",
@@ -51,6 +51,23 @@ export const words = {
   dark: "Dark theme",
   light: "Light theme",
   close: "Close",
+  ownCode: {
+    /** @param {string} name */
+    ofFile: (name) => `The nodes in this run use the classes in ${name}.`,
+    notRecorded: "The nodes in this run use a user's own code, which the log does not include.",
+    /** @param {string[]} empty */
+    ofAnswers: (empty) => `The nodes run your answers${empty.length === 0 ? "" : `, and the lab's code for the empty ones: ${empty.join(", ")}`}.`,
+    ofEarlierAnswers: "The nodes run your answers as they were before your last edit.",
+    starting: "Starting Python for your answers…",
+    show: "Show the file",
+    edit: "Edit",
+    close: "Close",
+    stop: "Stop",
+    repeat: "Repeat with the edit",
+    linkHasNoCode: "This link is from a run of its author's answers to Write Paxos. It has the commands but no code, so it has not been run. With other answers, the run may differ.",
+    runLink: "Run it with my answers",
+    needsPyodide: "Running your answers needs Pyodide (Python in the browser): run `make pyodide`, and reload this page.",
+  },
   sheets: { runs: "Choose a run", share: "Export or share this moment", compare: "Two runs side by side", latency: "Request latency over time", learn: "Lessons and broken variants", help: "Shortcuts and legend" },
   panels: { do: "Commands", verdict: "Verdict", learn: "Learn", find: "Find" },
   panelsLabel: "Panels",

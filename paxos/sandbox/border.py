@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from paxos._limits import LimitError, check_json
+from paxos.sandbox._answer_runs import run_answers, whatif_answers
 from paxos.sandbox._exercise_checks import check_answers, check_exercise
 from paxos.sandbox._responses import OUT_OF_MEMORY_RESPONSE
 from paxos.sandbox.logs import judge
@@ -32,7 +33,7 @@ def answer(
         on_check: called with the name of each check of edited code when it starts.
 
     Returns:
-        The response as JSON, and the log if the request was ``run``.
+        The response as JSON, and the log if the request was ``run`` or ``run_answers``.
     """
     known = bundled_stories() if stories is None else stories
     lines = b""
@@ -75,6 +76,10 @@ def _dispatch(asked: Any, stories: Stories, on_check: Callable[[str], object] | 
             b"",
         ),
         "answers": lambda: (check_answers(_sources(asked, "sources"), stories, on_check), b""),
+        "run_answers": lambda: run_answers(
+            asked.get("recipe"), _sources(asked, "sources"), stories
+        ),
+        "whatif_answers": lambda: (whatif_answers(asked, _sources(asked, "sources"), stories), b""),
     }
     verb = asked.get("do") if isinstance(asked, dict) else None
     if not isinstance(verb, str) or verb not in verbs:

@@ -44,6 +44,9 @@ def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, st
         if not recipe.commands:
             if (name := recipe.parts.name) in {None, begun.get("variant")}:
                 return dict(begun), ""
+            if recipe.parts.are_own:
+                kept = {key: value for key, value in begun.items() if key != "breaks"}
+                return {**kept, "variant": name}, ""
             breaks = _breaks(str(name), recipe.protocol == MULTI.name, stories)
             return {**begun, "variant": name, "breaks": breaks}, ""
         steps = list(_flat(begun["steps"]))[: transcript.step_count]
@@ -84,7 +87,8 @@ def _written(
         data["manual"] = True
     if recipe.parts.name is not None:
         data["variant"] = recipe.parts.name
-        data["breaks"] = _breaks(recipe.parts.name, is_multi, stories)
+        if not recipe.parts.are_own:
+            data["breaks"] = _breaks(recipe.parts.name, is_multi, stories)
     settings = begun.get("settings") or dict(recipe.settings)
     if settings:
         data["settings"] = dict(settings)
@@ -92,7 +96,8 @@ def _written(
     data["expectations"] = []
     data["must_happen"] = [{"fact": "the nodes started", "lines": {"event": "gate_changed"}}]
     exact = why or "each command then follows the same event as in the sandbox."
-    data["notice"] = f"Run it with --world sim --seed {recipe.seed}: {exact}"
+    classes = " --classes FILE" if recipe.parts.are_own else ""
+    data["notice"] = f"Run it with --world sim --seed {recipe.seed}{classes}: {exact}"
     return data
 
 

@@ -11,8 +11,8 @@ from typing import Any, Final
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
 from paxos._quorums import NOT_WITH_VARIANT
 from paxos.lab.script import AtLine, Cue, rows_of
-from paxos.parts import parts_of
 from paxos.sandbox._background import Awaitable, in_background
+from paxos.sandbox._own_parts import parts_named
 from paxos.scenario import Names, Scenario, ScenarioError, Step, parse, read_step, verbs
 from paxos.scenario._file import QUORUMS
 from paxos.scenario._multi import fields as multi_fields
@@ -351,7 +351,7 @@ def _story(node: DataNode, name: str, stories: Stories) -> Scenario:
 
 def _parts(fields: Fields, variant: str | None, protocol: str) -> Parts:
     try:
-        return parts_of(variant, protocol=protocol)
+        return parts_named(variant, protocol)
     except UnknownVariant as error:
         raise fields["variant"].error(str(error)) from error
 

@@ -5,7 +5,8 @@ from typing import Any, Final
 
 from paxos.checker import merge
 from paxos.events import Line, line_id
-from paxos.parts import accused_of, parts_of
+from paxos.parts import accused_of
+from paxos.sandbox._own_parts import parts_named
 from paxos.sandbox.logs import read_lines, table_of
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import SandboxError, Stories, quoted, read_recipe, rewound
@@ -72,7 +73,7 @@ def _explored(
     lines: Sequence[Line], table: Mapping[str, Any] | None, at: Any, bounds: Mapping[str, Any]
 ) -> dict[str, Any]:
     try:
-        accused = accused_of(parts_of(variant_of(lines, table)))
+        accused = accused_of(parts_named(variant_of(lines, table)))
         return explore_from(lines, at, run=table, accused=accused, **bounds)
     except (UnknownVariant, WhatIfError) as error:
         raise SandboxError(str(error)) from error

@@ -1,9 +1,10 @@
 // The dialog of the algorithm panel. It shows the Python source of one rule, or all rules, for which
 // the panel may have no room.
 
+/** @import {App} from "../state/app.js" */
 /** @import {CodeActs} from "./code.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Algorithm, Bug, Rule} from "../state/algorithm.js" */
+/** @import {Bug, Rule} from "../state/algorithm.js" */
 
 import { sizesText } from "../log/quorum_wording.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -13,9 +14,10 @@ import { definitions } from "./rule_words.js";
 import { RULES } from "../state/algorithm.js";
 import { algorithmWords as words } from "./words.js";
 
-/** @param {Algorithm} state @param {Timeline | null} timeline @param {Bug | null} bug @param {CodeActs} act */
-export function algorithmDialog(state, timeline, bug, act) {
-  const { dialog } = state;
+/** @param {App} app @param {Bug | null} bug @param {CodeActs} act */
+export function algorithmDialog(app, bug, act) {
+  const { timeline } = app;
+  const { dialog } = app.algorithm;
   const close = () => act.show(null);
   const title = dialog !== "all" ? words.codeTitle : timeline?.multi ? words.multiTitle : words.singleTitle;
   const heading = html`<h2>${title}</h2>
@@ -23,7 +25,7 @@ export function algorithmDialog(state, timeline, bug, act) {
   const content = () => {
     if (dialog === null) return nothing;
     if (dialog === "all") return allRules(timeline, bug, heading);
-    return codeView(state, timeline, dialog, bug, heading, act);
+    return codeView(app, dialog, bug, heading, act);
   };
   // Keys pressed in the dialog must not reach the stage's shortcuts.
   return html`<dialog

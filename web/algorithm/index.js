@@ -16,6 +16,7 @@ import { showsWelcome } from "../state/welcome.js";
 import { turnAt, turnsOf } from "../ring/key_moments.js";
 import { styledValue } from "../ring/parts.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { scrollToRule } from "./code.js";
 import { algorithmDialog } from "./dialog.js";
 import { currentRule, variantName } from "./current.js";
 import { printedRule, ruleLabel, ruleText } from "./rule_text.js";
@@ -73,7 +74,7 @@ export function makeAlgorithm({ get, update }) {
         app.algorithm.sources?.[isMulti ? "multi_variants" : "variants"].find((one) => one.name === name) ?? null;
       return [
         hasRoom && isOffered(app) ? panel(app, bug, { toggle, show }) : nothing,
-        algorithmDialog(app.algorithm, app.timeline, bug, { show, retry: () => void load() }),
+        algorithmDialog(app, bug, { show, retry: () => void load() }),
       ];
     },
     /** Call after each render. algorithm.json is loaded only when it is first needed. @param {App} app */
@@ -82,8 +83,9 @@ export function makeAlgorithm({ get, update }) {
       if (!requested && (hasDialog || (isOffered(app) && variantName(app) !== null))) void load();
       const dialog = /** @type {HTMLDialogElement | null} */ (document.getElementById("algorithm-code"));
       if (dialog === null || dialog.open === hasDialog) return;
-      if (hasDialog) dialog.showModal();
-      else dialog.close();
+      if (!hasDialog) return dialog.close();
+      dialog.showModal();
+      scrollToRule(app.algorithm.dialog);
     },
   };
 }

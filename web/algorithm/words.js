@@ -65,6 +65,10 @@ export const algorithmWords = {
   /** @param {string} reason */
   notLoaded: (reason) => `Could not load the Python source. ${reason}`,
   retry: "Try again",
+  /** @param {string} name @param {string[]} empty */
+  ownFile: (name, empty) =>
+    `This is ${name}, as it was when the nodes started. The lab's code does the rest${empty.length === 0 ? "" : `, including ${empty.join(", ")}`}.`,
+  notTheirs: "This is the lab's code. The nodes ran a user's own code, which the log does not include.",
   correct: "The correct code",
   settings: "Settings",
 };

@@ -7,6 +7,7 @@
 /** @import {World} from "../command/steps.js" */
 /** @import {Acts} from "../state/actions.js" */
 
+import { runsOwnCode } from "../recipe/own_code.js";
 import { answered, filled, formToggled, given } from "../state/command.js";
 import { healStep } from "../command/held.js";
 import { nodeMenu } from "../command/menu.js";
@@ -65,9 +66,11 @@ export function makeCommands(acts, live, sandbox) {
     const isSent = mode === "live" && answer.ok && [...Object.keys(REQUESTS), "workload", "replace"].some((verb) => verb in step);
     set((now) => answered(now, id, answer.ok, isSent ? texts.requestSent : answer.sentence));
     // The stage shows a command's effect, so only a refusal needs a message.
-    if (change.isStaged(get()) && !answer.ok) acts.announce(answer.sentence);
+    const hasNotice = answer.sentence === get().sandbox.answersError?.message;
+    if (hasNotice) scrollTo({ top: 0 });
+    else if (change.isStaged(get()) && !answer.ok) acts.announce(answer.sentence);
     // After a click in the panel, scroll to the outcome. A keyboard shortcut does not scroll.
-    if (document.activeElement?.closest("#panel")) {
+    if (!hasNotice && document.activeElement?.closest("#panel")) {
       void drawn().then(() => document.querySelector(".commands > .sent")?.scrollIntoView({ block: "nearest" }));
     }
   }
@@ -302,7 +305,7 @@ function recorded(app, sandbox, acts) {
       ${can
         ? html`<p class="muted small">${sandboxTexts.forkHint}</p>
             <button class="primary" @click=${() => void acts.fork()}>${sandboxTexts.fork}</button>`
-        : app.timeline?.multi || app.timeline?.quorums
+        : app.timeline?.multi || app.timeline?.quorums || runsOwnCode(app)
           ? html`<p class="muted small">${sandboxTexts.recordedHow}</p>`
           : html`<p class="muted small">${sandboxTexts.recordedHow} ${sandboxTexts.recordedAsk}</p>
             <pre class="shell">paxos-lab whatif ${app.source?.kind === "run" ? app.source.name : "RUN"} --at ${at}</pre>`}

@@ -81,6 +81,7 @@ function currentSection({ sheet, learn, mode, welcome }) {
   if (sheet === "runs") return "runs";
   if (sheet === "learn") return "lessons";
   if (learn.page === "tour") return "tour";
+  if (learn.page === "write") return "write";
   if (learn.page === "variants" || learn.page === "variant") return "bugs";
   if (learn.page !== null) return "lessons";
   if (mode === "live" || mode === "sandbox") return mode;
@@ -95,8 +96,15 @@ function navigation(app, act) {
   const all = /** @type {[Section, string][]} */ (Object.entries(words.sections));
   const sections = all.filter(([name]) => name !== "live" || !isStatic);
   return html`<nav aria-label=${texts.navigation}>
-    ${sections.map(([name, label]) => html`<button aria-current=${name === current ? "page" : nothing} @click=${act.sections[name]}>${label}</button>`)}
+    ${sections.map(([name, label]) => html`<button aria-current=${name === current ? "page" : nothing} @click=${act.sections[name]}>${sectionLabel(name, label)}</button>`)}
   </nav>`;
+}
+
+/** A phone has room only for the first word of some labels. @param {Section} name @param {string} label */
+function sectionLabel(name, label) {
+  if (name !== "write" && name !== "live") return label;
+  const [first, rest] = label.split(" ");
+  return html`${first} <span class="label-rest">${rest}</span>`;
 }
 
 /** The tools that do not fit into a narrow header. @param {App} app @param {HeaderActs} act @param {string} theme */

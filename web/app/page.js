@@ -27,6 +27,7 @@ import { eventPanel, sentenceAt } from "../details/event_panel.js";
 import { inForce } from "../details/network.js";
 import { words } from "../words.js";
 import { litIn } from "./canvas.js";
+import { ownCodeNotices } from "./own_code.js";
 import { prose } from "../utils/prose.js";
 import { sidePanels } from "./side.js";
 import { welcomeCard } from "./welcome.js";
@@ -57,6 +58,7 @@ export function page(app, act) {
           </p>`}
       ${app.notice === null ? nothing : html`<p class="card notice" role="status">${app.notice}</p>`}
       ${timeline === null || timeline.core.trouble === null ? nothing : html`<p class="card notice" role="status">${timeline.core.trouble}</p>`}
+      ${ownCodeNotices(app, acts)}
       ${act.stage(app)}
       ${timeline === null
         ? [waits(app, aside), aside === nothing ? act.challenge(app, nothing) : nothing]

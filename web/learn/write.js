@@ -14,6 +14,7 @@ import { words } from "./words.js";
 import { workbench } from "./workbench.js";
 import { filePage, solutions } from "./write_file.js";
 import { showRunButton } from "./write_run.js";
+import { runMineButton } from "./write_sandbox.js";
 
 /**
  * @typedef {object} Exercise see paxos/_exercises/texts.py
@@ -136,7 +137,7 @@ function exercisePage(app, acts, course, exercise) {
     ${helpCount > 0 ? html`<p data-help="hint"><strong>${texts.more[0]}:</strong> ${hint}</p>` : nothing}
     ${helpCount > 1 ? html`<pre data-help="solution">${solution}</pre>` : nothing}
   `;
-  const buttons = html`<button @click=${more}>${texts.more[helpCount]}</button>`;
+  const buttons = html`<button @click=${more}>${texts.more[helpCount]}</button> ${runMineButton(app, acts)}`;
   return workbench(app, acts, task, { buttons, help, result });
 }
 

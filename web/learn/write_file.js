@@ -14,6 +14,7 @@ import { failedCall } from "./failed_call.js";
 import { canRunCode } from "./next_steps.js";
 import { words } from "./words.js";
 import { checkStatus, runCheck, stopButton } from "./workbench.js";
+import { runMineButton } from "./write_sandbox.js";
 
 const texts = words.write;
 
@@ -36,6 +37,7 @@ export function filePage(app, acts, course, openExercise) {
   return html`
     <div class="write-last stack">
       <p data-unsolved=${open.length}>${open.length === 0 ? texts.allSolved : texts.unsolved(open)}</p>
+      <p class="guide-ways">${runMineButton(app, acts)} <span class="small muted">${texts.runMineHow}</span></p>
       <p class="guide-ways">
         <button class="primary" aria-disabled=${app.learn.repair.running} @click=${start}>${texts.download(course.file)}</button>
         ${stopButton(app)}
@@ -44,6 +46,12 @@ export function filePage(app, acts, course, openExercise) {
       ${checkStatus(app, result(app, acts, course, openExercise))}
       <p>${prose(texts.tryIt)}</p>
       <pre>${texts.command(course.file)}</pre>
+      <p>${texts.runLab}</p>
+      <pre class="commands-to-copy" tabindex="0">${texts.labCommands(course.file)}</pre>
+      <details>
+        <summary>${texts.inClone}</summary>
+        <pre class="commands-to-copy" tabindex="0">${texts.makeCommands(course.file)}</pre>
+      </details>
       <p class="guide-ways">
         <button @click=${() => acts.update((now) => guided(now, "exhibit", id, 0))}>${words.nextLesson(words.lessons[id].title)} →</button>
       </p>

@@ -42,4 +42,28 @@ export const write = {
     "with gRPC, disks and crashes:",
   /** @param {string} file */
   command: (file) => `paxos-lab try ${file}`,
+  runLab:
+    "Once no exercise is empty, run the lab on your file: a partition, the same on five containers, a cluster " +
+    "that stays up, and random faults.",
+  /** @param {string} file */
+  labCommands: (file) =>
+    [
+      `paxos-lab scenario partition --classes ${file}`,
+      `paxos-lab scenario partition --classes ${file} --world docker`,
+      `paxos-lab up --classes ${file}`,
+      `paxos-lab fuzz --classes ${file}`,
+    ].join("\n"),
+  inClone: "The same in a clone of the repository",
+  /** @param {string} file */
+  makeCommands: (file) =>
+    [
+      `make scenario-partition CLASSES=${file}`,
+      `make scenario-partition CLASSES=${file} WORLD=docker`,
+      `make up CLASSES=${file}`,
+      `make fuzz CLASSES=${file}`,
+    ].join("\n"),
+  runMine: "Run my Paxos",
+  runMineHow: "Opens the sandbox on the code in your editors, whether it has passed or not.",
+  /** @param {string} line */
+  goToLine: (line) => `Go to line ${line}`,
 };

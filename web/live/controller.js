@@ -107,6 +107,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
     const meta = {
       members: info?.members ?? [],
       world: info?.world,
+      ...(info?.classes ? { classes: info.classes } : {}),
       before: now.live.before,
       title: watched
         ? scenarioTexts.title(watched.scenario, watched.title)

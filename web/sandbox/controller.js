@@ -7,6 +7,7 @@
 /** @import {Step} from "../state/command.js" */
 /** @import {Branch, Recipe, Sandbox} from "../state/sandbox.js" */
 
+import { answersOf, OWN_CLASSES, withAnswers } from "../recipe/own_code.js";
 import { restOf, withVerdict, withWhy } from "../log/timeline.js";
 import { equal } from "../log/lines.js";
 import { openShort } from "../open/log.js";
@@ -31,6 +32,7 @@ import { openPart } from "../learn/progress.js";
 import { movesOf, recordMoves, recordResult } from "../state/progress.js";
 import { guided, learned, placeOf as guidePlace } from "../state/learn.js";
 import * as change from "../state/app.js";
+import { makeAnswersEngine } from "./answers_engine.js";
 import { branchBar, branchRows } from "./branches.js";
 import { makeEngine } from "./engine_loader.js";
 import { exploration } from "./explore.js";
@@ -93,6 +95,9 @@ export function makeSandbox(acts, catalogue, give) {
   const set = (part) => update((now) => ({ ...now, sandbox: { ...now.sandbox, ...part } }));
   const branchOf = (/** @type {number | null} */ id) => get().sandbox.branches.find((one) => one.id === id);
   const { engine, offered, preload } = makeEngine(set);
+  const answersEngine = makeAnswersEngine(set);
+  /** @param {Recipe | null} recipe @returns {Promise<any>} */
+  const engineFor = async (recipe) => (answersOf(recipe) ? answersEngine : engine());
 
   /**
    * Compute the run of a recipe.
@@ -103,7 +108,7 @@ export function makeSandbox(acts, catalogue, give) {
   async function computeBranch(recipe, busy, { parent, at, name }) {
     if (busy !== null) set({ busy });
     try {
-      const result = await (await engine()).run(recipe);
+      const result = await (await engineFor(recipe)).run(recipe);
       const files = new Map([["events.jsonl", result.lines]]);
       for (const part of ["run", "verdict", "why"])
         if (result[part]) files.set(`${part}.json`, JSON.stringify(result[part]));
@@ -195,7 +200,9 @@ export function makeSandbox(acts, catalogue, give) {
       sheet: null,
       command: { ...now.command, fields: {} },
     }));
-    set({ making: false, opening: recipe, help: null });
+    get().sandbox.stopAnswers?.();
+    set({ making: false, opening: recipe, help: null, needsAnswers: null, answersError: null });
+    if (recipe.variant === OWN_CLASSES && !answersOf(recipe)) return set({ opening: null, needsAnswers: recipe });
     try {
       const { branch } = await computeBranch(recipe, texts.running, { parent: null, at: -1, name: texts.first });
       // A later request has replaced this one.
@@ -219,7 +226,7 @@ export function makeSandbox(acts, catalogue, give) {
       // The stage has a toolbar, and an open menu would cover its nodes.
       if (recipe.scenario === null && recipe.commands.length === 0 && get().details) update(withProposalForm);
     } catch (error) {
-      if (ticket === latest) acts.trouble(sentenceOf(error));
+      if (ticket === latest && get().sandbox.answersError === null) acts.trouble(sentenceOf(error));
     } finally {
       if (ticket === latest) set({ opening: null });
     }
@@ -258,7 +265,7 @@ export function makeSandbox(acts, catalogue, give) {
     const next = broughtBack(sandbox, positionOf(get()));
     const branch = currentBranch(next);
     if (branch === null) return;
-    set({ ...next, challenge: false, help: null });
+    set({ ...next, challenge: false, help: null, needsAnswers: null, answersError: null });
     show(branch, sandbox.before?.cursor ?? 0);
   }
 
@@ -472,7 +479,7 @@ export function makeSandbox(acts, catalogue, give) {
     });
   }
 
-  const ways = makeWays({ ...acts, engine, set, turn, open });
+  const ways = makeWays({ ...acts, engineFor, set, turn, open });
 
   /** Run the checker on the current log, which has no verdict. */
   async function judge() {
@@ -622,11 +629,14 @@ export function makeSandbox(acts, catalogue, give) {
 
   const viewActs = {
     start: () => void engine().catch(() => {}),
-    open: (/** @type {Recipe} */ recipe) => void open(recipe),
+    open: (/** @type {Recipe} */ recipe) => void open(withAnswers(recipe, answersOf(get().recipe))),
     making() {
       void readVariants(/** @type {any} */ (acts));
       const { sandbox, timeline } = get();
       if (!sandbox.making) viewActs.fill("protocol", timeline?.multi ? "multi" : "single");
+      // A new run keeps the student's code, unless they choose another variant.
+      if (answersOf(get().recipe)) viewActs.fill("variant", OWN_CLASSES);
+      else if (sandbox.form.variant === OWN_CLASSES) viewActs.fill("variant", "");
       set({ making: !sandbox.making });
     },
     back: bringBack,

@@ -175,6 +175,23 @@ export class Engine {
     return this.#ask({ do: "answers", sources }, true, signal, onCheck);
   }
 
+  /**
+   * Send a request that runs the student's answers. The worker is kept, so use this engine for nothing else.
+   *
+   * @param {Record<string, unknown>} request
+   * @returns {Promise<any>}
+   */
+  onAnswers(request) {
+    if (this.#noCode !== null) return Promise.reject(new EngineError(this.#noCode));
+    return this.#ask(request);
+  }
+
+  /** Cancel all requests, and replace the worker. */
+  reset() {
+    for (const asked of this.#queue.splice(0)) asked.reject(new EngineError(WORDS.cancelled, true));
+    this.#restart();
+  }
+
   /** Cancel the request in progress and restart the worker. Queued requests are kept. */
   cancel() {
     if (this.#queue.length > 0) this.#abort(this.#queue[0]);

@@ -3,6 +3,7 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Value} from "../log/types.d.ts" */
 
+import { answersOf, runsOwnCode } from "../recipe/own_code.js";
 import { typed } from "../utils/field.js";
 import { valueText } from "../log/values.js";
 import { prose } from "../utils/prose.js";
@@ -28,6 +29,7 @@ export const BOUNDS = [
 export function exploration(app, act) {
   const { whatif, busy, engine, form } = app.sandbox;
   if (app.timeline?.multi) return html`<p class="small muted">${app.timeline.multi.words.noExploring}</p>`;
+  if (runsOwnCode(app) && !answersOf(app.recipe)) return html`<p class="small muted" data-refused="explore">${prose(texts.noExploringOwnCode)}</p>`;
   if (app.timeline?.quorums) return html`<p class="small muted" data-refused="explore">${prose(texts.noExploringSizes)}</p>`;
   if (engine === "missing") return nothing;
   const exploring = busy === texts.exploring;

@@ -3,6 +3,7 @@
 /** @import {Acts} from "../state/actions.js" */
 /** @import {Branch, Recipe, Sandbox} from "../state/sandbox.js" */
 
+import { answersOf, withAnswers } from "../recipe/own_code.js";
 import { drawn } from "../utils/field.js";
 import { sentenceOf } from "../state/actions.js";
 import { BOUNDS } from "./explore.js";
@@ -12,28 +13,35 @@ import { sandbox as texts } from "./words.js";
 /**
  * @typedef {object} ControllerActs the sandbox's actions that are used here
  * @property {(part: Partial<Sandbox>) => void} set
+ * @property {(recipe: Recipe | null) => Promise<any>} engineFor
  * @property {(parent: Branch, recipe: Recipe, after: number, as: {name: string, seen: (branch: Branch) => number}) => Promise<void>} turn
  * @property {(recipe: Recipe) => Promise<void>} open
  */
 
-/** @param {Pick<Acts, "get" | "trouble" | "engine"> & ControllerActs} act */
-export function makeWays({ get, trouble, engine, set, turn, open }) {
+/** @param {Pick<Acts, "get" | "trouble"> & ControllerActs} act */
+export function makeWays({ get, trouble, engineFor, set, turn, open }) {
+  /** The recipe of the latest search. @type {Recipe | null} */
+  let explored = null;
+
   async function explore() {
     const app = get();
     const branch = currentBranch(app.sandbox);
     if (app.timeline === null) return;
+    explored = app.recipe;
     set({ busy: texts.exploring, whatif: null });
     try {
       const at = app.cursor + 1;
       const bounds = Object.fromEntries(BOUNDS.map(([name, usual]) => [name, Number(app.sandbox.form[name] ?? usual[0])]));
       const request = { ...(app.recipe === null ? { jsonl: app.timeline.core.merged ?? (await app.timeline.text()), run: app.meta } : { recipe: app.recipe }), at, ...bounds };
-      const answer = await (await engine()).whatif(request);
+      const answer = await (await engineFor(app.recipe)).whatif(request);
+      if (answer.branch) answer.branch.recipe = withAnswers(answer.branch.recipe, answersOf(app.recipe));
       set({ busy: null, whatif: { at: app.cursor, branch: branch?.id ?? -1, answer } });
       // The result appears below the button, which may be outside the visible part of the panel.
       void drawn().then(() => document.querySelector(".explore .answer")?.scrollIntoView({ block: "nearest" }));
     } catch (error) {
       set({ busy: null });
-      if (!(/** @type {any} */ (error).cancelled)) trouble(sentenceOf(error));
+      // An error in the student's answers has its own notice.
+      if (!(/** @type {any} */ (error).cancelled) && !answersOf(app.recipe)) trouble(sentenceOf(error));
     }
   }
 
@@ -48,5 +56,5 @@ export function makeWays({ get, trouble, engine, set, turn, open }) {
     void turn(parent, way.recipe, way.after, { name: texts.wayName, seen: (branch) => Math.min(way.after, branch.timeline.length - 1) });
   }
 
-  return { explore, take, cancel: () => void engine().then((one) => one.cancel()) };
+  return { explore, take, cancel: () => void engineFor(explored).then((one) => one.cancel()) };
 }

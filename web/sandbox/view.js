@@ -3,6 +3,7 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Recipe} from "../state/sandbox.js" */
 
+import { answersOf, OWN_CLASSES } from "../recipe/own_code.js";
 import { overlapWarning } from "../log/quorum_wording.js";
 import { typed } from "../utils/field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -30,7 +31,7 @@ export function sandboxBeside(app, act) {
   return html`
     <span class="chip">${texts.seed} ${recipe.seed}</span>
     ${app.timeline.multi ? html`<span class="chip">${texts.protocols.multi}</span>` : nothing}
-    ${recipe.variant === null ? nothing : html`<span class="chip warn" title=${describeVariant(app, recipe.variant)}>${recipe.variant}</span>`}
+    ${recipe.variant === null || answersOf(recipe) ? nothing : html`<span class="chip warn" title=${describeVariant(app, recipe.variant)}>${recipe.variant}</span>`}
     <span class="chip">${words.counted(eventCount(app.timeline), "event")}</span>
     ${app.sandbox.busy === null ? nothing : html`<span class="chip busy-chip" role="status">${app.sandbox.busy}</span>`}
     ${back(app, act)}
@@ -49,6 +50,7 @@ function back({ sandbox: { before, busy } }, act) {
 export function sandboxStage(app, act) {
   const { sandbox, timeline } = app;
   if (timeline !== null) return sandbox.making ? html`<section class="card start" aria-label=${texts.newRun}>${form(app, act)}</section>` : nothing;
+  if (sandbox.needsAnswers !== null) return nothing;
   if (sandbox.opening !== null) return opening(app, sandbox.opening, act);
   return html`
     <section class="card start" aria-labelledby="sandbox-title">
@@ -92,6 +94,8 @@ function engineState({ sandbox }, act) {
 /** @param {App} app @param {SandboxActs} act */
 function form(app, act) {
   const { form: filled } = app.sandbox;
+  /** @type {[string, string][]} */
+  const ownOption = answersOf(app.recipe) && filled.protocol !== "multi" ? [[OWN_CLASSES, texts.ownAnswers]] : [];
   const submit = (/** @type {Event} */ event) => {
     event.preventDefault();
     act.open(recipeOfForm(filled));
@@ -114,7 +118,7 @@ function form(app, act) {
       ${select("manual", texts.by, "no", [["no", texts.byItself], ["yes", texts.byHand]])}
       ${filled.manual === "yes" ? nothing : select("conditions", texts.conditions, "calm", CONDITION_NAMES.map((name) => [name, /** @type {any} */ (texts.conditionNames)[name]]))}
       ${filled.protocol === "multi" ? nothing : select("scheme", texts.scheme, "rounds", Object.entries(texts.schemes))}
-      ${select("variant", texts.variant, "", [["", texts.correct], ...variantOptions(app, filled.protocol ?? "single")])}
+      ${select("variant", texts.variant, "", [["", texts.correct], ...ownOption, ...variantOptions(app, filled.protocol ?? "single")])}
       ${takesQuorums(filled) ? quorumFields(filled, act) : nothing}
       <button class="primary" data-action="make-run">${texts.make}</button> ${chosenVariant(app)} ${quorumNote(filled)}
     </form>
@@ -162,6 +166,6 @@ function describeVariant({ learn }, variant) {
 /** Describe the selected variant in full, because the select is too narrow for that on a phone. @param {App} app */
 function chosenVariant(app) {
   const { variant } = app.sandbox.form;
-  if (!variant) return nothing;
+  if (!variant || variant === OWN_CLASSES) return nothing;
   return html`<p class="small chosen-variant">${describeVariant(app, variant)} <code class="muted">${variant}</code></p>`;
 }

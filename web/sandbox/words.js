@@ -45,6 +45,7 @@ export const sandbox = {
   protocol: "Protocol",
   protocols: { single: "single-decree Paxos", multi: "Multi-Paxos" },
   variant: "Variant",
+  ownAnswers: "Your answers to Write Paxos",
   correct: "correct Paxos",
   by: "Messages",
   byItself: "automatic delivery",
@@ -113,6 +114,7 @@ export const sandbox = {
   recordedHow: "The sandbox cannot reproduce this run, because it has no recipe.",
   recordedAsk: "This command runs the model checker from the current event:",
   explore: "Explore from here",
+  noExploringOwnCode: "“Explore from here” is not available, because the web UI never executes the code in a run's record. To run the model checker on your file, use `paxos-lab try FILE`.",
   noExploringSizes: "“Explore from here” is not available for a run with its own quorum sizes. To check the sizes, run `paxos-lab explore` with `--quorums`.",
   /** @param {number} at */
   exploreNow: (at) => `Explore from event ${at.toLocaleString("en")}`,

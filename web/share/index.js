@@ -6,6 +6,7 @@
 /** @import {Share} from "../state/share.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
+import { answersOf, runsOwnCode } from "../recipe/own_code.js";
 import { findMask } from "../find/search.js";
 import { LogError } from "../log/files.js";
 import { causality } from "../log/timeline.js";
@@ -129,6 +130,7 @@ export function shareMenu(app, acts) {
   return html`
     <div class="share">
       <p class="muted">${words.moment(momentText(timeline, app.cursor))} ${words.about} ${timeline.multi?.words.exported(timeline.multi.name) ?? nothing}</p>
+      ${runsOwnCode(app) ? html`<p data-note="own-code">${words.ownScenario} ${answersOf(app.recipe) ? words.ownLink : nothing}</p>` : nothing}
       <div class="share-parts">
         ${linkPart(app, acts)} ${ringPart(app, acts)} ${picturePart(app, acts)}
         <section class="share-formats" aria-labelledby="share-files">

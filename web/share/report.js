@@ -4,6 +4,7 @@
 /** @import {Memory, Proposal, State, Value} from "../log/types.d.ts" */
 /** @import {Markup} from "./markup.js" */
 
+import { ownFile } from "../recipe/own_code.js";
 import { diskCondition, isStateGone } from "../log/disk_conditions.js";
 import { standingOf } from "../log/verdict.js";
 import { NO_BALLOT, equal, lineId } from "../log/lines.js";
@@ -92,6 +93,7 @@ function facts({ name, timeline, cursor, meta }) {
     ["world", run?.world ?? meta?.world],
     ["seed", meta?.seed],
     ["variant", meta?.variant],
+    ["classes", ownFile(meta)?.name],
     ["members", base.joined(timeline.members)],
     ["quorums", sizesText(timeline)],
     ["slot", timeline.multi?.name],

@@ -2,6 +2,7 @@
 
 /** @import {App} from "../state/app.js" */
 
+import { OWN_CLASSES, runsOwnCode } from "../recipe/own_code.js";
 import { folderOf, getIfThere } from "../log/source.js";
 import { currentBranch } from "../state/sandbox.js";
 import { ShareError } from "../utils/pace.js";
@@ -29,6 +30,7 @@ export async function scenarioFile({ source, timeline, sandbox, meta }, load = j
   // The name comes from an untrusted log, so look only at the table's own keys.
   const found = [name, `broken/${name}`, String(name).replace(/^multi-/, "multi/"), `broken-multi/${name}`].find((one) => all !== null && Object.hasOwn(all, one));
   if (found === undefined) throw new ShareError(words.noScenario);
+  if (runsOwnCode({ timeline, meta })) return toYaml({ ...all[found], variant: OWN_CLASSES });
   // `paxos-lab scenario NAME --variant` runs a variant that the scenario's file does not name.
   const variant = typeof meta?.variant === "string" ? meta.variant : null;
   return toYaml(variant ? { ...all[found], variant } : all[found]);

@@ -73,6 +73,8 @@ export const shareWords = {
 
   // The link
   linkTitle: "Link to this moment",
+  ownScenario: "No export includes the nodes' code, so the scenario runs only with --classes FILE.",
+  ownLink: "The link offers to repeat your commands with its reader's answers.",
   linkHow: "It opens this run at the current event.",
   getLink: "Make the link",
   copyLink: "Copy",
@@ -90,6 +92,7 @@ export const shareWords = {
     world: "World",
     seed: "Seed",
     variant: "Variant",
+    classes: "Classes",
     members: "Members",
     quorums: "Quorums",
     events: "Events",

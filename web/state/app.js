@@ -241,7 +241,7 @@ export function messageToggled(app) {
 export function closed(app) {
   const clear = { selected: -1, node: null, picked: [], causes: false, sheet: null, trouble: null, menu: false };
   const command = { ...app.command, form: null, asking: null, line: null };
-  const sandbox = { ...app.sandbox, making: false };
+  const sandbox = { ...app.sandbox, making: false, needsAnswers: null, answersError: null };
   return { ...app, ...clear, command, sandbox, filter: { ...app.filter, node: "" }, welcome: app.welcome === null ? null : "closed" };
 }
 

@@ -22,6 +22,7 @@
  * @property {string} [world] "docker" or "local"
  * @property {"multi"} [protocol] absent for single-decree Paxos
  * @property {boolean} [has_choice] whether the user may choose the protocol and a variant for the next run
+ * @property {unknown} [classes] the user's file that the nodes run, as in `run.json`
  * @property {string[]} [members]
  * @property {string | null} [run] the active run
  * @property {string | null} [epoch] identifies the run's event stream
@@ -43,6 +44,7 @@
  * @property {string} scenario
  * @property {string} title
  * @property {string} world
+ * @property {unknown} [classes] the user's file that the nodes run, as in `run.json`
  * @property {string[]} members
  * @property {"running" | "silent" | "ended"} state
  * @property {boolean} has_exited whether its command seems to have exited

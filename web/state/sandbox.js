@@ -65,6 +65,9 @@ export const SANDBOX_FIRST = {
   making: false, // whether the form for a new run is open
   /** @type {Recipe | null} */ opening: null, // the recipe of the run that is being computed
   /** @type {{branches: Branch[], current: number, cursor: number} | null} */ before: null, // the previous run, which the user can return to
+  /** @type {Recipe | null} */ needsAnswers: null, // a link's recipe that was made with its author's own code
+  /** @type {{message: string, recipe: Recipe} | null} */ answersError: null, // why the student's answers failed to run
+  /** @type {(() => void) | null} */ stopAnswers: null, // set while the student's answers are running
   /** @type {Record<string, string>} */ form: {},
   /** @type {{at: number, branch: number, answer: any} | null} */ whatif: null,
   /** @type {number | null} */ naming: null, // the branch that is being renamed

@@ -66,7 +66,7 @@ def test_from_an_empty_exercise_to_a_file_that_passes(browser, sandbox_address, 
             page.get_by_role("button", name="Download").click()
         file = tmp_path / download.value.suggested_filename
         download.value.save_as(file)
-        command = page.locator(".write-last pre").inner_text().split()
+        command = page.locator(".write-last pre").first.inner_text().split()
         page.get_by_role("button", name="Lessons").click()
         expect(page.locator("[data-learn=write] [data-result=solved]")).to_be_visible()
 

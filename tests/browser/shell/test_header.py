@@ -16,7 +16,7 @@ from tests.support.web.page import (
 from tests.support.web.server import recorded, serving, write_run
 from tests.support.web.stage import CALM, SIZES, sizes
 
-SECTIONS = ["Tour", "Lessons", "Sandbox", "Live cluster", "Runs", "Broken variants"]
+SECTIONS = ["Tour", "Lessons", "Write Paxos", "Sandbox", "Live cluster", "Runs", "Broken variants"]
 
 
 @pytest.fixture(scope="module")
@@ -51,6 +51,7 @@ def test_each_section_opens_with_one_click_and_is_marked(visit: Visit) -> None:
         "Runs": ".chooser",
         "Broken variants": ".variant-list",
         "Lessons": ".contents-list, .lesson-list",
+        "Write Paxos": ".write",
         "Sandbox": "main.mode-sandbox",
     }
     for name, selector in shown.items():
