@@ -19,7 +19,7 @@ def load_guarded(path: Path) -> dict[str, Any]:
     classes = custom_roles.load(path)
     for role, own in classes.items():
         for name in dir(getattr(ROLES, role)):
-            if name.startswith("on_"):
+            if name.startswith("on_") or name == "begin":
                 setattr(own, name, _guarded(path, name, getattr(own, name)))
     return classes
 

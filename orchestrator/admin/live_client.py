@@ -177,6 +177,12 @@ def ensure_daemon(places: Places, plan: DaemonPlan) -> LiveClient:
     if found.unsafe != plan.unsafe:
         how = f"with --{found.unsafe}" if found.unsafe else f"without --{plan.unsafe}"
         raise LabError(f"{found.cluster} are already running {how}; stop them with `make down`")
+    if plan.classes and (running := found.state()["classes"]) != plan.classes.as_json():
+        version = "another version of " if running["name"] == plan.classes.name else ""
+        raise LabError(
+            f"{found.cluster} are already running {version}{running['name']}; "
+            "stop them with `make down`, and repeat this command"
+        )
     return found
 
 
@@ -213,10 +219,15 @@ def _start(places: Places, plan: DaemonPlan) -> None:
 def _start_process(places: Places, plan: DaemonPlan) -> str:
     """Start the daemon as a process, and return what it reports."""
     stderr_path = complaints_of(places, plan)
-    with stderr_path.open("wb") as errors:
+    fields = asdict(plan)
+    with stderr_path.open("wb") as errors, tempfile.TemporaryFile(dir=_folder(places)) as classes:
+        # The text of the classes may be too long for a command line.
+        if snapshot := fields.pop("classes"):
+            classes.write(json.dumps(snapshot).encode())
+            classes.seek(0)
         process = subprocess.Popen(
-            interpreter.command("orchestrator.web.daemon", json.dumps(asdict(plan))),
-            stdin=subprocess.DEVNULL,
+            interpreter.command("orchestrator.web.daemon", json.dumps(fields)),
+            stdin=classes,
             stdout=subprocess.PIPE,
             stderr=errors,
             cwd=places.home,

@@ -75,11 +75,13 @@ class Unsafe:
 
         Args:
             flag: ``disk-faults``, ``manual`` or empty. A non-empty flag may end with `` --variant
-                NAME``.
+                NAME``. A flag that ends with ``classes`` stands for ``up --classes``.
         """
         if not flag:
             return SAFE
         flag, _, variant = flag.partition(" --variant ")
+        if flag.endswith("classes"):
+            flag, variant = flag.removesuffix(" --classes"), OWN_CLASSES
         return cls(variant, manual=flag == "manual", faults=True, apart="live", protocol=protocol)
 
     def with_classes(self, classes: ClassesFile | None) -> "Unsafe":

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Final, TypeVar
 
 from orchestrator.backends.base import Sink
+from orchestrator.harness._class_errors import ClassErrors
 from orchestrator.results.journal import NODE as LAB
 from paxos.events import Line, line_id, node_key
 from paxos.scenario import Lines
@@ -38,6 +39,7 @@ class Watch:
 
     def __init__(self, instances: Mapping[str, int], tell: Sink | None = None) -> None:
         self.lines = Lines(instances)
+        self.class_errors = ClassErrors()
         self._by_node: dict[str, list[Line]] = {}
         self._starts: dict[str, Start] = {}
         self._early: list[Line] = []
@@ -129,6 +131,7 @@ class Watch:
                 line["behind"] = self._last_of_nodes()
             own.append(line)
             fresh.append(line)
+            self.class_errors.note(line)
         if fresh:
             self.lines.extend(fresh)
             if self._tell is not None:

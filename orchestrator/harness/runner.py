@@ -18,6 +18,7 @@ from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.console._stops import Stop
 from orchestrator.harness._errors import RunAborted
 from orchestrator.harness._lost_log import write_log_lost
+from orchestrator.harness._outside.polled_world import PolledWorld
 from orchestrator.harness._step_limits import steps_for_real_nodes
 from orchestrator.harness._stops import stop_on_real_nodes
 from orchestrator.harness.instances import first_free
@@ -28,6 +29,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import Brake, braked
 from paxos._protocols import MULTI, protocol_info
 from paxos.events import Line, closing_fields, ends_together
+from paxos.events.rules import OWN_CLASSES
 from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import Player, RunRecord, Starts
 from paxos.lab.script import number_instances, rows_of
@@ -162,6 +164,11 @@ class Runner:
         finally:
             follower.close()
             self._restore_settings(record)
+        if errors := watch.class_errors.describe():
+            # Any other failure is an effect of this one. The cluster is thrown away, so it does not
+            # matter if a fault could not be undone.
+            record.failure, record.timed_out, error = errors, False, None
+            record.is_disturbed = False
         record.is_interrupted |= brake.is_on
         if isinstance(error, NodeSilent) and record.is_interrupted:
             raise KeyboardInterrupt from error
@@ -170,7 +177,8 @@ class Runner:
         return record
 
     def _new_world(self, watch: Watch, scenario: Scenario) -> RealWorld:
-        return RealWorld(self._cluster, self._clients, watch, manual=scenario.manual)
+        kind = PolledWorld if scenario.variant == OWN_CLASSES else RealWorld
+        return kind(self._cluster, self._clients, watch, manual=scenario.manual)
 
     def _prepare(self, record: RealRun, follower: Follower) -> None:
         """Let a subclass set up a run that is about to start."""
@@ -273,6 +281,7 @@ class Runner:
             # Every fault has been undone. All that remains is to record what happened.
             record.is_interrupted = True
             record.failure = "it was interrupted"
+        record.failure = record.watch.class_errors.describe() or record.failure
         record.player.finish(record.failure)
         return error
 

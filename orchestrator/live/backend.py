@@ -17,6 +17,7 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.live._choice import Choice, check_containers_run
 from orchestrator.live.controller import Offer
 from orchestrator.live.feed import Bells
+from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils._renamed import old_keywords
@@ -45,6 +46,7 @@ class LabWorld:
         unsafe: the value of ``DaemonPlan.unsafe``.
         protocol: the protocol of the nodes that a run creates.
         is_strict: whether a cluster that is already up is used only if it runs ``protocol``.
+        classes: the user's classes, for the nodes that a run creates.
     """
 
     def __init__(
@@ -58,6 +60,7 @@ class LabWorld:
         unsafe: str = "",
         protocol: str = SINGLE.name,
         is_strict: bool = False,
+        classes: ClassesFile | None = None,
     ) -> None:
         self._places = places
         self._world = world
@@ -65,7 +68,8 @@ class LabWorld:
         self._disk_faults = disk_faults or bool(unsafe)
         is_made = disk_faults or (world != "docker" and port_base is None)
         # This applies only to nodes that a run creates, never to the containers of `make up`.
-        self._unsafe = Unsafe.live(unsafe or ("disk-faults" if is_made else ""), protocol=protocol)
+        flag = unsafe or ("disk-faults" if is_made else "")
+        self._unsafe = Unsafe.live(flag, protocol=protocol).with_classes(classes)
         self._protocol = protocol
         self._is_strict = is_strict
         self.disks: Disks | None = None
@@ -159,7 +163,15 @@ class LabWorld:
         self.disks = disks_in_use(cluster, SAFE if up else unsafe)
         variant = unsafe.variant if up is None else ""
         kind = {"hurts_disks": up is None and bool(unsafe), "manual": unsafe.manual}
-        return LiveRun(self._places, cluster, Clients(cluster), bells, variant=variant, **kind)
+        return LiveRun(
+            self._places,
+            cluster,
+            Clients(cluster),
+            bells,
+            variant=variant,
+            classes=unsafe.snapshot,
+            **kind,
+        )
 
     def _up(self) -> int:
         """Return the size of the cluster that is up.

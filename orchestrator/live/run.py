@@ -54,6 +54,7 @@ from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.writer import new_run_name
+from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import refusal
@@ -88,6 +89,7 @@ class LiveRun(Runner):
         cluster: the cluster to use. It is closed at the end, and so is ``clients``.
         bells: notified when there is something new to stream.
         variant: the broken variant that the nodes run, if any.
+        classes: the user's classes that the nodes run, if any.
 
     Raises:
         LabError: the cluster is not usable. It is closed.
@@ -103,11 +105,13 @@ class LiveRun(Runner):
         hurts_disks: bool,
         manual: bool = False,
         variant: str = "",
+        classes: ClassesFile | None = None,
     ) -> None:
         super().__init__(cluster, clients)
         self._places = places
         self._bells = bells
         self._variant = variant or None
+        self._classes = classes
         self._armed: set[str] = set()
         self._known: dict[str, Condition] = {}
         self._part_state: dict[str, Any] = {}
@@ -153,6 +157,7 @@ class LiveRun(Runner):
         self._world = LiveWorld(
             self._cluster, self._clients, self._watch, manual=self._situation.manual
         )
+        self.class_errors = self._watch.class_errors
         if self._replacing is not None:
             self._replacing.on_join = self._add_node
         instances = self._situation.instances
@@ -231,6 +236,8 @@ class LiveRun(Runner):
         roster = self._cluster.roster
         protocol = protocol_info(roster.protocol)
         summary = f"A live {protocol.title_prefix}run is active on {len(roster.present)} {what}."
+        if self._classes:
+            summary += f" They run {self._classes.name}."
         return {
             "v": 1,
             "available": True,
@@ -240,6 +247,7 @@ class LiveRun(Runner):
             "instances": dict(self._situation.instances),
             "instance": self._situation.current or None,
             **protocol.json_fields,
+            **({"classes": self._classes.as_json()} if self._classes else {}),
             "down": [
                 n
                 for n in roster.members
@@ -384,6 +392,8 @@ class LiveRun(Runner):
             return answer_of_replacement(request, self._replacing.kept.get(request.node))
         if isinstance(request, KvOperation):
             return answer_of(request)
+        if self._classes and request.outcome == "unknown":
+            self.class_errors.wait(_NOTICE_LIMIT_S)
         answer = ClientAnswer(
             request.outcome, request.told, request.yours, request.reason, details=request.details
         )

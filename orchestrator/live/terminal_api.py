@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
+from orchestrator.live._classes_warning import classes_warning
 from orchestrator.live._kv_commands import CLIENT_VERBS
 from orchestrator.live._not_sent import was_not_sent
 from orchestrator.live._outdated import code_check
@@ -142,6 +143,8 @@ class SharedWorld:
         self._run._is_cluster_stopped = self._is_cluster_stopped
         with self._noting:
             ended = self._run.end()
+        if errors := self._run.class_errors.describe():
+            return ended | {"warning": f"During this run, {errors}."}
         return ended | (self._warning() if ended["exit_code"] == 1 else {})
 
     # --- called on server threads ---------------------------------------------
@@ -184,7 +187,10 @@ class SharedWorld:
         return {**reply, "run": self.live.run, **self._warning()}
 
     def _warning(self) -> Answer:
-        return {"warning": text} if (text := self._check_code()) else {}
+        text = self._check_code()
+        if self.plan and self.plan.classes:
+            text = classes_warning(self.plan.classes, self._run.class_errors.describe()) or text
+        return {"warning": text} if text else {}
 
     def _order(self, data: Mapping[str, Any]) -> Answer:
         if data.keys() & {*verbs.WAITS, "applied"}:

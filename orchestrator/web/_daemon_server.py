@@ -48,6 +48,7 @@ def run_daemon(plan: DaemonPlan, prepare: Callable[[SharedWorld], None]) -> None
         port_base=plan.port_base,
         unsafe=plan.unsafe,
         protocol=plan.protocol,
+        classes=plan.classes,
     )
     shared = SharedWorld(places, world, plan)
     prepare(shared)

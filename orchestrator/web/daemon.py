@@ -1,12 +1,14 @@
 """The daemon: a background server that holds one live run and exits when the run ends.
 
 :mod:`orchestrator.admin.live_client` starts it as ``python -m orchestrator.web.daemon PLAN``.
+The plan's ``classes`` arrive on standard input.
 """
 
 import json
 import sys
 
 from orchestrator.admin.live_client import DaemonPlan
+from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.web._daemon_server import run_daemon
 
 
@@ -15,5 +17,12 @@ def main(plan: DaemonPlan) -> None:
     run_daemon(plan, lambda _shared: None)
 
 
+def _read_plan() -> DaemonPlan:
+    fields = json.loads(sys.argv[1])
+    if fields.get("unsafe", "").endswith("classes"):
+        fields["classes"] = ClassesFile(**json.load(sys.stdin))
+    return DaemonPlan(**fields)
+
+
 if __name__ == "__main__":
-    main(DaemonPlan(**json.loads(sys.argv[1])))
+    main(_read_plan())

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
+from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from paxos._protocols import SINGLE
@@ -32,6 +33,7 @@ class DaemonPlan:
             set, nodes and disks are created for this run only.
         protocol: the protocol of the nodes that the daemon starts. Containers that are already
             up keep their protocol.
+        classes: the user's classes. ``unsafe`` is then ``classes`` or ``manual --classes``.
     """
 
     world: str
@@ -40,6 +42,7 @@ class DaemonPlan:
     lender: int = 0
     unsafe: str = ""
     protocol: str = field(default=SINGLE.name, kw_only=True)
+    classes: ClassesFile | None = field(default=None, kw_only=True)
 
     @property
     def session_owner(self) -> int:

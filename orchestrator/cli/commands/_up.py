@@ -1,11 +1,14 @@
 """The parts of ``up``: starting a live run, and printing ports and next commands."""
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from orchestrator.admin import live_client, live_session
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.console.spinner import waiting
+from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
@@ -103,7 +106,14 @@ def up_local(places: Places, count: int, port_base: int | None, protocol: str) -
     _print_next_commands(running)
 
 
-def up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) -> None:
+def up_unsafe(
+    places: Places,
+    world: str,
+    count: int,
+    flag: str,
+    protocol: str,
+    classes: ClassesFile | None = None,
+) -> None:
     """Start nodes on throwaway disks; ``flag`` is the value of ``DaemonPlan.unsafe``."""
     from orchestrator.backends.base import Unsafe
     from orchestrator.backends.docker._override import override_notices
@@ -115,10 +125,14 @@ def up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) 
         for notice in override_notices(PROJECT, unsafe_layout_of(count, Unsafe.live(flag)), ()):
             print(notice)
     base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
+    if classes:
+        # The daemon watches the file for edits, and has another working directory.
+        classes = replace(classes, path=str(Path(classes.path).absolute()))
+    plan = live_client.DaemonPlan(
+        world, count, base, unsafe=flag, protocol=protocol, classes=classes
+    )
     with waiting(f"Starting {count} nodes ..."):
-        daemon = live_client.ensure_daemon(
-            places, live_client.DaemonPlan(world, count, base, unsafe=flag, protocol=protocol)
-        )
+        daemon = live_client.ensure_daemon(places, plan)
     live_session.tell(f"{daemon.state()['why']} Their disks are used for this run only.")
     seen = daemon.look()
     if "warning" in seen:
@@ -140,10 +154,10 @@ def _print_next_commands(running: Sequence[str], flag: str = "") -> None:
     if running:
         first, second, third = _examples(running)
         hints[f"paxos-lab propose {first} apple"] = "propose a value"
-        if flag == "manual":
+        if flag.startswith("manual"):
             deliver = f"paxos-lab deliver prepare {first} {second} --ballot 1.{first}"
             hints[deliver] = "deliver a message"
-        elif flag:
+        elif flag == "disk-faults":
             hints[f"paxos-lab disk-fault {third} fail_sync"] = "fail a sync"
         else:
             hints[f"paxos-lab kill {third}"] = "inject a fault; --help-all lists more"

@@ -11,6 +11,7 @@ from orchestrator.admin import live_client, live_session
 from orchestrator.backends import topology as names
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
+from orchestrator.cli._classes_option import CLASSES, read_classes
 from orchestrator.cli._slot_option import SLOT
 from orchestrator.cli.commands._kept_volumes import describe_kept_volumes
 from orchestrator.cli.commands._up import print_docker_summary, up_local, up_unsafe, variant_flag
@@ -93,6 +94,7 @@ class _Progress:
 @click.option("--disk-faults", is_flag=True, help="Use throwaway disks, to allow disk faults.")
 @click.option("--manual", is_flag=True, help="Like --disk-faults, and messages wait for `deliver`.")
 @click.option("--variant", help="UNSAFE: like --disk-faults, with this broken Multi-Paxos variant.")
+@CLASSES
 def up(
     nodes: str | None,
     *,
@@ -102,6 +104,7 @@ def up(
     manual: bool = False,
     protocol: str = SINGLE.name,
     variant: str | None = None,
+    classes: str | None = None,
 ) -> None:
     """Start a live cluster, on containers or local processes.
 
@@ -114,6 +117,10 @@ def up(
     on_host = ClusterHints("docker", count, protocol).up
     need_host("`up`", "Compose runs on the host", f"run `{on_host}` there")
     places = Places.from_environment()
+    if snapshot := read_classes(classes, protocol=protocol, variant=variant):
+        flag = "manual --classes" if manual else "classes"
+        up_unsafe(places, world or "docker", count, flag, protocol, snapshot)
+        return
     if manual or disk_faults or variant is not None:
         flag = ("manual" if manual else "disk-faults") + variant_flag(variant, protocol)
         up_unsafe(places, world or "docker", count, flag, protocol)

@@ -5,6 +5,7 @@ from functools import partial
 from typing import Final
 
 from orchestrator.harness.world import RealWorld
+from paxos.lab.errors import StepFailed
 from paxos.lab.world import MS
 from paxos.scenario import Lines
 
@@ -14,11 +15,13 @@ _POLL_EVERY_NS: Final = 200 * MS
 class PolledWorld(RealWorld):
     """Real nodes, with a callback during every wait for events or replies.
 
+    A wait ends early if an error in a user's classes has stopped a node.
+
     Attributes:
         poll: gets the time at which the wait began. It may raise to end the wait.
     """
 
-    poll: Callable[[int], None]
+    poll: Callable[[int], None] | None = None
 
     def until_lines(self, seen: Callable[[Lines], bool], until_ns: int) -> bool:
         return self.polling(partial(super().until_lines, seen), until_ns)
@@ -30,7 +33,10 @@ class PolledWorld(RealWorld):
         """Call ``wait`` with short deadlines, and return whether it succeeded by ``until_ns``."""
         began_ns = self.now_ns()
         while not wait(min(until_ns, self.now_ns() + _POLL_EVERY_NS)):
-            self.poll(began_ns)
+            if errors := self.watch.class_errors.describe():
+                raise StepFailed(errors)
+            if self.poll is not None:
+                self.poll(began_ns)
             if self.now_ns() >= until_ns:
                 return wait(until_ns)
         return True
