@@ -124,7 +124,9 @@ class Ending(Runner):
         result = None
         try:
             with part.replaced():
-                result = collect(places, self._cluster, record, report)
+                result = collect(
+                    places, self._cluster, record, report, classes=self._recorder.classes
+                )
                 if notes.steps:
                     data = self._recorder.scenario(record.run, self._situation.instances)
                     write_scenario(part.folder, data, variant, result.verdict)

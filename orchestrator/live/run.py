@@ -54,7 +54,7 @@ from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.writer import new_run_name
-from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils._classes_file import ClassesFile, classes_field
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import refusal
@@ -163,7 +163,7 @@ class LiveRun(Runner):
         instances = self._situation.instances
         scenario = replace(recorder.notes.played(instances), variant=self._variant)
         self._record = RealRun(scenario, run, instances, self._world)
-        recorder.record = self._record
+        recorder.record, recorder.classes = self._record, self._classes
         self._player = self._record.player
         self._faults = self._player.stage.faults
         opened.callback(self._restore_settings, self._record)
@@ -247,7 +247,7 @@ class LiveRun(Runner):
             "instances": dict(self._situation.instances),
             "instance": self._situation.current or None,
             **protocol.json_fields,
-            **({"classes": self._classes.as_json()} if self._classes else {}),
+            **classes_field(self._classes),
             "down": [
                 n
                 for n in roster.members

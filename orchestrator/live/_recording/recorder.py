@@ -21,6 +21,7 @@ from orchestrator.live.scenario_export import Notes
 from orchestrator.results._run_folder import ALL_UNDONE, LONG_COUNT
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
+from orchestrator.utils._classes_file import ClassesFile, classes_field
 from paxos._protocols import MULTI
 from paxos.checker._multi.start import Start as InitialState
 from paxos.events._earlier import EARLIER_PREFIX
@@ -57,6 +58,9 @@ class Recorder:
         earlier_values: for each instance that was in use before it got its name, the value that
             was known to be chosen by then, if any.
     """
+
+    classes: ClassesFile | None = None
+    """The user's classes, if the nodes run them."""
 
     record: RealRun
 
@@ -358,4 +362,4 @@ class Recorder:
             settings=record.settings,
             variant=record.scenario.variant,
             protocol=self._situation.protocol,
-        )
+        ) | classes_field(self.classes)
