@@ -7,7 +7,6 @@ from typing import Any
 from orchestrator.live.scenario_export import as_yaml
 from orchestrator.scenarios.files import schema_comment
 from paxos.checker import Verdict
-from paxos.events.rules import OWN_CLASSES
 
 
 def write_scenario(
@@ -15,12 +14,9 @@ def write_scenario(
 ) -> None:
     """Write the exported scenario, with the run's variant and the rule that it violated first."""
     head = {name: data[name] for name in ("version", "protocol", "title") if name in data}
-    note = ""
-    if variant == OWN_CLASSES:
-        note = "# The nodes ran your classes. To repeat the run with them, add --classes FILE.\n"
-    elif variant:
+    if variant:
         head["variant"] = variant
         if verdict.violations:
             head["breaks"] = verdict.violations[0].rule
     path = folder / "scenario.yaml"
-    path.write_text(schema_comment(path) + note + as_yaml({**head, **data}), encoding="utf-8")
+    path.write_text(schema_comment(path) + as_yaml({**head, **data}), encoding="utf-8")

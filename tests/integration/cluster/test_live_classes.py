@@ -1,0 +1,44 @@
+"""A user's classes on local processes: the code that a cluster keeps, and its errors."""
+
+import json
+
+import pytest
+
+from paxos._exercises.file import assembled
+from tests.support.core.exercise_answers import SOLUTIONS
+from tests.support.terminal import terminal_in
+
+RIGHT, _ = assembled(SOLUTIONS)
+MISSPELT = RIGHT.replace("message.ballot, message.value)", "message.ballot, message.valeu)", 1)
+WITHOUT_RESULT = RIGHT.replace("return state, [state.persist(), Send(source, reply)]", "pass")
+
+
+def place_of(part, text):
+    return f"mine.py, line {len(text[: text.index(part) + 1].splitlines())}: on_accept"
+
+
+def test_live_cluster_keeps_its_code_across_an_edit_and_a_restart(tmp_path):
+    file = tmp_path / "mine.py"
+    file.write_text(MISSPELT)
+    up = f"up --world local --nodes 3 --classes {file}"
+    with terminal_in(tmp_path) as terminal:
+        terminal.done(up)
+        file.write_text(RIGHT)
+        assert "another version of mine.py" in terminal.done(up, 2)
+        assert "an earlier version of mine.py" in terminal.done("restart all")
+        assert place_of("valeu", MISSPELT) in terminal.done("propose n1 apple", 3)
+        assert "promised 1.n1" in terminal.done("state --records n1")
+        terminal.down()
+    run = json.loads((tmp_path / "logs/latest/run.json").read_bytes())
+    assert run["classes"]["text"] == MISSPELT
+    assert not (tmp_path / "state/local/3").exists()
+
+
+@pytest.mark.slow
+def test_scenario_names_the_handler_that_returned_nothing(tmp_path):
+    file = tmp_path / "mine.py"
+    file.write_text(WITHOUT_RESULT)
+    with terminal_in(tmp_path) as terminal:
+        printed = terminal.done(f"scenario partition --world local --classes {file}", 1)
+    place = place_of("def on_accept(", WITHOUT_RESULT)
+    assert f"stopped because of an error in {place} returned None" in printed
