@@ -38,19 +38,20 @@ def for_classes(
     breaks = scenario.breaks if scenario.quorums else None
     own = replace(scenario, variant=OWN_CLASSES, breaks=breaks)
     seeds = _SEEDS if seed is None else (seed,)
+    runs = []
     try:
         with load_classes(classes).running() as parts:
             for one in seeds:
-                run = play(own, node_count, one, parts)
-                if run.failure is None and _first_violated(run) == breaks:
+                runs.append(play(own, node_count, one, parts))
+                if _went_as_planned(runs[-1]):
                     return own
     except ClassesError:
         return own  # The run itself reports the error, after the output that led to it.
+    run = runs[-1]
     # Code that counts to a majority violates the rules for other sizes, without being wrong.
     if scenario.variant is None and (scenario.quorums or _first_violated(run) is None):
         ours = play(scenario, node_count, seeds[-1])
-        is_ours_as_expected = ours.failure is None and _first_violated(ours) == breaks
-        if is_ours_as_expected and (need := _missing_detail(classes, run, ours)):
+        if _went_as_planned(ours) and (need := _missing_detail(classes, run, ours)):
             raise LabError(f"{scenario.name} was not run, because it needs {need}")
     if seed is not None or run.failure is None:
         return own
@@ -85,6 +86,10 @@ def _check_kind(scenario: do.Scenario) -> None:
     else:
         return
     raise LabError(f"{scenario.name} {problem}; choose another scenario, such as partition")
+
+
+def _went_as_planned(run: SimulatedRun) -> bool:
+    return run.failure is None and _first_violated(run) == run.scenario.breaks
 
 
 def _first_violated(run: SimulatedRun) -> str | None:

@@ -15,6 +15,7 @@ from typing import Any, Final
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.harness._class_errors import ClassErrors
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.world import RealWorld, write_disk_read
 from orchestrator.results._latency.chart import write_latency
@@ -127,6 +128,7 @@ class Runner:
         self._began = time.monotonic()
         self._outcome = Outcome()
         self._problems: list[str] = []
+        self._class_errors = ClassErrors()
 
     def run(self, name: str) -> Outcome:
         """Do the whole run. Call it inside ``undisturbed``, so that Ctrl-C only ends a phase."""
@@ -159,6 +161,9 @@ class Runner:
 
     def _put(self, lines: list[Line]) -> None:
         self._log.put(lines)
+        if self._options.classes is not None:
+            for line in lines:
+                self._class_errors.note(line)
         if self._kv is not None:
             with self._count_lock:
                 for line in lines:
@@ -166,9 +171,10 @@ class Runner:
                     self._outcome.rare_events.update(rare_events_in(line))
 
     @property
-    def _is_garbled(self) -> bool:
-        """Whether the audit has failed the run. Such nodes may never answer, so waits end."""
-        return self._kv is not None and self._kv.audit.has_failed
+    def _has_failed_early(self) -> bool:
+        """Whether the audit or a user's class has failed. Nodes may never answer, so waits end."""
+        is_garbled = self._kv is not None and self._kv.audit.has_failed
+        return is_garbled or bool(self._class_errors.describe())
 
     def _clock(self) -> float:
         return time.monotonic() - self._began
@@ -232,7 +238,7 @@ class Runner:
                 clients.start(self._options.client_count, self._options.seed)
                 self._inject_faults(clients)
             outcome.seconds = self._clock()
-            has_ended = self._problems or outcome.is_interrupted or self._is_garbled
+            has_ended = self._problems or outcome.is_interrupted or self._has_failed_early
             if self._options.is_multi and not has_ended:
                 with self._phase():
                     self._check_progress(clients)
@@ -273,7 +279,7 @@ class Runner:
                 if left_s <= 0:
                     break
                 time.sleep(min(left_s, _POLL_S))
-            if self._clock() >= options.seconds or self._is_garbled:
+            if self._clock() >= options.seconds or self._has_failed_early:
                 return
             # Defer Ctrl-C, so that a fault is never left half applied.
             with undisturbed():
@@ -304,7 +310,7 @@ class Runner:
             self._progress(f"Waiting for a reply from {node} under the lasting faults")
             called_s = self._clock()
             while self._workload.request_decision(node) != "chosen":
-                if self._note_crashes() or self._is_garbled:
+                if self._note_crashes() or self._has_failed_early:
                     return
                 if self._clock() - called_s > limit_s:
                     faults = ", ".join(lasting.labels)
@@ -326,7 +332,7 @@ class Runner:
         self._progress("Waiting for the first decision after healing")
         healed_s, limit_s = self._clock(), self._options.stall_limit_s
         for node in itertools.cycle(self._cluster.members):
-            if self._is_garbled:
+            if self._has_failed_early:
                 return
             if self._workload.request_decision(node) == "chosen":
                 self._outcome.first_decision_s = self._clock() - healed_s
@@ -340,7 +346,7 @@ class Runner:
     def _await_goal(self) -> None:
         """Wait for as long as the cluster makes progress, so that a slow machine does not fail."""
         least, progress_s, limit_s = None, self._clock(), self._options.stall_limit_s
-        while not self._is_garbled:
+        while not self._has_failed_early:
             count, left = self._workload.finish()
             if not count:
                 self._expect(self._workload.goal, "")
@@ -356,7 +362,7 @@ class Runner:
     def _check_locks(self) -> None:
         outcome, options = self._outcome, self._options
         has_ended = self._problems or outcome.is_interrupted or outcome.has_failed
-        if self._kv is None or has_ended or self._is_garbled:
+        if self._kv is None or has_ended or self._has_failed_early:
             return
         self._progress("Checking the etcd API on the healed cluster")
         locks = LockProgress(
@@ -389,6 +395,9 @@ class Runner:
             at_once(lambda node: self._stop(node, follower), self._cluster.members)
         if self._kv is not None and (problem := self._kv.audit.problem()):
             self._expect(self._kv.audit.goal, problem)
+        if errors := self._class_errors.describe():
+            # The exits and timeouts that were noted are effects of these errors.
+            self._problems, self._outcome.timed_out = [errors], False
         self._expect(_FAULTS_DONE, "; ".join(self._problems))
         self._journal.write(
             **self._log.write_table(self._workload.instance_count, self._options.classes)
