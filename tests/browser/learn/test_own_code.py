@@ -14,7 +14,7 @@ from tests.support.web.sandbox import unpacked
 from tests.support.web.server import recorded, text_of
 from tests.support.web.stage import CALM
 
-LAPTOP = {"viewport": {"width": 1366, "height": 650}, "details": False, **CALM}
+LAPTOP = {"viewport": {"width": 1366, "height": 650}, **CALM}
 STARTS_PYTHON_MS = 90_000
 HEAD = "def on_prepare(self, source, message):\n    "
 
@@ -69,7 +69,7 @@ def test_the_sandbox_runs_the_answers_and_only_in_the_tab(browser, sandbox_addre
 
 
 def test_a_recorded_file_is_shown_as_text_and_cannot_be_explored(visit):
-    page = visit("#story=basic", **CALM)
+    page = visit("#story=basic")
     table = {"classes": {"name": MARKUP, "sha256": "0", "text": f"# {MARKUP}"}}
     lines = text_of(recorded("local-crash-after-promise"))
     drop(page, {"events.jsonl": lines, "run.json": json.dumps(table)})
