@@ -50,6 +50,9 @@ def record(
     reasons = [effect.reason for effect in effects if isinstance(effect, protocol.Ignore)]
     if reasons:
         line["ignored"] = reasons[0]
+    elif not effects and line["event"] == "promise_received" and before.proposer == after.proposer:
+        # A user's class may ignore a Promise without giving a reason. Views must not count it.
+        line["ignored"] = "the proposer did not count this Promise"
     if cause is not None:
         line["cause"] = cause
     old, new = _changed(before, after)

@@ -61,3 +61,9 @@ def test_the_model_checker_explores_the_answers():
     found = ask("whatif_answers", sources=NO_REPORT, ballots=1, at=20)
     assert violated(ask("run_answers", sources=NO_REPORT, recipe=found["branch"]["recipe"]))
     assert ask("whatif_answers", sources=OTHER_STYLE, ballots=1)["verdict"] == "safe within bounds"
+
+
+def test_promise_that_an_answer_does_not_count_is_logged_as_ignored():
+    events = map(json.loads, ask("run_answers", sources=SOLUTIONS)["lines"].splitlines())
+    promises = [event for event in events if event["event"] == "promise_received"]
+    assert ["ignored" in event for event in promises] == [False, False, True]
