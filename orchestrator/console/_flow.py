@@ -22,6 +22,7 @@ from orchestrator.console._rows import (
     names,
 )
 from paxos.events import Line, line_id, narrate
+from paxos.events._class_errors import is_class_error
 from paxos.events._faults import LINK_FAULTS
 from paxos.events._quorums import phase_sizes
 from paxos.events.fold import empty, fold, quorum
@@ -69,6 +70,8 @@ class Flow:
         events = [one for one in events if one.get("instance", 0) in {0, *instances}]
         self._sent = {line_id(one): one for one in events if _kind_of(one, "_sent")}
         self._received = {one.get("cause") for one in events if _kind_of(one, "_received")}
+        # A node does not log the receipt of the message on which a user's class failed.
+        self._failed_nodes = {one["node"] for one in events if is_class_error(one)}
         self._crossings = crossings(events)
         causes = {one.get("cause") for one in events}
         self._unreceived = {
@@ -236,7 +239,8 @@ class Flow:
             self._section.insert(self._section.index(row), note)
         name = line_id(sent)
         row.messages.add(name)
-        if self._may_lose and name not in self._received and name not in self._fated:
+        may_have_arrived = name in self._received or sent["to"] in self._failed_nodes
+        if self._may_lose and not may_have_arrived and name not in self._fated:
             row.remarks.setdefault(NEVER_REACHED, set()).add(sent["to"])
         elif name in self._crossings:
             row.remarks.setdefault(self._crossings[name], set()).add(sent["to"])

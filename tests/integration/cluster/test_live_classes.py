@@ -42,3 +42,4 @@ def test_scenario_names_the_handler_that_returned_nothing(tmp_path):
         printed = terminal.done(f"scenario partition --world local --classes {file}", 1)
     place = place_of("def on_accept(", WITHOUT_RESULT)
     assert f"stopped because of an error in {place} returned None" in printed
+    assert "never reached n1 n2 n3 n4 n5" not in printed
