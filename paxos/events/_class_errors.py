@@ -9,4 +9,4 @@ REASON_PREFIX: Final = "an error in "
 
 def is_class_error(line: Mapping[str, Any]) -> bool:
     """Return whether a node stopped with this event because a user's class failed."""
-    return line["event"] == "node_stopped" and line["reason"].startswith(REASON_PREFIX)
+    return line["event"] == "node_stopped" and str(line["reason"]).startswith(REASON_PREFIX)
