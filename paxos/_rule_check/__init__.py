@@ -9,10 +9,13 @@ from dataclasses import replace
 from typing import Final
 
 from paxos._rule_check import acceptor, learner, proposer
+from paxos._rule_check.display import dependent_call
 from paxos._rule_check.failed_call import FailedCall
+from paxos._rule_check.search import OutsideState
+from paxos._rule_check.variables import Variables
 from paxos.protocol import ROLES, Roles
 
-__all__ = ["FailedCall", "first_failure"]
+__all__ = ["FailedCall", "Variables", "first_failure"]
 
 _SEARCHES: Final = {
     "acceptor": acceptor.searches,
@@ -31,10 +34,16 @@ def first_failure(roles: Roles, only: str | None = None) -> FailedCall | None:
         only: the one role to check, such as "acceptor". By default, each changed role is checked.
     """
     shared = replace(roles, acceptor=ROLES.acceptor, proposer=ROLES.proposer, learner=ROLES.learner)
+    variables = Variables(roles)
     for role, searches in _SEARCHES.items():
         is_changed = shared != ROLES or getattr(roles, role) is not getattr(ROLES, role)
         if is_changed and only in (None, role):
-            for search in searches(roles):
-                if failure := search.run():
-                    return failure
+            try:
+                for search in searches(roles):
+                    if failure := search.run(variables):
+                        return failure
+            except OutsideState as found:
+                return dependent_call(found, role)
+            finally:
+                variables.reset()
     return None

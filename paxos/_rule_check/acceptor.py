@@ -176,15 +176,31 @@ def _wrong_write(history: History) -> FailedCall | None:
             case Send(_, Promise() | Accepted() as reply):
                 has_replied = True
                 if lost := after.missing_from(synced):
-                    required = (
-                        f"The disk must have {lost} before the {type(reply).__name__} is sent, or "
-                        "a restart loses it. Return the effect that persists the new state in the "
-                        "list, before the Send. An effect that is not returned does nothing."
-                    )
-                    return _failed(history, required)
+                    return _not_on_disk(history, reply, lost)
             case _:
                 pass
     return None
+
+
+def _not_on_disk(history: History, reply: Promise | Accepted, lost: str) -> FailedCall:
+    owed, effects = _obligations(history), history[-1].effects
+    writes = [one for one in effects if isinstance(one, Persist)]
+    if not writes:
+        advice = (
+            "Return the effect that persists the new state in the list, before the Send. "
+            "An effect that is not returned does nothing."
+        )
+    elif not writes[-1].sync:
+        advice = "The write must be synced."
+    elif owed.missing_from(history[-1].disk):
+        advice = "The state that you persist does not have it."
+    else:
+        advice = "Effects are carried out in order, so persist the new state before the Send."
+    required = (
+        f"The disk must have {lost} before the {type(reply).__name__} is sent, or a restart "
+        f"loses it. {advice}"
+    )
+    return _failed(history, required)
 
 
 def _overwritten(history: History, lost: str) -> FailedCall:

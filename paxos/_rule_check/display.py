@@ -3,13 +3,13 @@
 import inspect
 from collections.abc import Iterable
 from copy import copy
-from dataclasses import fields, is_dataclass
+from dataclasses import fields, is_dataclass, replace
 from typing import Any, Final
 
 from paxos import protocol
 from paxos._rule_check.clauses import Clause
 from paxos._rule_check.failed_call import FailedCall
-from paxos._rule_check.search import INSTANCE, Given, History, Restart
+from paxos._rule_check.search import INSTANCE, Given, History, OutsideState, Restart
 from paxos.protocol import Timer, node_name
 
 _FIELDS: Final = {
@@ -39,7 +39,8 @@ def shown(thing: Any) -> str:
             return f"[{_listed(thing)}]"
         case tuple():
             name = "" if type(thing) is tuple else type(thing).__name__
-            return f"{name}({_listed(thing)})"
+            comma = "," if len(thing) == 1 and not name else ""
+            return f"{name}({_listed(thing)}{comma})"
         case _ if is_dataclass(thing):
             named = ((one.name, getattr(thing, one.name)) for one in fields(thing))
             values = (value for name, value in named if (name, value) != ("instance", INSTANCE))
@@ -70,7 +71,7 @@ def quorum_line(config: protocol.Config) -> str:
     return f"self.config.quorum = {config.quorum}  # of {len(config.members)} acceptors"
 
 
-def handler_call(history: History, role: str, required: str, clause: Clause) -> FailedCall:
+def handler_call(history: History, role: str, required: str, clause: Clause | None) -> FailedCall:
     """Describe the last step as a call of a role's handler."""
     before, step = history[-2:]
 
@@ -89,6 +90,25 @@ def handler_call(history: History, role: str, required: str, clause: Clause) -> 
     effects = [one for one in step.effects if isinstance(one, protocol.Send | protocol.Persist)]
     returned = (*state("state", step.node), f"effects = {shown(effects)}")
     return FailedCall(_handler(step.given), tuple(lines), returned, required, step.printed, clause)
+
+
+def dependent_call(found: OutsideState, role: str) -> FailedCall:
+    """Describe a call whose result depends on a variable outside the role's state."""
+    names = ", ".join(dict.fromkeys(one.name for one in found.changed))
+    required = (
+        "The result must depend only on the fields of self and on the arguments. Your code keeps "
+        f"data between calls in: {names}. A node loses such data in a restart, and shares it "
+        "between all instances."
+    )
+    call = handler_call(found.history, role, required, None)
+    # A supplied handler calls these two exercises.
+    inner = {"on_promise": "pick_value", "on_accepted": "find_chosen"}.get(call.method, "")
+    users = {one.method for one in found.changed}
+    return replace(
+        call,
+        method=inner if inner and users & {inner, call.method} == {inner} else call.method,
+        returned=("# One result in a new process, and another after other calls.",),
+    )
 
 
 def _handler(given: Given) -> str:

@@ -17,6 +17,7 @@ class FailedCall:
         input: lines with the node's earlier inputs, its state, and the arguments.
         required: what the rule requires of this call.
         printed: what the code printed during this call.
+        clause: the part of a printed rule; ``None`` if the code relies on data outside its state.
     """
 
     method: str

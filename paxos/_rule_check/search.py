@@ -10,6 +10,7 @@ from typing import Final, TypeVar
 
 from paxos import protocol
 from paxos._rule_check.failed_call import FailedCall
+from paxos._rule_check.variables import Variable, Variables
 from paxos.protocol import Ballot, Instance, NodeId, Proposal, Roles, Stored
 
 INSTANCE: Final = 12
@@ -71,6 +72,31 @@ class Step:
 History = tuple[Step, ...]
 
 
+class OutsideState(Exception):
+    """The last step of ``history`` has another result once these variables have changed."""
+
+    def __init__(self, history: History, changed: Sequence[Variable]) -> None:
+        super().__init__()
+        self.history = history
+        self.changed = changed
+
+
+def _continued(earlier: History, given: Given, variables: Variables) -> History:
+    """Add a step. If the user's variables have changed, check that this makes no difference."""
+    if not (changed := variables.changed()):
+        return *earlier, earlier[-1].then(given)
+    with variables.restarted():
+        step = earlier[-1].then(given)
+    history = (*earlier, step)
+    try:
+        again = earlier[-1].then(given)
+    except Exception as error:
+        raise OutsideState(history, changed) from error
+    if (again.node, again.effects) != (step.node, step.effects):
+        raise OutsideState(history, changed)
+    return history
+
+
 class _Output(io.StringIO):
     def write(self, text: str) -> int:
         super().write(text[: _PRINTED_LIMIT_CHARS - self.tell()])
@@ -96,8 +122,12 @@ class Search(ABC):
     def key(self, history: History) -> Hashable:
         """Return the role's state and its obligations. One history per key is continued."""
 
-    def run(self) -> FailedCall | None:
-        """Return the failure with the fewest inputs, if there is one."""
+    def run(self, variables: Variables) -> FailedCall | None:
+        """Return the failure with the fewest inputs, if there is one.
+
+        Raises:
+            OutsideState: a result depends on one of the variables.
+        """
         queue = deque([self.start()])
         seen = {self.key(queue[0])}
         call_count = 0
@@ -105,7 +135,7 @@ class Search(ABC):
             earlier = queue.popleft()
             for given in self.inputs(earlier):
                 call_count += 1
-                history = (*earlier, earlier[-1].then(given))
+                history = _continued(earlier, given, variables)
                 if failure := self.failure(history):
                     return failure
                 if len(history) < _HISTORY_LIMIT_COUNT and (key := self.key(history)) not in seen:

@@ -11,7 +11,7 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
 from typing import Any, Final
 
-from paxos._rule_check import FailedCall, first_failure
+from paxos._rule_check import FailedCall, Variables, first_failure
 from paxos.checker import Violation, check_lines, merge
 from paxos.events import Line, encode, line_id
 from paxos.events.rules import rule_label
@@ -124,16 +124,19 @@ def run_checks(
         checks = [("tests", _tested), ("seeds", _fuzzed)]
     reports: dict[str, Any] = dict.fromkeys(("counterexample", "tests", "model", "seeds"))
     check = Check(None)
+    variables = Variables(subject.parts.roles)
     for name, run_check in checks:
         if on_check is not None:
             on_check(name)
         check = run_check(subject)
+        # The rule check must find the variables as a new process has them.
+        variables.reset()
         reports[name] = check.report
         if check.failure:
             break
     if check.failure and reports["tests"] is None:
         check = replace(check, call=first_failure(subject.parts.roles))
-    elif check.call and subject.is_exercise:
+    elif check.call and check.call.clause and subject.is_exercise:
         check = replace(check, run=_run_with_violation(subject))
     return reports, check
 
@@ -225,7 +228,9 @@ def _tested(subject: Subject) -> Check:
         return _directed(subject)
     report = {"count": 1, "passed": False, "can_choose": True}
     try:
-        healthy_cluster_decides(subject.parts)
+        # Simulated nodes share the data outside their states, so a run says nothing about it.
+        if call.clause:
+            healthy_cluster_decides(subject.parts)
     except HandlerTestFailed:
         report["can_choose"] = False
     return Check(report, f"{call.sentence}. {call.required}", call=call)

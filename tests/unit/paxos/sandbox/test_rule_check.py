@@ -40,8 +40,45 @@ def test_a_failure_has_the_arguments_result_and_output_of_one_call():
     assert (call.method, call.returned, call.printed) == ("pick_value", ("'apple'",), "2\n")
 
 
-def test_an_effect_that_is_not_returned_is_explained():
-    assert "Return the effect" in failed_call(*UNSAFE["promise-without-write"][:2]).required
+@pytest.mark.parametrize(
+    ("mistake", "advice"),
+    [
+        ("promise-without-write", "Return the effect"),
+        ("promise-writes-old-state", "The state that you persist"),
+        ("promise-before-write", "in order"),
+    ],
+)
+def test_the_advice_on_a_missing_write_fits_the_mistake(mistake, advice):
+    assert advice in failed_call(*UNSAFE[mistake][:2]).required
+
+
+@pytest.mark.parametrize(
+    ("definition", "default", "update"),
+    [
+        ("kept = set()", "", "kept.add(b); top = max(kept)"),
+        ("kept = Ballot.ZERO", "", "global kept; top = kept = max(kept, b)"),
+        ("", ", kept={1: set()}", "kept[1].add(b); top = max(kept[1])"),
+        ("class kept: top = Ballot.ZERO", "", "top = kept.top = max(kept.top, b)"),
+        ("class K: top = Ballot.ZERO\nkept = K()", "", "top = kept.top = max(kept.top, b)"),
+    ],
+)
+def test_a_variable_outside_the_state_fails_only_if_a_result_depends_on_it(
+    definition, default, update
+):
+    name, source = edited("on_prepare", "message):", f"message{default}):")
+    source = source.replace("    if ", f"    b = message.ballot; {update}\n    if ") + definition
+    assert failed_call(name, source) is None
+    call = failed_call(name, source.replace("    if ", "    if b < top and "))
+    assert (call.method, call.clause) == (name, None)
+    assert "kept" in call.required
+
+
+def test_reports_that_are_kept_between_calls_are_blamed_on_pick_value():
+    answer = edited(
+        "pick_value", "value):", "value, proposals=[]):", "proposals = ", "proposals += "
+    )
+    call = failed_call(*answer)
+    assert (call.method, call.clause) == ("pick_value", None)
 
 
 def test_a_promise_that_is_raised_only_in_memory_fails_after_a_restart():

@@ -1,0 +1,157 @@
+"""The variables that a user's code has outside its state, such as globals and mutable defaults.
+
+A real node loses them in a restart, and shares them between its instances. A simulated restart
+keeps them, so code that relies on them could seem safe. A cache or a counter is harmless, as long
+as no result depends on it.
+"""
+
+import dis
+from collections import deque
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager, suppress
+from dataclasses import fields
+from functools import partial
+from types import CodeType, FunctionType
+from typing import Any, Final, NamedTuple
+
+from paxos.protocol import ROLES, Roles
+
+_UNDEFINED: Final = object()
+
+
+class Variable(NamedTuple):
+    """A place that outlives a call, and the first ``method`` that was found to refer to it."""
+
+    name: str
+    method: str
+    read: Callable[[], Any]
+    write: Callable[[Any], object]
+    initial: Any
+
+
+class Variables:
+    """The variables that the user's roles refer to. Their present values count as the initial."""
+
+    def __init__(self, roles: Roles) -> None:
+        self._variables: list[Variable] = []
+        self._seen: set[int] = set()
+        self._pending: deque[tuple[Any, str, str]] = deque()
+        self._modules: set[str] = set()
+        for field in fields(roles):
+            if (own := getattr(roles, field.name)) is not getattr(ROLES, field.name):
+                self._modules.add(own.__module__)
+                self._pending.append((own, f"an attribute of the {field.name}'s class", ""))
+        while self._pending:
+            thing, name, method = self._pending.popleft()
+            if id(thing) not in self._seen:
+                self._seen.add(id(thing))
+                self._visit(thing, name, method)
+
+    def changed(self) -> list[Variable]:
+        """List the variables that no longer have their initial value."""
+        return [
+            one
+            for one in self._variables
+            if (value := one.read()) is not one.initial and value != one.initial
+        ]
+
+    @contextmanager
+    def restarted(self) -> Iterator[None]:
+        """Give the variables their initial values within a ``with`` block."""
+        saved = [(one, one.read()) for one in self.changed()]
+        self.reset()
+        try:
+            yield
+        finally:
+            self.reset()
+            for variable, value in saved:
+                variable.write(value)
+
+    def reset(self) -> None:
+        """Give the variables their initial values."""
+        for variable in self.changed():
+            variable.write(variable.initial)
+
+    def _add(
+        self, name: str, method: str, read: Callable[[], Any], write: Callable[[Any], object]
+    ) -> None:
+        self._variables.append(Variable(name, method, read, write, read()))
+
+    def _visit(self, thing: Any, name: str, method: str) -> None:
+        parts: list[Any] = []
+        match thing:
+            case dict() | list() | set() | deque():
+                self._add(name, method, thing.copy, partial(_set_items, thing))
+                parts += thing.values() if isinstance(thing, dict) else thing
+            case tuple():
+                parts += thing
+            case FunctionType():
+                self._visit_function(thing, method)
+            case staticmethod() | classmethod():
+                parts.append(thing.__func__)
+            case property():
+                parts.append(thing.fget)
+            case type() if thing.__module__ in self._modules:
+                self._add(name, method, vars(thing).copy, partial(_set_attributes, thing))
+                parts += thing.__bases__
+                for key, member in vars(thing).items():
+                    if not key.startswith("__"):
+                        user = method or (key if callable(member) else "")
+                        self._pending.append((member, key, user))
+            case _ if type(thing).__module__ in (*self._modules, "types", "functools"):
+                parts += type(thing), getattr(thing, "__dict__", None)
+            case _:
+                pass
+        self._pending.extend((part, name, method) for part in parts)
+
+    def _visit_function(self, function: FunctionType, method: str) -> None:
+        code, names = function.__code__, function.__globals__
+        is_own = names.get("__name__") in self._modules
+        self._pending.append((vars(function), f"an attribute of {method}", method))
+        for name, cell in zip(code.co_freevars, function.__closure__ or (), strict=True):
+            with suppress(ValueError):  # The cell is empty.
+                # Our own wrappers hold the user's function in a cell.
+                if is_own or isinstance(cell.cell_contents, FunctionType):
+                    self._pending.append((cell.cell_contents, name, method))
+                if is_own:
+                    place = cell, "cell_contents"
+                    self._add(name, method, partial(getattr, *place), partial(setattr, *place))
+        if not is_own:
+            return
+        parameters = reversed(code.co_varnames[: code.co_argcount])
+        defaults = dict(zip(parameters, reversed(function.__defaults__ or ()), strict=False))
+        for name, default in (defaults | (function.__kwdefaults__ or {})).items():
+            self._pending.append((default, name, method))
+        for name in _global_names(code):
+            read = partial(names.get, name, _UNDEFINED)
+            self._add(name, method, read, partial(_set_global, names, name))
+            self._pending.append((read(), name, method))
+
+
+def _global_names(code: CodeType) -> list[str]:
+    names = {one.argval for one in dis.get_instructions(code) if one.opname.endswith("_GLOBAL")}
+    inner = (one for one in code.co_consts if isinstance(one, CodeType))
+    return sorted(names.union(*map(_global_names, inner)))
+
+
+def _set_global(names: dict[str, Any], name: str, value: object) -> None:
+    if value is _UNDEFINED:
+        names.pop(name, None)
+    else:
+        names[name] = value
+
+
+def _set_items(collection: Any, items: Any) -> None:
+    collection.clear()
+    if isinstance(collection, dict | set):
+        collection.update(items)
+    else:
+        collection.extend(items)
+
+
+def _set_attributes(owner: type, attributes: Mapping[str, Any]) -> None:
+    for name in vars(owner).keys() - attributes.keys():
+        delattr(owner, name)
+    for name, value in attributes.items():
+        if vars(owner).get(name, _UNDEFINED) is not value:
+            setattr(owner, name, value)
