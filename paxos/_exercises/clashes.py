@@ -76,7 +76,7 @@ def method_clashes(methods: list[ast.FunctionDef], base: type, answers: set[str]
     """Find the methods that replace a member of ``base`` by accident.
 
     Args:
-        answers: the methods that the student was asked to write.
+        answers: the methods that the student may write in any case.
     """
     own = [one for one in methods if one.name in answers or not hasattr(base, one.name)]
     helpers = {name for method in own for name in attributes_used(method)}
@@ -117,17 +117,29 @@ def _is_supplied(node: ast.stmt) -> bool:
 def _class_clashes(owner: ast.ClassDef) -> Iterator[Clash]:
     functions = (node for node in owner.body if isinstance(node, ast.FunctionDef))
     methods = [method for method in functions if method.name not in _REPLACEABLE]
-    supplied = {method.name for method in methods if _is_supplied(method)}
+    supplied = {method.name: method for method in methods if _is_supplied(method)}
     own = [method for method in methods if not _is_supplied(method)]
     for method in own:
-        if method.name in supplied:
+        ours = supplied.get(method.name)
+        if ours and len(ours.args.args) != len(method.args.args):
             yield Clash(method.lineno, method.name, "the supplied code")
     base = solved_names()[owner.name].__base__
-    yield from method_clashes(own, base, set(_EXERCISE_NAMES))
+    allowed = {*_EXERCISE_NAMES, *supplied, *_hidden_by_fields(own, base)}
+    yield from method_clashes(own, base, allowed)
     for assignment in (node for node in owner.body if isinstance(node, ast.Assign)):
         for line, name, _ in _bindings(assignment):
             if inspect.ismemberdescriptor(getattr(base, name, None)):
                 yield Clash(line, name, f"the class {base.__name__} of Paxos Lab")
+
+
+def _hidden_by_fields(methods: list[ast.FunctionDef], base: type) -> Iterator[str]:
+    """Find the uncalled methods with a field's name. They do no harm, because the field wins."""
+    calls = (node for one in methods for node in ast.walk(one) if isinstance(node, ast.Call))
+    called = {call.func.attr for call in calls if isinstance(call.func, ast.Attribute)}
+    for method in methods:
+        is_field = inspect.ismemberdescriptor(getattr(base, method.name, None))
+        if is_field and not method.decorator_list and method.name not in called:
+            yield method.name
 
 
 def _module_clashes(tree: ast.Module) -> Iterator[Clash]:

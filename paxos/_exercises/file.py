@@ -73,15 +73,20 @@ def skeleton() -> str:
 
 
 def empty_exercises(source: str | bytes) -> list[Exercise]:
-    """List the exercises whose method has only a docstring, ``...`` or ``pass``."""
+    """List the exercises whose method has an empty body."""
     is_empty = {
-        (owner.name, method.name): all(map(_does_nothing, method.body))
+        (owner.name, method.name): has_empty_body(method)
         for owner in ast.parse(source).body
         if isinstance(owner, ast.ClassDef)
         for method in owner.body
         if isinstance(method, ast.FunctionDef)
     }
     return [exercise for exercise in EXERCISES if is_empty.get((exercise.owner, exercise.name))]
+
+
+def has_empty_body(method: ast.FunctionDef) -> bool:
+    """Return whether a method has only a docstring, ``...`` or ``pass``."""
+    return all(map(_does_nothing, method.body))
 
 
 def _does_nothing(statement: ast.stmt) -> bool:

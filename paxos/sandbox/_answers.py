@@ -14,7 +14,14 @@ from types import ModuleType
 from typing import Any, Final
 
 from paxos._exercises.clashes import answer_clashes, file_clashes
-from paxos._exercises.file import FILE_NAME, Origins, assembled, empty_exercises, fill_in
+from paxos._exercises.file import (
+    FILE_NAME,
+    Origins,
+    assembled,
+    empty_exercises,
+    fill_in,
+    has_empty_body,
+)
 from paxos._exercises.layout import globals_read
 from paxos._exercises.texts import EXERCISES, Exercise, label
 from paxos._handler_errors import attribute_hint, content_error, shape_error
@@ -58,20 +65,19 @@ def file_text(sources: Mapping[str, str]) -> str:
 def _validated(sources: Mapping[str, str], current: Exercise | None) -> dict[str, str]:
     """Check each answer by itself, and return the answers in normalized form."""
     answers: dict[str, str] = {}
-    earlier: dict[str, str] = {}
     for exercise in EXERCISES:
         source = sources.get(exercise.name, "")
         if source.strip() or exercise is current:
             try:
-                earlier[exercise.name] = ast.dump(_method(exercise, parsed(source), earlier))
+                _check_definitions(exercise, parsed(source), answers)
             except SandboxError as error:
                 raise SandboxError(_within(exercise, current, str(error))) from error
             answers[exercise.name] = normalized(source)
     return answers
 
 
-def _method(exercise: Exercise, tree: ast.Module, earlier: Mapping[str, str]) -> ast.FunctionDef:
-    """Return the exercise's method, given the dumps of the earlier exercises' methods."""
+def _check_definitions(exercise: Exercise, tree: ast.Module, earlier: Mapping[str, str]) -> None:
+    """Check that an answer defines its method, and erases none of the earlier answers."""
     method = None
     for node in tree.body:
         if not isinstance(node, ast.FunctionDef | ast.ClassDef):
@@ -81,7 +87,7 @@ def _method(exercise: Exercise, tree: ast.Module, earlier: Mapping[str, str]) ->
                 )
         elif isinstance(node, ast.FunctionDef) and node.name == exercise.name:
             method = node
-        elif node.name in earlier and earlier[node.name] != ast.dump(node):
+        elif isinstance(node, ast.FunctionDef) and node.name in earlier and has_empty_body(node):
             raise SandboxError(
                 f"line {node.lineno}: {node.name!r} would replace your answer to an earlier "
                 "exercise; remove it here, or give it another name"
@@ -89,7 +95,6 @@ def _method(exercise: Exercise, tree: ast.Module, earlier: Mapping[str, str]) ->
     if method is None:
         signature = exercise.starter.partition(":")[0]
         raise SandboxError(f"the code must define the method of this exercise: {signature}")
-    return method
 
 
 def _check_file(

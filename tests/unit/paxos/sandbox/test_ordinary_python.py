@@ -93,11 +93,11 @@ def test_an_error_has_the_line_in_the_editor_and_the_output_of_its_call():
 @pytest.mark.parametrize(
     ("name", "definition"),
     [
-        ("highest", "def highest(self, seen): pass"),
+        ("highest", "def highest(self, seen): pass\ndef other(self): self.highest([])"),
         ("begin", "def begin(self, seen): pass"),
         ("begin", "def begin(self): pass\ndef other(self): self.begin()"),
         ("pending", "def pending(self): pass"),
-        ("highest_report", "def highest_report(self): pass"),
+        ("highest_report", "def highest_report(self, reports): pass"),
         ("Vote", "class Vote: pass"),
         ("replace", "from os import replace"),
         ("sorted", "sorted = []"),
@@ -127,6 +127,26 @@ def test_a_class_variable_that_hides_a_field_is_refused(load):
 def test_an_override_on_purpose_loads(load):
     source = f"def begin(self):\n    return super().begin()\n{SOLUTIONS['pick_value']}"
     assert "begin" in vars(load(file_text({"pick_value": source}))["proposer"])
+
+
+@pytest.mark.parametrize(
+    "definition",
+    [
+        "def highest(self, seen): pass",
+        "def highest_report(self): return paxos.Proposer.highest_report(self)",
+    ],
+)
+def test_a_harmless_name_of_ours_still_loads(definition, load):
+    source = f"{SOLUTIONS['pick_value']}{definition}"
+    assert picked(source) == "new"
+    assert load(file_text({"pick_value": source}))["proposer"](None).highest == Ballot.ZERO
+
+
+def test_a_later_answer_may_replace_an_earlier_one_but_not_erase_it():
+    later = SOLUTIONS["on_promise"] + HEAD
+    assert picked(SOLUTIONS["pick_value"], on_promise=f"{later}    return 'later'") == "later"
+    with pytest.raises(SandboxError, match="would replace your answer"):
+        picked(SOLUTIONS["pick_value"], on_promise=f"{later}    ...")
 
 
 def test_two_answers_share_a_module_level_name_only_if_they_agree():
