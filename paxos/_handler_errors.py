@@ -15,6 +15,7 @@ from typing import Any, Final, get_args, get_origin
 from paxos import protocol
 
 _MOST_NODE: Final = 9
+_SCALARS: Final = (int, str, bool)
 
 
 def shape_error(state: Any, answer: Any) -> str:
@@ -31,9 +32,12 @@ def content_error(state: Any, after: Any, effects: Sequence[Any]) -> str:
     if after is not state and (wrong := _field_type_error(after, state) or mutable_part(after)):
         return f"returned a state with {wrong}"
     instance = (state if isinstance(state, protocol.Acceptor) else state.config).instance
+    previous = None
     for effect in effects:
-        if wrong := _type_error(effect, protocol.Effect, "an effect"):
+        # The Sends of a broadcast share their message, so it is checked only once.
+        if wrong := _type_error(effect, protocol.Effect, "an effect", previous):
             return f"returned {wrong}"
+        previous = effect
         about = getattr(effect, "message", getattr(effect, "record", effect))
         if getattr(about, "instance", instance) != instance:
             return f"refers to instance {about.instance} in instance {instance}"
@@ -65,26 +69,43 @@ def mutable_part(state: Any) -> str:
     return ""
 
 
-def _type_error(value: Any, wanted: Any, name: str) -> str:
-    """Describe how a value differs from the type that the core declares, or return ``""``."""
-    kinds = get_args(wanted) if isinstance(wanted, UnionType) else (get_origin(wanted) or wanted,)
+def _type_error(value: Any, wanted: Any, name: str, sound: Any = None) -> str:
+    """Describe how a value differs from the type that the core declares, or return ``""``.
+
+    Args:
+        sound: a value that was checked earlier. The parts that it shares with ``value`` are skipped.
+    """
+    kinds = _classes_of(wanted)
     if not isinstance(value, kinds):
         names = " or ".join(kind.__name__ for kind in kinds)
         return f"{reprlib.repr(value)} as {name}, which must be {names}"
+    if type(sound) is not type(value):
+        sound = None
     if isinstance(value, tuple):
-        found = (_type_error(one, get_args(wanted)[0], f"an item of {name}") for one in value)
+        checked = set(map(id, sound or ()))
+        new = (one for one in value if id(one) not in checked)
+        found = (_type_error(one, get_args(wanted)[0], f"an item of {name}") for one in new)
         return next(filter(None, found), "")
-    return _field_type_error(value)
+    return _field_type_error(value, sound)
 
 
 def _field_type_error(value: Any, sound: Any = None) -> str:
     """Type-check a value's fields, except those shared with ``sound``, a value checked earlier."""
     for name, wanted in _declared(value.__class__):
         part = getattr(value, name)
-        is_new = sound is None or part is not getattr(sound, name)
-        if is_new and (wrong := _type_error(part, wanted, f"{type(value).__name__}.{name}")):
+        if type(part) is wanted and wanted in _SCALARS:
+            continue
+        earlier = getattr(sound, name, None)
+        if sound is not None and part is earlier:
+            continue
+        if wrong := _type_error(part, wanted, f"{type(value).__name__}.{name}", earlier):
             return wrong
     return ""
+
+
+@functools.cache
+def _classes_of(wanted: Any) -> tuple[Any, ...]:
+    return get_args(wanted) if isinstance(wanted, UnionType) else (get_origin(wanted) or wanted,)
 
 
 @functools.cache

@@ -202,7 +202,9 @@ def _replayed(subject: Subject) -> Check:
 
 
 def _played(story: str, parts: Parts, stories: Stories) -> Play:
-    node_count = parse(story, stories[story]).node_counts[0]
+    node_count = stories[story].get("nodes")
+    if not isinstance(node_count, int):
+        node_count = parse(story, stories[story]).node_counts[0]
     asked = {"v": 1, "seed": STORY_SEED, "nodes": node_count, "scenario": story}
     play = Play(replace(read_recipe(asked, stories), parts=parts))
     play.perform()

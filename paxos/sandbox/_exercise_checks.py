@@ -11,6 +11,7 @@ from paxos.sandbox._checks import QUICK_STATES, Check, Subject, run_checks
 from paxos.sandbox._edited_code import normalized
 from paxos.sandbox._mistakes import explained
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
+from paxos.simulator.fuzz import rare_collections
 from paxos.simulator.parts import Parts
 from paxos.variants import load
 
@@ -74,7 +75,8 @@ def check_roles(
     unnarrated = {story: _unnarrated(data) for story, data in stories.items()}
     variant, role = load((exercise or EXERCISES[0]).variant), exercise.role if exercise else None
     subject = Subject(parts, variant, unnarrated, QUICK_STATES, is_exercise=True, role=role)
-    return run_checks(subject, on_check)[1]
+    with rare_collections():
+        return run_checks(subject, on_check)[1]
 
 
 def _result(check: Check, source: str) -> dict[str, Any]:
