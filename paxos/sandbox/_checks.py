@@ -41,7 +41,6 @@ QUICK_STATES: Final = 2_000
 """A state limit that keeps a search quick in a browser."""
 _THREE_BALLOTS: Final = Model(proposing=1, values=1, ballots=3, whole_steps=True)
 _COMMON_SEEDS: Final = range(1, 21)
-_EXERCISE_SEEDS: Final = range(1, 9)
 _CHOSEN: Final = "a value was chosen"
 
 
@@ -53,7 +52,7 @@ class Subject:
         variant: a broken variant of the handler that the user has written.
         state_limit: the state limit for the model that exposes ``variant``.
         is_exercise: whether to use the counterexamples and models only to find a run in which a
-            mistake does harm, and to run only a few seeds.
+            mistake does harm, and to leave out the variants' own seeds, which take long.
         role: the only role that the rule check needs to cover, if the others have passed before.
     """
 
@@ -298,9 +297,9 @@ def _simulated(found: Explored, rule: str, parts: Parts) -> Run | None:
 
 
 def _fuzzed(subject: Subject) -> Check:
-    variants = (subject.variant, *_siblings(subject.variant))
+    variants = () if subject.is_exercise else (subject.variant, *_siblings(subject.variant))
     ranges = (range(one.first_seed, one.seeds + 1) for one in variants)
-    seeds = sorted(_EXERCISE_SEEDS if subject.is_exercise else set(_COMMON_SEEDS).union(*ranges))
+    seeds = sorted(set(_COMMON_SEEDS).union(*ranges))
     tally = Tally()
     outcome = find(seeds, subject.parts, tally=tally)
     report = {

@@ -312,7 +312,10 @@ def test_no_scenario_loads_a_file(lab, tmp_path, monkeypatch, world, variant):
     (tmp_path / "it.yaml").write_text(f"{basic}variant: {variant}\nbreaks: R1\n")
     done = lab("scenario", "it.yaml", "--world", world)
     assert done.returncode == 2
-    assert (variant if world == "sim" else "stopped with exit code 2") in done.stderr
+    if variant == "own-classes":
+        assert "--classes" in done.stderr.partition("error:")[2]
+    else:
+        assert (variant if world == "sim" else "stopped with exit code 2") in done.stderr
     assert not (tmp_path / "ran").exists()
 
 
