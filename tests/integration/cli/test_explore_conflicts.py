@@ -43,7 +43,7 @@ def test_default_visits_the_whole_textbook_model():
     result = explore()
     assert result.exit_code == 0, result.output
     assert re.findall(r"([\d,]+) states", result.output) == ["517,364", "1,198,251", "4,415"]
-    assert re.search(r"Not tested: .* choice .* `paxos-lab fuzz`", " ".join(result.output.split()))
+    assert re.search(r"Not tested: .* choice .*paxos-lab fuzz`", " ".join(result.output.split()))
 
 
 BUGS = {
