@@ -77,6 +77,8 @@ export function makeScenarioFinder(get, set, watch) {
   }
 
   async function look() {
+    // An exported site has no list of scenarios.
+    if (document.documentElement.hasAttribute("data-static")) return;
     if (!(await refresh())) return;
     const { scenarios, watched } = get().live;
     const next = scenarios.findLast(({ id, state }) => id !== watched?.id && (state === "running" || !handled.has(id)));
@@ -88,7 +90,7 @@ export function makeScenarioFinder(get, set, watch) {
   }
 
   async function poll() {
-    // `state` is missing on a static site, and while the server does not respond.
+    // `state` is missing while the server does not respond.
     hasServer ||= get().live.info?.state !== undefined;
     if (isOpen() && !document.hidden && hasServer) await look();
     void nextPoll().then(poll);
