@@ -37,7 +37,9 @@ class LockedFiles:
             fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             raise StorageError(
-                "it is in use; close the Node or Disk that has it open, or stop that process"
+                "it is in use; close the Node or Disk that has it open, or stop that process. "
+                "A worker that was forked while it was open keeps the lock: start workers with "
+                'the "spawn" method'
             ) from None
 
     def close(self) -> None:

@@ -11,18 +11,21 @@ from dataclasses import replace
 from os import PathLike
 from typing import Any, Final, Self
 
+from paxos.multi._addresses import parse_address, parse_addresses
 from paxos.multi._arguments import check_settings, owner_of
 from paxos.multi._disk import Disk
 from paxos.multi._machine import StateMachine, check_machine
 from paxos.multi._replica import BatchingReplica, Output, Replica
 from paxos.multi._requests import TIMEOUT_MS, Reply
-from paxos.multi._tcp import Network, parse_addresses
+from paxos.multi._tcp import Network
 
 _log: Final = logging.getLogger("paxos.multi")
 
 
 class Node:
-    """One node of a cluster, which runs during an ``async with`` block. It is not thread-safe.
+    """One node of a cluster, which runs during an ``async with`` block.
+
+    Call it on the event loop of that block. Other threads use ``asyncio.run_coroutine_threadsafe``.
 
     If a sync or the machine fails, the node stops and logs the error. Every waiting or later call
     raises that error. If no call has raised it, leaving the block normally raises it.
@@ -35,6 +38,8 @@ class Node:
         cluster: a name that all nodes share. Give each new cluster a fresh one.
         machine: your own state machine, in its initial state, to replicate instead of the store.
         create: whether to format the directory if it is missing or empty, as for :class:`Disk`.
+        listen: the ``host:port`` to listen on, if that is not this node's entry in ``addresses``,
+            as behind a port mapping. The host may be ``0.0.0.0``.
         settings: ``checkpoint_slot_count``, ``election_timeout_ms``, ``resend_interval_ms`` and
             ``snapshot_limit_bytes``, as for :class:`Replica`.
     """
@@ -48,15 +53,17 @@ class Node:
         cluster: str,
         machine: StateMachine | None = None,
         create: bool = False,
+        listen: str | None = None,
         **settings: Any,
     ) -> None:
         parsed = parse_addresses(addresses)
+        self._listen = None if listen is None else parse_address(listen, "listen")
         self._owner = owner_of(node, len(parsed), cluster)
         check_settings(**settings)
         if machine is not None:
             check_machine(machine)
         self._path, self._machine, self._create, self._settings = path, machine, create, settings
-        self._network = Network(node, parsed, cluster, self._receive)
+        self._network = Network(node, parsed, cluster, self._receive, self._on_link_up)
         self._syncer = ThreadPoolExecutor(1, "paxos-sync")
         self._runner: asyncio.Task[None] | None = None
         self._has_input, self._has_stopped = asyncio.Event(), asyncio.Event()
@@ -64,6 +71,7 @@ class Node:
         self._timer: asyncio.TimerHandle | None = None
         self._timer_ms = 0.0
         self._unsynced_bytes = 0
+        self._logged_leader: int | None = None
         self._failure: Exception | None = None
         self._is_failure_reported = False
 
@@ -71,9 +79,12 @@ class Node:
         if self._runner is not None:
             raise RuntimeError("a Node runs only once: create a new one, with a new machine")
         node, count, cluster = self._owner.node_id, len(self._owner.members), self._owner.cluster
+        loop = self._loop = asyncio.get_running_loop()
+        # The clock of uvloop stands still while a callback runs, which would shorten timeouts.
+        self._clock = loop.time if isinstance(loop, asyncio.BaseEventLoop) else time.monotonic
         with ExitStack() as undo:
             undo.callback(self._network.close)
-            await self._network.bind()
+            await self._network.bind(self._listen)
             self._disk = Disk(self._path, node, count, cluster=cluster, create=self._create)
             records = undo.enter_context(self._disk).records
             self._replica = BatchingReplica(
@@ -130,9 +141,9 @@ class Node:
 
     async def _call(self, request: Callable[..., int], timeout_ms: float, *given: object) -> Reply:
         self._check_running()
-        number = request(self._replica, _now_ms(), *given, timeout_ms=timeout_ms)
+        number = request(self._replica, self._now_ms(), *given, timeout_ms=timeout_ms)
         self._has_input.set()
-        self._calls[number] = asyncio.get_running_loop().create_future()
+        self._calls[number] = self._loop.create_future()
         reply = await self._calls[number]
         if reply.status == "unknown" and not self._has_stopped.is_set():
             missing = [f"not connected to {peer}" for peer in self._network.missing_peers()]
@@ -146,6 +157,21 @@ class Node:
             raise self._failure.with_traceback(None)
         if self._runner is None or self._has_stopped.is_set():
             raise RuntimeError("this Node is not running: use it inside `async with`")
+        if asyncio.get_running_loop() is not self._loop:
+            raise RuntimeError(
+                "this Node runs on another event loop: from another thread, use "
+                "asyncio.run_coroutine_threadsafe(call, loop).result() with the Node's loop"
+            )
+
+    def _now_ms(self) -> float:
+        return self._clock() * 1000
+
+    def _on_link_up(self, peer: int) -> None:
+        self._has_input.set()
+        try:
+            self._replica.on_link_up(self._now_ms(), peer)
+        except Exception as error:
+            self._stop(error)
 
     def _receive(self, message: bytes) -> None:
         if self._unsynced_bytes > self._replica.max_message_bytes:
@@ -153,7 +179,7 @@ class Node:
         self._unsynced_bytes += len(message)
         self._has_input.set()
         try:
-            self._replica.receive(_now_ms(), message)
+            self._replica.receive(self._now_ms(), message)
         except ValueError:
             raise  # The message was rejected, and has changed nothing.
         except Exception as error:
@@ -161,16 +187,17 @@ class Node:
 
     async def _run(self) -> None:
         """Sync the records of all inputs so far, and then send what has waited for them."""
-        loop, replica = asyncio.get_running_loop(), self._replica
+        loop, replica = self._loop, self._replica
         try:
             while await self._has_input.wait():
                 self._has_input.clear()
-                replica.tick(_now_ms())
+                replica.tick(self._now_ms())
                 write, self._unsynced_bytes = replica.to_sync(), 0
                 if write.records:
                     await loop.run_in_executor(self._syncer, self._disk.sync, write)
                 self._send(replica.synced(write))
                 self._set_timer()
+                self._log_leader()
         except Exception as error:
             self._stop(error)
 
@@ -186,14 +213,24 @@ class Node:
 
     def _set_timer(self) -> None:
         """Wake up for the next tick. A timer that fires too early does no harm, so it stays."""
-        due_ms, now_ms = self._replica.next_tick_ms, _now_ms()
-        if due_ms is None or now_ms + 1 < self._timer_ms <= due_ms:
+        due_ms = self._replica.next_tick_ms
+        if due_ms is None or (self._timer and self._timer_ms <= due_ms):
             return
         if self._timer:
             self._timer.cancel()
         self._timer_ms = due_ms
-        delay_s = (due_ms - now_ms) / 1000
-        self._timer = asyncio.get_running_loop().call_later(delay_s, self._has_input.set)
+        # A loop may round a shorter delay to zero, and would then spin until the tick is due.
+        delay_ms = max(1, due_ms - self._now_ms())
+        self._timer = self._loop.call_later(delay_ms / 1000, self._on_timer)
+
+    def _on_timer(self) -> None:
+        self._timer = None
+        self._has_input.set()
+
+    def _log_leader(self) -> None:
+        if (leader := self._replica.leader) not in {None, self._logged_leader}:
+            self._logged_leader = leader
+            _log.info("n%d: takes n%d for the leader", self._owner.node_id, leader)
 
     def _stop(self, failure: Exception | None) -> None:
         """Stop sending and receiving, and end the waiting calls."""
@@ -215,7 +252,3 @@ class Node:
                 self._is_failure_reported = True
             else:
                 call.set_result(Reply(number, "unknown", reason="the node was closed"))
-
-
-def _now_ms() -> float:
-    return time.monotonic() * 1000

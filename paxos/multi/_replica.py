@@ -346,6 +346,11 @@ class BatchingReplica(Replica):
     def _start(self, command: Command) -> None:
         self._batch.append(command)
 
+    def on_link_up(self, now_ms: float, peer: int) -> None:
+        """Handle a new connection to a peer, which may have missed the earlier messages."""
+        self._set_clock(now_ms)
+        self._step(effects.LinkChanged(peer, is_up=True))
+
     def tick(self, now_ms: float) -> None:
         """Start the new requests, and handle the timers and request timeouts that are due."""
         self._set_clock(now_ms)

@@ -1,18 +1,24 @@
 """The TCP connections of a :class:`Node`. Like any network, they may lose messages.
 
-Each node sends on a connection of its own to each peer. It starts with a greeting that names the
-cluster and both nodes, and continues with messages, each after its length in four bytes. The
-greeting keeps out other programs and clusters, but is no secret: peers are not authenticated.
+Each node sends on a connection of its own to each peer. Both ends start with a greeting that names
+the cluster and both nodes. It keeps out other programs and clusters, but is no secret: peers are
+not authenticated. The sender continues with messages, each after its length in four bytes.
+
+TCP cannot tell that a proxy has stopped forwarding. So the receiver returns a *receipt* while data
+arrives. After each second without one, the sender sends a *keepalive*, an empty message, and after
+ten it replaces the connection. Part of a message gets a receipt too, so a snapshot may take any time.
 """
 
 import asyncio
+import errno
 import hashlib
-import ipaddress
 import logging
+import os
 import socket
 from collections.abc import Callable, Sequence
-from contextlib import suppress
-from typing import Final
+from typing import Final, cast
+
+from paxos.multi._addresses import Address, connect
 
 _log: Final = logging.getLogger("paxos.multi")
 
@@ -20,30 +26,12 @@ _LENGTH_BYTES: Final = 4
 _GREETING_BYTES: Final = 32
 _UNGREETED_LIMIT_COUNT: Final = 32
 _WARNING_LIMIT_COUNT: Final = 100
-_CONNECT_LIMIT_S: Final = 2.0
 _RECONNECT_S: Final = 0.1
-_UNACKNOWLEDGED_LIMIT_MS: Final = 10_000
-
-Address = tuple[str, int]
-
-
-def parse_addresses(texts: Sequence[str]) -> list[Address]:
-    """Parse one ``host:port`` for each node, or raise ``ValueError``."""
-    if isinstance(texts, str):
-        raise ValueError('addresses must be a list with one "host:port" for each node')  # noqa: TRY004
-    addresses = []
-    for text in texts:
-        host, _, port = str(text).strip().rpartition(":")
-        host = host.removeprefix("[").removesuffix("]")
-        if not (host and "/" not in host and port.isdecimal() and 0 < int(port) < 1 << 16):
-            raise ValueError(f'{text!r:.80} is not an address such as "127.0.0.1:9001"')
-        is_wildcard = False
-        with suppress(ValueError):
-            is_wildcard = ipaddress.ip_address(host).is_unspecified
-        if is_wildcard or (host, int(port)) in addresses:
-            raise ValueError(f"{text} does not name one node: give each node its own address")
-        addresses.append((host, int(port)))
-    return addresses
+_KEEPALIVE_S: Final = 1.0
+_SILENT_LIMIT_COUNT: Final = 10
+_RECEIPT: Final = b"."
+_FRAMING: Final = "paxos.multi/2"
+_FRAMING_OF_0_7: Final = "paxos.multi"
 
 
 class Network:
@@ -51,6 +39,7 @@ class Network:
 
     Args:
         receive: called with each message. It raises ``ValueError`` for one that it rejects.
+        on_link_up: called with a peer that has accepted a new connection from this node.
     """
 
     def __init__(
@@ -59,8 +48,9 @@ class Network:
         addresses: Sequence[Address],
         cluster: str,
         receive: Callable[[bytes], None],
+        on_link_up: Callable[[int], None],
     ) -> None:
-        self._node, self._cluster = node, cluster
+        self._node, self._cluster, self._on_link_up = node, cluster, on_link_up
         self._addresses = dict(enumerate(addresses, start=1))
         self._limit_bytes, self._receive = 0, receive
         self._peers = {self._greeting(one, node): one for one in self._addresses if one != node}
@@ -68,14 +58,25 @@ class Network:
         self._dialers: list[asyncio.Task[None]] = []
         self._outgoing: dict[int, asyncio.WriteTransport] = {}
         # Each connection's peer, or None until it has sent its greeting.
-        self._incoming: dict[asyncio.BaseTransport, int | None] = {}
+        self._incoming: dict[asyncio.Transport, int | None] = {}
         self._warnings: set[str] = set()
 
-    async def bind(self) -> None:
-        """Take this node's address, or raise ``OSError``."""
-        self._server = await asyncio.get_running_loop().create_server(
-            lambda: _Incoming(self), *self._addresses[self._node], start_serving=False
-        )
+    async def bind(self, listen: Address | None = None) -> None:
+        """Take the given address or else this node's, or raise ``OSError``."""
+        address = listen or self._addresses[self._node]
+        try:
+            self._server = await asyncio.get_running_loop().create_server(
+                lambda: _Incoming(self), *address, start_serving=False
+            )
+        except OSError as error:
+            advice = (
+                "Stop the process that has the port. That may be a worker that was forked while a "
+                'Node ran: start workers with the "spawn" method'
+                if error.errno == errno.EADDRINUSE
+                else "Pass listen= with an address of this machine that the node may use"
+            )
+            text = f"n{self._node} cannot listen on {address}: {_reason(error)}. {advice}"
+            raise type(error)(error.errno or errno.EADDRNOTAVAIL, text) from None
 
     async def start(self, limit_bytes: int) -> None:
         """Accept connections, and keep connecting to the peers.
@@ -95,14 +96,14 @@ class Network:
         for dialer in self._dialers:
             dialer.cancel()
         for transport in [*self._incoming]:
-            transport.close()
+            transport.abort()
         self._peers.clear()
 
     def missing_peers(self) -> list[str]:
         """Return the name and address of each peer to which there is no connection."""
         return [
-            f"n{peer} at {host}:{port}"
-            for peer, (host, port) in self._addresses.items()
+            f"n{peer} at {address}"
+            for peer, address in self._addresses.items()
             if peer != self._node and peer not in self._outgoing
         ]
 
@@ -114,48 +115,73 @@ class Network:
         if transport.get_write_buffer_size() < self._limit_bytes:
             transport.write(b"".join([len(one).to_bytes(_LENGTH_BYTES) + one for one in messages]))
 
-    def _greeting(self, sender: int, to: int) -> bytes:
-        text = f"paxos.multi {self._cluster!a} {len(self._addresses)} {sender} {to}"
+    def _greeting(self, sender: int, to: int, framing: str = _FRAMING) -> bytes:
+        text = f"{framing} {self._cluster!a} {len(self._addresses)} {sender} {to}"
         return hashlib.sha256(text.encode()).digest()
 
+    # --- outgoing connections ---------------------------------------------------------
+
     async def _dial(self, peer: int) -> None:
+        """Keep connecting to a peer, and log each outage once."""
+        name, is_first = f"n{peer} at {self._addresses[peer]}", True
         while True:
-            with suppress(OSError):
-                async with asyncio.timeout(_CONNECT_LIMIT_S):
-                    reader, writer = await asyncio.open_connection(*self._addresses[peer])
-                try:
-                    await self._use(peer, reader, writer)
-                finally:
-                    self._outgoing.pop(peer, None)
-                    writer.transport.abort()
+            try:
+                await self._use_new_connection(peer)
+            except (OSError, EOFError) as error:
+                if peer in self._outgoing:
+                    _log.warning("n%d: lost %s: %s", self._node, name, _reason(error))
+                elif is_first:
+                    _log.info("n%d: waiting for %s: %s", self._node, name, _reason(error))
+            finally:
+                self._outgoing.pop(peer, None)
+            is_first = False
             await asyncio.sleep(_RECONNECT_S)
 
-    async def _use(
-        self, peer: int, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
-    ) -> None:
-        """Send on a new connection until it ends."""
-        if option := getattr(socket, "TCP_USER_TIMEOUT", None):
-            # Without this, Linux would keep a connection to a vanished host for 15 minutes.
-            raw = writer.get_extra_info("socket")
-            raw.setsockopt(socket.IPPROTO_TCP, option, _UNACKNOWLEDGED_LIMIT_MS)
-        writer.write(self._greeting(self._node, peer))
-        self._outgoing[peer] = writer.transport
-        # A peer never replies. Data means another program, or a socket connected to itself.
-        await reader.read(1)
+    async def _use_new_connection(self, peer: int) -> None:
+        """Connect to a peer, and send on that connection until it fails."""
+        reader, writer = await connect(self._addresses[peer])
+        try:
+            _write(writer.transport, self._greeting(self._node, peer))
+            async with asyncio.timeout(_SILENT_LIMIT_COUNT * _KEEPALIVE_S):
+                greeting = await reader.readexactly(_GREETING_BYTES)
+            if greeting != self._greeting(peer, self._node):
+                raise ConnectionError("another program answered")
+            self._outgoing[peer] = writer.transport
+            _log.info("n%d: connected to n%d at %s", self._node, peer, self._addresses[peer])
+            self._on_link_up(peer)
+            await self._read_receipts(peer, reader)
+        finally:
+            writer.transport.abort()
 
-    def on_connected(self, transport: asyncio.BaseTransport) -> None:
+    async def _read_receipts(self, peer: int, reader: asyncio.StreamReader) -> None:
+        """Send keepalives, and raise an error when the connection ends or stays silent."""
+        # Count keepalives instead of seconds, because this node's own loop may have been busy.
+        silent_count = 0
+        while silent_count < _SILENT_LIMIT_COUNT:
+            try:
+                async with asyncio.timeout(_KEEPALIVE_S):
+                    await reader.readexactly(len(_RECEIPT))
+                silent_count = 0
+            except TimeoutError:
+                silent_count += 1
+                self.send(peer, [b""])
+        raise TimeoutError(f"no answer for {_SILENT_LIMIT_COUNT * _KEEPALIVE_S:g} s")
+
+    # --- incoming connections ---------------------------------------------------------
+
+    def on_connected(self, transport: asyncio.Transport) -> None:
         """Accept a connection, and close the oldest if too many have sent no greeting."""
         self._incoming[transport] = None
         ungreeted = [one for one, peer in self._incoming.items() if peer is None]
         for one in ungreeted[:-_UNGREETED_LIMIT_COUNT] if self._peers else ungreeted:
             self.drop(one)
 
-    def drop(self, transport: asyncio.BaseTransport) -> None:
+    def drop(self, transport: asyncio.Transport) -> None:
         """Close an incoming connection."""
         self._incoming.pop(transport, None)
-        transport.close()
+        transport.abort()
 
-    def on_data(self, transport: asyncio.BaseTransport, data: bytearray) -> None:
+    def on_data(self, transport: asyncio.Transport, data: bytearray) -> None:
         """Handle and remove the complete messages at the start of a connection's data."""
         if self._incoming.get(transport) is None and not self._is_greeted(transport, data):
             return
@@ -169,25 +195,39 @@ class Network:
             message = bytes(data[_LENGTH_BYTES:end])
             del data[:end]
             try:
-                self._receive(message)
+                if message:  # A keepalive is empty.
+                    self._receive(message)
             except ValueError as error:
                 self._warn(str(error))
 
-    def _is_greeted(self, transport: asyncio.BaseTransport, data: bytearray) -> bool:
+    def _is_greeted(self, transport: asyncio.Transport, data: bytearray) -> bool:
         if len(data) < _GREETING_BYTES:
             return False
-        if (peer := self._peers.get(bytes(data[:_GREETING_BYTES]))) is None:
-            self._warn(
-                f"refused a connection from {transport.get_extra_info('peername', '?')[0]}. If "
-                "that is a node, give all nodes the same cluster, and addresses in the same order"
-            )
+        greeting = bytes(data[:_GREETING_BYTES])
+        if (peer := self._peers.get(greeting)) is None:
+            self._warn(self._refusal(greeting, (transport.get_extra_info("peername") or "?")[0]))
             self.drop(transport)
             return False
         del data[:_GREETING_BYTES]
         for older in [one for one, sender in self._incoming.items() if sender == peer]:
             self.drop(older)
         self._incoming[transport] = peer
+        _write(transport, self._greeting(self._node, peer))
         return True
+
+    def _refusal(self, greeting: bytes, host: str) -> str:
+        for peer in self._peers.values():
+            if greeting == self._greeting(peer, self._node, _FRAMING_OF_0_7):
+                return f"refused n{peer}, which runs Paxos Lab 0.7: run one release on all nodes"
+        return (
+            f"refused a connection from {host}. If that is a node, give all nodes the same "
+            "cluster, and addresses in the same order"
+        )
+
+    def send_receipt(self, transport: asyncio.Transport) -> None:
+        """Confirm to a peer that data has arrived, unless an earlier receipt is still queued."""
+        if self._incoming.get(transport) is not None and not transport.get_write_buffer_size():
+            _write(transport, _RECEIPT)
 
     def _warn(self, text: str) -> None:
         """Log a warning once, because its cause repeats with every message."""
@@ -201,14 +241,33 @@ class _Incoming(asyncio.Protocol):
 
     def __init__(self, network: Network) -> None:
         self._network, self._data = network, bytearray()
+        self._clock, self._next_receipt_s = asyncio.get_running_loop().time, 0.0
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self._transport = transport
-        self._network.on_connected(transport)
+        self._transport = cast("asyncio.Transport", transport)
+        self._network.on_connected(self._transport)
 
     def data_received(self, data: bytes) -> None:
+        if (now_s := self._clock()) >= self._next_receipt_s:
+            self._next_receipt_s = now_s + _KEEPALIVE_S / 2
+            self._network.send_receipt(self._transport)
         self._data += data
         self._network.on_data(self._transport, self._data)
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002
         self._network.drop(self._transport)
+
+
+def _write(transport: asyncio.WriteTransport, data: bytes) -> None:
+    # Under uvloop, writing to a closed connection raises RuntimeError.
+    if not transport.is_closing():
+        transport.write(data)
+
+
+def _reason(error: OSError | EOFError) -> str:
+    if isinstance(error, EOFError):
+        return "the connection was closed"
+    # The text of an error from asyncio often repeats the address, and leaves out the cause.
+    if error.errno and not isinstance(error, socket.gaierror):
+        return os.strerror(error.errno)
+    return error.strerror or str(error) or "no answer"

@@ -33,7 +33,8 @@ def test_only_the_node_imports_networking(root):
     networking = re.compile(r"(?m)^\s*(from|import) (asyncio|socket|paxos.multi._(node|tcp))\b")
     files = (root / "paxos").rglob("*.py")
     found = {one for one in files if networking.search(one.read_text(encoding="utf-8"))}
-    assert found == {root / f"paxos/multi/{name}.py" for name in ("__init__", "_node", "_tcp")}
+    names = "__init__", "_addresses", "_node", "_tcp"
+    assert found == {root / f"paxos/multi/{name}.py" for name in names}
 
 
 @pytest.mark.parametrize("name", ["lin_kv_node.py", "bank.py"])

@@ -8,7 +8,8 @@ from contextlib import AsyncExitStack, suppress
 import pytest
 
 from paxos import multi
-from paxos.multi._tcp import Network, parse_addresses
+from paxos.multi._addresses import parse_addresses
+from paxos.multi._tcp import Network
 from paxos.storage import StorageError, StorageFailed
 from tests.support.multi.library_nodes import Jobs, reserved_addresses
 
@@ -202,7 +203,7 @@ def test_stray_connections_are_closed_and_do_no_harm(node, addresses, caplog):
             await closed_by_node(*one)
 
     run(main)
-    assert sum(one.startswith("n1:") for one in caplog.messages) == 1
+    assert sum(one.startswith("n1: refused") for one in caplog.messages) == 1
 
 
 @pytest.mark.parametrize("message", [b"\0\0\0\5hello", b"\xff\xff\xff\xff"])
@@ -211,19 +212,26 @@ def test_bad_message_from_a_peer_is_logged_and_does_no_harm(node, addresses, cap
         parsed = parse_addresses(addresses)
         async with node(1) as n1, node(2):
             reader, writer = await asyncio.open_connection(*parsed[0])
-            writer.write(Network(3, parsed, "test", print)._greeting(3, 1) + message * 2)
+            writer.write(Network(3, parsed, "test", print, print)._greeting(3, 1) + message * 2)
             writer.write_eof()
-            await closed_by_node(reader, writer)
+            await reader.read()
+            writer.close()
             assert (await n1.submit(b"count", **PATIENT)).result == b"0"
 
     run(main)
-    assert len(caplog.messages) == 1
+    assert sum("message" in one for one in caplog.messages) == 1
 
 
 def test_peer_that_reads_nothing_slows_no_one(node, addresses):
     async def main():
-        with socket.create_server(parse_addresses(addresses)[2]):
-            async with node(1) as n1, node(2):
+        parsed, loop = parse_addresses(addresses), asyncio.get_running_loop()
+        async with AsyncExitStack() as stack:
+            listener = stack.enter_context(socket.create_server(parsed[2]))
+            listener.setblocking(False)
+            n1 = await stack.enter_async_context(node(1))
+            peer = stack.enter_context((await loop.sock_accept(listener))[0])
+            await loop.sock_sendall(peer, n1._network._greeting(3, 1))
+            async with node(2):
                 for _ in range(6):
                     calls = [n1.submit(b"x" * 20_000, **PATIENT) for _ in range(25)]
                     assert {one.status for one in await asyncio.gather(*calls)} == {"ok"}
@@ -236,12 +244,14 @@ def test_queue_for_a_peer_that_reads_nothing_is_bounded(addresses):
         parsed = parse_addresses(addresses[:2])
         with socket.create_server(parsed[1]) as listener:
             listener.setblocking(False)
-            network = Network(1, parsed, "test", print)
+            links = asyncio.Queue()
+            network = Network(1, parsed, "test", print, links.put_nowait)
             await network.bind()
             await network.start(1 << 20)
             loop = asyncio.get_running_loop()
             with (await loop.sock_accept(listener))[0] as peer:
-                await loop.sock_recv(peer, 1)  # The greeting has been sent.
+                await loop.sock_sendall(peer, network._greeting(2, 1))
+                await links.get()
                 for _ in range(100):
                     network.send(2, [bytes(1 << 19)])
                 assert 1 << 20 <= network._outgoing[2].get_write_buffer_size() < 2 << 20
