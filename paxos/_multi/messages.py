@@ -8,7 +8,7 @@ from paxos._multi.data import byte_count
 from paxos._multi.records import Pairs
 from paxos.protocol import Ballot
 
-MESSAGE_VERSION: Final = 2
+MESSAGE_VERSION: Final = 3
 """The version of these messages and of the commands in them. Raise it with any change to either.
 
 Nodes refuse a peer with another version at once. If they refused only the messages that they do not

@@ -1,22 +1,38 @@
 """A directory that keeps a replica's records, in the format of :mod:`paxos.storage`."""
 
+import logging
+import secrets
+import time
 from os import PathLike
 from pathlib import Path
 from typing import Final, Self
 
-from paxos._multi.records import recover
+from paxos._multi.records import ORIGINAL_DISK, recover
 from paxos.multi._arguments import owner_of
 from paxos.multi._files import LockedFiles
-from paxos.multi._records import decode_record, encode_record, reword
+from paxos.multi._records import decode_record, encode_record, on_disk, reword
+from paxos.multi._rejoin import replacement_name
 from paxos.multi._replica import Write
 from paxos.protocol import AcceptorRecord, RoundRecord
-from paxos.storage import Damaged, NotFormatted, StorageError, format_directory, open_storage
+from paxos.storage import Damaged, NotFormatted, StorageError, open_storage
 from paxos.storage._checkpoints import CheckpointRecord
+from paxos.storage.formatting import first_line
 from paxos.storage.recovery import located
-from paxos.storage.segments import TEMPORARY
+from paxos.storage.segments import TEMPORARY, make_segment, segment_name
+
+_log: Final = logging.getLogger("paxos.multi")
 
 _SEGMENT_ROOM_BYTES: Final = 256 << 10
 """Starting a segment takes three syncs, so a busy node needs large ones."""
+
+
+def check_create_or_rejoin(*, create: bool, rejoin: bool) -> None:
+    """Reject both options together, because an empty directory does not show which one applies."""
+    if create and rejoin:
+        raise ValueError(
+            "create and rejoin exclude each other: pass create=True for the first start of a new "
+            "cluster, and rejoin=True for every later start"
+        )
 
 
 class Disk:
@@ -26,6 +42,8 @@ class Disk:
         cluster: the cluster's name, as for :class:`Replica`. Give each new cluster a fresh one.
         create: whether to format the directory if it is missing or empty. Set it only for a new
             cluster: a node that takes a lost disk for a new one has forgotten its promises.
+        rejoin: whether a missing or empty directory replaces a lost disk. The replica then has no
+            vote until a majority has admitted it. It changes nothing for an existing directory.
 
     Attributes:
         records: the records that the directory held when it was opened, for the replica.
@@ -42,14 +60,16 @@ class Disk:
         *,
         cluster: str = "paxos",
         create: bool = False,
+        rejoin: bool = False,
     ) -> None:
+        check_create_or_rejoin(create=create, rejoin=rejoin)
         owner = self._owner = owner_of(node, node_count, cluster)
         folder = Path(path).absolute()
         files = self._files = LockedFiles(folder)
         self._is_open = True
         try:
-            if self._lock(folder, create=create):
-                format_directory(files, cluster, node, owner.members, protocol="multi")
+            if is_empty := self._lock(folder, create=create or rejoin):
+                self._format(is_replacement=rejoin)
             self._storage, found = open_storage(
                 files, cluster, node, owner.members, identity=owner.identity, protocol="multi"
             )
@@ -58,6 +78,13 @@ class Disk:
             if isinstance(error, StorageError):
                 reword(error)
             raise
+        if create and not is_empty:
+            _log.warning(
+                "%s already exists, so pass rejoin=True instead of create=True. If this disk is "
+                "ever lost, create=True can lose acknowledged writes",
+                folder,
+            )
+        owner = self._owner = on_disk(owner, found.disk, found.directory_id)
         self._storage.segment_room_bytes = _SEGMENT_ROOM_BYTES
         self._record_count = found.record_count
         # `open_storage` has already recorded this start, and the replica will count it too.
@@ -107,9 +134,17 @@ class Disk:
             if not create:
                 raise NotFormatted(
                     "it is missing or empty. For a new cluster, pass create=True. If this node has "
-                    "run before, it has lost its promises, so leave it down"
+                    "run before, it has lost its promises, so pass rejoin=True"
                 )
             return True
+
+    def _format(self, *, is_replacement: bool) -> None:
+        """Write the first record atomically, so that no crash can give a replacement a vote."""
+        directory_id = secrets.token_hex(6)
+        disk = replacement_name(time.time_ns(), directory_id) if is_replacement else ORIGINAL_DISK
+        line = first_line(on_disk(self._owner, disk, directory_id))
+        with located(self._files):
+            make_segment(self._files, segment_name(1), line)
 
     def _decode(self, data: bytes, number: int) -> object:
         try:

@@ -101,11 +101,13 @@ class GuardedMachine:
 
 
 class _MachineStore(Store):
-    """A store that passes each new write to the machine. Only its sessions are in use."""
+    """A store that passes each new write to the machine. It has no keys or leases."""
 
     machine: ClassVar[GuardedMachine]
 
     def run(self, command: Command) -> Result:
+        if command.op == "admit":
+            return super().run(command)
         if earlier := self.earlier_result(command):
             return earlier
         output = self.machine.call("apply", b64decode(str(command.value)))
@@ -117,7 +119,9 @@ class _MachineStore(Store):
 
     def dump(self) -> str:
         sessions = {name: (last[0], last[1].output) for name, last in sorted(self.sessions.items())}
-        text = to_json({"machine": self.machine.call("snapshot"), "sessions": sessions})
+        voters = {"epoch": self.epoch, "disks": dict(sorted(self.disks.items()))}
+        fields = {"machine": self.machine.call("snapshot"), "sessions": sessions}
+        text = to_json(fields | voters if self.epoch else fields)
         # The learner writes a large state less often.
         self.byte_count = len(text)
         return text
@@ -127,6 +131,7 @@ class _MachineStore(Store):
         store = cls(limits)
         if text:
             data, store.byte_count = json.loads(text), len(text)
+            store.epoch, store.disks = data.get("epoch", 0), data.get("disks", {})
             cls.machine.call("restore", unpacked(data["machine"]))
             for name, (number, output) in data["sessions"].items():
                 result = Result(Status.OK, store.revision, repeated=True, output=unpacked(output))

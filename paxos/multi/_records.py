@@ -5,9 +5,10 @@ node. Users store these bytes, so every later release must read them.
 """
 
 from collections.abc import Iterable
+from dataclasses import replace
 from typing import Final
 
-from paxos._multi.records import Checkpoint, Record
+from paxos._multi.records import ORIGINAL_DISK, Checkpoint, Record
 from paxos.storage import Damaged, ForeignDirectory, NotFormatted, Recovered, StorageError
 from paxos.storage._checkpoints import (
     CheckpointRecord,
@@ -28,10 +29,16 @@ _FRESH_NAME: Final = (
     "Give each new cluster a fresh name (cluster=), because a node of an earlier cluster with the "
     "same name could overwrite its state"
 )
-_LEAVE_DOWN: Final = (
-    "Leave this node down: an acceptor that forgets a promise can let two values be chosen. A "
-    "majority of the nodes can continue without it. To replace it, copy your data to a new cluster"
+_REJOIN: Final = (
+    "Do not repair or restore the records: an acceptor that forgets a promise can let two values "
+    "be chosen. Start this node on an empty directory with rejoin=True. If the other nodes are no "
+    "majority, copy your data to a new cluster"
 )
+
+
+def on_disk(owner: FormatRecord, disk: str, directory_id: str) -> FormatRecord:
+    """Return the record that identifies a node on this disk."""
+    return replace(owner, disk=disk, votes=disk == ORIGINAL_DISK, directory_id=directory_id)
 
 
 def encode_record(
@@ -79,22 +86,24 @@ def _replay(records: Iterable[bytes], owner: FormatRecord) -> Recovered:
         record = decode_record(bytes(data), number)
         if not isinstance(record, CheckpointRecord):
             replay.take(record, _SEGMENT, "")
-        elif record.format != owner:
+        elif record.format != on_disk(owner, record.format.disk, record.format.directory_id):
             raise ForeignDirectory(
                 f"these are the records of {_describe(record.format)}, not of {_describe(owner)}; "
                 "give each node its own records"
             )
+        elif replay.record_count and record.format != replay.first:
+            raise _damaged(number, "it is from another disk than the records before it")
         elif record.number < number:
             raise _damaged(number, f"it has the number {record.number}")
         else:
-            replay = Replay(owner, record.incarnation, {}, record.number, record.checkpoint)
+            replay = Replay(record.format, record.incarnation, {}, record.number, record.checkpoint)
     return replay.result(None)
 
 
 def reword(error: StorageError) -> None:
     """Replace the advice in a storage error, which is meant for the lab's own nodes."""
-    text = advised(StorageError(str(error).replace(STAY_DOWN, _LEAVE_DOWN)))
-    if isinstance(error, NotFormatted) or _LEAVE_DOWN in text:
+    text = advised(StorageError(str(error).replace(STAY_DOWN, _REJOIN)))
+    if isinstance(error, NotFormatted) or _REJOIN in text:
         text = f"{text.removesuffix('.')}. {_FRESH_NAME}."
     error.args = (text,)
 
@@ -106,5 +115,6 @@ def _describe(owner: FormatRecord) -> str:
 def _damaged(number: int, what: str) -> Damaged:
     return Damaged(
         f"record {number}: {what}. Pass the records unchanged and in order. If a synced record is "
-        "lost, leave this node down: an acceptor that forgets a promise can let two values be chosen."
+        "lost, leave this node down, or start it from an empty Disk with rejoin=True: an acceptor "
+        "that forgets a promise can let two values be chosen."
     )

@@ -24,7 +24,8 @@ from paxos.multi._machine import (
     machine_reply,
 )
 from paxos.multi._messages import decode_message, encode_message
-from paxos.multi._records import encode_record, read_records
+from paxos.multi._records import encode_record, on_disk, read_records
+from paxos.multi._rejoin import Rejoin
 from paxos.multi._requests import TIMEOUT_MS, Reply, command_of, reply_to
 from paxos.storage.records import IncarnationRecord
 
@@ -73,6 +74,7 @@ class Replica:
     Args:
         node: this node's number, from 1 to ``node_count``.
         records: this node's durable records, in order. Empty only if it has never synced any.
+            If they are lost, pass those of a :class:`Disk` with ``rejoin=True``.
         cluster: a name that all nodes share. Messages and records with another name are rejected.
             Give each new cluster a fresh name, or a node of an earlier one can overwrite its state.
         machine: your own state machine, in its initial state, to replicate instead of the store.
@@ -123,20 +125,26 @@ class Replica:
         suffix = "/machine" if self._machine else ""
         self._address = replace(self._owner, identity=self._owner.identity + suffix)
         stored = read_records(records, self._owner)
+        self._owner = on_disk(self._owner, stored.disk, stored.directory_id)
         settings = settings_of(
             checkpoint_slot_count=checkpoint_slot_count,
             election_timeout_ms=election_timeout_ms,
             resend_interval_ms=resend_interval_ms,
         )
-        context = Context(node, self._owner.members, settings)
+        context = Context(node, self._owner.members, settings, stored.disk)
         state = recover(stored.checkpoint, stored.instances)
         check_kind(state, has_machine=machine is not None)
         core = machine_core_class(self._machine) if self._machine else core_class(variant)
         self._core = core(context, state)
         self._incarnation, self._record_count = stored.incarnation + 1, stored.record_count
-        self._calls: Calls[int] = Calls(f"n{node}", context.disk, self._incarnation)
+        # A directory that was created again counts its starts from 1 again. Its ID gives it other
+        # sessions, so that its commands are not taken for repeats of the lost directory's.
+        lender = f"{stored.disk}/{stored.directory_id}" if stored.directory_id else stored.disk
+        self._calls: Calls[int] = Calls(f"n{node}", lender, self._incarnation)
+        self._rejoin = Rejoin(self._core.learner, is_first_start=self._incarnation == 1)
         self._chance = Chance(seed * node_count + node)
         self._now_ms: float = 0
+        self._first_input_ms: float | None = None
         self._timers: dict[effects.Timer, float] = {}
         self._request_count = 0
         # The deadline and the command of each request that has no reply yet.
@@ -205,8 +213,11 @@ class Replica:
             _, request = first
             _, command = self._open.pop(request)
             self._calls.close(command.name)
-            self._replies.append(Reply(request, "unknown", reason="the request timed out"))
-            self._step(effects.Abandoned(command.name))
+            if self._rejoin.is_waiting:
+                self._replies.append(Reply(request, "failed", reason=self._rejoin.why_no_vote()))
+            else:
+                self._replies.append(Reply(request, "unknown", reason="the request timed out"))
+                self._step(effects.Abandoned(command.name))
         for timer in effects.Timer:
             if timer in self._timers and self._timers[timer] <= now_ms:
                 del self._timers[timer]
@@ -218,6 +229,15 @@ class Replica:
     def leader(self) -> int | None:
         """The node that this replica takes for the leader, or ``None``. It may be out of date."""
         return self._owner.node_id if self._core.leader.leads else self._core.elector.leading_peer
+
+    @property
+    def votes(self) -> bool:
+        """Whether this node's disk votes, according to the slots that the node has applied.
+
+        A disk that rejoins has no vote until it is admitted, and requests wait for that. A disk
+        that was replaced never votes in later slots, and writes through it fail.
+        """
+        return self._core.learner.votes
 
     @property
     def next_tick_ms(self) -> float | None:
@@ -270,6 +290,8 @@ class Replica:
                 f"time went backwards, from {self._now_ms} to {now_ms} ms; use a monotonic clock"
             )
         self._now_ms = now_ms
+        if self._first_input_ms is None:
+            self._first_input_ms = now_ms
 
     def _request(self, now_ms: float, command: Command, timeout_ms: float) -> int:
         if self._machine:
@@ -281,16 +303,19 @@ class Replica:
         self._set_clock(now_ms)
         request = self._request_count = self._request_count + 1
         try:
-            command = self._calls.open(command, request, votes=self._core.learner.votes)
+            may_write = self._rejoin.is_waiting or self._core.learner.votes
+            command = self._calls.open(command, request, votes=may_write)
         except CallRefused as refusal:
-            self._replies.append(Reply(request, "failed", reason=str(refusal)))
+            reason = self._rejoin.why_no_vote() or str(refusal)
+            self._replies.append(Reply(request, "failed", reason=reason))
         else:
             self._open[request] = now_ms + timeout_ms, command
             if len(self._deadlines) < 2 * len(self._open):
                 heapq.heappush(self._deadlines, (now_ms + timeout_ms, request))
             else:
                 self._deadlines = sorted((due_ms, one) for one, (due_ms, _) in self._open.items())
-            self._start(command)
+            if not self._rejoin.is_waiting:
+                self._start(command)
         return request
 
     def _start(self, command: Command) -> None:
@@ -305,7 +330,11 @@ class Replica:
     def _step(self, given: effects.Input) -> None:
         inputs = deque([given])
         while inputs:
-            for effect in self._core.step(inputs.popleft()):
+            caused = self._core.step(inputs.popleft())
+            if self._rejoin.is_waiting:
+                inputs.extend(self._rejoin.next_inputs(self._now_ms - (self._first_input_ms or 0)))
+                inputs.extend(self._release_requests())
+            for effect in caused:
                 if isinstance(effect, effects.Send) and effect.to == self._owner.node_id:
                     # The node may count its own vote before the sync, because nothing that
                     # follows from the vote leaves the node until then.
@@ -313,8 +342,22 @@ class Replica:
                 else:
                     self._collect(effect)
 
+    def _release_requests(self) -> list[effects.Input]:
+        """Start or refuse the requests that have waited for the admission, if that is decided."""
+        if self._rejoin.is_waiting:
+            return []
+        if self.votes:
+            return [effects.Requested(tuple(command for _, command in self._open.values()))]
+        for request, (_, command) in self._open.items():
+            self._calls.close(command.name)
+            self._replies.append(Reply(request, "failed", reason=self._rejoin.why_no_vote()))
+        self._open.clear()
+        return []
+
     def _collect(self, effect: effects.Effect) -> None:
         match effect:
+            case effects.Persist() if self._rejoin.is_waiting:
+                pass  # It holds no vote, and would stop the disk from asking after a restart.
             case effects.Persist(Checkpoint() as checkpoint):
                 self._records = [checkpoint]
             case effects.Persist(record):
@@ -338,6 +381,10 @@ class Replica:
 
 class BatchingReplica(Replica):
     """A replica whose requests start together at the next :meth:`tick`, which costs far less."""
+
+    def why_no_vote(self) -> str:
+        """Return why this node does not vote and what to do, or an empty text if it votes."""
+        return self._rejoin.why_no_vote()
 
     @cached_property
     def _batch(self) -> list[Command]:

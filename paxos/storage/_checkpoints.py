@@ -164,13 +164,14 @@ def _decode(line: bytes) -> CheckpointRecord:
 def _encode_head(record: CheckpointRecord) -> bytes:
     """Encode all fields before the store, without the closing brace."""
     state = record.checkpoint
-    version = {"version": record.version_tag} if record.version_tag else {}
+    first = format_fields(record.format)
+    first["version"] = max(first["version"], record.version_tag or 0)
     fields = {
         "kind": "checkpoint",
         "slot": state.slot,
         "promised": str(state.promised),
         "round": state.round,
-        "format": format_fields(record.format) | version,
+        "format": first,
         "segment": record.segment,
         "accepted": [
             {"slot": slot, "ballot": str(proposal.ballot), "value": proposal.value}

@@ -21,7 +21,9 @@ VERSION: Final = 2
 """The newest format version of a single-decree disk. This program also reads version 1."""
 _MULTI_VERSION: Final = 3
 """The format version of a Multi-Paxos disk, whose promise holds for all slots."""
-NEWEST_VERSION: Final = 6
+_DIRECTORY_ID_VERSION: Final = 7
+"""The format version of a disk with a ``directory_id``."""
+NEWEST_VERSION: Final = 7
 """The highest version that the content of a checkpoint can need (see ``_version_tags``)."""
 
 IDENTITY_DIGIT_COUNT: Final = 16
@@ -43,6 +45,7 @@ class FormatRecord:
         protocol: ``"single"``, or ``"multi"`` for format version 3.
         disk: the disk's name: ``ORIGINAL_DISK``, or a random name for a replacement.
         epoch: the epoch in which a replacement was formatted.
+        directory_id: a random name that ``paxos.multi.Disk`` gives each directory that it formats.
     """
 
     cluster: str
@@ -54,6 +57,7 @@ class FormatRecord:
     protocol: str = "single"
     disk: str = ""
     epoch: int = 0
+    directory_id: str = ""
 
 
 def derived_identity(cluster: str, members: tuple[NodeId, ...]) -> str:
@@ -75,6 +79,8 @@ def format_fields(entry: FormatRecord) -> dict[str, Any]:
         fields |= {"protocol": entry.protocol, "disk": entry.disk, "epoch": entry.epoch}
     if entry.identity:
         fields |= {"identity": entry.identity, "votes": entry.votes, "starts": entry.starts}
+    if entry.directory_id:
+        fields |= {"version": _DIRECTORY_ID_VERSION, "directory_id": entry.directory_id}
     return fields
 
 
@@ -97,7 +103,8 @@ def decode_format(fields: dict[str, Any]) -> FormatRecord:
         return FormatRecord(*common)
     if read_text(fields, "protocol") != "multi" or not (disk := read_text(fields, "disk")):
         raise BadRecord(f"version {version} needs the protocol 'multi' and a disk name")
-    return FormatRecord(*common, "multi", disk, read_integer(fields, "epoch", 0))
+    directory_id = read_text(fields, "directory_id") if "directory_id" in fields else ""
+    return FormatRecord(*common, "multi", disk, read_integer(fields, "epoch", 0), directory_id)
 
 
 def original_format(

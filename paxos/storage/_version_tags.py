@@ -1,4 +1,4 @@
-"""Which records of a Multi-Paxos disk need format version 4, 5 or 6.
+"""Which records of a Multi-Paxos disk need a format version from 4 to 7.
 
 Release 0.3.0 has no transactions, leases or binary data. It would start from a disk that holds them
 and then fail to apply a slot, or silently drop a part of the store. So a vote or a checkpoint with
@@ -8,6 +8,9 @@ no crash can keep the content and lose the sign.
 Version 5 does the same for release 0.4.0, whose transactions cannot read at a revision, or keep a
 key's value or lease. Version 6 makes release 0.5.0 refuse a user's state machine. Its votes need no
 tag, because they always follow one of its checkpoints.
+
+Version 7 makes release 0.7.0 refuse the admission of a library node's new disk. That release would
+pass the ``admit`` to the user's machine, and ignore the voting disks in a machine's checkpoint.
 
 A store can be megabytes long, so it is searched, not parsed. Keys and values cannot imitate the
 patterns: JSON escapes the quotes in a string, and a key is always followed by ``{"value":``.
@@ -38,6 +41,11 @@ _NEW_FIELDS: Final = tuple(
 _VERSION_5_ARGUMENT: Final = re.compile(r',"(?:revision|ignore_value|ignore_lease)":')
 _VERSION_5_STATUS: Final = ',"status":"no_key"'
 
+REJOIN_SESSION: Final = "rejoin"
+"""The last part of the name of the session in which a disk asks for its own admission."""
+_VERSION_7_COMMANDS: Final = (f'/{REJOIN_SESSION}","number":',)
+_VERSION_7_MACHINE_FIELD: Final = ',"disks":{'
+
 
 @dataclass(frozen=True, slots=True)
 class AcceptorRecordV4(AcceptorRecord):
@@ -49,19 +57,25 @@ class AcceptorRecordV5(AcceptorRecord):
     """An acceptor record that is written with a kind which 0.4.0 does not know."""
 
 
+@dataclass(frozen=True, slots=True)
+class AcceptorRecordV7(AcceptorRecord):
+    """An acceptor record that is written with a kind which 0.7.0 does not know."""
+
+
 TAGGED_KINDS: Final[dict[type, str]] = {
     AcceptorRecordV4: "acceptor_v4",
     AcceptorRecordV5: "acceptor_v5",
+    AcceptorRecordV7: "acceptor_v7",
 }
 
 
 def versioned(record: Record) -> Record:
     """Return a record of a Multi-Paxos disk in the oldest version that can hold it."""
-    if (
-        isinstance(record, AcceptorRecord)
-        and record.accepted is not None
-        and _NEW_COMMAND in record.accepted.value
-    ):
+    if not isinstance(record, AcceptorRecord) or record.accepted is None:
+        return record
+    if _needs_version_7(record.accepted.value):
+        return AcceptorRecordV7(record.instance, record.promised, record.accepted)
+    if _NEW_COMMAND in record.accepted.value:
         is_newest = _VERSION_5_ARGUMENT.search(record.accepted.value)
         kind = AcceptorRecordV5 if is_newest else AcceptorRecordV4
         return kind(record.instance, record.promised, record.accepted)
@@ -70,9 +84,15 @@ def versioned(record: Record) -> Record:
 
 def version_tag(checkpoint: Checkpoint) -> int | None:
     """Return the version that a checkpoint's store and votes need, if it is above 3."""
+    if any(_needs_version_7(one.value) for _, one in checkpoint.accepted):
+        return 7
     if checkpoint.has_machine:
-        return 6
+        return 7 if _VERSION_7_MACHINE_FIELD in checkpoint.store else 6
     batches = [one.value for _, one in checkpoint.accepted if _NEW_COMMAND in one.value]
     if _VERSION_5_STATUS in checkpoint.store or any(map(_VERSION_5_ARGUMENT.search, batches)):
         return 5
     return 4 if batches or any(one.search(checkpoint.store) for one in _NEW_FIELDS) else None
+
+
+def _needs_version_7(batch: str) -> bool:
+    return any(sign in batch for sign in _VERSION_7_COMMANDS)

@@ -16,7 +16,7 @@ import re
 import zlib
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import lru_cache
+from functools import lru_cache, partial
 from itertools import accumulate
 from typing import Any, Final
 
@@ -38,7 +38,7 @@ from paxos.storage._format import VERSION as VERSION  # noqa: PLC0414
 from paxos.storage._format import FormatRecord as FormatRecord  # noqa: PLC0414
 from paxos.storage._format import decode_format, format_fields
 from paxos.storage._format import derived_identity as derived_identity  # noqa: PLC0414
-from paxos.storage._version_tags import TAGGED_KINDS, AcceptorRecordV4, AcceptorRecordV5
+from paxos.storage._version_tags import TAGGED_KINDS
 
 _LONG_BYTES: Final = 1024
 
@@ -258,8 +258,7 @@ _DECODERS: Final[dict[str, Callable[[dict[str, Any]], Entry]]] = {
     "format": decode_format,
     "incarnation": lambda fields: IncarnationRecord(read_integer(fields, "incarnation", 1)),
     "acceptor": _decode_acceptor,
-    "acceptor_v4": lambda fields: _decode_acceptor(fields, AcceptorRecordV4),
-    "acceptor_v5": lambda fields: _decode_acceptor(fields, AcceptorRecordV5),
+    **{name: partial(_decode_acceptor, kind=kind) for kind, name in TAGGED_KINDS.items()},
     "round": lambda fields: RoundRecord(
         read_integer(fields, "instance", 1), read_integer(fields, "round", 0)
     ),

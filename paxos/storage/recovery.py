@@ -67,6 +67,7 @@ class Recovered:
         disk: the name of a Multi-Paxos disk.
         epoch: the epoch in which a Multi-Paxos disk was formatted.
         checkpoint: the last checkpoint of a Multi-Paxos disk, if it has one.
+        directory_id: the random name of a directory that ``paxos.multi.Disk`` formatted, if any.
     """
 
     cluster: str
@@ -83,6 +84,7 @@ class Recovered:
     disk: str = ""
     epoch: int = 0
     checkpoint: Checkpoint | None = None
+    directory_id: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -283,6 +285,7 @@ class Replay:
             self.first.disk,
             self.first.epoch,
             self.checkpoint,
+            self.first.directory_id,
         )
 
 
