@@ -13,7 +13,7 @@ from typing import Any, Final, Self
 
 from paxos.multi._addresses import parse_address, parse_addresses
 from paxos.multi._arguments import check_settings, owner_of
-from paxos.multi._disk import Disk
+from paxos.multi._disk import Disk, check_create_or_rejoin
 from paxos.multi._machine import StateMachine, check_machine
 from paxos.multi._replica import BatchingReplica, Output, Replica
 from paxos.multi._requests import TIMEOUT_MS, Reply
@@ -38,6 +38,8 @@ class Node:
         cluster: a name that all nodes share. Give each new cluster a fresh one.
         machine: your own state machine, in its initial state, to replicate instead of the store.
         create: whether to format the directory if it is missing or empty, as for :class:`Disk`.
+        rejoin: whether a missing or empty directory replaces a lost disk, as for :class:`Disk`.
+            Pass ``create=True`` at a new cluster's first start, and this at every later start.
         listen: the ``host:port`` to listen on, if that is not this node's entry in ``addresses``,
             as behind a port mapping. The host may be ``0.0.0.0``.
         settings: ``checkpoint_slot_count``, ``election_timeout_ms``, ``resend_interval_ms`` and
@@ -53,6 +55,7 @@ class Node:
         cluster: str,
         machine: StateMachine | None = None,
         create: bool = False,
+        rejoin: bool = False,
         listen: str | None = None,
         **settings: Any,
     ) -> None:
@@ -60,9 +63,11 @@ class Node:
         self._listen = None if listen is None else parse_address(listen, "listen")
         self._owner = owner_of(node, len(parsed), cluster)
         check_settings(**settings)
+        check_create_or_rejoin(create=create, rejoin=rejoin)
         if machine is not None:
             check_machine(machine)
-        self._path, self._machine, self._create, self._settings = path, machine, create, settings
+        self._path, self._machine, self._settings = path, machine, settings
+        self._create, self._rejoin = create, rejoin
         self._network = Network(node, parsed, cluster, self._receive, self._on_link_up)
         self._syncer = ThreadPoolExecutor(1, "paxos-sync")
         self._runner: asyncio.Task[None] | None = None
@@ -72,6 +77,7 @@ class Node:
         self._timer_ms = 0.0
         self._unsynced_bytes = 0
         self._logged_leader: int | None = None
+        self._why_no_vote = ""
         self._failure: Exception | None = None
         self._is_failure_reported = False
 
@@ -85,13 +91,16 @@ class Node:
         with ExitStack() as undo:
             undo.callback(self._network.close)
             await self._network.bind(self._listen)
-            self._disk = Disk(self._path, node, count, cluster=cluster, create=self._create)
+            self._disk = Disk(
+                self._path, node, count, cluster=cluster, create=self._create, rejoin=self._rejoin
+            )
             records = undo.enter_context(self._disk).records
             self._replica = BatchingReplica(
                 node, count, records, cluster=cluster, machine=self._machine, **self._settings
             )
             await self._network.start(self._replica.max_message_bytes)
             undo.pop_all()
+        self._report_vote(self._replica.why_no_vote())
         self._runner = asyncio.create_task(self._run())
         self._has_input.set()
         return self
@@ -109,6 +118,14 @@ class Node:
     def leader(self) -> int | None:
         """The node that this one takes for the leader, or ``None``. It may be out of date."""
         return self._replica.leader if self._runner else None
+
+    @property
+    def votes(self) -> bool:
+        """Whether this node runs, and its disk votes according to its synced records.
+
+        After a rejoin, this is false until the disk is admitted, and requests wait for that.
+        """
+        return bool(self._runner) and not self._has_stopped.is_set() and not self._why_no_vote
 
     async def submit(self, command: bytes, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
         """Have the machine apply a command, at most once. If cancelled, it may still be applied."""
@@ -145,7 +162,8 @@ class Node:
         self._has_input.set()
         self._calls[number] = self._loop.create_future()
         reply = await self._calls[number]
-        if reply.status == "unknown" and not self._has_stopped.is_set():
+        may_lack_peers = reply.status == "unknown" or (reply.status == "failed" and not self.votes)
+        if may_lack_peers and not self._has_stopped.is_set():
             missing = [f"not connected to {peer}" for peer in self._network.missing_peers()]
             return replace(reply, reason="; ".join([reply.reason, *missing]))
         return reply
@@ -193,11 +211,13 @@ class Node:
                 self._has_input.clear()
                 replica.tick(self._now_ms())
                 write, self._unsynced_bytes = replica.to_sync(), 0
+                why_no_vote = replica.why_no_vote()
                 if write.records:
                     await loop.run_in_executor(self._syncer, self._disk.sync, write)
                 self._send(replica.synced(write))
                 self._set_timer()
                 self._log_leader()
+                self._report_vote(why_no_vote)
         except Exception as error:
             self._stop(error)
 
@@ -231,6 +251,16 @@ class Node:
         if (leader := self._replica.leader) not in {None, self._logged_leader}:
             self._logged_leader = leader
             _log.info("n%d: takes n%d for the leader", self._owner.node_id, leader)
+
+    def _report_vote(self, why_no_vote: str) -> None:
+        """Update :attr:`votes`, and log a change."""
+        if why_no_vote == self._why_no_vote:
+            return
+        self._why_no_vote = why_no_vote
+        if why_no_vote:
+            _log.warning("%s", why_no_vote)
+        else:
+            _log.info("n%d votes, because its new disk was admitted", self._owner.node_id)
 
     def _stop(self, failure: Exception | None) -> None:
         """Stop sending and receiving, and end the waiting calls."""
