@@ -9,6 +9,7 @@ from contextlib import ExitStack
 
 from paxos import multi
 from tests.support.multi.library_nodes import Jobs, reserved_addresses
+from tests.support.thorough import THOROUGH
 
 # Adds jobs without a pause, saves each one that was acknowledged, and prints the first few.
 PRODUCER = """
@@ -31,6 +32,27 @@ async def main(name, number, path, *addresses):
         await asyncio.gather(*(produce(node, f"{name}-{n}", receipts) for n in range(4)))
 
 asyncio.run(asyncio.wait_for(main(*sys.argv[1:]), 120))
+"""
+
+# The same work with a command line that never changes. It prints the node's log and "serves".
+SUPERVISED = """
+import asyncio, itertools, logging, os, sys, uuid
+from paxos import multi
+from tests.support.multi.library_nodes import Jobs
+
+async def main(number, path, *addresses):
+    options = {"cluster": "test", "rejoin": True, "checkpoint_slot_count": 20}
+    receipts = os.open(f"{path}.receipts", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+    counts = itertools.count(1)
+    async with multi.Node(int(number), addresses, path, machine=Jobs(), **options) as node:
+        while job := uuid.uuid4().hex.encode():
+            if (await node.submit(job)).status == "ok":
+                os.write(receipts, job + b"\\n")
+                if next(counts) == 5:
+                    print("serves", flush=True)
+
+logging.basicConfig(stream=sys.stdout, level=logging.INFO)
+asyncio.run(asyncio.wait_for(main(*sys.argv[1:]), 300))
 """
 
 
@@ -82,6 +104,46 @@ def test_kills_lose_no_acknowledged_job_and_repeat_none(root, tmp_path):
         files = tmp_path.glob("*.receipts")
         acknowledged = {job for one in files for job in one.read_text().split()}
         assert len(acknowledged) >= 80
+        for result in submit_at_each(nodes, b"list"):
+            jobs = json.loads(result)
+            assert acknowledged <= set(jobs)
+            assert len(set(jobs)) == len(jobs)
+
+
+def test_wipes_and_returning_disks_lose_no_acknowledged_job(root, tmp_path):
+    chance, processes = random.Random(1), {}
+    paths = {node: tmp_path / f"n{node}" for node in (1, 2, 3)}
+
+    def restart(node, path, until=None):
+        if node in processes:
+            processes[node].kill()
+            processes[node].wait()
+        command = sys.executable, "-c", SUPERVISED, str(node), path, *addresses
+        process = processes[node] = subprocess.Popen(command, cwd=root, stdout=subprocess.PIPE)
+        stack.enter_context(process)
+        stack.callback(process.kill)
+        assert until is None or any(until in line for line in process.stdout)
+
+    with reserved_addresses(3) as addresses:
+        with ExitStack() as stack:
+            for node, path in paths.items():
+                multi.Disk(path, node, 3, cluster="test", create=True).close()
+                restart(node, path, b"serves" if node == 3 else None)
+            for turn, node in enumerate(chance.sample([1, 2, 3], 3) * (8 if THOROUGH else 1)):
+                old, paths[node] = paths[node], tmp_path / f"disk{turn}"
+                restart(node, paths[node], chance.choice([b"disk is new", b"connected to"]))
+                if turn % 2:  # This disk is lost too, during its admission.
+                    old, paths[node] = paths[node], tmp_path / f"disk{turn}-again"
+                restart(node, paths[node], b"serves")
+                restart(node, old, b"another disk has replaced")
+                restart(node, paths[node], b"serves")
+        nodes = [
+            multi.Node(node, addresses, path, cluster="test", machine=Jobs())
+            for node, path in paths.items()
+        ]
+        files = tmp_path.glob("*.receipts")
+        acknowledged = {job for one in files for job in one.read_text().split()}
+        assert len(acknowledged) >= 35
         for result in submit_at_each(nodes, b"list"):
             jobs = json.loads(result)
             assert acknowledged <= set(jobs)

@@ -310,7 +310,7 @@ def test_failed_sync_reaches_every_caller_and_nothing_is_acknowledged(node, monk
             assert [type(one) for one in errors] == [StorageFailed] * 3
             with pytest.raises(StorageFailed):
                 await n1.submit(b"count")
-        async with node(1, count=1) as n1:
+        async with node(1, count=1, create=False) as n1:
             assert (await n1.submit(b"take")).result == b"first"
 
     run(main)

@@ -1,0 +1,108 @@
+"""Disk format 7: release 0.7.0 refuses it, and the lab's tools read it."""
+
+import io
+import shutil
+import subprocess
+import sys
+import tarfile
+
+import pytest
+
+from orchestrator.admin._records.disks import DiskCopy, Disks, files_in
+from orchestrator.admin._records.listing import list_records
+from paxos import multi
+from tests.support.multi.lost_disks import Cluster
+from tests.support.paths import ROOT
+
+RELEASED_START = """
+import sys
+from paxos import multi, storage
+
+for path in sys.argv[1:]:
+    try:
+        if path.endswith(".record"):
+            multi.Replica(2, 3, [open(path, "rb").read()])
+        elif path.endswith(".message"):
+            multi.Replica(2, 3, []).receive(0, open(path, "rb").read())
+        else:
+            multi.Disk(path, int(path[-1]), 3, create=True).close()
+        print("opened")
+    except (storage.Unsupported, ValueError) as error:
+        assert "version" in str(error), error
+        print("refused")
+"""
+
+
+@pytest.fixture(scope="module")
+def released(tmp_path_factory):
+    """Return a function that gives paths to release 0.7.0, and returns its verdict on each."""
+
+    def start(*paths):
+        argv = [sys.executable, "-c", RELEASED_START, *paths]
+        return subprocess.check_output(argv, cwd=folder, text=True).split()
+
+    folder, words = tmp_path_factory.mktemp("released"), ["git", "archive", "26d9d403", "paxos"]
+    archive = shutil.which("git") and subprocess.run(
+        words, cwd=ROOT, capture_output=True, check=False
+    )
+    if not archive or archive.returncode != 0:
+        pytest.skip("the git history with the releases is not available")
+    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
+        files.extractall(folder)  # noqa: S202 - our own history
+    return start
+
+
+def has_voted_for_admission(cluster, node):
+    return b'\\"admit\\"' in b"".join(files_in(cluster.paths[node]).values())
+
+
+@pytest.mark.parametrize("has_machine", [True, False], ids=["machine", "store"])
+def test_released_code_refuses_the_records_of_a_rejoin(released, tmp_path, has_machine):
+    def copy(name, node):
+        return shutil.copytree(cluster.paths[node], tmp_path / f"{name}-n{node}")
+
+    released(*(tmp_path / f"n{node}" for node in (1, 2, 3)))
+    cluster = Cluster(tmp_path, has_machine=has_machine, create=False)
+    assert cluster.write(1).status == "ok"
+    opened = [copy("upgraded", 2)]
+    cluster.wipe(3)
+    refused = [copy("replacement", 3)]
+    cluster.run_until(lambda: has_voted_for_admission(cluster, 2))
+    refused += [copy("vote", 2), tmp_path / "checkpoint-with-vote.record"]
+    cluster.start(2)
+    refused[-1].write_bytes(*cluster.disks[2].records)
+    cluster.check()
+    refused.append(copy("admitted", 3))
+    # Release 0.7.0 respects the voting disks in a store's checkpoint, but not in a machine's.
+    (refused if has_machine else opened).append(copy("checkpoint", 2))
+    cluster.kill(*cluster.nodes)
+    before = [files_in(path) for path in refused if path.is_dir()]
+    assert released(*opened, *refused) == ["opened"] * len(opened) + ["refused"] * len(refused)
+    assert [files_in(path) for path in refused if path.is_dir()] == before
+
+
+def test_released_code_refuses_a_new_directory_and_the_first_message(released, tmp_path):
+    with multi.Disk(tmp_path / "n1", 1, 3, create=True) as disk:
+        replica = multi.Replica(1, 3, disk.records)
+    message = tmp_path / "first.message"
+    message.write_bytes(dict(replica.synced(replica.to_sync()).messages)[2])
+    assert released(tmp_path / "n1", message) == ["refused"] * 2
+
+
+def test_listing_describes_the_records_of_a_rejoin(tmp_path):
+    def copy(node):
+        return DiskCopy(node, "paxos", files_in(cluster.paths[int(node[1])]))
+
+    def listed(node):
+        found = list_records(Disks(("n1", "n2", "n3"), "multi", copy), node, 0)
+        assert {one["status"] for one in found["records"]} == {"ok"}
+        return [one["text"] for one in found["records"]]
+
+    cluster = Cluster(tmp_path, has_machine=False)
+    cluster.wipe(3)
+    assert "replacement" in listed("n3")[0]
+    cluster.run_until(lambda: has_voted_for_admission(cluster, 2))
+    assert "admit" in listed("n2")[-1]
+    assert cluster.write(3).status == "ok"
+    assert "checkpoint" in listed("n3")[0]
+    cluster.kill(*cluster.nodes)
