@@ -1,10 +1,12 @@
 """Finding, reading and writing scenario files. Errors give the file and line."""
 
+import contextlib
 import os
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
+from orchestrator.scenarios._cache import CacheEntry
 from orchestrator.scenarios._multi_catalog import (
     BROKEN_MULTI,
     broken_multi_names,
@@ -37,6 +39,17 @@ def read_with_data(path: Path) -> tuple[Scenario, dict[str, Any]]:
         LabError: the file is unreadable or invalid. The message has one ``file:line: reason``
             row for each mistake.
     """
+    cached = CacheEntry(path)
+    if data := cached.read():
+        # An error needs the file's line numbers, so the file is then parsed again.
+        with contextlib.suppress(ScenarioError):
+            return parse(name_of(path), data), data
+    scenario, data = _parse_file(path)
+    cached.write(data)
+    return scenario, data
+
+
+def _parse_file(path: Path) -> tuple[Scenario, dict[str, Any]]:
     # Imported here because the YAML library slows down the start of every command.
     from orchestrator.scenarios.yaml_parser import Document  # noqa: PLC0415
 
