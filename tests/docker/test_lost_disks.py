@@ -64,6 +64,7 @@ def test_control_answers_the_orchestrator_but_not_a_peer_container(lab):
         assert clients.info("n2").node_id == 2
 
 
+@pytest.mark.thorough
 def test_volume_that_root_owns_is_reported_with_a_command_that_repairs_it(lab, tmp_path):
     name = lab.layout.container_name(3)
     lab.api.stop(name)
@@ -137,6 +138,7 @@ def _delete_the_image_of_the_running_nodes(lab):
         cluster.start(cluster.members)
 
 
+@pytest.mark.thorough
 def test_lost_disk_is_noticed_after_the_image_of_the_nodes_was_deleted(lab, tmp_path):
     if "Podman" in str(lab.api.version()):
         pytest.skip("Podman removes an image's containers together with the image")

@@ -76,6 +76,7 @@ def running(tmp_path_factory):
 class TestOnOneCluster:
     """Each test leaves three voters running."""
 
+    @pytest.mark.thorough
     def test_locks_and_watches_outlast_a_killed_an_isolated_and_a_replaced_leader(self, running):
         ports = [running.layout.paxos_port(number) for number in (1, 2, 3)]
         with Etcdctl([*ETCDCTLS.values()][-1], ports, running.home) as newest:
@@ -102,6 +103,7 @@ class TestOnOneCluster:
         running.done("start", "n1")
 
 
+@pytest.mark.thorough
 def test_node_survives_200_clients_that_list_a_full_store_at_once(lab):
     lab.done(*UP)
     before = lab.inspect(1)

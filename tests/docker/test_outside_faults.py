@@ -311,6 +311,7 @@ class TestSingleDecree:
         assert outside(user, run)[-3:] == ["-stop n3", "+cut n1 n2", "-isolate n2"]
         assert verdict["verdict"] == "ok"
 
+    @pytest.mark.thorough
     def test_random_commands(self, user):
         mix_commands(user, propose)
 
@@ -334,6 +335,7 @@ class TestSingleDecree:
         assert verdict["verdict"] == "ok"
 
 
+@pytest.mark.thorough
 def test_random_commands_on_multi_paxos(tmp_path):
     with lab_of(3, tmp_path) as lab:
         lab.done("up", "--nodes", "3", "--protocol", "multi")

@@ -32,7 +32,7 @@ RELEASES = {
     "0.6.0": "6edc6a00",
     "0.7.0": "26d9d403",
 }
-OLDEST, *_, LATEST = RELEASES
+*_, LATEST = RELEASES
 UP = ("up", "--nodes", "3")
 
 
@@ -159,9 +159,7 @@ def test_make_up_keeps_the_containers_and_the_image_of_compose(lab):
 
 @pytest.mark.parametrize(
     ("release", "way"),
-    list(itertools.product(RELEASES, ("compose", "make")))
-    if THOROUGH
-    else [(OLDEST, "compose"), (LATEST, "make")],
+    list(itertools.product(RELEASES, ("compose", "make"))) if THOROUGH else [(LATEST, "make")],
 )
 def test_running_cluster_of_a_release_is_taken_over_with_its_values(lab, tmp_path, release, way):
     """Plain `docker compose up` finds the release's image, and uses it until `--build`."""

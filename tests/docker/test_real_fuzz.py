@@ -14,6 +14,7 @@ from tests.support.docker_lab import lab_of
 pytestmark = pytest.mark.timeout(600)
 
 
+@pytest.mark.thorough
 def test_correct_containers_pass_and_only_their_own_volumes_are_removed(tmp_path):
     """The volume has the name that `make up` would give it."""
     with lab_of(3, tmp_path) as lab:

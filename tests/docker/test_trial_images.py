@@ -22,6 +22,7 @@ from orchestrator.trial.runner import Part
 from orchestrator.trial.targets.base import MEMBERS, Trouble
 from orchestrator.utils import paths
 from tests.support.docker_lab import PROJECT, lab_of
+from tests.support.thorough import if_thorough
 from tests.support.trial import programs
 from tests.support.trial.forwarding import LIMIT_S, relay
 from tests.support.trial.patched_node import whole_node
@@ -98,7 +99,7 @@ def played(name, tag, *words):
 @pytest.mark.timeout(600)
 class TestOnTheEngine:
     @pytest.mark.usefixtures("lab")
-    @pytest.mark.parametrize("tag", [AS_USER, AS_ROOT])
+    @pytest.mark.parametrize("tag", [AS_USER, *if_thorough(AS_ROOT)])
     def test_correct_acceptor_passes(self, tag):
         result = played("acceptor.sequences", tag)
         assert result.outcome is Outcome.KEPT, result

@@ -47,7 +47,7 @@ def test_every_test_file_is_in_a_folder_for_its_kind():
 
 
 def test_each_test_is_in_exactly_one_tier(tmp_path):
-    """CI runs ``test`` and ``test-slow``, and must lose nothing, not even a file in a new folder."""
+    """CI runs ``test`` and ``test-slow``, and must lose no unmarked test, even in a new folder."""
     default = {"tests/unit/new/test_new.py", tiers.SMOKE_FILES[0]}
     files = default | {"tests/new/test_new.py", tiers.SLOW_UNIT_FILES[0]}
     for name in files:
@@ -67,6 +67,14 @@ def test_each_test_is_in_exactly_one_tier(tmp_path):
     assert tests["test"] == {f"{name}::test_a" for name in default}
     assert tests["test-slow"] == tests["test-all"] - tests["test"]
     assert imported["test"] == default
+
+
+def test_thorough_test_runs_only_without_a_tier(tmp_path):
+    (tmp_path / "test_long.py").write_text(
+        "import pytest\n@pytest.mark.thorough\ndef test_a(): pass\n"
+    )
+    assert "1 deselected" in run_pytest(tmp_path, "tiers", "--tier=slow")
+    assert "1 passed" in run_pytest(tmp_path, "tiers")
 
 
 def test_tiers_name_existing_files():

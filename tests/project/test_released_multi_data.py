@@ -25,6 +25,7 @@ from tests.released.played_multi import recipe_outcome, scenario_outcome, served
 from tests.support.multi.etcdctl import etcdctl, need_etcd
 from tests.support.multi.nodes import get, multi_cluster, put, state, verdict_of
 from tests.support.paths import RELEASED
+from tests.support.thorough import THOROUGH
 from tests.support.web.nodejs import ask_node
 
 FOLDERS = sorted(RELEASED.glob("[0-9]*/multi/"))
@@ -32,6 +33,10 @@ since_0_4 = pytest.mark.parametrize("release", FOLDERS[1:], ids=lambda path: pat
 since_0_5 = pytest.mark.parametrize("release", FOLDERS[2:], ids=lambda path: path.parent.name)
 since_0_6 = pytest.mark.parametrize("release", FOLDERS[3:], ids=lambda path: path.parent.name)
 since_0_7 = pytest.mark.parametrize("release", FOLDERS[4:], ids=lambda path: path.parent.name)
+# The short list opens every release's disks, but starts nodes only on the oldest and the newest.
+on_nodes = pytest.mark.parametrize(
+    "release", FOLDERS if THOROUGH else [FOLDERS[0], FOLDERS[-1]], ids=lambda path: path.parent.name
+)
 COMPLETE_LIVE_RUNS = ("live-new", "live-leases", "live-revisions", "live-outside-docker")
 
 
@@ -78,6 +83,7 @@ def test_state_directories_open_with_the_same_contents(release, tmp_path):
 
 
 @pytest.mark.parametrize("name", ["new", "checkpoint", "replaced"])
+@on_nodes
 def test_nodes_serve_the_stored_keys_and_commit_a_write(release, name, tmp_path):
     """Without n2, every request needs the vote of n3, which may have a replacement disk."""
     then, disk = recorded(release, "stores")[name], recorded(release, "disks")[f"{name}/n3"]
@@ -100,6 +106,7 @@ def test_nodes_serve_the_stored_keys_and_commit_a_write(release, name, tmp_path)
         assert verdict_of(made).violations == ()
 
 
+@on_nodes
 def test_up_continues_from_a_cluster_with_a_replaced_disk(release, tmp_path):
     then = recorded(release, "stores")["replaced"]
     unpack_disks(release, "replaced", tmp_path / "state" / "local" / "3-multi")

@@ -2,12 +2,15 @@
 
 The default tier is defined here, and the slow tier is every other test. The default tier is
 chosen by path, because importing the other files only to deselect them takes many seconds.
+A test that is marked ``thorough`` is in neither tier, unless ``--thorough`` is given.
 """
 
 from pathlib import Path
 from typing import Final
 
 import pytest
+
+from tests.support import thorough
 
 SMOKE_FILES: Final = (
     "tests/browser/stage/test_playback.py",
@@ -23,6 +26,7 @@ SMOKE_FILES: Final = (
 SLOW_UNIT_FILES: Final = (
     "tests/unit/orchestrator/test_flow_order.py",
     "tests/unit/orchestrator/test_index.py",
+    "tests/unit/orchestrator/try_kv/test_kv_elections.py",
     "tests/unit/orchestrator/try_kv/test_kv_trial.py",
     "tests/unit/orchestrator/test_lab_service.py",
     "tests/unit/orchestrator/test_lock_steps.py",
@@ -35,6 +39,7 @@ SLOW_UNIT_FILES: Final = (
     "tests/unit/paxos/checker/test_mixed_runs.py",
     "tests/unit/paxos/checker/test_relaxations_model.py",
     "tests/unit/paxos/checker/test_true_sentences.py",
+    "tests/unit/paxos/explorer/test_dead_message_reduction.py",
     "tests/unit/paxos/explorer/test_engines.py",
     "tests/unit/paxos/explorer/test_random_walks.py",
     "tests/unit/paxos/explorer/test_rules.py",
@@ -67,13 +72,18 @@ SLOW_UNIT_FILES: Final = (
     "tests/unit/paxos/test_non_voting_node.py",
     "tests/unit/paxos/variants/test_detection.py",
     "tests/unit/web/learn/test_challenge_goals.py",
+    "tests/unit/web/multi/test_locks.py",
     "tests/unit/web/multi/test_multi_paxos.py",
     "tests/unit/web/multi/test_operations.py",
     "tests/unit/web/test_algorithm.py",
+    "tests/unit/web/test_disk_panel.py",
     "tests/unit/web/test_exports.py",
+    "tests/unit/web/test_log_gaps.py",
     "tests/unit/web/test_malformed_files.py",
+    "tests/unit/web/test_real_runs.py",
     "tests/unit/web/test_search.py",
     "tests/unit/web/test_share.py",
+    "tests/unit/web/test_violation_evidence.py",
     "tests/unit/web/stage/test_stage_captions.py",
 )
 """The unit test files that the default tier leaves out."""
@@ -107,6 +117,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 
 def _tier_of(item: pytest.Item) -> str:
+    if item.get_closest_marker("thorough") and not thorough.THOROUGH:
+        return "thorough"
     if item.get_closest_marker("slow") or not is_default_file(item.path, item.config.rootpath):
         return "slow"
     return "default"

@@ -7,6 +7,7 @@ import pytest
 from axe_playwright_python.base import AXE_SCRIPT
 from playwright.sync_api import expect
 
+from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.challenges import CHALLENGES, LINKED_RECIPES, definitions
 from tests.support.web.page import settled, visiting
@@ -88,7 +89,7 @@ def expect_card_caption_and_play(page):
         expect(page.locator(selector)).to_be_in_viewport(ratio=0.99)
 
 
-@pytest.mark.parametrize("name", CHALLENGES)
+@pytest.mark.parametrize("name", list(CHALLENGES)[:: 1 if THOROUGH else 4])
 def test_challenge_is_solved_through_the_toolbar_and_by_show_me(page, name):
     open_challenge(page, name)
     page.keyboard.press("End")

@@ -176,7 +176,7 @@ def test_every_variant_opens_on_its_harm_with_the_cause_in_view(visit: Callable[
         "#variants", details=False, **{**VISIT, "viewport": {"width": 1366, "height": 650}}
     )
     sentence, cause = page.locator(".variant-aspect"), page.locator("[data-aspect=cause]")
-    for variant in ALL_VARIANTS:
+    for variant in ALL_VARIANTS[:: 1 if THOROUGH else 4]:
         name = variant["name"]
         page.evaluate(f"location.hash = '#variant={name}'")
         expect(stage(page).locator(".guide-name")).to_have_text(name)
@@ -447,6 +447,7 @@ def test_someone_who_came_to_fix_a_bug_sees_its_diff_only_on_request(visit) -> N
     expect(page.locator(".diff")).to_be_visible()
 
 
+@pytest.mark.thorough
 def test_the_shown_solution_is_accepted(python: Page) -> None:
     page = repairing(python)
     stage(page).get_by_role("button", name="Show the solution").click()
@@ -466,6 +467,7 @@ def test_the_shown_solution_is_accepted(python: Page) -> None:
         ("no-backoff", "The setting", "backoff = True"),
     ],
 )
+@pytest.mark.thorough
 def test_solution_is_accepted_for_a_hook_and_a_setting(
     python: Page, name: str, label: str, source: str
 ) -> None:
@@ -486,6 +488,7 @@ def test_wrong_repair_is_rejected(python: Page) -> None:
     expect(answer.locator("[data-action=show-run]")).to_be_visible()
 
 
+@pytest.mark.thorough
 def test_refusing_everything_is_no_repair(python: Page) -> None:
     """A handler that rejects every message violates no rule, but no value can be chosen."""
     answer = repaired(

@@ -9,6 +9,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from orchestrator.web.assets.stories import story_files
 from paxos.events import Line, line_id
+from tests.support.thorough import THOROUGH
 from tests.support.web.lessons import (
     VISIT,
     stage,
@@ -77,7 +78,7 @@ def without_engine(page: Page) -> None:
         ("promise-omits-accepted", "Full scenario", "broken--promise-omits-accepted"),
         ("accepts-once", "Scenario “bridge”", "bridge--accepts-once"),
         ("stale-nack", "Full scenario", "broken--stale-nack"),
-    ],
+    ][:: 1 if THOROUGH else 3],
 )
 def test_the_sandbox_reproduces_a_variants_story(
     shared: Page, variant: str, way: str, story: str

@@ -101,7 +101,7 @@ class TestSameBytes:
         assert here["refused"] == []
         assert tab.ask("run", made)["result"] == here
 
-    @pytest.mark.parametrize("name", MANY)
+    @pytest.mark.parametrize("name", list(MANY)[:: 1 if THOROUGH else 3])
     def test_log_has_the_same_hash_as_in_cpython(self, tab: Tab, name: str) -> None:
         here = run(MANY[name], scenario_data())
         told = tab.ask("run", MANY[name])
@@ -273,6 +273,7 @@ class TestFailedStart:
     ) -> None:
         assert named in self.start(browser, address, lost)
 
+    @pytest.mark.thorough
     def test_aborted_download_is_retried(self, browser: Browser, address: str) -> None:
         """A browser aborts downloads when the machine's networks change, as when containers start."""
         routes: list[Route] = []
@@ -292,6 +293,7 @@ class TestFailedStart:
     @pytest.mark.parametrize(
         "memory", [gzip.compress(b"of another", mtime=0), *([b"torn"] if THOROUGH else [])]
     )
+    @pytest.mark.thorough
     def test_invalid_snapshot_is_ignored(
         self, browser: Browser, address: str, memory: bytes
     ) -> None:

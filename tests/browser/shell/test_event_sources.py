@@ -42,11 +42,11 @@ RECIPE = recipe(seed=81, nodes=5, commands=[propose("apple"), propose("pear", at
 SOURCES = ("live", "sandbox", "file", "counterexample", "run", "story")
 # A run and a story are read like a file and a counterexample, and most other tests open them.
 every_source = pytest.mark.parametrize(
-    "opened", SOURCES if THOROUGH else SOURCES[:4], indirect=True, scope="module"
+    "opened", SOURCES if THOROUGH else SOURCES[:3], indirect=True, scope="module"
 )
 # For views that read only the loaded events. tests/browser/details has them on recorded runs.
 growing_sources = pytest.mark.parametrize(
-    "opened", SOURCES if THOROUGH else SOURCES[:2], indirect=True, scope="module"
+    "opened", SOURCES if THOROUGH else SOURCES[:1], indirect=True, scope="module"
 )
 
 

@@ -171,6 +171,7 @@ def test_manual_delivery_needs_no_menu(sandbox: Page, by: str) -> None:
         expect(sandbox.locator("#ring :focus")).to_have_count(1)
 
 
+@pytest.mark.thorough
 def test_each_of_many_held_messages_can_be_clicked_at_every_size(sandbox: Page) -> None:
     wishes = [propose(value, f"n{at}") for at, value in enumerate(("apple", "pear", "fig"), 1)]
     open_recipe(sandbox, recipe(nodes=5, manual=True, commands=wishes))

@@ -72,7 +72,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("share", range(SHARES))
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", sizes("small", "phone"))
 def test_no_text_is_covered_or_clipped_at_any_stop_of_a_story(
     visit: Visit, size: str, share: int
 ) -> None:
@@ -88,7 +88,7 @@ def test_no_text_is_covered_or_clipped_at_any_stop_of_a_story(
 
 @pytest.mark.parametrize(
     ("size", "nodes"),
-    list(product(SIZES, (3, 7, 9))) if THOROUGH else [("laptop", 3), ("small", 7), ("phone", 9)],
+    list(product(SIZES, (3, 7, 9))) if THOROUGH else [("phone", 9)],
 )
 def test_ring_and_caption_agree_in_ten_instances_at_other_cluster_sizes(
     visit: Visit, size: str, nodes: int

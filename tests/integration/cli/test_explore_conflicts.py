@@ -113,7 +113,7 @@ def test_agreement_counts_as_tested_exactly_if_disjoint_quorums_can_violate_it(b
 @pytest.mark.parametrize(
     ("promises", "accepts"),
     # The default search above already covers (2, 2).
-    list(itertools.product((1, 2, 3), repeat=2)) if THOROUGH else [(1, 2), (2, 1), (1, 3), (3, 1)],
+    list(itertools.product((1, 2, 3), repeat=2)) if THOROUGH else [(1, 2), (2, 1), (3, 1)],
 )
 def test_three_nodes_are_safe_exactly_if_the_quorums_overlap(promises, accepts):
     result = explore("--nodes", "3", "--quorums", f"{promises},{accepts}", "--json")

@@ -93,6 +93,7 @@ def test_old_disk_that_returns_does_not_vote(terminal):
 
 
 @pytest.mark.slow
+@pytest.mark.thorough
 def test_old_disk_that_an_operator_copies_back_does_not_vote(terminal):
     for words in (UP_MULTI, "put fruit apple", "replace n3", "put fruit pear", "down"):
         terminal.done(words)

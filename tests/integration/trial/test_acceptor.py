@@ -50,7 +50,7 @@ DISKS = ["acceptor.py", "acceptor.js", *if_thorough("sqlite", "sqlite wal", "log
     [
         *(
             (checks.short_sequences, name)
-            for name in [*DISKS, "log parliament busy", *if_thorough("threads")]
+            for name in [DISKS[0], "log parliament busy", *if_thorough(*DISKS[1:], "threads")]
         ),
         *((checks.power_lost, name) for name in DISKS),
         *((checks.killed_at_write, name) for name in DISKS[: None if THOROUGH else 1]),

@@ -108,6 +108,7 @@ def test_example_passes_every_part():
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("_no_repeats")
+@pytest.mark.thorough
 def test_example_passes_on_five_nodes():
     report = _report("--nodes=5", "--only=kv.partitions", "--", *EXAMPLE)
     assert report["exit_code"] == 0, report

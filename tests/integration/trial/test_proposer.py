@@ -45,7 +45,7 @@ def two_answer(case):
     return case.must_choose and case.reached[0][0] == "n1 n3"
 
 
-@pytest.mark.parametrize("name", ["", "asks one by one"])
+@pytest.mark.parametrize("name", ["", *if_thorough("asks one by one")])
 def test_correct_proposer_passes_all_cases(tried, name):
     result = tried(name)
     assert result.outcome is Outcome.KEPT, result

@@ -11,6 +11,7 @@ from orchestrator.trial.report import Outcome
 from orchestrator.trial.skeleton import LANGUAGES, write_skeleton
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import CODE
+from tests.support.thorough import THOROUGH
 from tests.support.trial import programs
 
 pytestmark = pytest.mark.slow
@@ -84,7 +85,7 @@ def test_each_failure_points_to_the_next_fill(language, count, story, tmp_path):
     assert re.fullmatch(story, " ".join(first_words)), result
 
 
-@pytest.mark.parametrize("language", FILLINGS)
+@pytest.mark.parametrize("language", FILLINGS if THOROUGH else ["js"])
 def test_completed_skeleton_passes(language, tmp_path):
     trial = programs.trial(filled(language, tmp_path, 4))
     assert checks.short_sequences(trial).outcome is Outcome.KEPT

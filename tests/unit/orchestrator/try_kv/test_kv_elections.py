@@ -78,7 +78,7 @@ def test_waits_adapt_to_the_programs_timeout(timeout_ms):
         *((words, 3) for words in STYLES.values()),
         ("--timeout-ms 2000", 3),
         ("--timeout-ms 1000", 5),
-    ],
+    ][:: 1 if THOROUGH else 3],
 )
 def test_correct_node_passes_every_part(words, node_count, seed):
     run = try_virtually(words.split(), seed, node_count=node_count)
@@ -87,7 +87,7 @@ def test_correct_node_passes_every_part(words, node_count, seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("time_s", range(24, 60, 5))
+@pytest.mark.parametrize("time_s", range(24, 60, 5 if THOROUGH else 15))
 def test_lack_of_time_for_the_elections_never_prevents_a_pass(time_s):
     words, earlier = ["--timeout-ms", "600"], list(parts.PLANS)[:-1]
     with_elections = try_virtually(words, 1, time_s=time_s).report

@@ -64,7 +64,7 @@ def test_unsynced_promise_survives_a_kill():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node_count", [3, 5] if THOROUGH else [3])
-@pytest.mark.parametrize("style", ALL_STYLES.values())
+@pytest.mark.parametrize("style", list(ALL_STYLES.values())[:: 1 if THOROUGH else 4])
 def test_correct_node_passes_every_part(style, node_count):
     results = run(style, node_count=node_count).report.results
     assert [one.outcome for one in results.values()] == [Outcome.KEPT] * len(parts.PLANS)

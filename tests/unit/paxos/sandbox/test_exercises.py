@@ -20,6 +20,7 @@ from tests.support.core.exercise_answers import (
     UNSAFE,
     edited,
 )
+from tests.support.thorough import THOROUGH, if_thorough
 
 pytestmark = pytest.mark.slow
 
@@ -30,12 +31,15 @@ def respond(name, source, solutions=None):
 
 
 @pytest.mark.parametrize("name", SOLUTIONS)
-@pytest.mark.parametrize("style", [SOLUTIONS, OTHER_STYLE], ids=["ours", "other"])
+@pytest.mark.parametrize(
+    "style",
+    [pytest.param(SOLUTIONS, id="ours"), *if_thorough(pytest.param(OTHER_STYLE, id="other"))],
+)
 def test_a_solution_passes_with_the_earlier_ones(style, name):
     assert respond(name, style[name], style)["result"]["passed"]
 
 
-@pytest.mark.parametrize("change", HARMLESS)
+@pytest.mark.parametrize("change", list(HARMLESS)[:: 1 if THOROUGH else 3])
 def test_a_harmless_change_passes(change):
     assert respond(*HARMLESS[change])["result"]["passed"]
 

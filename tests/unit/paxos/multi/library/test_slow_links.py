@@ -7,7 +7,7 @@ import pytest
 from paxos import multi
 from paxos._multi.limits import LIMITS
 from tests.support.multi.slow_links import SlowCluster
-from tests.support.thorough import THOROUGH
+from tests.support.thorough import THOROUGH, if_thorough
 
 SEEDS = range(3 if THOROUGH else 1)
 LINKS = [(4, 2), (4, 300), (10, 50), (100, 2), (100, 300)]
@@ -30,7 +30,7 @@ def write_slots(cluster, count):
 
 
 @pytest.mark.parametrize(("link", "size", "seed"), list(product(LINKS, (3, 5), SEEDS)))
-@pytest.mark.parametrize("clients", ["leader", "follower", "all"])
+@pytest.mark.parametrize("clients", [*if_thorough("leader", "follower"), "all"])
 def test_burst_costs_at_most_twice_the_minimum(link, size, seed, clients):
     cluster = SlowCluster(seed, size, *link).elect()
     nodes = {"leader": [1], "follower": [2], "all": list(cluster.nodes)}[clients]
