@@ -162,6 +162,8 @@ class Node:
         self._has_input.set()
         self._calls[number] = self._loop.create_future()
         reply = await self._calls[number]
+        if reply.status == "unknown" and self._why_no_vote:
+            reply = replace(reply, reason=f"{reply.reason}; {self._why_no_vote}")
         may_lack_peers = reply.status == "unknown" or (reply.status == "failed" and not self.votes)
         if may_lack_peers and not self._has_stopped.is_set():
             missing = [f"not connected to {peer}" for peer in self._network.missing_peers()]

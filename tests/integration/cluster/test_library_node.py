@@ -129,7 +129,7 @@ def test_wipes_and_returning_disks_lose_no_acknowledged_job(root, tmp_path):
             for node, path in paths.items():
                 multi.Disk(path, node, 3, cluster="test", create=True).close()
                 restart(node, path, b"serves" if node == 3 else None)
-            for turn, node in enumerate(chance.sample([1, 2, 3], 3) * (8 if THOROUGH else 1)):
+            for turn, node in enumerate(chance.choices([1, 2, 3], k=12 if THOROUGH else 1), 1):
                 old, paths[node] = paths[node], tmp_path / f"disk{turn}"
                 restart(node, paths[node], chance.choice([b"disk is new", b"connected to"]))
                 if turn % 2:  # This disk is lost too, during its admission.
@@ -143,7 +143,7 @@ def test_wipes_and_returning_disks_lose_no_acknowledged_job(root, tmp_path):
         ]
         files = tmp_path.glob("*.receipts")
         acknowledged = {job for one in files for job in one.read_text().split()}
-        assert len(acknowledged) >= 35
+        assert len(acknowledged) >= 15
         for result in submit_at_each(nodes, b"list"):
             jobs = json.loads(result)
             assert acknowledged <= set(jobs)

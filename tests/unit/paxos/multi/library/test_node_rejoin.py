@@ -27,8 +27,10 @@ def test_node_says_why_it_waits_and_logs_each_change_of_its_vote_once(tmp_path, 
                     assert (await n3.get("fruit", timeout_ms=60_000)).value == "apple"
                 assert n3.votes
                 assert (await n3.put("fruit", "kiwi", timeout_ms=60_000)).status == "ok"
-            async with node(3, "old", rejoin=True) as n3:
-                assert (await n3.put("fruit", "plum", timeout_ms=60_000)).status != "ok"
+            async with node(2, "n2", rejoin=True), node(3, "old", rejoin=True) as n3:
+                for _ in range(2):
+                    reply = await n3.put("fruit", "plum", timeout_ms=60_000)
+                    assert reply.reason.count("another disk has replaced") == 1
                 assert not n3.votes
 
     caplog.set_level(logging.INFO, "paxos.multi")

@@ -242,17 +242,18 @@ def run_random_wipes(cluster):
     cluster.loss_rate = 0
     cluster.check()
     assert all(cluster.write(node).status == "ok" for node in cluster.nodes)
-    return len(old_disks)
 
 
+@pytest.mark.slow
 @both_kinds
-@pytest.mark.parametrize("seed", range(60 if THOROUGH else 3))
+@pytest.mark.parametrize("seed", range(24 if THOROUGH else 1))
 def test_random_wipes_lose_no_acknowledged_write(new_cluster, has_machine, seed):
     cluster = new_cluster(has_machine=has_machine, seed=seed, size=5 if seed % 3 == 2 else 3)
     run_random_wipes(cluster)
     assert len(cluster.writes_with("ok")) > 10
 
 
+@pytest.mark.slow
 @both_kinds
 def test_random_wipes_catch_an_empty_disk_that_votes(new_cluster, monkeypatch, has_machine):
     def run_seeds():

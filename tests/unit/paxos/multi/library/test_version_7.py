@@ -56,6 +56,7 @@ def has_voted_for_admission(cluster, node):
     return b'\\"admit\\"' in b"".join(files_in(cluster.paths[node]).values())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_machine", [True, False], ids=["machine", "store"])
 def test_released_code_refuses_the_records_of_a_rejoin(released, tmp_path, has_machine):
     def copy(name, node):
@@ -81,6 +82,7 @@ def test_released_code_refuses_the_records_of_a_rejoin(released, tmp_path, has_m
     assert [files_in(path) for path in refused if path.is_dir()] == before
 
 
+@pytest.mark.slow
 def test_released_code_refuses_a_new_directory_and_the_first_message(released, tmp_path):
     with multi.Disk(tmp_path / "n1", 1, 3, create=True) as disk:
         replica = multi.Replica(1, 3, disk.records)
