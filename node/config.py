@@ -15,6 +15,7 @@ from ipaddress import IPv4Network, IPv6Network, ip_network
 from typing import Any, Final, NoReturn
 
 from node.codec import NUMBER_LIMIT
+from paxos._multi.context import CHECKPOINT_SLOT_COUNT
 from paxos._multi.context import Settings as ReplicaSettings
 from paxos._multi.limits import LIMITS
 from paxos._quorums import NOT_WITH_MULTI, NOT_WITH_VARIANT, problem_with
@@ -441,8 +442,9 @@ class Config:
         4_096,
     )
     checkpoint_slot_count: int = _number(
-        "Multi-Paxos: maximum number of applied slots between two checkpoints.",
-        _REPLICA.checkpoint_slot_count,
+        "Multi-Paxos: maximum number of applied slots between two checkpoints. If it is not set, "
+        "a store above 2 MB gets one slot for each 4 KiB of its last checkpoint.",
+        CHECKPOINT_SLOT_COUNT,
         1,
         100_000,
     )

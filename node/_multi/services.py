@@ -140,6 +140,9 @@ class MultiControl(BaseControl):
                 raise WireError("bad settings", f"{name} is {value}: it must be {least} to {most}")
         if request.restore and context.settings != self._first_settings:
             changes = known | changes
+        if request.restore:
+            # An explicit checkpoint_slot_count can equal the default, but has another meaning.
+            context.settings = self._first_settings
         if changes:
             context.settings = replace(context.settings, **changes)
             slots = {"first_instance": 1, "last_instance": NUMBER_LIMIT}

@@ -159,6 +159,10 @@ class Admission:
         overtaken it, or if it has waited for more data than all nodes together can have admitted.
         """
         context, limits = self.context, self.context.limits
+        if self.outbox.has_long_report:
+            # A large state has many slots between checkpoints. After a restart of all nodes, phase
+            # 1 must report them all, and a new ballot would start from the beginning.
+            return True
         moved_bytes = self.outbox.moved_bytes
         unapplied_bytes = sum(byte_count(one.value) for one in self.acceptor.accepted.values())
         work_bytes, self._applied_bytes = unapplied_bytes + self._applied_bytes, 0

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
+from typing import Final
 
 from paxos._multi.commands import Command, split_into_batches
 from paxos._multi.data import byte_count
@@ -11,6 +12,17 @@ from paxos._multi.messages import Message
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import Ignore, NodeId
 from paxos.protocol.quorum import majority
+
+
+class ScaledSlotCount(int):
+    """A ``checkpoint_slot_count`` that the learner raises in proportion to a large state.
+
+    The type tells the default from the same number given by a user, which is a strict limit.
+    """
+
+
+CHECKPOINT_SLOT_COUNT: Final = ScaledSlotCount(500)
+"""The default of the library and of the gRPC node. The simulator's default is strict."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +37,8 @@ class Settings:
             are full in bytes may use eight times as many.
         batch_command_count: the most commands in one slot.
         message_value_count: the most values in one ``Promise`` or ``Entries``.
-        checkpoint_slot_count: a checkpoint is written after this many slots at the latest.
+        checkpoint_slot_count: a checkpoint is written after this many slots at the latest, unless
+            it is a :class:`ScaledSlotCount`.
         checkpoint_bytes: a checkpoint is written sooner if the values applied since the last
             checkpoint add up to this many bytes, or to the size of the store if that is larger.
     """
@@ -35,7 +48,7 @@ class Settings:
     window_slot_count: int = 2
     batch_command_count: int = 256
     message_value_count: int = 256
-    checkpoint_slot_count: int = 500
+    checkpoint_slot_count: int = int(CHECKPOINT_SLOT_COUNT)
     checkpoint_bytes: int = 1024 * 1024
 
 

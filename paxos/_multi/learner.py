@@ -7,16 +7,20 @@ disk. It gets the later values from a peer or from phase 1.
 
 from collections.abc import Container
 from itertools import count, takewhile
-from typing import ClassVar
+from typing import ClassVar, Final
 
 from paxos._multi.commands import READS, Name, Result, decode_batch
-from paxos._multi.context import Context
+from paxos._multi.context import Context, ScaledSlotCount
 from paxos._multi.data import byte_count
 from paxos._multi.effects import Applied, EpochStarted, Installed
 from paxos._multi.messages import EPOCH_SLOT_COUNT, Entries, Snapshot, epoch_of
 from paxos._multi.records import Checkpoint
 from paxos._multi.store import Store
 from paxos.protocol import NodeId, node_name
+
+_CHECKPOINT_BYTES_PER_SLOT: Final = 4096
+"""Writing this much of a checkpoint takes about as long as handling one slot."""
+_KEPT_LOG_FACTOR: Final = 4
 
 
 class Learner:
@@ -26,6 +30,7 @@ class Learner:
         applied: the last slot that is applied to ``store``.
         log: the values of recent slots, for peers that are behind.
         snapshot: the store at the last checkpoint, for peers that are further behind.
+        bytes_since_checkpoint: the size of the values that were applied after ``snapshot``.
     """
 
     store_class: ClassVar[type[Store]] = Store
@@ -36,7 +41,7 @@ class Learner:
         self.store = self.store_class.load(stored.store, context.limits)
         self.log: dict[int, str] = {}
         self.snapshot = Snapshot(stored.slot, stored.store)
-        self._bytes_since_checkpoint = 0
+        self.bytes_since_checkpoint = 0
 
     @property
     def votes(self) -> bool:
@@ -51,7 +56,7 @@ class Learner:
         """Run the batch of the next slot, and return the results of the awaited commands."""
         self.applied += 1
         self.log[self.applied] = value
-        self._bytes_since_checkpoint += byte_count(value)
+        self.bytes_since_checkpoint += byte_count(value)
         results = []
         for command in decode_batch(value):
             if command.name in awaited:
@@ -84,11 +89,17 @@ class Learner:
         if first not in self.log:
             context.send(peer, self.snapshot)
             return self.snapshot.slot
+        entries = self.entries_after(peer_applied)
+        context.send(peer, entries)
+        return peer_applied + len(entries.values)
+
+    def entries_after(self, peer_applied: int) -> Entries:
+        """Return as many of the values after a slot as fit in one message."""
+        first = peer_applied + 1
         slots = takewhile(self.log.__contains__, count(first))
-        last = peer_applied + context.fitting_count(self.log[slot] for slot in slots)
+        last = peer_applied + self.context.fitting_count(self.log[slot] for slot in slots)
         values = tuple(self.log[slot] for slot in range(first, last + 1))
-        context.send(peer, Entries(first, values, more=last < self.applied))
-        return last
+        return Entries(first, values, more=last < self.applied)
 
     def is_ahead(self, snapshot: Snapshot) -> bool:
         """Return whether a snapshot is newer than the store. An older one would undo writes."""
@@ -108,17 +119,30 @@ class Learner:
     def is_checkpoint_due(self) -> bool:
         """Return whether enough slots were applied to make writing the whole store worthwhile."""
         settings = self.context.settings
-        if self.applied - self.snapshot.slot >= settings.checkpoint_slot_count:
+        slot_count = settings.checkpoint_slot_count
+        if isinstance(slot_count, ScaledSlotCount):
+            slot_count = max(slot_count, len(self.snapshot.store) // _CHECKPOINT_BYTES_PER_SLOT)
+        if self.applied - self.snapshot.slot >= slot_count:
             return True
-        return self._bytes_since_checkpoint >= max(settings.checkpoint_bytes, self.store.byte_count)
+        return self.bytes_since_checkpoint >= max(settings.checkpoint_bytes, self.store.byte_count)
+
+    def may_keep(self, after: int) -> bool:
+        """Return whether the values after a slot are few enough to keep for a peer that is behind.
+
+        A snapshot can be outdated by its own size when it leaves. Encoding can double it, and it
+        can wait behind two windows. If the link is faster than the stream of new values, the log
+        grows by less than that until the snapshot has arrived.
+        """
+        state_bytes = max(byte_count(self.snapshot.store), self.store.byte_count)
+        kept_bytes = sum(byte_count(value) for slot, value in self.log.items() if slot > after)
+        return kept_bytes <= _KEPT_LOG_FACTOR * (state_bytes + self.context.limits.window_bytes)
+
+    def discard_up_to(self, last: int) -> None:
+        """Discard the values up to a slot. A peer that needs them will get a snapshot."""
+        self.log = {slot: value for slot, value in self.log.items() if slot > last}
 
     def take_snapshot(self) -> Snapshot:
-        """Serialise the store, and discard the values that the previous snapshot covers.
-
-        The values after the previous snapshot are kept, so a peer that is slightly behind needs no
-        snapshot.
-        """
-        self.log = {slot: value for slot, value in self.log.items() if slot > self.snapshot.slot}
+        """Serialise the store."""
         self.snapshot = Snapshot(self.applied, self.store.dump())
-        self._bytes_since_checkpoint = 0
+        self.bytes_since_checkpoint = 0
         return self.snapshot

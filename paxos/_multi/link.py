@@ -14,10 +14,18 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from paxos._multi.limits import Limits
+from paxos._multi.messages import Entries, Message, payload_bytes
 
+_HEADER_BYTES: Final = 100
+"""The estimated size of a message without its commands."""
 _SILENT_RESEND_COUNT: Final = 8
 _SILENT_INTERVAL_COUNT: Final = 16
 _MAX_SNAPSHOT_DOUBLING_COUNT: Final = 6
+
+
+def message_bytes(message: Message) -> int:
+    """Return the size with which a message counts as in flight."""
+    return _HEADER_BYTES + payload_bytes(message)
 
 
 @dataclass(slots=True)
@@ -54,16 +62,19 @@ class Link:
 
     # --- bytes in flight --------------------------------------------------------------
 
+    @property
+    def in_flight_bytes(self) -> int:
+        """The bytes that were sent and are not confirmed yet."""
+        return self.sent_offset - self.confirmed_offset
+
     def try_send(self, item: Hashable, size_bytes: int, *, withheld_as: Hashable) -> bool:
         """Return whether an item may be sent now. Count it as in flight, or else as withheld."""
         limits, is_copy = self.limits, item in self.end_offsets
         # Twice the leader's window, so that only a peer that lags behind a majority reaches it.
-        is_full = self.sent_offset - self.confirmed_offset >= 2 * limits.window_bytes
+        is_full = self.in_flight_bytes >= 2 * limits.window_bytes
         # A few small copies cost about as little as a Ping, and save a round trip.
         if is_full or (is_copy and self.repeated_bytes + size_bytes > limits.small_bytes):
-            self.is_blocked, self.withheld[withheld_as] = True, None
-            if len(self.withheld) > limits.queued_command_count:
-                del self.withheld[next(iter(self.withheld))]
+            self.withhold(withheld_as)
             return False
         self.withheld.pop(withheld_as, None)
         self.sent_offset += size_bytes
@@ -72,6 +83,17 @@ class Link:
         else:
             self.end_offsets[item] = self.sent_offset
         return True
+
+    def withhold(self, item: Hashable) -> None:
+        """Remember an item until the next Pong."""
+        self.is_blocked, self.withheld[item] = True, None
+        if len(self.withheld) > self.limits.queued_command_count:
+            del self.withheld[next(iter(self.withheld))]
+
+    def on_entries_sent(self, entries: Entries) -> None:
+        """Count each slot of the message that was just sent as in flight."""
+        slots = range(entries.slot, entries.slot + len(entries.values))
+        self.end_offsets |= dict.fromkeys(slots, self.sent_offset)
 
     def confirm(self, offset: int) -> int:
         """Record that the bytes up to an offset have left the link. Return how many are new."""

@@ -10,14 +10,15 @@ a snapshot:
 A ``Ping`` leaves instead, and its ``Pong`` shows that the link has drained. No message is queued
 here: the stage then looks up what the peer still needs, and sends that.
 
-The stage only withholds messages, which the network could also lose, so it cannot affect safety.
+The stage withholds messages, which the network could also lose, and sends chosen values before a
+peer asks for them (see ``transfer``). Neither can affect safety.
 """
 
 from typing import Final
 
 from paxos._multi.clients import Clients
 from paxos._multi.commands import encoded_bytes
-from paxos._multi.context import Context
+from paxos._multi.context import CHECKPOINT_SLOT_COUNT, Context
 from paxos._multi.effects import (
     Effect,
     Input,
@@ -30,7 +31,7 @@ from paxos._multi.effects import (
 )
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
-from paxos._multi.link import Link
+from paxos._multi.link import Link, message_bytes
 from paxos._multi.messages import (
     Accept,
     Accepted,
@@ -44,10 +45,10 @@ from paxos._multi.messages import (
     Snapshot,
     payload_bytes,
 )
+from paxos._multi.restart_poll import RestartPoll
+from paxos._multi.transfer import Transfer
 from paxos.protocol import NodeId
 
-_HEADER_BYTES: Final = 100
-"""The estimated size of a message without its commands."""
 _CATCH_UP: Final = "catch-up"
 """Stands for any withheld ``Entries`` or ``Snapshot``."""
 
@@ -57,6 +58,10 @@ class Outbox:
 
     Attributes:
         links: the accounts for each peer. Messages to the node itself always pass.
+        transfers: each peer's position in the log, if it is or was far behind.
+        kept_slot_count: how many values the last checkpoint kept only for such peers.
+        has_long_report: whether a late part of a long Promise has arrived here or was sent in this
+            election timeout.
         moved_bytes: the bytes that have arrived here or were confirmed in this election timeout.
     """
 
@@ -68,9 +73,29 @@ class Outbox:
         self.leader = leader
         self.clients = clients
         self.links = {peer: Link(context.limits) for peer in context.peers}
+        self.transfers = {peer: Transfer(learner, link) for peer, link in self.links.items()}
+        self.restart_poll = RestartPoll(context, learner)
+        self.kept_slot_count = 0
+        self.has_long_report = False
+        self._transferred: list[Effect] = []
         self.moved_bytes = 0
         self._resend_delay_ms = 0
         self._is_resending = False
+
+    def trim_log(self) -> None:
+        """Discard old values before a checkpoint, except those that a lagging peer still needs.
+
+        The values after the previous snapshot always stay, so a peer that is slightly behind needs
+        no snapshot.
+        """
+        last = self.learner.snapshot.slot
+        for transfer in self.transfers.values():
+            if transfer.kept_after is not None and self.learner.may_keep(transfer.kept_after):
+                last = min(last, transfer.kept_after)
+            else:
+                transfer.kept_after = None
+        self.learner.discard_up_to(last)
+        self.kept_slot_count = sum(slot <= self.learner.snapshot.slot for slot in self.learner.log)
 
     # --- before the roles -------------------------------------------------------------
 
@@ -84,10 +109,12 @@ class Outbox:
                 # Nothing is in flight on a new connection.
                 offset = self.links[peer].sent_offset
                 self.links[peer] = Link(self.context.limits, offset, offset, offset)
+                self.transfers[peer] = Transfer(self.learner, self.links[peer])
             case TimerFired(Timer.RESEND):
                 self._is_resending = True
                 for link in self.links.values():
                     link.pass_time(self._resend_delay_ms)
+                self.restart_poll.on_resend_timer(self.links)
             case TimerFired(Timer.ELECTION):
                 for link in self.links.values():
                     link.may_repeat_ping = True  # The last one may be lost.
@@ -106,15 +133,28 @@ class Outbox:
                     self.moved_bytes += link.confirm(link.end_offsets[slot])
             case Have(applied):
                 link.on_peer_applied(applied)
+                self.transfers[peer].on_peer_applied(applied)
             case Ping(_, offset):
                 self.context.send(peer, Pong(self.learner.applied, offset))
             case Pong(applied, offset):
                 link.on_peer_applied(applied)
-                self.moved_bytes += link.confirm(offset)
+                self.transfers[peer].on_peer_applied(applied)
+                self.restart_poll.on_pong(peer, applied)
+                confirmed_bytes = link.confirm(offset)
+                self.moved_bytes += confirmed_bytes
+                if offset == link.confirmed_offset:
+                    messages = self.transfers[peer].on_pong(applied, confirmed_bytes)
+                    self._transferred += [Send(peer, one) for one in messages]
                 self.clients.on_round_trip(peer)
                 self._send_withheld(peer, link, applied)
             case _:
                 self.moved_bytes += payload_bytes(message)
+                if type(message) is Promise:
+                    self._note_report(message)
+
+    def _note_report(self, promise: Promise) -> None:
+        is_late = promise.slot > self.learner.applied + CHECKPOINT_SLOT_COUNT
+        self.has_long_report |= is_late and promise.last is not None
 
     def _send_withheld(self, peer: NodeId, link: Link, peer_applied: int) -> None:
         """Send again what was withheld, if the peer still needs it.
@@ -137,7 +177,7 @@ class Outbox:
     def take_effects(self) -> list[Effect]:
         """Return the step's effects without the messages that must wait, and with the due Pings."""
         context, interval_ms = self.context, self.context.settings.resend_interval_ms
-        passed: list[Effect] = []
+        passed, self._transferred = self._transferred, []
         may_send: dict[NodeId, bool] = {}
         for effect in context.effects:
             if type(effect) is not Send or (link := self.links.get(effect.to)) is None:
@@ -148,13 +188,14 @@ class Outbox:
             peer = effect.to
             if peer not in may_send:
                 may_send[peer] = not self._is_resending or link.try_resend(interval_ms)
-            if may_send[peer] and (message := self._allowed_part(link, effect.message)):
+            if may_send[peer] and (message := self._allowed_part(peer, effect.message)):
                 passed.append(effect if message is effect.message else Send(peer, message))
         context.effects = passed
         for peer, link in self.links.items():
             if peer in may_send and link.end_step():
                 context.send(peer, Ping(self.learner.applied, link.sent_offset))
-            if link.snapshot_delay_ms and Timer.RESEND not in context.timers:
+            needs_timer = link.snapshot_delay_ms or peer in self.restart_poll.targets
+            if needs_timer and Timer.RESEND not in context.timers:
                 # The core has no clock, so this timer measures the delay, even at a follower.
                 context.set_timer(Timer.RESEND, interval_ms, interval_ms)
                 self._resend_delay_ms = interval_ms
@@ -163,15 +204,25 @@ class Outbox:
 
     def _on_timer_set(self, effect: SetTimer) -> None:
         if effect.timer is Timer.ELECTION:
-            self.moved_bytes = 0
+            self.moved_bytes, self.has_long_report = 0, False
         elif effect.timer is Timer.RESEND:
             self._resend_delay_ms = effect.least_ms
 
-    def _allowed_part(self, link: Link, message: Message) -> Message | None:
+    def _allowed_part(self, peer: NodeId, message: Message) -> Message | None:
         """Return as much of a message as may leave now, and count it as in flight."""
+        link, transfer = self.links[peer], self.transfers[peer]
         match message:
+            case Accept(slot) if transfer.is_active:
+                link.withhold(slot)
+                passes = False
+            case Snapshot() if transfer.is_active:
+                link.withhold(_CATCH_UP)
+                passes = False
+            case Entries(slot) if transfer.covers(slot):
+                # Only a Ping leaves. Its Pong shows whether a part of the transfer was lost.
+                link.is_blocked, passes = True, False
             case Accept(slot):
-                passes = link.try_send(slot, _size_bytes(message), withheld_as=slot)
+                passes = link.try_send(slot, message_bytes(message), withheld_as=slot)
             case Forward(slot, commands, relayed):
                 allowed = tuple(
                     one
@@ -183,19 +234,35 @@ class Outbox:
                 passes = True
             case Promise(slot):
                 item = "promise", slot
-                passes = link.try_send(item, _size_bytes(message), withheld_as="promise")
-            case Entries(first, values):
-                if passes := link.try_send(first, _size_bytes(message), withheld_as=_CATCH_UP):
-                    slots = range(first, first + len(values))
-                    link.end_offsets |= dict.fromkeys(slots, link.sent_offset)
+                passes = link.try_send(item, message_bytes(message), withheld_as="promise")
+                self._note_report(message)
+            case Entries():
+                return self._allowed_entries(link, transfer, message)
             case Snapshot():
-                passes = self._try_snapshot(link, message)
+                passes = self._try_snapshot(link, transfer, message)
             case _:
                 passes = True
         return message if passes else None
 
-    def _try_snapshot(self, link: Link, snapshot: Snapshot) -> bool:
-        size_bytes = _size_bytes(snapshot)
+    def _allowed_entries(self, link: Link, transfer: Transfer, entries: Entries) -> Entries | None:
+        first, last = entries.slot, entries.slot + len(entries.values) - 1
+        is_large = message_bytes(entries) > self.context.limits.small_bytes
+        if is_large and first not in link.end_offsets:
+            # Fill only the gap before the values that are in flight.
+            for slot in range(first + 1, last + 1):
+                if slot in link.end_offsets:
+                    entries = Entries(first, entries.values[: slot - first])
+                    break
+        if not link.try_send(first, message_bytes(entries), withheld_as=_CATCH_UP):
+            return None
+        link.on_entries_sent(entries)
+        if is_large and entries.more:
+            transfer.start(first - 1, last)
+            link.is_blocked = True
+        return entries
+
+    def _try_snapshot(self, link: Link, transfer: Transfer, snapshot: Snapshot) -> bool:
+        size_bytes = message_bytes(snapshot)
         # During a delay the snapshot is dropped. The peer keeps asking, as after any loss.
         if link.snapshot_delay_ms or not link.try_send(
             "snapshot", size_bytes, withheld_as=_CATCH_UP
@@ -203,8 +270,7 @@ class Outbox:
             return False
         if size_bytes > self.context.limits.small_bytes:
             link.on_snapshot_sent(snapshot.slot, self.context.settings.resend_interval_ms)
+        if size_bytes + self.learner.bytes_since_checkpoint > self.context.limits.small_bytes:
+            transfer.start(snapshot.slot, snapshot.slot)
+            link.is_blocked = True
         return True
-
-
-def _size_bytes(message: Message) -> int:
-    return _HEADER_BYTES + payload_bytes(message)

@@ -148,6 +148,7 @@ class Replica:
             self.acceptor.on_prepare(source, message)
         elif (
             message.chosen > self.learner.applied
+            and message.slot not in self.acceptor.accepted
             and len(self.acceptor.accepted) >= self.context.limits.unapplied_vote_count
         ):
             self.context.ignore("this node must catch up before it accepts more slots")
@@ -297,6 +298,7 @@ class Replica:
 
     def write_checkpoint(self) -> None:
         """Persist a copy of the store, and discard the votes in the slots that it covers."""
+        self.outbox.trim_log()
         snapshot = self.learner.take_snapshot()
         self.acceptor.accepted = dict(self.acceptor.accepted_from(snapshot.slot + 1))
         self.context.emit(effects.Persist(self.checkpoint(snapshot)))

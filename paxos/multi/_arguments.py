@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from paxos._multi.context import Settings
+from paxos._multi.context import ScaledSlotCount, Settings
 from paxos._multi.replica import Replica
 from paxos.storage._format import FormatRecord, original_format
 from paxos.variants import _multi as broken
@@ -53,7 +53,7 @@ def check_settings(**given: int) -> None:
         if name not in _MAX_SETTINGS:
             raise TypeError(f"there is no setting {name}; use {', '.join(_MAX_SETTINGS)}")
         limit = _MAX_SETTINGS[name]
-        if type(number) is not int or not 1 <= number <= limit:
+        if type(number) not in (int, ScaledSlotCount) or not 1 <= number <= limit:
             raise ValueError(f"{name} must be from 1 to {limit}, not {number!r:.40}")
 
 

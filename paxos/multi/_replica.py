@@ -10,7 +10,7 @@ from typing import Final
 from paxos._multi import effects
 from paxos._multi.calls import CallRefused, Calls
 from paxos._multi.commands import Command
-from paxos._multi.context import Context, Settings
+from paxos._multi.context import CHECKPOINT_SLOT_COUNT, Context, Settings
 from paxos._multi.records import Checkpoint, Record, recover
 from paxos.chance import Chance
 from paxos.multi._arguments import check_settings, check_time, core_class, owner_of, settings_of
@@ -81,7 +81,8 @@ class Replica:
         seed: seeds the random election timeouts. All nodes may use the same seed.
         variant: one of ``VARIANTS``, to run a deliberately broken protocol.
         checkpoint_slot_count: the most slots between two checkpoints, which replace all earlier
-            records. It may differ between nodes and between starts.
+            records. It may differ between nodes and between starts. If it is left out, a state
+            above 2 MB gets one slot for each 4 KiB of its last checkpoint.
         election_timeout_ms: the least time for which a request waits without progress before its
             node starts an election. Raise it for links below 2 Mbit/s or round trips above 300 ms.
         resend_interval_ms: how soon the leader first repeats an unanswered message.
@@ -106,7 +107,7 @@ class Replica:
         machine: StateMachine | None = None,
         seed: int = 0,
         variant: str | None = None,
-        checkpoint_slot_count: int = _DEFAULTS.checkpoint_slot_count,
+        checkpoint_slot_count: int = CHECKPOINT_SLOT_COUNT,
         election_timeout_ms: int = _DEFAULTS.election_timeout_ms,
         resend_interval_ms: int = _DEFAULTS.resend_interval_ms,
         snapshot_limit_bytes: int = MAX_SNAPSHOT_BYTES,
@@ -161,6 +162,8 @@ class Replica:
         self._messages: list[tuple[int, bytes]] = []
         self._replies: list[Reply] = []
         self._syncing: tuple[Write, Output] | None = None
+        if stored.record_count:
+            self._core.outbox.restart_poll.start()
         # The caller reports no connections, so every peer always counts as reachable.
         for peer in context.peers:
             self._step(effects.LinkChanged(peer, is_up=True))
