@@ -79,6 +79,8 @@ class Outbox:
         self.has_long_report = False
         self._transferred: list[Effect] = []
         self.moved_bytes = 0
+        # The peer whose Have or Pong is the current input.
+        self._reporting_peer: NodeId | None = None
         self._resend_delay_ms = 0
         self._is_resending = False
 
@@ -101,7 +103,7 @@ class Outbox:
 
     def on_input(self, given: Input) -> None:
         """Record what an input shows about the links, and handle a Ping or a Pong."""
-        self._is_resending = False
+        self._is_resending, self._reporting_peer = False, None
         match given:
             case Received(source, message) if source in self.links:
                 self._on_message(source, self.links[source], message)
@@ -132,13 +134,11 @@ class Outbox:
                 if slot in link.end_offsets:
                     self.moved_bytes += link.confirm(link.end_offsets[slot])
             case Have(applied):
-                link.on_peer_applied(applied)
-                self.transfers[peer].on_peer_applied(applied)
+                self._on_peer_applied(peer, applied)
             case Ping(_, offset):
                 self.context.send(peer, Pong(self.learner.applied, offset))
             case Pong(applied, offset):
-                link.on_peer_applied(applied)
-                self.transfers[peer].on_peer_applied(applied)
+                self._on_peer_applied(peer, applied)
                 self.restart_poll.on_pong(peer, applied)
                 confirmed_bytes = link.confirm(offset)
                 self.moved_bytes += confirmed_bytes
@@ -151,6 +151,11 @@ class Outbox:
                 self.moved_bytes += payload_bytes(message)
                 if type(message) is Promise:
                     self._note_report(message)
+
+    def _on_peer_applied(self, peer: NodeId, applied: int) -> None:
+        self._reporting_peer = peer
+        self.links[peer].on_peer_applied(applied)
+        self.transfers[peer].on_peer_applied(applied)
 
     def _note_report(self, promise: Promise) -> None:
         is_late = promise.slot > self.learner.applied + CHECKPOINT_SLOT_COUNT
@@ -215,7 +220,7 @@ class Outbox:
             case Accept(slot) if transfer.is_active:
                 link.withhold(slot)
                 passes = False
-            case Snapshot() if transfer.is_active:
+            case Snapshot() if transfer.is_active or self._may_be_needless(peer, message):
                 link.withhold(_CATCH_UP)
                 passes = False
             case Entries(slot) if transfer.covers(slot):
@@ -243,6 +248,14 @@ class Outbox:
             case _:
                 passes = True
         return message if passes else None
+
+    def _may_be_needless(self, peer: NodeId, snapshot: Snapshot) -> bool:
+        """Return whether a large snapshot should wait until a Pong shows how far the peer is.
+
+        An Accept, a Prepare or a Forward can name a slot that its sender has long since applied.
+        """
+        is_large = message_bytes(snapshot) > self.context.limits.small_bytes
+        return is_large and peer != self._reporting_peer
 
     def _allowed_entries(self, link: Link, transfer: Transfer, entries: Entries) -> Entries | None:
         first, last = entries.slot, entries.slot + len(entries.values) - 1

@@ -68,7 +68,7 @@ class LoadedCluster(SlowCluster):
         self.down.add(self.size)
         self.bytes_per_ms = (self.sent_bytes[1, 2] - before) / (20 * interval_ms) / share
         while self.learner(self.size).applied + 1 in self.learner(1).log:
-            self.load(10, 24_000, 3)
+            self.load(1, 24_000, 3)
         self._wire = sorted(one for one in self._wire if one[2] != self.size)
         self._free_ms.clear()
         self.snapshots.clear()
@@ -77,7 +77,7 @@ class LoadedCluster(SlowCluster):
         """Restart the last node under load. Return how long it takes to catch up, or ``None``."""
         began_ms, request = self.now_ms, None
         self.start(self.size)
-        usual_lag = 5 + self.round_trip_ms / interval_ms
+        usual_lag = 5 + 1.5 * self.round_trip_ms / interval_ms
         while self.now_ms < began_ms + limit_ms:
             if has_client and (request is None or request in self.replies):
                 request = self.put(self.size, 1, 5_000)

@@ -109,7 +109,8 @@ def test_snapshot_that_keeps_getting_lost_is_sent_with_a_growing_delay(sender):
     assert [intervals_until_sent() for _ in range(11)] == [0, 0, 1, 2, 4, 8, 16, 32, 64, 64, 64]
     installed = cluster[sender].learner.snapshot.slot
     write_without_n3()
-    assert is_sent(installed)
+    cluster.step(sender, Received(3, Have(installed, lacks=False)))
+    assert is_sent(), "the delay ends once the peer has reported the snapshot's slot"
 
 
 def test_large_promise_is_not_repeated_while_it_is_in_flight():

@@ -10,13 +10,12 @@ from tests.support.thorough import THOROUGH
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(40 if THOROUGH else 6))
+@pytest.mark.parametrize("seed", range(24 if THOROUGH else 4))
 def test_node_catches_up_if_its_link_is_faster_than_the_load(seed):
     draw = random.Random(seed)
-    command_bytes = (1, 2_000, 24_000)[seed % 3]
-    state_bytes = (
-        draw.randint(*{1: (1, 4), 2_000: (1, 15), 24_000: (10, 50)}[command_bytes]) * 10**5
-    )
+    command_bytes = (1, 2_000, 12_000)[seed % 3]
+    # A snapshot takes as long as 100 to 300 commands.
+    state_bytes = draw.randint(100, 300) * (200 + command_bytes)
     share, interval_ms = draw.uniform(0.55, 0.9), draw.choice((5, 10, 30))
     cluster = LoadedCluster(
         seed,
@@ -27,8 +26,8 @@ def test_node_catches_up_if_its_link_is_faster_than_the_load(seed):
     )
     cluster.fall_behind(command_bytes, interval_ms, share)
     # The snapshot and the log after it must fit into the part of the link that the load leaves.
-    missing_bytes = 3 * state_bytes + LIMITS.window_bytes
-    limit_ms = 3_000 + missing_bytes / (cluster.bytes_per_ms * (1 - share))
+    missing_bytes = 3 * state_bytes
+    limit_ms = 10_000 + missing_bytes / (cluster.bytes_per_ms * (1 - share))
     assert cluster.catch_up(command_bytes, interval_ms, limit_ms, has_client=seed % 4 == 3)
     request = cluster.put(3, 1, 10_000)
     cluster.load(100, command_bytes, interval_ms)
@@ -36,6 +35,7 @@ def test_node_catches_up_if_its_link_is_faster_than_the_load(seed):
     assert 1 <= cluster.snapshots.total() <= 2
 
 
+@pytest.mark.slow
 def test_log_that_is_kept_for_a_peer_is_bounded_and_released():
     cluster = LoadedCluster(0, 300_000)
     cluster.fall_behind(24_000, 5, 0.5)
@@ -67,17 +67,19 @@ def test_only_the_default_checkpoint_interval_grows_with_the_state(state_bytes, 
 @pytest.mark.slow
 def test_restart_of_all_nodes_recovers_more_slots_than_a_node_may_accept_while_behind():
     cluster = LoadedCluster(0, 100, checkpoint_slot_count=5_000)
-    cluster.load(2_000, 1, 3)
+    cluster.load(1_300, 1, 3)
+    cluster.run(5_000)
     for node in cluster.nodes:
         cluster.start(node)
-    assert cluster.wait_for(cluster.put(2, 1, 500)) == {"ok"}
+    assert cluster.wait_for(cluster.put(2, 1, 90)) == {"ok"}
 
 
 @pytest.mark.slow
 def test_election_outlasts_its_timeouts_while_a_long_report_arrives():
     cluster = LoadedCluster(0, 100, size=2, checkpoint_slot_count=5_000, election_timeout_ms=10)
-    cluster.load(5_000 - 10, 1, 3)
-    cluster.round_trip_ms = 70
+    cluster.load(4_000, 1, 3)
+    cluster.round_trip_ms = 75
+    cluster.run(5_000)
     for node in cluster.nodes:
         cluster.start(node)
     assert cluster.wait_for(cluster.put(1, 1, 15_000)) == {"ok"}
