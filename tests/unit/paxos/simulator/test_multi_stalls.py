@@ -12,7 +12,7 @@ from paxos.simulator._multi.plan import make_plan
 
 def count_no_header(patch):
     """An empty Promise then ends at an offset that is already confirmed."""
-    patch.setattr(outbox, "_size_bytes", payload_bytes)
+    patch.setattr(outbox, "message_bytes", payload_bytes)
 
 
 def count_no_header_without_backstop(patch):
