@@ -49,6 +49,8 @@ from paxos._multi.restart_poll import RestartPoll
 from paxos._multi.transfer import Transfer
 from paxos.protocol import NodeId
 
+_LARGE_CATCH_UP_BYTES: Final = 4096
+"""A peer that lacks less than this simply gets a reply to each request, without a transfer."""
 _CATCH_UP: Final = "catch-up"
 """Stands for any withheld ``Entries`` or ``Snapshot``."""
 
@@ -254,12 +256,12 @@ class Outbox:
 
         An Accept, a Prepare or a Forward can name a slot that its sender has long since applied.
         """
-        is_large = message_bytes(snapshot) > self.context.limits.small_bytes
+        is_large = message_bytes(snapshot) > _LARGE_CATCH_UP_BYTES
         return is_large and peer != self._reporting_peer
 
     def _allowed_entries(self, link: Link, transfer: Transfer, entries: Entries) -> Entries | None:
         first, last = entries.slot, entries.slot + len(entries.values) - 1
-        is_large = message_bytes(entries) > self.context.limits.small_bytes
+        is_large = message_bytes(entries) > _LARGE_CATCH_UP_BYTES
         if is_large and first not in link.end_offsets:
             # Fill only the gap before the values that are in flight.
             for slot in range(first + 1, last + 1):
@@ -283,7 +285,7 @@ class Outbox:
             return False
         if size_bytes > self.context.limits.small_bytes:
             link.on_snapshot_sent(snapshot.slot, self.context.settings.resend_interval_ms)
-        if size_bytes + self.learner.bytes_since_checkpoint > self.context.limits.small_bytes:
+        if size_bytes + self.learner.bytes_since_checkpoint > _LARGE_CATCH_UP_BYTES:
             transfer.start(snapshot.slot, snapshot.slot)
             link.is_blocked = True
         return True

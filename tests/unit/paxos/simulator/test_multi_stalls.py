@@ -5,9 +5,11 @@ import pytest
 from paxos._multi import outbox
 from paxos._multi.link import Link
 from paxos._multi.messages import payload_bytes
+from paxos._multi.transfer import Transfer
 from paxos.simulator._multi import liveness, node
 from paxos.simulator._multi.fuzz import run_seed
 from paxos.simulator._multi.plan import make_plan
+from tests.support.thorough import THOROUGH
 
 
 def count_no_header(patch):
@@ -81,6 +83,17 @@ def test_backstop_turns_a_mistake_in_the_accounts_into_a_delay(patch):
         seed = first_failure(FIRST_SEEDS[count_no_header_without_backstop]).plan.seed
     count_no_header(patch)
     assert run_seed(seed).rule is None
+
+
+@pytest.mark.slow
+def test_transfers_are_safe_and_live_under_faults(monkeypatch):
+    """The fuzzer's stores are small, so here every catch-up counts as large."""
+    start, starts = Transfer.start, []
+    monkeypatch.setattr(outbox, "_LARGE_CATCH_UP_BYTES", 0)
+    monkeypatch.setattr(Transfer, "start", lambda *given: starts.append(start(*given)))
+    for seed in range(1, 101 if THOROUGH else 6):
+        assert run_seed(seed).rule is None, seed
+    assert starts
 
 
 def test_plans_are_short_or_long_with_or_without_reports_of_links():
