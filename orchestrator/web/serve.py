@@ -141,6 +141,8 @@ def configuration(app: Starlette) -> uvicorn.Config:
         server_header=False,
         # httptools, if installed, would send chunked responses to HTTP/1.0 clients.
         http="h11",
+        # Run on the same event loop whether or not uvloop is installed.
+        loop="asyncio",
         ws="none",
         lifespan="off",
         timeout_graceful_shutdown=1,

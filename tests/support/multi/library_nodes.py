@@ -1,9 +1,10 @@
-"""Addresses and a state machine for tests of ``paxos.multi.Node``."""
+"""Addresses, a proxy and a state machine for tests of ``paxos.multi.Node``."""
 
+import asyncio
 import json
 import socket
 import sys
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 
 import pytest
 
@@ -19,6 +20,46 @@ def reserved_addresses(count):
             one.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             one.bind(("127.0.0.1", 0))
         yield [f"127.0.0.1:{one.getsockname()[1]}" for one in sockets]
+
+
+class Proxy:
+    """A TCP proxy that can delay each chunk of data, or silently stop forwarding."""
+
+    CHUNK_BYTES = 4096
+
+    def __init__(self, address, target):
+        self.delay_s = 0
+        self._address, self._target = address, target
+        self._swallowed_by_task = {}
+
+    async def __aenter__(self):
+        self._server = await asyncio.start_server(self._relay, *self._address)
+        return self
+
+    async def __aexit__(self, *_):
+        self._server.close()
+        for task in self._swallowed_by_task:
+            task.cancel()
+        await asyncio.gather(*self._swallowed_by_task)
+
+    def swallow(self, *directions):
+        """Discard what the current connections carry "forward" or "back". New ones work."""
+        for swallowed in self._swallowed_by_task.values():
+            swallowed.update(directions)
+
+    async def _relay(self, reader, writer):
+        async def copy(source, sink, direction):
+            with suppress(OSError), closing(sink):
+                while data := await source.read(self.CHUNK_BYTES):
+                    await asyncio.sleep(self.delay_s)
+                    if direction not in swallowed and not sink.is_closing():
+                        sink.write(data)
+
+        swallowed = self._swallowed_by_task[asyncio.current_task()] = set()
+        with suppress(OSError, asyncio.CancelledError), closing(writer):
+            back, onward = await asyncio.open_connection(*self._target)
+            with closing(onward):
+                await asyncio.gather(copy(reader, onward, "forward"), copy(back, writer, "back"))
 
 
 class Jobs:

@@ -6,19 +6,30 @@ import threading
 from contextlib import AsyncExitStack, suppress
 
 import pytest
+import uvloop
 
 from paxos import multi
 from paxos.multi._addresses import parse_addresses
+from paxos.multi._messages import decode_message
 from paxos.multi._tcp import Network
 from paxos.storage import StorageError, StorageFailed
-from tests.support.multi.library_nodes import Jobs, reserved_addresses
+from tests.support.multi.library_nodes import Jobs, Proxy, reserved_addresses
 
 LIMIT_S = 60
 PATIENT = {"timeout_ms": LIMIT_S * 1000}
 
 
+@pytest.fixture(params=["asyncio", pytest.param("uvloop", marks=pytest.mark.slow)])
+def each_loop(request, monkeypatch):
+    """Choose the event loop that ``asyncio.run`` creates."""
+    if request.param == "uvloop":
+        monkeypatch.setattr(asyncio.events, "new_event_loop", uvloop.new_event_loop)
+    with asyncio.Runner() as runner:
+        assert type(runner.get_loop()).__module__.startswith(request.param)
+
+
 @pytest.fixture
-def addresses():
+def addresses(each_loop):  # noqa: ARG001
     with reserved_addresses(3) as reserved:
         yield reserved
 
@@ -114,7 +125,7 @@ def test_leaving_the_block_ends_calls_and_releases_the_port_and_the_disk(node, t
             waiting = asyncio.create_task(n1.submit(b"job", **PATIENT))
             serving = asyncio.create_task(n1.serve_forever())
             await n1.submit(b"count", timeout_ms=1)
-            with pytest.raises(StorageError):
+            with pytest.raises(StorageError, match="forked"):
                 multi.Disk(tmp_path / "n1", 1, 3, cluster="test")
         assert (await waiting).status == "unknown"
         await serving
@@ -132,12 +143,17 @@ def test_start_with_a_mistake_formats_nothing(node, addresses, tmp_path):
     async def main():
         with (
             socket.create_server(parse_addresses(addresses)[0]),
-            pytest.raises(OSError, match="in use"),
+            pytest.raises(OSError, match=r"in use.*forked"),
         ):
             await node(1).__aenter__()
 
     run(main)
-    for wrong in ({"machine": Jobs}, {"snapshot_limit": 1}, {"election_timeout_ms": 0}):
+    for wrong in (
+        {"machine": Jobs},
+        {"snapshot_limit": 1},
+        {"election_timeout_ms": 0},
+        {"listen": 9001},
+    ):
         with pytest.raises((TypeError, ValueError), match=next(iter(wrong))):
             node(1, **wrong)
     assert not list(tmp_path.iterdir())
@@ -185,6 +201,119 @@ def test_node_listens_only_on_its_own_address(node, addresses):
             with socket.create_server(("127.0.0.2", parse_addresses(addresses)[0][1])):
                 pass
 
+    run(main)
+
+
+def test_node_behind_a_proxy_serves_again_after_its_data_was_swallowed(
+    node, addresses, monkeypatch
+):
+    async def main():
+        async with (
+            node(2, count=2, listen=addresses[2]) as n2,
+            Proxy(*parse_addresses(addresses[1:])) as proxy,
+            node(1, count=2) as n1,
+        ):
+            for one in (n1, n1, n2):
+                assert (await one.submit(b"job", **PATIENT)).status == "ok"
+                proxy.swallow("forward", "back")
+
+    monkeypatch.setattr("paxos.multi._tcp._KEEPALIVE_S", 0.02)
+    run(main)
+
+
+@pytest.mark.parametrize("is_leader_up", [True, False])
+def test_restarted_follower_catches_up_in_a_quiet_cluster(node, is_leader_up):
+    class Reports(Jobs):
+        def apply(self, command):
+            applied.put_nowait(command)
+            return super().apply(command)
+
+    async def main():
+        async with node(2) as n2, AsyncExitStack() as leader:
+            n1 = await leader.enter_async_context(node(1))
+            async with node(3) as n3:
+                for one, job in ((n1, b"a"), (n2, b"b"), (n3, b"c")):
+                    await one.submit(job, **PATIENT)
+                if not is_leader_up:
+                    await leader.aclose()
+            async with node(3, machine=Reports(), create=False):
+                assert [await applied.get(), await applied.get()] == [b"a", b"b"]
+
+    applied = asyncio.Queue()
+    run(main)
+
+
+def test_request_times_out_although_timers_fire_early(node):
+    async def main():
+        loop = asyncio.get_running_loop()
+        call_later = loop.call_later
+        loop.call_later = lambda delay_s, *rest, **named: call_later(delay_s / 2, *rest, **named)
+        async with node(1) as n1:
+            assert (await n1.submit(b"job", timeout_ms=200)).status == "unknown"
+
+    run(main)
+
+
+def test_call_from_another_thread_fails_and_its_advice_works(node):
+    def in_thread(n1, loop):
+        for call in (n1.submit(b"job"), n1.serve_forever()):
+            with pytest.raises(RuntimeError, match="run_coroutine_threadsafe"):
+                asyncio.run(asyncio.wait_for(call, LIMIT_S))
+        return asyncio.run_coroutine_threadsafe(n1.submit(b"count", **PATIENT), loop).result()
+
+    async def main():
+        async with node(1, count=1) as n1:
+            reply = await asyncio.to_thread(in_thread, n1, asyncio.get_running_loop())
+            assert reply.result == b"0"
+
+    run(main)
+
+
+def test_each_new_leader_is_logged_once(node, caplog):
+    async def main():
+        async with node(2, election_timeout_ms=50) as n2:
+            async with node(1) as n1:
+                for _ in range(3):
+                    await n1.submit(b"job", **PATIENT)
+            async with node(3):
+                await n2.submit(b"job", **PATIENT)
+
+    caplog.set_level("INFO", "paxos.multi")
+    run(main)
+    assert [one.split()[2] for one in caplog.messages if "n2: takes" in one] == ["n1", "n2"]
+
+
+@pytest.mark.parametrize("vote", ["Promise", "Accepted"])
+def test_vote_whose_sync_fails_is_never_sent(node, vote):
+    def fail(_):
+        raise OSError(5, "Input/output error")
+
+    async def main():
+        async with node(1, count=2) as n1, node(2, count=2) as n2:
+            send, receive = n2._network.send, n2._replica.receive
+            request = {"Promise": "Prepare", "Accepted": "Accept"}[vote]
+
+            def record(peer, messages):
+                sent.extend(kind_of(one, n1) for one in messages)
+                send(peer, messages)
+
+            def break_disk_at_request(now_ms, message):
+                if kind_of(message, n2) == request:
+                    n2._disk.sync = fail
+                receive(now_ms, message)
+
+            n2._network.send, n2._replica.receive = record, break_disk_at_request
+            call = asyncio.create_task(n1.submit(b"job", **PATIENT))
+            with pytest.raises(OSError, match="Input/output"):
+                await n2.serve_forever()
+        assert vote not in sent
+        assert vote == "Promise" or "Promise" in sent
+        assert (await call).status == "unknown"
+
+    def kind_of(message, receiver):
+        return type(decode_message(receiver._replica._address, message).message).__name__
+
+    sent = []
     run(main)
 
 
