@@ -2,7 +2,8 @@
 
 :class:`Node` is a complete node on TCP, and :class:`World` is a simulated cluster. :class:`Replica`
 is one node without I/O, for your own network, and :class:`Disk` can keep its records.
-``docs/how-to/use-the-library.md`` has examples. The algorithm itself is in ``paxos/_multi/``.
+``docs/how-to/replicate-a-service.md`` is the guide, and ``docs/reference/library.md`` the reference.
+The algorithm itself is in ``paxos/_multi/``.
 """
 
 from importlib import import_module

@@ -1,11 +1,12 @@
-"""The example scripts of ``docs/how-to/use-the-library.md``, extracted for tests."""
+"""The example scripts of the library's guide and reference, extracted for tests."""
 
 import re
 import subprocess
 
 from tests.support.paths import ROOT
 
-DOCUMENT = (ROOT / "docs/how-to/use-the-library.md").read_text(encoding="utf-8")
+_PAGES = "docs/how-to/use-the-library.md", "docs/reference/library.md"
+DOCUMENT = "".join((ROOT / page).read_text(encoding="utf-8") for page in _PAGES)
 SCRIPTS = re.findall(r"```python\n# (\S+)\n(.*?)```\n(?:\n```text\n(.*?)```)?", DOCUMENT, re.DOTALL)
 """The name, code and expected output of each script."""
 

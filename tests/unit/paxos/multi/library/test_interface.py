@@ -37,7 +37,7 @@ def test_only_the_node_imports_networking(root):
     assert found == {root / f"paxos/multi/{name}.py" for name in names}
 
 
-@pytest.mark.parametrize("name", ["lin_kv_node.py", "bank.py"])
+@pytest.mark.parametrize("name", ["lin_kv_node.py", "bank.py", "tickets.py"])
 def test_example_imports_only_the_public_package(root, name):
     source = (root / "examples" / name).read_text(encoding="utf-8")
     assert re.findall(r"(?m)^(?:from|import) paxos.*", source) == ["from paxos import multi"]

@@ -1,0 +1,104 @@
+"""A web service that gives each name its own ticket number, replicated with paxos.multi.
+
+docs/how-to/replicate-a-service.md shows how to create a cluster of three, and how to run it.
+"""
+
+import argparse
+import asyncio
+import json
+import logging
+from contextlib import suppress
+
+import uvicorn
+from starlette.applications import Starlette
+from starlette.responses import PlainTextResponse
+from starlette.routing import Route
+
+from paxos import multi
+
+# Together these keep a snapshot below the default limit of 8 MiB.
+MAX_NAME_BYTES, MAX_TICKET_COUNT = 64, 20_000
+
+
+class Tickets:
+    def __init__(self):
+        self.numbers = {}
+
+    def apply(self, command):
+        # A name keeps its number, so a client that got no answer can safely ask again.
+        name = command.decode(errors="replace")
+        if name not in self.numbers and len(self.numbers) >= MAX_TICKET_COUNT:
+            return b"sold out"
+        return b"%d" % self.numbers.setdefault(name, len(self.numbers) + 1)
+
+    def snapshot(self):
+        return json.dumps(self.numbers).encode()
+
+    def restore(self, data):
+        self.numbers = json.loads(data)
+
+
+def web_app(node):
+    async def ticket(request):
+        name = request.path_params["name"].encode()
+        if len(name) > MAX_NAME_BYTES:
+            return PlainTextResponse(f"a name has at most {MAX_NAME_BYTES} bytes\n", 400)
+        reply = await node.submit(name)
+        if reply.status != "ok":
+            return PlainTextResponse(f"{reply.status}: {reply.reason}\n", 503)
+        return PlainTextResponse(reply.result + b"\n", 200 if reply.result.isdigit() else 409)
+
+    async def status(_request):
+        return PlainTextResponse(json.dumps({"votes": node.votes, "leader": node.leader}) + "\n")
+
+    return Starlette(
+        routes=[Route("/tickets/{name}", ticket, methods=["PUT"]), Route("/status", status)]
+    )
+
+
+async def serve(given):
+    async with multi.Node(
+        given.node,
+        given.addresses,
+        given.data,
+        cluster=given.cluster,
+        machine=Tickets(),
+        rejoin=True,
+        listen=given.listen,
+    ) as node:
+        config = uvicorn.Config(
+            web_app(node), port=given.http_port, lifespan="off", log_level="warning"
+        )
+        # If the node fails, exit with its error, so that the supervisor restarts the process.
+        tasks = map(asyncio.create_task, [node.serve_forever(), uvicorn.Server(config).serve()])
+        await next(asyncio.as_completed(tasks))
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("action", choices=["create", "serve"], help="create only a new cluster")
+    parser.add_argument("node", type=int, help="this node's place in --addresses, from 1")
+    parser.add_argument("--cluster", required=True, help="a name that no earlier cluster had")
+    parser.add_argument("--data", required=True, help="this node's directory")
+    parser.add_argument(
+        "--addresses",
+        nargs="+",
+        default=["127.0.0.1:9001", "127.0.0.1:9002", "127.0.0.1:9003"],
+        metavar="HOST:PORT",
+        help="where the nodes reach each other (default: 127.0.0.1:9001 to 9003)",
+    )
+    parser.add_argument("--listen", metavar="HOST:PORT", help="listen here for the other nodes")
+    parser.add_argument("--http-port", type=int, help="on 127.0.0.1 (default: 8000 + node)")
+    given = parser.parse_args()
+    given.http_port = given.http_port or 8000 + given.node
+    logging.basicConfig(level=logging.INFO, format="%(levelname)s %(message)s")
+    if given.action == "create":
+        count = len(given.addresses)
+        multi.Disk(given.data, given.node, count, cluster=given.cluster, create=True).close()
+    else:
+        with suppress(KeyboardInterrupt):
+            asyncio.run(serve(given))
+
+
+if __name__ == "__main__":
+    main()
