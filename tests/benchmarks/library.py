@@ -3,7 +3,8 @@
 make bench-library
 
 The contenders take turns, each with a new cluster. The client is in the leader's process, and keeps
-a number of commands open. Each command adds one to a counter.
+a number of commands open. Each command adds its length to a counter. Memory is the peak resident
+size of the leader's process.
 """
 
 # ruff: noqa: T201
@@ -12,12 +13,17 @@ import argparse
 import asyncio
 import logging
 import multiprocessing
+import random
+import resource
 import socket
 import statistics
+import sys
 import tempfile
 import threading
 import time
 from contextlib import ExitStack
+from functools import partial
+from typing import NamedTuple
 
 from paxos import multi
 
@@ -31,11 +37,35 @@ PYSYNCOBJ_TIMERS = {
 }
 
 
+class Load(NamedTuple):
+    open_count: int
+    command_bytes: int
+
+    def commands(self):
+        """Return a command for each client. They are random, because PySyncObj compresses."""
+        chance = random.Random(0)
+        return [chance.randbytes(self.command_bytes) for _ in range(self.open_count)]
+
+
+LOADS = Load(1, 1), Load(30, 1), Load(1000, 1), Load(1000, 1000)
+
+
+class Measurement(NamedTuple):
+    per_second: float
+    peak_mib: float
+
+
+def measurement(done_count, began):
+    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    peak_bytes = peak if sys.platform == "darwin" else peak * 1024
+    return Measurement(done_count / (time.monotonic() - began), peak_bytes / 2**20)
+
+
 class Counter:
     total = 0
 
     def apply(self, command):
-        self.total += int(command)
+        self.total += len(command)
         return b"%d" % self.total
 
     def snapshot(self):
@@ -45,13 +75,13 @@ class Counter:
         self.total = int(data)
 
 
-def run_ours(place, addresses, folder, _timers, open_count, seconds, results):
+def run_ours(place, addresses, folder, load, seconds, results):
     done_count = 0
 
-    async def client(node):
+    async def client(node, command):
         nonlocal done_count
         while True:
-            reply = await node.submit(b"1")
+            reply = await node.submit(command)
             done_count += reply.status == "ok"
 
     async def main():
@@ -59,35 +89,54 @@ def run_ours(place, addresses, folder, _timers, open_count, seconds, results):
         async with multi.Node(place + 1, addresses, f"{folder}/{place}", **options) as node:
             if place == 0:
                 await node.submit(b"0", timeout_ms=30_000)
-                clients = [asyncio.create_task(client(node)) for _ in range(open_count)]
+                clients = [asyncio.create_task(client(node, one)) for one in load.commands()]
                 await asyncio.sleep(WARM_UP_S)
                 before, began = done_count, time.monotonic()
                 await asyncio.sleep(seconds)
                 assert node.leader == 1
                 assert not any(one.done() for one in clients)
-                results.put((done_count - before) / (time.monotonic() - began))
+                results.put(measurement(done_count - before, began))
             await node.serve_forever()
 
     asyncio.run(main())
 
 
-def run_pysyncobj(place, addresses, folder, timers, open_count, seconds, results):
+def sync_before_sending(pysyncobj):
+    """Make PySyncObj sync its new journal entries before its next message, so once per batch."""
+    journal_class, transport_class = pysyncobj.journal.FileJournal, pysyncobj.transport.TCPTransport
+    add, send, unsynced = journal_class.add, transport_class.send, set()
+
+    def add_and_remember(journal, *entry):
+        add(journal, *entry)
+        unsynced.add(journal)
+
+    def sync_and_send(transport, node, message):
+        if unsynced:
+            unsynced.pop().flush()
+        return send(transport, node, message)
+
+    journal_class.add, transport_class.send = add_and_remember, sync_and_send
+
+
+def run_pysyncobj(place, addresses, folder, load, seconds, results, *, timers, syncs):
     import pysyncobj  # noqa: PLC0415 - only this benchmark needs it
 
     logging.disable()  # With short timers it warns about each repeated entry.
+    if syncs:
+        sync_before_sending(pysyncobj)
 
     class Replicated(pysyncobj.SyncObj):
         total = 0
 
         @pysyncobj.replicated
-        def add(self, amount):
-            self.total += amount
+        def add(self, command):
+            self.total += len(command)
             return self.total
 
-    def on_done(_result, error):
+    def on_done(command, _result, error):
         nonlocal done_count
         done_count += error == pysyncobj.FAIL_REASON.SUCCESS
-        counter.add(1, callback=on_done)
+        counter.add(command, callback=partial(on_done, command))
 
     files = {"journalFile": f"{folder}/{place}.journal", "fullDumpFile": f"{folder}/{place}.dump"}
     config = pysyncobj.SyncObjConf(**files, connectionRetryTime=0.1, **timers)
@@ -95,24 +144,24 @@ def run_pysyncobj(place, addresses, folder, timers, open_count, seconds, results
     counter, done_count = Replicated(addresses[place], peers, config), 0
     while not (counter._isLeader() and counter.isReady()):
         time.sleep(0.2)
-    for _ in range(open_count):
-        counter.add(1, callback=on_done)
+    for command in load.commands():
+        counter.add(command, callback=partial(on_done, command))
     time.sleep(WARM_UP_S)
     before, began = done_count, time.monotonic()
     time.sleep(seconds)
-    results.put((done_count - before) / (time.monotonic() - began))
+    results.put(measurement(done_count - before, began))
     threading.Event().wait()
 
 
-def rate(run, timers, open_count, seconds):
-    """Start a cluster, and return the commands per second that its leader completes."""
+def measure(run, load, seconds):
+    """Start a cluster, and return the measurement of its leader."""
     with ExitStack() as stack:
         ports = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(3)]
         addresses = [f"127.0.0.1:{one.getsockname()[1]}" for one in ports]
     with tempfile.TemporaryDirectory() as folder, ExitStack() as stack:
         results = multiprocessing.Queue()
         for place in range(3):
-            arguments = place, addresses, folder, timers, open_count, seconds, results
+            arguments = place, addresses, folder, load, seconds, results
             process = multiprocessing.Process(target=run, args=arguments)
             process.start()
             stack.callback(process.join)
@@ -120,33 +169,41 @@ def rate(run, timers, open_count, seconds):
         return results.get(timeout=60)
 
 
+def tuned_pysyncobj(load, seconds, *, syncs):
+    """Return the name and the function of PySyncObj with its fastest timers for a load."""
+    runs = {
+        name: partial(run_pysyncobj, timers=timers, syncs=syncs)
+        for name, timers in PYSYNCOBJ_TIMERS.items()
+    }
+    best = max(runs, key=lambda name: measure(runs[name], load, seconds).per_second)
+    return f"PySyncObj{' with syncs' if syncs else ''} ({best})", runs[best]
+
+
+def compare(load, turn_count, seconds):
+    rivals = dict(tuned_pysyncobj(load, seconds / 2, syncs=syncs) for syncs in (False, True))
+    contenders = {"Node": run_ours, **rivals}
+    turns = [
+        {name: measure(run, load, seconds) for name, run in contenders.items()}
+        for _ in range(turn_count)
+    ]
+    print(f"{load.open_count:,} open, {load.command_bytes:,} B each")
+    for name in contenders:
+        per_second = statistics.median(turn[name].per_second for turn in turns)
+        peak_mib = max(turn[name].peak_mib for turn in turns)
+        print(f"  {name:<50}{per_second:>9,.0f}/s{peak_mib:>6.0f} MiB")
+        if name in rivals:
+            ratios = sorted(turn["Node"].per_second / turn[name].per_second for turn in turns)
+            spread = f"from {ratios[0]:.2f} to {ratios[-1]:.2f}"
+            print(f"    Node's ratio: {statistics.median(ratios):.2f}, {spread}", flush=True)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--turns", type=int, default=5)
     parser.add_argument("--seconds", type=float, default=2)
     given = parser.parse_args()
-    for open_count in (1, 1000):
-        tried = {
-            name: rate(run_pysyncobj, one, open_count, 1) for name, one in PYSYNCOBJ_TIMERS.items()
-        }
-        best = max(tried, key=tried.get)
-        turns = [
-            [
-                rate(run, PYSYNCOBJ_TIMERS[best], open_count, given.seconds)
-                for run in (run_ours, run_pysyncobj)
-            ]
-            for _ in range(given.turns)
-        ]
-        ours, theirs = map(statistics.median, zip(*turns, strict=True))
-        ratios = sorted(one / other for one, other in turns)
-        print(
-            f"{open_count:,} open. PySyncObj's timers:", *(f"{x} {tried[x]:,.0f}/s;" for x in tried)
-        )
-        print(
-            f"  medians: {ours:,.0f}/s, and PySyncObj ({best}) {theirs:,.0f}/s; ratio "
-            f"{statistics.median(ratios):.2f}, from {ratios[0]:.2f} to {ratios[-1]:.2f}",
-            flush=True,
-        )
+    for load in LOADS:
+        compare(load, given.turns, given.seconds)
 
 
 if __name__ == "__main__":
