@@ -189,7 +189,8 @@ class Result(NamedTuple):
         deleted_count: how many keys a transaction deleted.
         lease: the ID of the lease that was granted.
         ttl_s: the time to live of the lease that was renewed.
-        output: what a user's state machine returned (``paxos.multi``), unless it was too large.
+        outputs: what a user's state machine (``paxos.multi``) returned for each submit in the
+            command. A session keeps ``None`` in place of a large output.
     """
 
     status: Status
@@ -203,7 +204,7 @@ class Result(NamedTuple):
     lease: str = ""
     ttl_s: int = 0
     leases: tuple[LeaseState, ...] = ()
-    output: bytes | None = None
+    outputs: tuple[bytes | None, ...] = ()
 
 
 def validate(command: Command) -> None:

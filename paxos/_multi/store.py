@@ -104,7 +104,6 @@ class Store(Keys):
             repeated=True,
             deleted_count=result.deleted_count,
             lease=result.lease,
-            output=result.output,
         )
         self.sessions[command.session] = command.number, remembered
         return result

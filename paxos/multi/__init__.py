@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING
 from paxos.multi._arguments import VARIANTS
 from paxos.multi._disk import Disk
 from paxos.multi._machine import MachineError, StateMachine
-from paxos.multi._replica import Output, Replica, Write
+from paxos.multi._outputs import Output, Write
+from paxos.multi._replica import Replica
 from paxos.multi._requests import Reply
 
 __all__ = [

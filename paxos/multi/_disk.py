@@ -7,12 +7,12 @@ from os import PathLike
 from pathlib import Path
 from typing import Final, Self
 
-from paxos._multi.records import ORIGINAL_DISK, recover
+from paxos._multi.records import ORIGINAL_DISK, Checkpoint, recover
 from paxos.multi._arguments import owner_of
 from paxos.multi._files import LockedFiles
+from paxos.multi._outputs import UnencodedWrite, Write
 from paxos.multi._records import decode_record, encode_record, on_disk, reword
 from paxos.multi._rejoin import replacement_name
-from paxos.multi._replica import Write
 from paxos.protocol import AcceptorRecord, RoundRecord
 from paxos.storage import Damaged, NotFormatted, StorageError, open_storage
 from paxos.storage._checkpoints import CheckpointRecord
@@ -102,10 +102,13 @@ class Disk:
         """
         if not self._is_open:
             raise ValueError(f"{self._files}: this Disk is closed; open a new one")
-        numbered = enumerate(write.records, self._record_count + 1)
-        records = [self._decode(data, number) for number, data in numbered]
-        if records and isinstance(records[0], CheckpointRecord):
-            self._storage.checkpoint(records[0].checkpoint)
+        if isinstance(write, UnencodedWrite):
+            records = write.records
+        else:
+            numbered = enumerate(write.records, self._record_count + 1)
+            records = tuple(self._decode(data, number) for number, data in numbered)
+        if records and isinstance(records[0], Checkpoint):
+            self._storage.checkpoint(records[0])
         if rest := [one for one in records if isinstance(one, AcceptorRecord | RoundRecord)]:
             self._storage.append(rest)
             self._storage.sync()
@@ -159,4 +162,4 @@ class Disk:
                 f"{self._files}: this write does not follow the stored records; start one Replica "
                 "from this Disk's records, and sync each of its writes once"
             )
-        return record
+        return record.checkpoint if isinstance(record, CheckpointRecord) else record

@@ -1,24 +1,23 @@
 """A user's state machine in place of the store's keys, with the same core and sessions.
 
-In the log, a machine's command is a ``put`` whose value is the command in Base64. So the core and
-the store need no further operation. A machine's first checkpoint marks its records as a machine's.
+In the log, a machine's commands are in a ``put`` (see ``_packs``). So the core and the store need
+no further operation. A machine's first checkpoint marks its records as a machine's.
 """
 
 import json
-from base64 import b64decode, b64encode
 from typing import ClassVar, Final, Protocol, Self
 
 from paxos._multi.commands import Command, Result, Status
-from paxos._multi.data import MAX_VALUE_BYTES, to_json, unpacked
+from paxos._multi.data import to_json, unpacked
 from paxos._multi.learner import Learner
 from paxos._multi.limits import LIMITS, MAX_STORE_BYTES, Limits
 from paxos._multi.records import Checkpoint
 from paxos._multi.replica import Replica
 from paxos._multi.store import Store
+from paxos.multi._packs import unpack
 from paxos.multi._requests import Reply
 from paxos.storage import ForeignDirectory
 
-MAX_COMMAND_BYTES: Final = MAX_VALUE_BYTES * 3 // 4
 MAX_KEPT_RESULT_BYTES: Final = 1024
 """The largest result that a session keeps, for a node that skips the command by a snapshot."""
 MAX_SNAPSHOT_BYTES: Final = MAX_STORE_BYTES
@@ -110,15 +109,17 @@ class _MachineStore(Store):
             return super().run(command)
         if earlier := self.earlier_result(command):
             return earlier
-        output = self.machine.call("apply", b64decode(str(command.value)))
-        result = kept = Result(Status.OK, self.revision, output=output)
-        if len(output) > MAX_KEPT_RESULT_BYTES:
-            kept = Result(Status.OK, self.revision)
-        self.sessions[command.session] = command.number, kept
-        return result
+        outputs = tuple([self.machine.call("apply", one) for one in unpack(command)])
+        kept = tuple([one if len(one) <= MAX_KEPT_RESULT_BYTES else None for one in outputs])
+        remembered = Result(Status.OK, self.revision, outputs=kept)
+        self.sessions[command.session] = command.number, remembered
+        return Result(Status.OK, self.revision, outputs=outputs)
 
     def dump(self) -> str:
-        sessions = {name: (last[0], last[1].output) for name, last in sorted(self.sessions.items())}
+        sessions = {
+            name: (number, *result.outputs)
+            for name, (number, result) in sorted(self.sessions.items())
+        }
         voters = {"epoch": self.epoch, "disks": dict(sorted(self.disks.items()))}
         fields = {"machine": self.machine.call("snapshot"), "sessions": sessions}
         text = to_json(fields | voters if self.epoch else fields)
@@ -133,8 +134,9 @@ class _MachineStore(Store):
             data, store.byte_count = json.loads(text), len(text)
             store.epoch, store.disks = data.get("epoch", 0), data.get("disks", {})
             cls.machine.call("restore", unpacked(data["machine"]))
-            for name, (number, output) in data["sessions"].items():
-                result = Result(Status.OK, store.revision, repeated=True, output=unpacked(output))
+            for name, (number, *kept) in data["sessions"].items():
+                outputs = tuple(map(unpacked, kept))
+                result = Result(Status.OK, store.revision, repeated=True, outputs=outputs)
                 store.sessions[name] = number, result
         return store
 
@@ -167,26 +169,14 @@ def check_kind(stored: Checkpoint, *, has_machine: bool) -> None:
         )
 
 
-def machine_command(data: bytes) -> Command:
-    """Return the core's command for a ``submit``, or raise ``ValueError``."""
-    if not isinstance(data, bytes):
-        raise ValueError(f"invalid submit: the command must be bytes, not {type(data).__name__}")  # noqa: TRY004
-    if len(data) > MAX_COMMAND_BYTES:
-        raise ValueError(
-            f"invalid submit: the command has {len(data):,} bytes; "
-            f"the limit is {MAX_COMMAND_BYTES:,}"
-        )
-    return Command("", 0, "put", "machine", b64encode(data).decode())
-
-
-def machine_reply(request: int, result: Result) -> Reply:
-    """Convert the result of a ``submit``."""
+def machine_reply(request: int, result: Result, place: int) -> Reply:
+    """Return the reply to the submit at this place in its command, counted from 0."""
     if result.status is not Status.OK:
         return Reply(request, "unknown", reason=f"the session replied {result.status}")
-    if result.output is None:
+    if result.outputs[place] is None:
         reason = (
             "the command was applied, but this node skipped it by a snapshot, which keeps no "
             f"result above {MAX_KEPT_RESULT_BYTES:,} bytes"
         )
         return Reply(request, "unknown", reason=reason)
-    return Reply(request, "ok", result=result.output)
+    return Reply(request, "ok", result=result.outputs[place])

@@ -1,22 +1,24 @@
-"""A node that runs itself: a :class:`Replica` with a :class:`Disk`, timers and TCP connections."""
+"""A node that runs itself: a replica with a :class:`Disk`, timers and TCP connections."""
 
 import asyncio
 import logging
 import time
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from dataclasses import replace
 from os import PathLike
 from typing import Any, Final, Self
 
+from paxos._multi.commands import Command
 from paxos.multi._addresses import parse_address, parse_addresses
 from paxos.multi._arguments import check_settings, owner_of
 from paxos.multi._disk import Disk, check_create_or_rejoin
+from paxos.multi._driver import ReplicaDriver
 from paxos.multi._machine import StateMachine, check_machine
-from paxos.multi._replica import BatchingReplica, Output, Replica
-from paxos.multi._requests import TIMEOUT_MS, Reply
+from paxos.multi._outputs import Output
+from paxos.multi._requests import TIMEOUT_MS, Reply, command_of
 from paxos.multi._tcp import Network
 
 _log: Final = logging.getLogger("paxos.multi")
@@ -95,8 +97,8 @@ class Node:
                 self._path, node, count, cluster=cluster, create=self._create, rejoin=self._rejoin
             )
             records = undo.enter_context(self._disk).records
-            self._replica = BatchingReplica(
-                node, count, records, cluster=cluster, machine=self._machine, **self._settings
+            self._replica = ReplicaDriver(
+                self._owner, records, machine=self._machine, may_pack=True, **self._settings
             )
             await self._network.start(self._replica.max_message_bytes)
             undo.pop_all()
@@ -129,25 +131,26 @@ class Node:
 
     async def submit(self, command: bytes, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
         """Have the machine apply a command, at most once. If cancelled, it may still be applied."""
-        return await self._call(Replica.submit, timeout_ms, command)
+        self._check_running()
+        return await self._reply(self._replica.submit(self._now_ms(), command, timeout_ms))
 
     async def put(self, key: str, value: str, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
         """Write a key of the store."""
-        return await self._call(Replica.put, timeout_ms, key, value)
+        return await self._request(command_of("put", key, value), timeout_ms)
 
     async def get(self, key: str, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
         """Read a key of the store, linearizably."""
-        return await self._call(Replica.get, timeout_ms, key)
+        return await self._request(command_of("get", key), timeout_ms)
 
     async def delete(self, key: str, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
         """Delete a key of the store."""
-        return await self._call(Replica.delete, timeout_ms, key)
+        return await self._request(command_of("delete", key), timeout_ms)
 
     async def cas(
         self, key: str, expected: str | None, value: str, *, timeout_ms: float = TIMEOUT_MS
     ) -> Reply:
         """Write a key if it has the expected value. ``None`` expects a missing key."""
-        return await self._call(Replica.cas, timeout_ms, key, expected, value)
+        return await self._request(command_of("cas", key, value, expected), timeout_ms)
 
     async def serve_forever(self) -> None:
         """Wait until the node stops, and raise the error if it has failed."""
@@ -156,9 +159,12 @@ class Node:
         if self._failure:
             self._check_running()
 
-    async def _call(self, request: Callable[..., int], timeout_ms: float, *given: object) -> Reply:
+    async def _request(self, command: Command, timeout_ms: float) -> Reply:
         self._check_running()
-        number = request(self._replica, self._now_ms(), *given, timeout_ms=timeout_ms)
+        return await self._reply(self._replica.request(self._now_ms(), command, timeout_ms))
+
+    async def _reply(self, number: int) -> Reply:
+        """Wait for the reply to a queued request, and add what the node knows about a failure."""
         self._has_input.set()
         self._calls[number] = self._loop.create_future()
         reply = await self._calls[number]

@@ -11,6 +11,7 @@ tag, because they always follow one of its checkpoints.
 
 Version 7 makes release 0.7.0 refuse the admission of a library node's new disk. That release would
 pass the ``admit`` to the user's machine, and ignore the voting disks in a machine's checkpoint.
+It also covers packs of submits, each of which 0.7.0 would apply as a single command.
 
 A store can be megabytes long, so it is searched, not parsed. Keys and values cannot imitate the
 patterns: JSON escapes the quotes in a string, and a key is always followed by ``{"value":``.
@@ -43,8 +44,10 @@ _VERSION_5_STATUS: Final = ',"status":"no_key"'
 
 REJOIN_SESSION: Final = "rejoin"
 """The last part of the name of the session in which a disk asks for its own admission."""
-_VERSION_7_COMMANDS: Final = (f'/{REJOIN_SESSION}","number":',)
-_VERSION_7_MACHINE_FIELD: Final = ',"disks":{'
+PACK_SESSION: Final = "pack"
+"""The part before the counter in the name of a session for packs."""
+_VERSION_7_COMMANDS: Final = re.compile(rf'/(?:{REJOIN_SESSION}|{PACK_SESSION}/[0-9]+)","number":')
+_VERSION_7_MACHINE_FIELDS: Final = re.compile(rf',"disks":\{{|/{PACK_SESSION}/[0-9]+":')
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +90,8 @@ def version_tag(checkpoint: Checkpoint) -> int | None:
     if any(_needs_version_7(one.value) for _, one in checkpoint.accepted):
         return 7
     if checkpoint.has_machine:
-        return 7 if _VERSION_7_MACHINE_FIELD in checkpoint.store else 6
+        snapshot_end = checkpoint.store.find("}")
+        return 7 if _VERSION_7_MACHINE_FIELDS.search(checkpoint.store, snapshot_end) else 6
     batches = [one.value for _, one in checkpoint.accepted if _NEW_COMMAND in one.value]
     if _VERSION_5_STATUS in checkpoint.store or any(map(_VERSION_5_ARGUMENT.search, batches)):
         return 5
@@ -95,4 +99,4 @@ def version_tag(checkpoint: Checkpoint) -> int | None:
 
 
 def _needs_version_7(batch: str) -> bool:
-    return any(sign in batch for sign in _VERSION_7_COMMANDS)
+    return _VERSION_7_COMMANDS.search(batch) is not None

@@ -52,7 +52,7 @@ class LoadedCluster(SlowCluster):
         return node, request
 
     def learner(self, node):
-        return self.nodes[node]._core.learner
+        return self.nodes[node]._driver._core.learner
 
     def load(self, count, command_bytes, interval_ms):
         """Send node 1 commands at a steady rate."""

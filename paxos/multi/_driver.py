@@ -1,0 +1,259 @@
+"""The driver of the core inside :class:`Replica` and :class:`Node`. It does no I/O.
+
+It turns requests, messages and time into the core's inputs, and holds the resulting messages and
+replies back until the records before them are durable.
+"""
+
+from collections import deque
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import Final
+
+from paxos._multi import effects
+from paxos._multi.commands import Command
+from paxos._multi.context import CHECKPOINT_SLOT_COUNT, Context
+from paxos._multi.records import Checkpoint, Record, recover
+from paxos.chance import Chance
+from paxos.multi._arguments import check_settings, check_time, core_class, settings_of
+from paxos.multi._machine import (
+    MAX_SNAPSHOT_BYTES,
+    GuardedMachine,
+    StateMachine,
+    check_kind,
+    machine_core_class,
+)
+from paxos.multi._messages import decode_message, encode_message
+from paxos.multi._open_requests import OpenRequests
+from paxos.multi._outputs import Output, UnencodedWrite, Write
+from paxos.multi._packs import encode_submit
+from paxos.multi._records import encode_record, on_disk, read_records
+from paxos.multi._rejoin import Rejoin
+from paxos.storage.records import FormatRecord, IncarnationRecord
+
+_SESSIONS_BYTES: Final = 3 << 20
+"""One node's sessions keep up to 1,024 results of single submits, and as many of packs."""
+
+
+class ReplicaDriver:
+    """One node's core, with its requests, timers and unsynced records.
+
+    :class:`Replica` documents the arguments and the members of the same names. Here, requests are
+    only queued, so that :meth:`start_requests` or :meth:`tick` can start many together.
+    """
+
+    def __init__(
+        self,
+        owner: FormatRecord,
+        records: Iterable[bytes],
+        *,
+        machine: StateMachine | None,
+        may_pack: bool,
+        seed: int = 0,
+        variant: str | None = None,
+        snapshot_limit_bytes: int = MAX_SNAPSHOT_BYTES,
+        **settings: int,
+    ) -> None:
+        node, node_count = owner.node_id, len(owner.members)
+        if machine is not None and variant is not None:
+            raise ValueError("the broken variants run only the store; leave out variant or machine")
+        check_settings(snapshot_limit_bytes=snapshot_limit_bytes)
+        self._machine = (
+            None if machine is None else GuardedMachine(machine, node, snapshot_limit_bytes)
+        )
+        # Encoding at most doubles a snapshot, which also has the sessions of every node.
+        state_bytes = max(snapshot_limit_bytes, MAX_SNAPSHOT_BYTES)
+        self.max_message_bytes = 2 * state_bytes + node_count * _SESSIONS_BYTES
+        # Messages carry this identity, so a machine and a store reject each other's messages.
+        suffix = "/machine" if self._machine else ""
+        self._address = replace(owner, identity=owner.identity + suffix)
+        stored = read_records(records, owner)
+        self._owner = on_disk(owner, stored.disk, stored.directory_id)
+        settings.setdefault("checkpoint_slot_count", CHECKPOINT_SLOT_COUNT)
+        context = Context(node, owner.members, settings_of(**settings), stored.disk)
+        state = recover(stored.checkpoint, stored.instances)
+        check_kind(state, has_machine=machine is not None)
+        core = machine_core_class(self._machine) if self._machine else core_class(variant)
+        self._core = core(context, state)
+        self._incarnation, self._record_count = stored.incarnation + 1, stored.record_count
+        # A directory that was created again counts its starts from 1 again. Its ID gives it other
+        # sessions, so that its commands are not taken for repeats of the lost directory's.
+        lender = f"{stored.disk}/{stored.directory_id}" if stored.directory_id else stored.disk
+        self._requests = OpenRequests(
+            f"n{node}",
+            lender,
+            self._incarnation,
+            has_machine=machine is not None,
+            may_pack=may_pack,
+        )
+        self._rejoin = Rejoin(self._core.learner, is_first_start=self._incarnation == 1)
+        self._chance = Chance(seed * node_count + node)
+        self._now_ms: float = 0
+        self._first_input_ms: float | None = None
+        self._timers: dict[effects.Timer, float] = {}
+        # Each start is recorded, so that commands never reuse the names of an earlier start's.
+        self._records: list[Record | IncarnationRecord] = [
+            IncarnationRecord(self._incarnation) if stored.record_count else Checkpoint()
+        ]
+        if self._machine and not state.has_machine:
+            # This marks the records as a machine's, before they hold any vote.
+            self._records = [Checkpoint(store=self._core.learner.store.dump())]
+        self._messages: list[tuple[int, bytes]] = []
+        self._syncing: tuple[Write, Output] | None = None
+        if stored.record_count:
+            self._core.outbox.restart_poll.start()
+        # The caller reports no connections, so every peer always counts as reachable.
+        for peer in context.peers:
+            self._step(effects.LinkChanged(peer, is_up=True))
+
+    # --- inputs -----------------------------------------------------------------------
+
+    def request(self, now_ms: float, command: Command, timeout_ms: float) -> int:
+        """Queue a command of the store, and return the request's number."""
+        if self._machine:
+            raise ValueError(f"a replica with a machine has no keys: use submit, not {command.op}")
+        return self._queue(now_ms, command, timeout_ms)
+
+    def submit(self, now_ms: float, command: bytes, timeout_ms: float) -> int:
+        """Queue a command of the machine, and return the request's number."""
+        if not self._machine:
+            raise ValueError("submit needs a state machine: create the node with machine=")
+        return self._queue(now_ms, encode_submit(command), timeout_ms)
+
+    def start_requests(self) -> None:
+        """Pass the queued requests to the core, unless the disk still waits for its admission."""
+        while self._can_start_requests():
+            if not self.votes:
+                self._requests.refuse_queued_writes(self.why_no_vote())
+            if commands := self._requests.start_queued():
+                self._step(effects.Requested(commands))
+
+    def receive(self, now_ms: float, message: bytes) -> None:
+        """Handle a message from a peer's :class:`Output`."""
+        received = decode_message(self._address, message)
+        self._set_clock(now_ms)
+        self._step(received)
+
+    def on_link_up(self, now_ms: float, peer: int) -> None:
+        """Handle a new connection to a peer, which may have missed the earlier messages."""
+        self._set_clock(now_ms)
+        self._step(effects.LinkChanged(peer, is_up=True))
+
+    def tick(self, now_ms: float) -> None:
+        """Start the queued requests, and handle the timers and request timeouts that are due."""
+        self._set_clock(now_ms)
+        self.start_requests()
+        for name in self._requests.expire(now_ms, self.why_no_vote()):
+            self._step(effects.Abandoned(name))
+        for timer in effects.Timer:
+            if timer in self._timers and self._timers[timer] <= now_ms:
+                del self._timers[timer]
+                self._step(effects.TimerFired(timer, self._core.context.peers))
+
+    # --- outputs ----------------------------------------------------------------------
+
+    @property
+    def leader(self) -> int | None:
+        """The node that this replica takes for the leader, or ``None``. It may be out of date."""
+        return self._owner.node_id if self._core.leader.leads else self._core.elector.leading_peer
+
+    @property
+    def votes(self) -> bool:
+        """Whether this node's disk votes, according to the slots that the node has applied."""
+        return self._core.learner.votes
+
+    def why_no_vote(self) -> str:
+        """Return why this node does not vote and what to do, or an empty text if it votes."""
+        return self._rejoin.why_no_vote()
+
+    @property
+    def next_tick_ms(self) -> float | None:
+        """The time at which to call :meth:`tick`, or ``None``. Any input can change it."""
+        if self._can_start_requests():
+            return self._now_ms
+        times = list(self._timers.values())
+        if (deadline_ms := self._requests.first_deadline_ms()) is not None:
+            times.append(deadline_ms)
+        return max(self._now_ms, min(times)) if times else None
+
+    def to_sync(self, *, encode: bool = False) -> Write:
+        """Return the records of the inputs so far, as bytes if ``encode`` is set."""
+        self._check_machine()
+        if self._syncing is not None:
+            raise ValueError("the previous write is still open: sync it, then call synced(write)")
+        records = tuple(self._records)
+        write: Write = UnencodedWrite(records, bool(records) and isinstance(records[0], Checkpoint))
+        if encode:
+            lines = tuple(
+                encode_record(number, record, self._owner, self._incarnation)
+                for number, record in enumerate(records, self._record_count + 1)
+            )
+            write = Write(lines, write.replaces_earlier)
+        self._record_count += len(records)
+        self._syncing = write, Output(tuple(self._messages), self._requests.take_replies())
+        self._records, self._messages = [], []
+        return write
+
+    def synced(self, write: Write) -> Output:
+        """Confirm that a write is durable, and return the output that was waiting for it."""
+        self._check_machine()
+        if self._syncing is None or self._syncing[0] is not write:
+            raise ValueError("synced() takes the write of this replica's last to_sync(), once")
+        output, self._syncing = self._syncing[1], None
+        return output
+
+    # --- driving the core -------------------------------------------------------------
+
+    def _check_machine(self) -> None:
+        if self._machine:
+            self._machine.check()
+
+    def _set_clock(self, now_ms: float) -> None:
+        self._check_machine()
+        check_time("now_ms", now_ms)
+        if now_ms < self._now_ms:
+            raise ValueError(
+                f"time went backwards, from {self._now_ms} to {now_ms} ms; use a monotonic clock"
+            )
+        self._now_ms = now_ms
+        if self._first_input_ms is None:
+            self._first_input_ms = now_ms
+
+    def _queue(self, now_ms: float, content: Command | str, timeout_ms: float) -> int:
+        check_time("timeout_ms", timeout_ms)
+        self._set_clock(now_ms)
+        return self._requests.add(content, now_ms + timeout_ms)
+
+    def _can_start_requests(self) -> bool:
+        return not self._rejoin.is_waiting and self._requests.can_start
+
+    def _step(self, given: effects.Input) -> None:
+        inputs = deque([given])
+        while inputs:
+            caused = self._core.step(inputs.popleft())
+            if self._rejoin.is_waiting:
+                inputs.extend(self._rejoin.next_inputs(self._now_ms - (self._first_input_ms or 0)))
+            for effect in caused:
+                if isinstance(effect, effects.Send) and effect.to == self._owner.node_id:
+                    # The node may count its own vote before the sync, because nothing that
+                    # follows from the vote leaves the node until then.
+                    inputs.append(effects.Received(effect.to, effect.message))
+                else:
+                    self._collect(effect)
+
+    def _collect(self, effect: effects.Effect) -> None:
+        match effect:
+            case effects.Persist() if self._rejoin.is_waiting:
+                pass  # It holds no vote, and would stop the disk from asking after a restart.
+            case effects.Persist(Checkpoint() as checkpoint):
+                self._records = [checkpoint]
+            case effects.Persist(record):
+                self._records.append(record)
+            case effects.Send(to, message):
+                self._messages.append((to, encode_message(self._address, to, message)))
+            case effects.SetTimer(timer, least_ms, most_ms):
+                self._timers[timer] = self._now_ms + self._chance.between(least_ms, most_ms)
+            case effects.Answer(_, results):
+                for name, result in results:
+                    self._requests.answer(name, result)
+            case _:
+                pass  # The other effects exist only for the event log.
