@@ -7,7 +7,7 @@ from paxos._multi.acceptor import Acceptor
 from paxos._multi.admission import Admission
 from paxos._multi.clients import Clients
 from paxos._multi.commands import Name
-from paxos._multi.context import Context
+from paxos._multi.context import CHECKPOINT_SLOT_COUNT, Context
 from paxos._multi.election import Elector
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
@@ -115,7 +115,7 @@ class Replica:
             case Accepted():
                 self.leader.on_accepted(source, message)
             case Nack():
-                self.clients.hear_of(message.promised, source)
+                self.on_nack(source, message)
             case Commit():
                 self.on_commit(source, message)
             case Have():
@@ -146,17 +146,33 @@ class Replica:
             self.context.ignore("this node's disk does not vote")
         elif isinstance(message, Prepare):
             self.acceptor.on_prepare(source, message)
-        elif (
-            message.chosen > self.learner.applied
-            and message.slot not in self.acceptor.accepted
-            and len(self.acceptor.accepted) >= self.context.limits.unapplied_vote_count
-        ):
+        elif message.chosen > self.learner.applied and not self._has_room_for_vote(message.slot):
             self.context.ignore("this node must catch up before it accepts more slots")
         else:
             self.acceptor.on_accept(source, message)
         self.clients.hear_of(message.ballot, source, is_prepare=isinstance(message, Prepare))
         if isinstance(message, Accept):
             self._learn_up_to(message.chosen, message.ballot)
+
+    def on_nack(self, source: NodeId, message: Nack) -> None:
+        """Follow the higher ballot, unless it belongs to a peer that is catching up.
+
+        Such a peer starts elections for its waiting clients, but is too far behind to win them. If
+        the slot was chosen without it, the leader starts a still higher ballot at once.
+        """
+        transfer, applied = self.outbox.transfers.get(source), self.learner.applied
+        is_lagging = transfer is not None and transfer.is_peer_behind and message.slot <= applied
+        should_outbid = self.leader.leads and is_lagging and message.promised.node_id == source
+        self.clients.hear_of(message.promised, source)
+        if should_outbid and not self.leader.leads:
+            self.clients.take_over()
+
+    def _has_room_for_vote(self, slot: int) -> bool:
+        accepted = self.acceptor.accepted
+        # A node can restart with the votes of a long checkpoint interval. Replacing one of those
+        # takes no further room.
+        is_recovering = len(accepted) > CHECKPOINT_SLOT_COUNT and slot in accepted
+        return is_recovering or len(accepted) < self.context.limits.unapplied_vote_count
 
     def is_closed(self, slot: int) -> bool:
         """Return whether this node has applied a slot, and so no longer votes in it.

@@ -28,6 +28,11 @@ class Transfer:
         self.kept_after: int | None = None
         self._window_bytes = 0
 
+    @property
+    def is_peer_behind(self) -> bool:
+        """Whether the peer has needed a transfer, and was behind at its last report."""
+        return self.kept_after is not None and self.kept_after < self.learner.applied
+
     def start(self, kept_after: int, sent_slot: int) -> None:
         """Continue after a slot, once everything that is in flight is confirmed."""
         self.is_active, self.kept_after, self.sent_slot = True, kept_after, sent_slot
