@@ -1,7 +1,6 @@
 """Server guarantees: the side effects of GET, tokens, event batching and accepted commands."""
 
 import asyncio
-import selectors
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from itertools import pairwise
@@ -20,6 +19,7 @@ from orchestrator.web.live.sse import BATCH_S, EventStream
 from paxos.scenario.steps import VERBS
 from paxos.scenario.verbs import WAITS
 from tests.benchmarks.feed_load import serving_controller
+from tests.support.virtual_loop import VirtualLoop
 from tests.support.web.server import Page, live_run, recorded, serving, write_run
 
 RUN: Final = "20260101-a-run"
@@ -93,31 +93,6 @@ class TestToken:
         assert (status, "The token is missing" in told["sentence"]) == (403, True)
 
 
-class _Leaping(selectors.DefaultSelector):
-    """A selector that advances a virtual clock instead of waiting."""
-
-    now_s = 0.0
-
-    def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
-        """Return the ready events. If there are none, advance the clock by the timeout."""
-        found = super().select(0 if timeout is not None else None)
-        if not found and timeout:
-            self.now_s += timeout
-        return found
-
-
-class _Loop(asyncio.SelectorEventLoop):
-    """An event loop with a virtual clock."""
-
-    def __init__(self) -> None:
-        self._leaping = _Leaping()
-        super().__init__(self._leaping)
-
-    def time(self) -> float:
-        """Seconds since the start of the loop."""
-        return self._leaping.now_s
-
-
 class TestBatching:
     def test_events_are_batched_every_16_ms(self, tmp_path: Path) -> None:
         lines = [b'{"line":%d}\n' % number for number in range(100)]
@@ -170,7 +145,7 @@ def stream(folder: Path, lines: list[bytes], every_s: float) -> list[tuple[float
         )
 
     def run() -> None:
-        with asyncio.Runner(loop_factory=_Loop) as runner:
+        with asyncio.Runner(loop_factory=VirtualLoop) as runner:
             runner.run(both())
 
     # On a thread of its own: a browser of other tests may have a loop on this one.

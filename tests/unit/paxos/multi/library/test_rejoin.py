@@ -245,20 +245,19 @@ def run_random_wipes(cluster):
 
 
 @pytest.mark.slow
-@both_kinds
 @pytest.mark.parametrize("seed", range(24 if THOROUGH else 1))
-def test_random_wipes_lose_no_acknowledged_write(new_cluster, has_machine, seed):
-    cluster = new_cluster(has_machine=has_machine, seed=seed, size=5 if seed % 3 == 2 else 3)
+def test_random_wipes_lose_no_acknowledged_write(new_cluster, seed):
+    """This covers the store. ``test_node_simulation.py`` covers a machine."""
+    cluster = new_cluster(has_machine=False, seed=seed, size=5 if seed % 3 == 2 else 3)
     run_random_wipes(cluster)
     assert len(cluster.writes_with("ok")) > 10
 
 
 @pytest.mark.slow
-@both_kinds
-def test_random_wipes_catch_an_empty_disk_that_votes(new_cluster, monkeypatch, has_machine):
+def test_random_wipes_catch_an_empty_disk_that_votes(new_cluster, monkeypatch):
     def run_seeds():
         for seed in range(10):
-            run_random_wipes(new_cluster(has_machine=has_machine, seed=seed))
+            run_random_wipes(new_cluster(has_machine=False, seed=seed))
 
     monkeypatch.setattr("paxos.multi._disk.replacement_name", lambda *_: "original")
     with pytest.raises(AssertionError, match="unsafe"):

@@ -1,0 +1,171 @@
+"""Real ``Node`` objects in a deterministic simulation. See docs/internals/fuzzer.md."""
+
+import asyncio
+import random
+import zlib
+from collections import Counter
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from types import SimpleNamespace
+
+import pytest
+
+from paxos._multi.learner import Learner
+from paxos._multi.limits import MAX_OPEN_CALL_COUNT
+from paxos._multi.messages import Accepted, Prepare, Promise, Snapshot
+from paxos.multi._machine import MAX_SNAPSHOT_BYTES
+from paxos.multi._messages import decode_message
+from paxos.storage import StorageFailed
+from tests.support.multi.node_simulation.checker import Call, Checker
+from tests.support.multi.node_simulation.disks import mirrored_files
+from tests.support.multi.node_simulation.host import Host
+from tests.support.multi.node_simulation.network import Endpoint, Network
+from tests.support.virtual_loop import VirtualLoop
+
+
+def simulate(scenario, seed=0, **options):
+    """Run ``scenario(cluster)`` and heal all faults. Return the cluster, or raise ``Violation``."""
+
+    async def main():
+        cluster = Cluster(Path(root), seed, **options)
+        cluster.replace_environment(patch)
+        await cluster.run(scenario)
+        return cluster
+
+    with (
+        TemporaryDirectory() as root,
+        pytest.MonkeyPatch.context() as patch,
+        asyncio.Runner(loop_factory=VirtualLoop) as runner,
+    ):
+        return runner.run(main())
+
+
+class Cluster:
+    def __init__(self, root, seed, *, size=3, longest_sync_s=0.01, checkpoint_slot_count=5):
+        self.root, self.chance, self.loop = root, random.Random(seed), asyncio.get_running_loop()
+        self.longest_sync_s, self.checkpoint_slot_count = longest_sync_s, checkpoint_slot_count
+        self.checker, self.network = Checker(), Network(self.chance, self._on_send)
+        self.directories, self.has_power_cuts = {}, False
+        self.hosts = [Host(self, number) for number in range(1, size + 1)]
+        self.traffic_checksum = 0
+        self._open_counts, self._hosts_with_clients = Counter(), set()
+
+    def replace_environment(self, patch):
+        def apply(learner, value, awaited):
+            self.checker.on_slot(learner.applied + 1, value, self.hosts)
+            return real_apply(learner, value, awaited)
+
+        real_apply = Learner.apply
+        patch.setattr(Learner, "apply", apply)
+        for name, replacement in {
+            "_node.Network": partial(Endpoint, self.network),
+            "_disk.LockedFiles": lambda path: mirrored_files(self.directories[path]),
+            "_disk.time": SimpleNamespace(time_ns=lambda: int(self.loop.time() * 1e9)),
+            "_disk.secrets": SimpleNamespace(token_hex=lambda n: self.chance.randbytes(n).hex()),
+            "_disk._SEGMENT_ROOM_BYTES": 1,  # Small segments fill up, and are quick to read.
+            "_files.sync_content": lambda _: None,
+            "_files.sync_names": lambda _: None,
+        }.items():
+            patch.setattr(f"paxos.multi.{name}", replacement)
+
+    async def run(self, scenario):
+        async def steps():
+            await asyncio.sleep(0.01)
+            await scenario(self)
+            await self._check_convergence()
+
+        violation = self.checker.violation
+        self.loop.set_exception_handler(
+            lambda _, context: self.checker.require(False, "no callback fails", context)
+        )
+        tasks = [*map(asyncio.create_task, [*(host.supervise() for host in self.hosts), steps()])]
+        done, _ = await asyncio.wait([violation, *tasks], return_when=asyncio.FIRST_COMPLETED)
+        if violation.done():
+            raise violation.result()
+        for task in done:
+            task.result()
+
+    async def wait_until(self, condition, what):
+        end_s = self.loop.time() + 120
+        while not condition():
+            self.checker.require(self.loop.time() < end_s, "the cluster converges", what)
+            await asyncio.sleep(0.05)
+
+    def submit(self, host, *, command_bytes=0, result_bytes=20, timeout_ms=30_000):
+        """Start a submit of a new command, and return its ``Call``."""
+        number = len(self.checker.calls)
+        command = (b"%d,\n" % number).ljust(command_bytes, b"\xff") if number else b""
+        call = Call(number, result_bytes, self.loop.time() + timeout_ms / 1000)
+        self.checker.calls[command] = call
+        call.task = asyncio.create_task(self._call(host, call, command, timeout_ms))
+        return call
+
+    async def _call(self, host, call, command, timeout_ms):
+        if not (node := host.node):
+            return
+        checker, directory = self.checker, host.directory
+        is_over_limit = self._open_counts[node] >= MAX_OPEN_CALL_COUNT
+        self._open_counts[node] += 1
+        self._hosts_with_clients.add(host)
+        # A reply waits for the sync in progress and for the next one.
+        limit_s = call.due_s + 2 * self.longest_sync_s + 0.002
+        alarm = self.loop.call_at(
+            limit_s, checker.require, False, "a call ends by its timeout", call
+        )
+        try:
+            reply = await node.submit(command, timeout_ms=timeout_ms)
+        except asyncio.CancelledError:
+            call.status = "cancelled"
+            # The node may count a cancelled call as open until its timeout.
+            self.loop.call_at(limit_s, self._open_counts.subtract, [node])
+        except Exception as error:
+            call.status = "error"
+            is_expected = directory.is_deleted and isinstance(error, StorageFailed)
+            checker.require(is_expected, "no call raises an error", error)
+        else:
+            call.status = reply.status
+            self._open_counts[node] -= 1
+            is_gone = host.node is not node or directory is not host.directories[-1]
+            is_refused = is_over_limit and reply.status == "failed"
+            checker.on_reply(call, reply, may_end_early=is_gone or is_refused)
+            checker.seen["refused by a replaced disk"] += "has replaced" in reply.reason
+        alarm.cancel()
+        checker.seen[call.status] += 1
+
+    def _on_send(self, source, to, data):
+        self.traffic_checksum = zlib.crc32(data, self.traffic_checksum)
+        host = self.hosts[source - 1]
+        message = decode_message(replace(host.node._replica._address, node_id=to), data).message
+        limit_bytes = self.network.endpoints[source].limit_bytes
+        if isinstance(message, Snapshot):
+            # The message must also fit with the largest state, and with clients at every node.
+            share_bytes = (limit_bytes - 2 * MAX_SNAPSHOT_BYTES) // len(self.hosts)
+            limit_bytes = share_bytes * max(1, len(self._hosts_with_clients))
+            self.checker.seen["snapshot sent"] += 1
+        self.checker.require(len(data) <= limit_bytes, "a message fits the limit", len(data))
+        if isinstance(message, Prepare | Promise | Accepted):
+            sent = type(message), message.slot, message.ballot
+            host.directory.sent.add(sent)
+            self.checker.check_stored(host.directory, [sent])
+
+    async def _check_convergence(self):
+        """Check that every node serves and has every command, also after all have lost power."""
+        checker, hosts = self.checker, self.hosts
+        self.has_power_cuts, self.network.fault_rate = False, 0
+        self.network.partition()
+        await asyncio.wait([call.task for call in checker.calls.values()])
+        await asyncio.sleep(self.longest_sync_s)  # A power cut may still be planned.
+        for is_last in (False, True):
+            await self.wait_until(lambda: all(host.votes for host in hosts), "every node votes")
+            for host in hosts:
+                call = self.submit(host)
+                await call.task
+                checker.require(call.status == "ok", "the cluster converges", call)
+            await self.wait_until(
+                lambda: all(host.machine.count == len(checker.sequence) for host in hosts),
+                "every machine has every command",
+            )
+            for host in () if is_last else hosts:
+                host.cut_power()

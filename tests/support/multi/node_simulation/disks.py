@@ -1,0 +1,110 @@
+"""Directories that can lose power, and syncs that take virtual time."""
+
+import asyncio
+import shutil
+from collections import deque
+from concurrent.futures import Future
+from contextlib import suppress
+from functools import partial
+
+from paxos._multi.records import recover
+from paxos.multi._files import LockedFiles
+from paxos.storage import StorageError, read_storage
+from paxos.storage.virtual import Killed, VirtualFiles
+
+
+class Directory:
+    """A real directory, with a model that knows which of its bytes are synced."""
+
+    def __init__(self, path):
+        self.path, self.model = path, VirtualFiles()
+        self.is_deleted = False
+        self.sent = set()  # The messages that rely on this directory's records.
+        self._stored, self._stored_at = recover(None, {}), 0
+
+    def stored(self):
+        """Return the state that a restart would recover."""
+        if self._stored_at != self.model.verb_count and self.is_formatted():
+            found = read_storage(self.model)
+            self._stored = recover(found.checkpoint, found.instances)
+            self._stored_at = self.model.verb_count
+        return self._stored
+
+    def is_formatted(self):
+        return any(name.endswith(".jsonl") for name in self.model.names())
+
+    def interrupt_within(self, operation_count, chance):
+        """Kill the process in one of its next file operations, which may be half done."""
+        operation = self.model.verb_count + chance.randint(1, operation_count)
+        self.model.kill_at(operation, chance.randrange(300))
+
+    def lose_power(self, chance):
+        """Keep none, some or all of the unsynced data, and return whether a record is torn."""
+        self.model.power_loss(lambda count: chance.choice([0, chance.randint(0, count), count]))
+        self._stored_at = None
+        if not self.is_deleted:
+            for file in self.path.iterdir():
+                file.unlink()
+            for name in self.model.names():
+                (self.path / name).write_bytes(self.model.read(name))
+        return self.is_formatted() and bool(read_storage(self.model).torn)
+
+    def delete(self):
+        """Delete the real directory. The model keeps what was stored until now."""
+        shutil.rmtree(self.path)
+        self.is_deleted = True
+
+
+def mirrored_files(directory):
+    """Return the library's real files, which repeat each change in the directory's model."""
+
+    def mirror(name, real, *given):
+        real(*given)
+        if not directory.is_deleted:
+            getattr(directory.model, name)(*given)
+
+    files = LockedFiles(directory.path)
+    for name in ("write", "sync", "rename", "remove", "sync_directory"):
+        setattr(files, name, partial(mirror, name, getattr(files, name)))
+    return files
+
+
+class SyncThread:
+    """Replaces a node's thread. Each job runs at the end of the delay that ``on_job`` returns."""
+
+    def __init__(self, on_job):
+        self._on_job, self._jobs, self._timer = on_job, deque(), None
+
+    @property
+    def is_busy(self):
+        return bool(self._jobs)
+
+    def submit(self, function, *given):
+        future = Future()
+        future.set_running_or_notify_cancel()
+        self._jobs.append((future, partial(function, *given)))
+        if len(self._jobs) == 1:
+            self._start()
+        return future
+
+    def shutdown(self, *, wait):
+        assert not wait, "waiting would block the event loop"
+
+    def kill(self):
+        """Run the current job until the directory interrupts it, and never report its end."""
+        self._timer.cancel()
+        _, job = self._jobs.popleft()
+        with suppress(Killed, StorageError):
+            job()
+
+    def _start(self):
+        self._timer = asyncio.get_running_loop().call_later(self._on_job(), self._finish)
+
+    def _finish(self):
+        future, job = self._jobs.popleft()
+        try:
+            future.set_result(job())
+        except Exception as error:
+            future.set_exception(error)
+        if self._jobs:
+            self._start()

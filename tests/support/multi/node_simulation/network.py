@@ -1,0 +1,73 @@
+"""A network that delays, loses, duplicates and reorders messages, in place of TCP."""
+
+import asyncio
+from itertools import permutations
+
+
+class Network:
+    def __init__(self, chance, on_send):
+        self.chance, self.on_send = chance, on_send
+        self.endpoints, self.fault_rate = {}, 0
+        self.links, self._isolated, self._arrivals_s = set(), (), {}
+
+    def partition(self, *isolated):
+        """Separate these nodes from the others. Without nodes, heal the partition."""
+        self._isolated = isolated
+        self.update_links()
+
+    def update_links(self):
+        before = self.links
+        self.links = {
+            (one, other)
+            for one, other in permutations(self.endpoints, 2)
+            if (one in self._isolated) == (other in self._isolated)
+        }
+        for link in sorted(self.links - before):
+            asyncio.get_running_loop().call_later(0.001, self._report_link, *link)
+
+    def send(self, source, to, message):
+        self.on_send(source, to, message)
+        loop, chance, link = asyncio.get_running_loop(), self.chance, (source, to)
+        if link not in self.links:
+            return
+        if chance.random() >= self.fault_rate:
+            arrival_s = loop.time() + chance.uniform(0.0001, 0.003)
+            self._arrivals_s[link] = max(arrival_s, self._arrivals_s.get(link, 0) + 1e-6)
+            loop.call_at(self._arrivals_s[link], self._deliver, to, message)
+        if chance.random() < self.fault_rate:
+            loop.call_later(chance.uniform(0, 3), self._deliver, to, message)
+
+    def _report_link(self, source, to):
+        if (source, to) in self.links:
+            self.endpoints[source].on_link_up(to)
+
+    def _deliver(self, to, message):
+        if to in self.endpoints:
+            self.endpoints[to].receive(message)
+
+
+class Endpoint:
+    """Replaces one node's ``paxos.multi._tcp.Network``."""
+
+    def __init__(self, network, node, _addresses, _cluster, receive, on_link_up):
+        self._network, self._node = network, node
+        self.receive, self.on_link_up = receive, on_link_up
+
+    async def bind(self, _listen):
+        pass
+
+    async def start(self, limit_bytes):
+        self.limit_bytes = limit_bytes
+        self._network.endpoints[self._node] = self
+        self._network.update_links()
+
+    def close(self):
+        self._network.endpoints.pop(self._node, None)
+        self._network.update_links()
+
+    def missing_peers(self):
+        return []
+
+    def send(self, peer, messages):
+        for message in messages:
+            self._network.send(self._node, peer, message)

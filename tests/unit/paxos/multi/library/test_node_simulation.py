@@ -1,0 +1,203 @@
+"""``Node`` in a deterministic simulation, and the planted mistakes that it must catch."""
+
+import asyncio
+import os
+from collections import Counter
+from contextlib import ExitStack
+from functools import cache
+
+import pytest
+
+from paxos import multi
+from paxos.multi._files import LockedFiles
+from paxos.storage import Storage
+from tests.support.multi.node_simulation.checker import Violation
+from tests.support.multi.node_simulation.cluster import simulate
+from tests.support.multi.node_simulation.random_run import run_seed
+from tests.support.thorough import THOROUGH
+
+SITUATIONS = {
+    *("ok", "failed", "unknown", "cancelled", "applied after unknown", "applied after cancelled"),
+    *(f"power cut during {x}" for x in ("start", "sync", "checkpoint", "snapshot", "admission")),
+    *("torn record", "snapshot sent", "wipe", "wipe during a rejoin"),
+    *("refused by a replaced disk", "stopped by a deleted directory"),
+}
+
+
+@cache
+def summary(seed):
+    cluster = run_seed(seed)
+    return cluster.checker.seen, cluster.traffic_checksum
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(100 if THOROUGH else 4))
+def test_random_faults_break_no_rule(seed):
+    assert summary(seed)[0]["ok"] > 10
+
+
+@pytest.mark.slow
+def test_random_faults_reach_every_situation():
+    """A change to the node changes each seed's run, so this takes as many seeds as it needs."""
+    seen = Counter()
+    for seed in range(20):
+        if SITUATIONS - set(seen):
+            seen += summary(seed)[0]
+    assert not SITUATIONS - set(seen)
+
+
+@pytest.mark.slow
+def test_same_seed_sends_the_same_messages():
+    assert run_seed(2).traffic_checksum == summary(2)[1] != summary(0)[1]
+
+
+# --- situations that random runs rarely reach ------------------------------------------
+
+
+async def statuses(calls):
+    await asyncio.wait([call.task for call in calls])
+    return [call.status for call in calls]
+
+
+async def write(cluster, host, count=1):
+    for _ in range(count):
+        assert await statuses([cluster.submit(host)]) == ["ok"]
+
+
+async def lone_submits(cluster):
+    await write(cluster, leader := cluster.hosts[0])
+    for _ in range(10):
+        assert await statuses([cluster.submit(leader, timeout_ms=40)]) == ["ok"]
+
+
+async def too_many_submits(cluster):
+    calls = [cluster.submit(cluster.hosts[0]) for _ in range(1030)]
+    assert await statuses(calls) == ["ok"] * 1024 + ["failed"] * 6
+
+
+async def submits_around_the_size_limit(cluster):
+    for sizes in ([24_576, 24_576, 0], [12_288, 12_288], [12_288, 12_285], [4914] * 4 + [4917]):
+        calls = [cluster.submit(cluster.hosts[0], command_bytes=size) for size in [*sizes, 0]]
+        assert set(await statuses(calls)) == {"ok"}
+
+
+async def submits_skipped_by_a_snapshot(cluster):
+    leader, follower, _ = cluster.hosts
+    await write(cluster, leader)
+    await asyncio.sleep(1)
+    calls = [cluster.submit(follower, result_bytes=size) for size in (20, 1025, 0, 1024, 20)]
+    await asyncio.sleep(0.00001)  # The follower has forwarded them.
+    cluster.network.partition(follower.number)
+    await write(cluster, leader, 3 * cluster.checkpoint_slot_count)
+    cluster.network.partition()
+    assert await statuses(calls) == ["ok", "unknown", "ok", "ok", "ok"]
+
+
+async def many_kept_results(cluster):
+    """Keep packs open by a few long timeouts, while the other submits make room for new packs."""
+    leader, follower, _ = cluster.hosts
+    await write(cluster, leader)
+    cluster.network.partition(leader.number)
+    waiting = []
+    for _ in range(3):
+        for _ in range(26):
+            waiting.append(cluster.submit(leader, result_bytes=1024))
+            for _ in range(31):
+                cluster.submit(leader, result_bytes=1024, timeout_ms=1)
+        await asyncio.sleep(0.05)
+    cluster.network.partition()
+    assert set(await statuses(waiting)) == {"ok"}
+    # The first admission causes a checkpoint. After a restart, the second one needs a snapshot.
+    for restarted in ([follower], cluster.hosts):
+        follower.add_directory()
+        for host in restarted:
+            host.cut_power()
+        await cluster.wait_until(lambda: follower.votes, "a new disk is admitted")
+        await asyncio.sleep(1)
+    assert cluster.checker.seen["snapshot sent"]
+
+
+async def deleted_directory(cluster):
+    leader, _, other = cluster.hosts
+    await write(cluster, leader)
+    cluster.network.partition(other.number)
+    leader.directory.delete()
+    leader.add_directory()
+    assert await statuses([cluster.submit(leader)]) == ["error"]
+
+
+async def wiped_node_meets_one_that_is_behind(cluster):
+    ahead, wiped, behind = cluster.hosts
+    cluster.network.partition(behind.number)
+    await write(cluster, ahead)
+    wiped.add_directory()
+    wiped.cut_power()
+    cluster.network.partition(ahead.number)
+    assert await statuses([cluster.submit(behind, timeout_ms=5000)]) == ["unknown"]
+
+
+@pytest.mark.parametrize(
+    "scenario",
+    [
+        lone_submits,
+        too_many_submits,
+        submits_around_the_size_limit,
+        submits_skipped_by_a_snapshot,
+        deleted_directory,
+        wiped_node_meets_one_that_is_behind,
+    ],
+)
+def test_scenario_breaks_no_rule(scenario):
+    simulate(scenario)
+
+
+@pytest.mark.slow
+def test_snapshot_with_many_kept_results_fits_in_a_message():
+    simulate(many_kept_results, checkpoint_slot_count=500)
+
+
+# --- planted mistakes ------------------------------------------------------------------
+
+
+def assert_random_runs_break(rule):
+    with pytest.raises(Violation, match=rule):
+        list(map(run_seed, range(5)))
+
+
+def test_vote_that_is_sent_before_its_sync_is_caught(monkeypatch):
+    def receive_and_send(node, message):
+        receive(node, message)
+        node._send(multi.Output(tuple(node._replica._messages), ()))
+
+    receive = multi.Node._receive
+    monkeypatch.setattr(multi.Node, "_receive", receive_and_send)
+    assert_random_runs_break("a sent vote is on disk")
+
+
+def test_vote_that_is_written_but_never_synced_is_caught(monkeypatch):
+    monkeypatch.setattr(Storage, "sync", lambda _: None)
+    assert_random_runs_break("a sent vote is on disk")
+
+
+def test_empty_disk_that_votes_is_caught(monkeypatch):
+    monkeypatch.setattr("paxos.multi._disk.replacement_name", lambda *_: "original")
+    with pytest.raises(Violation, match="all machines apply one sequence"):
+        simulate(wiped_node_meets_one_that_is_behind)
+
+
+def test_segment_that_stays_open_in_a_deleted_directory_is_caught(monkeypatch):
+    @cache
+    def descriptor(files, name):
+        return stack.enter_context((files._folder / name).open("r+b")).fileno()
+
+    def write_to_open_file(files, name, offset, data):
+        if offset:
+            os.pwrite(descriptor(files, name), data, offset)
+        else:
+            real_write(files, name, offset, data)
+
+    real_write = LockedFiles.write
+    monkeypatch.setattr(LockedFiles, "write", write_to_open_file)
+    monkeypatch.setattr(LockedFiles, "sync", lambda *_: None)
+    with ExitStack() as stack, pytest.raises(Violation, match="a majority stored"):
+        simulate(deleted_directory)
