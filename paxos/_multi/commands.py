@@ -7,6 +7,7 @@ from enum import StrEnum
 from functools import lru_cache
 from typing import Any, Final, NamedTuple, Self
 
+from paxos._long_json import LONG_LENGTH, long_json
 from paxos._multi.data import (
     MAX_KEY_BYTES,
     MAX_VALUE_BYTES,
@@ -262,7 +263,9 @@ def _validate_txn_and_lease(command: Command) -> None:
 
 def encode_batch(commands: Iterable[Command]) -> str:
     """Return the value of a slot that holds these commands."""
-    return to_json([command.fields() for command in commands])
+    batch = [command.fields() for command in commands]
+    is_long = all(len(fields.get("value", "")) >= LONG_LENGTH for fields in batch)
+    return long_json(batch) if is_long else to_json(batch)
 
 
 # Cached, because a node decodes a batch when it arrives, and again when it is applied.

@@ -3,8 +3,9 @@
 import base64
 import json
 import re
-from json.encoder import encode_basestring
 from typing import Any, Final
+
+from paxos._long_json import json_string
 
 MAX_KEY_BYTES: Final = 1024
 MAX_VALUE_BYTES: Final = 32 * 1024
@@ -68,7 +69,7 @@ def to_json(data: object) -> str:
 
 def json_bytes(data: Data) -> int:
     """Return the size of a key or a value as JSON."""
-    return len((encode_basestring(data) if isinstance(data, str) else to_json(data)).encode())
+    return byte_count(json_string(data) if isinstance(data, str) else to_json(data))
 
 
 def byte_count(text: str) -> int:

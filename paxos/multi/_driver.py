@@ -22,7 +22,7 @@ from paxos.multi._machine import (
     check_kind,
     machine_core_class,
 )
-from paxos.multi._messages import decode_message, encode_message
+from paxos.multi._messages import MessageEncoder, decode_message
 from paxos.multi._open_requests import OpenRequests
 from paxos.multi._outputs import Output, UnencodedWrite, Write
 from paxos.multi._packs import encode_submit
@@ -66,6 +66,7 @@ class ReplicaDriver:
         # Messages carry this identity, so a machine and a store reject each other's messages.
         suffix = "/machine" if self._machine else ""
         self._address = replace(owner, identity=owner.identity + suffix)
+        self._encoder = MessageEncoder(self._address)
         stored = read_records(records, owner)
         self._owner = on_disk(owner, stored.disk, stored.directory_id)
         settings.setdefault("checkpoint_slot_count", CHECKPOINT_SLOT_COUNT)
@@ -249,7 +250,7 @@ class ReplicaDriver:
             case effects.Persist(record):
                 self._records.append(record)
             case effects.Send(to, message):
-                self._messages.append((to, encode_message(self._address, to, message)))
+                self._messages.append((to, self._encoder.encode(to, message)))
             case effects.SetTimer(timer, least_ms, most_ms):
                 self._timers[timer] = self._now_ms + self._chance.between(least_ms, most_ms)
             case effects.Answer(_, results):

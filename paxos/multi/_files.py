@@ -58,7 +58,7 @@ class LockedFiles:
     def write(self, name: str, offset: int, data: bytes) -> None:
         # An append must fail if another program has deleted the file with the earlier records.
         flags = os.O_WRONLY if offset else os.O_WRONLY | os.O_CREAT
-        descriptor = os.open(self._folder / name, flags, 0o644)
+        descriptor = os.open(self._path(name), flags, 0o644)
         try:
             while data:
                 count = os.pwrite(descriptor, data, offset)
@@ -73,13 +73,18 @@ class LockedFiles:
         (self._folder / name).unlink()
 
     def sync(self, name: str) -> None:
-        _sync(self._folder / name, sync_content)
+        _sync(self._path(name), sync_content)
 
     def sync_directory(self) -> None:
         _sync(self._folder, sync_names)
 
+    def _path(self, name: str) -> str:
+        # Each write and sync opens its file by name, so that it fails if the file was deleted.
+        # Building a Path would take longer than opening the file.
+        return f"{self._folder}/{name}"
 
-def _sync(path: Path, sync: Callable[[int], None]) -> None:
+
+def _sync(path: Path | str, sync: Callable[[int], None]) -> None:
     descriptor = os.open(path, os.O_RDONLY)
     try:
         sync(descriptor)

@@ -1,11 +1,14 @@
 """Messages as bytes: a checksum, then JSON with the version, cluster, sender and receiver.
 
+A long batch or snapshot is JSON already, and escaping it again is slow. So it follows the message's
+JSON unchanged, as an *attachment*, after a control character that JSON never contains.
+
 The checks detect damage and misdelivery. Like Paxos itself, they assume that no peer lies.
 """
 
 import json
 import zlib
-from dataclasses import fields, is_dataclass
+from dataclasses import fields
 from typing import Any, Final
 
 from paxos._multi.commands import Command
@@ -18,20 +21,35 @@ from paxos.storage.records import FormatRecord
 
 _CHECKSUM_BYTES: Final = 8
 _TYPES: Final[dict[str, Any]] = {kind.__name__: kind for kind in (*KINDS, Ballot, Proposal)}
+_FIELDS: Final = {kind: [one.name for one in fields(kind)] for kind in _TYPES.values()}
+_SEPARATOR: Final = "\x1f"
+_MIN_ATTACHMENT_LENGTH: Final = 1024
 
 
-def encode_message(sender: FormatRecord, to: int, message: Message) -> bytes:
-    """Encode a message for a peer."""
-    parts = [MESSAGE_VERSION, sender.identity, sender.node_id, to, _to_data(message)]
-    body = to_json(parts).encode()
-    return _checksum(body) + body
+class MessageEncoder:
+    """Encodes one node's messages. It reuses the content of a message that goes to several peers."""
+
+    def __init__(self, sender: FormatRecord) -> None:
+        self._head = to_json([MESSAGE_VERSION, sender.identity, sender.node_id]).encode()[:-1]
+        self._last_message: Message | None = None
+        self._tail = b""
+
+    def encode(self, to: int, message: Message) -> bytes:
+        """Encode a message for a peer."""
+        if message is not self._last_message:
+            attachments: list[str] = []
+            content = to_json(_to_data(message, attachments))
+            self._tail = _SEPARATOR.join([f"{content}]", *attachments]).encode()
+            self._last_message = message
+        body = b"%b,%d,%b" % (self._head, to, self._tail)
+        return _checksum(body) + body
 
 
 def decode_message(receiver: FormatRecord, data: bytes) -> Received:
     """Decode a peer's message, or raise ``ValueError``."""
     try:
         return _decode(receiver, data)
-    except (ValueError, TypeError, KeyError, RecursionError) as error:
+    except (ValueError, TypeError, LookupError, RecursionError) as error:
         raise ValueError(f"node {receiver.node_id} ignored a message: {error}") from None
 
 
@@ -41,7 +59,8 @@ def _decode(receiver: FormatRecord, data: bytes) -> Received:
     body = bytes(data[_CHECKSUM_BYTES:])
     if data[:_CHECKSUM_BYTES] != _checksum(body):
         raise ValueError("its checksum is wrong; deliver each message complete and unchanged")
-    version, *rest = json.loads(body)
+    text, *attachments = body.decode().split(_SEPARATOR)
+    version, *rest = json.loads(text)
     if version != MESSAGE_VERSION:
         raise ValueError(version_mismatch("its sender", version))
     identity, sender, to, content = rest
@@ -52,25 +71,32 @@ def _decode(receiver: FormatRecord, data: bytes) -> Received:
     if to != receiver.node_id:
         raise ValueError(f"it is addressed to node {to!r:.40}")
     check_node(sender, receiver.members)
-    return Received(sender, _from_data(content))
+    return Received(sender, _from_data(content, attachments))
 
 
 def _checksum(body: bytes) -> bytes:
     return b"%08x" % zlib.crc32(body)
 
 
-def _to_data(item: object) -> object:
+def _to_data(item: object, attachments: list[str]) -> object:
+    if names := _FIELDS.get(type(item)):
+        parts = {name: _to_data(getattr(item, name), attachments) for name in names}
+        return {"type": type(item).__name__, **parts}
     if isinstance(item, Command):
         return {"type": "Command", **item.fields()}
-    if is_dataclass(item):
-        parts = {one.name: _to_data(getattr(item, one.name)) for one in fields(item)}
-        return {"type": type(item).__name__, **parts}
-    return [_to_data(one) for one in item] if isinstance(item, tuple) else item
+    if isinstance(item, str) and len(item) >= _MIN_ATTACHMENT_LENGTH:
+        attachments.append(item)
+        return {"type": "Attachment", "index": len(attachments) - 1}
+    return [_to_data(one, attachments) for one in item] if isinstance(item, tuple) else item
 
 
-def _from_data(item: Any) -> Any:
+def _from_data(item: Any, attachments: list[str]) -> Any:
+    if isinstance(item, list):
+        return tuple([_from_data(one, attachments) for one in item])
     if not isinstance(item, dict):
-        return tuple(map(_from_data, item)) if isinstance(item, list) else item
+        return item
     if (kind := item.pop("type")) == "Command":
         return Command.from_fields(item)
-    return _TYPES[kind](**{name: _from_data(one) for name, one in item.items()})
+    if kind == "Attachment":
+        return attachments[item["index"]]
+    return _TYPES[kind](**{name: _from_data(one, attachments) for name, one in item.items()})

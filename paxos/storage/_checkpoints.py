@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Final, Protocol, runtime_checkable
 
+from paxos._long_json import long_json
 from paxos._multi.records import Checkpoint
 from paxos.protocol import Proposal
 from paxos.storage._fields import (
-    ENCODER,
     MARK,
     damaged_at,
     read_ballot,
@@ -179,7 +179,7 @@ def _encode_head(record: CheckpointRecord) -> bytes:
         ],
         "incarnation": record.incarnation,
     }
-    return ENCODER.encode(fields).encode()[:-1]
+    return long_json(fields).encode()[:-1]
 
 
 def _decode_head(head: bytes, number: int, store: str) -> CheckpointRecord:

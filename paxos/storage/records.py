@@ -20,6 +20,7 @@ from functools import lru_cache, partial
 from itertools import accumulate
 from typing import Any, Final
 
+from paxos._long_json import LONG_LENGTH, long_json
 from paxos.protocol.ballot import Proposal, node_name
 from paxos.protocol.effects import AcceptorRecord, LearnedRecord, Record, RoundRecord
 from paxos.storage._fields import (
@@ -69,8 +70,8 @@ def encode_line(number: int, entry: Entry, synced: int | None = None) -> bytes:
     """
     body = checked = _encode(entry)
     match entry:
-        case AcceptorRecord(instance, promised, Proposal(ballot, str())) if len(body) > _LONG_BYTES:
-            # Skip the long value in the read-back check, because JSON preserves every string.
+        case AcceptorRecord(instance, promised, Proposal(ballot, str(value))) if len(body) > _LONG_BYTES or '"' in value:
+            # Skip a value that is slow to read back, because JSON preserves every string.
             checked = _encode(entry := AcceptorRecord(instance, promised, Proposal(ballot, "")))
     decoded = _decode_by_shape(checked) or _decode(checked)
     assert decoded == entry, f"{entry} would be read back as {decoded}"
@@ -186,6 +187,7 @@ _STRING: Final = re.compile(r'"(?:[^"\\]|\\.)*(?:"|\\?\Z)')
 
 def _encode(entry: Entry) -> bytes:
     fields: dict[str, Any]
+    is_long = False
     match entry:
         case FormatRecord():
             fields = {"kind": "format", **format_fields(entry)}
@@ -203,6 +205,7 @@ def _encode(entry: Entry) -> bytes:
             if entry.accepted is not None:
                 ballot, value = str(entry.accepted.ballot), entry.accepted.value
                 fields["accepted"] = {"ballot": ballot, "value": value}
+                is_long = type(value) is str and len(value) >= LONG_LENGTH
         case RoundRecord():
             fields = {"kind": "round", "instance": entry.instance, "round": entry.round}
         case LearnedRecord():
@@ -214,7 +217,7 @@ def _encode(entry: Entry) -> bytes:
                 "acceptors": [node_name(acceptor) for acceptor in entry.acceptors],
             }
     try:
-        return ENCODER.encode(fields).encode("utf-8")
+        return (long_json(fields) if is_long else ENCODER.encode(fields)).encode("utf-8")
     except UnicodeEncodeError as error:
         raise BadRecord("a text of it has half a character (a lone surrogate)") from error
 
