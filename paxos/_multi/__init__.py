@@ -22,6 +22,7 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
   and to the leader. It surrounds the roles, and none of them calls it.
 - ``messages``, ``effects``, ``records``, ``commands``: data types.
 - ``context``, ``limits``: settings and limits.
+- ``long_json``: fast encoding of long values.
 - ``invariants``: what must hold after every step.
 - ``calls``, ``recorder``: the table of open client calls, and the conversion of inputs and effects
   to log events. Every driver uses these two modules.

@@ -7,7 +7,6 @@ from enum import StrEnum
 from functools import lru_cache
 from typing import Any, Final, NamedTuple, Self
 
-from paxos._long_json import LONG_LENGTH, long_json
 from paxos._multi.data import (
     MAX_KEY_BYTES,
     MAX_VALUE_BYTES,
@@ -20,6 +19,7 @@ from paxos._multi.data import (
     validate_number,
     validate_text,
 )
+from paxos._multi.long_json import LONG_LENGTH, long_json
 from paxos._multi.transactions import Txn, validate_txn
 
 MAX_BATCH_BYTES: Final = 512 * 1024

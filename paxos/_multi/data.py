@@ -5,7 +5,7 @@ import json
 import re
 from typing import Any, Final
 
-from paxos._long_json import json_string
+from paxos._multi.long_json import json_string
 
 MAX_KEY_BYTES: Final = 1024
 MAX_VALUE_BYTES: Final = 32 * 1024

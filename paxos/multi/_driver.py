@@ -12,6 +12,7 @@ from typing import Final
 from paxos._multi import effects
 from paxos._multi.commands import Command
 from paxos._multi.context import CHECKPOINT_SLOT_COUNT, Context
+from paxos._multi.messages import Accept, Accepted, Commit, Ping
 from paxos._multi.records import Checkpoint, Record, recover
 from paxos.chance import Chance
 from paxos.multi._arguments import check_settings, check_time, core_class, settings_of
@@ -39,6 +40,10 @@ class ReplicaDriver:
 
     :class:`Replica` documents the arguments and the members of the same names. Here, requests are
     only queued, so that :meth:`start_requests` or :meth:`tick` can start many together.
+
+    Args:
+        may_pack: whether submits that are queued together share a command.
+        may_send_early: whether the caller uses :meth:`take_early_messages`.
     """
 
     def __init__(
@@ -47,7 +52,8 @@ class ReplicaDriver:
         records: Iterable[bytes],
         *,
         machine: StateMachine | None,
-        may_pack: bool,
+        may_pack: bool = False,
+        may_send_early: bool = False,
         seed: int = 0,
         variant: str | None = None,
         snapshot_limit_bytes: int = MAX_SNAPSHOT_BYTES,
@@ -99,7 +105,12 @@ class ReplicaDriver:
             # This marks the records as a machine's, before they hold any vote.
             self._records = [Checkpoint(store=self._core.learner.store.dump())]
         self._messages: list[tuple[int, bytes]] = []
-        self._syncing: tuple[Write, Output] | None = None
+        self._may_send_early = may_send_early
+        self._early_messages: list[tuple[int, bytes]] = []
+        # This node's votes for its own proposals, which it has not counted yet.
+        self._unsynced_votes: list[Accepted] = []
+        self._synced_votes: deque[Accepted] = deque()
+        self._syncing: tuple[Write, Output, list[Accepted]] | None = None
         if stored.record_count:
             self._core.outbox.restart_poll.start()
         # The caller reports no connections, so every peer always counts as reachable.
@@ -142,6 +153,8 @@ class ReplicaDriver:
     def tick(self, now_ms: float) -> None:
         """Start the queued requests, and handle the timers and request timeouts that are due."""
         self._set_clock(now_ms)
+        while self._synced_votes:
+            self._step(effects.Received(self._owner.node_id, self._synced_votes.popleft()))
         self.start_requests()
         for name in self._requests.expire(now_ms, self.why_no_vote()):
             self._step(effects.Abandoned(name))
@@ -169,12 +182,22 @@ class ReplicaDriver:
     @property
     def next_tick_ms(self) -> float | None:
         """The time at which to call :meth:`tick`, or ``None``. Any input can change it."""
-        if self._can_start_requests():
+        if self._synced_votes or self._can_start_requests():
             return self._now_ms
         times = list(self._timers.values())
         if (deadline_ms := self._requests.first_deadline_ms()) is not None:
             times.append(deadline_ms)
         return max(self._now_ms, min(times)) if times else None
+
+    def take_early_messages(self) -> list[tuple[int, bytes]]:
+        """Return the leader's messages that need no sync, so that all nodes can sync at once.
+
+        An Accept relies on the leader's round and promise, which were durable before its Prepare
+        left. It does not rely on the leader's own vote. That vote counts only after its sync, so
+        a slot that the leader applies or reports as chosen has a quorum of durable votes.
+        """
+        messages, self._early_messages = self._early_messages, []
+        return messages
 
     def to_sync(self, *, encode: bool = False) -> Write:
         """Return the records of the inputs so far, as bytes if ``encode`` is set."""
@@ -190,8 +213,9 @@ class ReplicaDriver:
             )
             write = Write(lines, write.replaces_earlier)
         self._record_count += len(records)
-        self._syncing = write, Output(tuple(self._messages), self._requests.take_replies())
-        self._records, self._messages = [], []
+        output = Output(tuple(self._messages), self._requests.take_replies())
+        self._syncing = write, output, self._unsynced_votes
+        self._records, self._messages, self._unsynced_votes = [], [], []
         return write
 
     def synced(self, write: Write) -> Output:
@@ -199,7 +223,9 @@ class ReplicaDriver:
         self._check_machine()
         if self._syncing is None or self._syncing[0] is not write:
             raise ValueError("synced() takes the write of this replica's last to_sync(), once")
-        output, self._syncing = self._syncing[1], None
+        _, output, votes = self._syncing
+        self._syncing = None
+        self._synced_votes += votes
         return output
 
     # --- driving the core -------------------------------------------------------------
@@ -234,12 +260,14 @@ class ReplicaDriver:
             if self._rejoin.is_waiting:
                 inputs.extend(self._rejoin.next_inputs(self._now_ms - (self._first_input_ms or 0)))
             for effect in caused:
-                if isinstance(effect, effects.Send) and effect.to == self._owner.node_id:
-                    # The node may count its own vote before the sync, because nothing that
-                    # follows from the vote leaves the node until then.
-                    inputs.append(effects.Received(effect.to, effect.message))
-                else:
+                if not isinstance(effect, effects.Send) or effect.to != self._owner.node_id:
                     self._collect(effect)
+                elif self._may_send_early and isinstance(effect.message, Accepted):
+                    self._unsynced_votes.append(effect.message)
+                else:
+                    # The node may handle its own message before the sync, because nothing that
+                    # follows from the message leaves the node until then.
+                    inputs.append(effects.Received(effect.to, effect.message))
 
     def _collect(self, effect: effects.Effect) -> None:
         match effect:
@@ -250,7 +278,11 @@ class ReplicaDriver:
             case effects.Persist(record):
                 self._records.append(record)
             case effects.Send(to, message):
-                self._messages.append((to, self._encoder.encode(to, message)))
+                # Flow control works best if messages keep their order, so none may overtake.
+                may_be_early = self._may_send_early and not self._messages
+                is_early = may_be_early and isinstance(message, Accept | Commit | Ping)
+                messages = self._early_messages if is_early else self._messages
+                messages.append((to, self._encoder.encode(to, message)))
             case effects.SetTimer(timer, least_ms, most_ms):
                 self._timers[timer] = self._now_ms + self._chance.between(least_ms, most_ms)
             case effects.Answer(_, results):

@@ -98,7 +98,12 @@ class Node:
             )
             records = undo.enter_context(self._disk).records
             self._replica = ReplicaDriver(
-                self._owner, records, machine=self._machine, may_pack=True, **self._settings
+                self._owner,
+                records,
+                machine=self._machine,
+                may_pack=True,
+                may_send_early=True,
+                **self._settings,
             )
             await self._network.start(self._replica.max_message_bytes)
             undo.pop_all()
@@ -218,6 +223,7 @@ class Node:
             while await self._has_input.wait():
                 self._has_input.clear()
                 replica.tick(self._now_ms())
+                self._send_messages(replica.take_early_messages())
                 write, self._unsynced_bytes = replica.to_sync(), 0
                 why_no_vote = replica.why_no_vote()
                 if write.records:
@@ -229,12 +235,15 @@ class Node:
         except Exception as error:
             self._stop(error)
 
-    def _send(self, output: Output) -> None:
+    def _send_messages(self, messages: Sequence[tuple[int, bytes]]) -> None:
         by_peer = defaultdict(list)
-        for peer, message in output.messages:
+        for peer, message in messages:
             by_peer[peer].append(message)
-        for peer, messages in by_peer.items():
-            self._network.send(peer, messages)
+        for peer, group in by_peer.items():
+            self._network.send(peer, group)
+
+    def _send(self, output: Output) -> None:
+        self._send_messages(output.messages)
         for reply in output.replies:
             if not (call := self._calls.pop(reply.request)).cancelled():
                 call.set_result(reply)
@@ -242,7 +251,12 @@ class Node:
     def _set_timer(self) -> None:
         """Wake up for the next tick. A timer that fires too early does no harm, so it stays."""
         due_ms = self._replica.next_tick_ms
-        if due_ms is None or (self._timer and self._timer_ms <= due_ms):
+        if due_ms is None:
+            return
+        if due_ms <= self._now_ms():
+            self._has_input.set()
+            return
+        if self._timer and self._timer_ms <= due_ms:
             return
         if self._timer:
             self._timer.cancel()

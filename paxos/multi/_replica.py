@@ -71,7 +71,6 @@ class Replica:
             owner_of(node, node_count, cluster),
             records,
             machine=machine,
-            may_pack=False,
             seed=seed,
             variant=variant,
             checkpoint_slot_count=checkpoint_slot_count,

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Final, Protocol, runtime_checkable
 
-from paxos._long_json import long_json
+from paxos._multi.long_json import long_json
 from paxos._multi.records import Checkpoint
 from paxos.protocol import Proposal
 from paxos.storage._fields import (

@@ -20,7 +20,7 @@ from functools import lru_cache, partial
 from itertools import accumulate
 from typing import Any, Final
 
-from paxos._long_json import LONG_LENGTH, long_json
+from paxos._multi.long_json import LONG_LENGTH, long_json
 from paxos.protocol.ballot import Proposal, node_name
 from paxos.protocol.effects import AcceptorRecord, LearnedRecord, Record, RoundRecord
 from paxos.storage._fields import (
@@ -70,7 +70,9 @@ def encode_line(number: int, entry: Entry, synced: int | None = None) -> bytes:
     """
     body = checked = _encode(entry)
     match entry:
-        case AcceptorRecord(instance, promised, Proposal(ballot, str(value))) if len(body) > _LONG_BYTES or '"' in value:
+        case AcceptorRecord(instance, promised, Proposal(ballot, str(value))) if (
+            len(body) > _LONG_BYTES or '"' in value
+        ):
             # Skip a value that is slow to read back, because JSON preserves every string.
             checked = _encode(entry := AcceptorRecord(instance, promised, Proposal(ballot, "")))
     decoded = _decode_by_shape(checked) or _decode(checked)

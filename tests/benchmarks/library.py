@@ -76,6 +76,7 @@ class Counter:
 
 
 def run_ours(place, addresses, folder, load, seconds, results):
+    logging.disable(logging.WARNING)  # Each turn ends with lost peers.
     done_count = 0
 
     async def client(node, command):

@@ -5,12 +5,14 @@ import shutil
 import subprocess
 import sys
 import tarfile
+from contextlib import ExitStack
 
 import pytest
 
 from orchestrator.admin._records.disks import DiskCopy, Disks, files_in
 from orchestrator.admin._records.listing import list_records
 from paxos import multi
+from tests.support.multi.drivers import Drivers
 from tests.support.multi.lost_disks import Cluster
 from tests.support.paths import ROOT
 
@@ -89,6 +91,42 @@ def test_released_code_refuses_a_new_directory_and_the_first_message(released, t
     message = tmp_path / "first.message"
     message.write_bytes(dict(replica.synced(replica.to_sync()).messages)[2])
     assert released(tmp_path / "n1", message) == ["refused"] * 2
+
+
+def submit_together(root, *commands, **settings):
+    """Start the nodes in a folder, let them apply the commands, and return n1's directory."""
+    with ExitStack() as stack:
+        disks = {
+            node: stack.enter_context(multi.Disk(root / f"n{node}", node, 3, create=True))
+            for node in (1, 2, 3)
+        }
+        cluster = Drivers(disks, **settings)
+        assert cluster.results(cluster.submit(1, *commands)) == [*commands]
+    return root / "n1"
+
+
+@pytest.mark.slow
+def test_released_code_refuses_packs_and_their_results(released, tmp_path):
+    def upgraded(name, *commands, **settings):
+        root = shutil.copytree(tmp_path / "old", tmp_path / name)
+        return submit_together(root, *commands, **settings)
+
+    released(*(tmp_path / "old" / f"n{node}" for node in (1, 2, 3)))
+    opened = [upgraded("single", b"a"), upgraded("result", b"a", checkpoint_slot_count=1)]
+    vote = upgraded("pack", b"a", b"b")
+    results = upgraded("results", b"a", b"b", checkpoint_slot_count=1)
+    assert b"YQ==,Yg==" not in b"".join(files_in(results).values())
+    with multi.Disk(vote.with_name("n2"), 2, 3) as disk:
+        (checkpoint := tmp_path / "checkpoint-with-vote.record").write_bytes(*disk.records)
+    assert released(*opened, vote, results, checkpoint) == ["opened"] * 2 + ["refused"] * 3
+
+
+def test_listing_describes_a_pack(tmp_path):
+    files = files_in(submit_together(tmp_path, b"a", b"b"))
+    disks = Disks(("n1", "n2", "n3"), "multi", lambda node: DiskCopy(node, "paxos", files))
+    last = list_records(disks, "n1", 0)["records"][-1]
+    assert last["status"] == "ok"
+    assert "put 'pack' 'YQ==,Yg=='" in last["text"]
 
 
 def test_listing_describes_the_records_of_a_rejoin(tmp_path):
