@@ -4,7 +4,7 @@ import asyncio
 from collections import Counter
 from dataclasses import dataclass
 
-from paxos._multi.messages import Accepted, Prepare
+from paxos._multi.messages import Accept, Accepted, Prepare
 
 KEPT_RESULT_BYTES = 1024
 
@@ -97,7 +97,7 @@ class Checker:
         stored = directory.stored()
         ballots = {slot: proposal.ballot for slot, proposal in stored.accepted}
         for kind, slot, ballot in messages:
-            if kind is Prepare:
+            if kind in (Prepare, Accept):
                 is_stored = stored.round >= ballot.round
             elif kind is Accepted and slot > stored.slot:
                 is_stored = slot in ballots and ballots[slot] >= ballot

@@ -14,7 +14,7 @@ import pytest
 
 from paxos._multi.learner import Learner
 from paxos._multi.limits import MAX_OPEN_CALL_COUNT
-from paxos._multi.messages import Accepted, Prepare, Promise, Snapshot
+from paxos._multi.messages import Accept, Accepted, Prepare, Promise, Snapshot
 from paxos.multi._machine import MAX_SNAPSHOT_BYTES
 from paxos.multi._messages import decode_message
 from paxos.storage import StorageFailed
@@ -145,7 +145,7 @@ class Cluster:
             limit_bytes = share_bytes * max(1, len(self._hosts_with_clients))
             self.checker.seen["snapshot sent"] += 1
         self.checker.require(len(data) <= limit_bytes, "a message fits the limit", len(data))
-        if isinstance(message, Prepare | Promise | Accepted):
+        if isinstance(message, Prepare | Promise | Accept | Accepted):
             sent = type(message), message.slot, message.ballot
             host.directory.sent.add(sent)
             self.checker.check_stored(host.directory, [sent])

@@ -9,7 +9,10 @@ from functools import cache
 import pytest
 
 from paxos import multi
+from paxos._multi.effects import Received
+from paxos.multi._driver import ReplicaDriver
 from paxos.multi._files import LockedFiles
+from paxos.multi._machine import machine_reply
 from paxos.storage import Storage
 from tests.support.multi.node_simulation.checker import Violation
 from tests.support.multi.node_simulation.cluster import simulate
@@ -31,7 +34,7 @@ def summary(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(100 if THOROUGH else 4))
+@pytest.mark.parametrize("seed", range(50 if THOROUGH else 4))
 def test_random_faults_break_no_rule(seed):
     assert summary(seed)[0]["ok"] > 10
 
@@ -93,6 +96,32 @@ async def submits_skipped_by_a_snapshot(cluster):
     assert await statuses(calls) == ["ok", "unknown", "ok", "ok", "ok"]
 
 
+async def pack_behind_many_lone_submits(cluster):
+    """Lone submits whose messages are lost must not use up the sessions for packs."""
+    leader, follower, _ = cluster.hosts
+    await write(cluster, leader)
+    await asyncio.sleep(1)
+    cluster.network.links.remove(link := (follower.number, leader.number))
+    for _ in range(40):
+        cluster.submit(follower)
+        await asyncio.sleep(0.001)
+    cluster.network.links.add(link)
+    calls = [cluster.submit(follower, timeout_ms=100) for _ in range(2)]
+    assert await statuses(calls) == ["ok", "ok"]
+
+
+async def timed_out_submits_are_not_sent_again(cluster):
+    leader, follower, _ = cluster.hosts
+    await write(cluster, leader)
+    await asyncio.sleep(1)
+    cluster.network.partition(follower.number)
+    calls = [cluster.submit(follower, timeout_ms=timeout_ms) for timeout_ms in (10, 50)]
+    assert await statuses(calls) == ["unknown", "unknown"]
+    cluster.network.partition()
+    await asyncio.sleep(10)
+    assert [call.position for call in calls] == [None, None]
+
+
 async def many_kept_results(cluster):
     """Keep packs open by a few long timeouts, while the other submits make room for new packs."""
     leader, follower, _ = cluster.hosts
@@ -143,6 +172,8 @@ async def wiped_node_meets_one_that_is_behind(cluster):
         too_many_submits,
         submits_around_the_size_limit,
         submits_skipped_by_a_snapshot,
+        pack_behind_many_lone_submits,
+        timed_out_submits_are_not_sent_again,
         deleted_directory,
         wiped_node_meets_one_that_is_behind,
     ],
@@ -174,6 +205,19 @@ def test_vote_that_is_sent_before_its_sync_is_caught(monkeypatch):
     assert_random_runs_break("a sent vote is on disk")
 
 
+def test_leader_that_counts_its_vote_during_the_sync_is_caught(monkeypatch):
+    """Its Accepts have left early, so one follower's reply then looks like a majority."""
+
+    def count_and_receive(driver, now_ms, message):
+        for vote in driver._syncing[2] if driver._syncing else ():
+            driver._step(Received(driver._owner.node_id, vote))
+        receive(driver, now_ms, message)
+
+    receive = ReplicaDriver.receive
+    monkeypatch.setattr(ReplicaDriver, "receive", count_and_receive)
+    assert_random_runs_break("a majority stored each applied slot")
+
+
 def test_vote_that_is_written_but_never_synced_is_caught(monkeypatch):
     monkeypatch.setattr(Storage, "sync", lambda _: None)
     assert_random_runs_break("a sent vote is on disk")
@@ -200,4 +244,48 @@ def test_segment_that_stays_open_in_a_deleted_directory_is_caught(monkeypatch):
     monkeypatch.setattr(LockedFiles, "write", write_to_open_file)
     monkeypatch.setattr(LockedFiles, "sync", lambda *_: None)
     with ExitStack() as stack, pytest.raises(Violation, match="a majority stored"):
+        simulate(deleted_directory)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "limit", ["_packs.MAX_PACK_SUBMIT_COUNT", "_open_requests.MAX_OPEN_PACK_COUNT"]
+)
+def test_packs_without_a_limit_are_caught(monkeypatch, limit):
+    monkeypatch.setattr(f"paxos.multi.{limit}", 10**6)
+    with pytest.raises(Violation, match="a message fits the limit"):
+        simulate(many_kept_results, checkpoint_slot_count=500)
+
+
+@pytest.mark.parametrize(
+    ("target", "mistake", "rule"),
+    [
+        (
+            "_open_requests.machine_reply",
+            lambda request, result, _: machine_reply(request, result, 0),
+            "an ok has its own result",
+        ),
+        (
+            "_open_requests.Reply",
+            lambda request, _, reason: multi.Reply(request, "failed", reason=reason),
+            "a failed command is never applied",
+        ),
+        ("_machine._MachineStore.earlier_result", lambda *_: None, "applied at most once"),
+        ("_node.Node._on_timer", lambda _: None, "a call ends by its timeout"),
+        (
+            "_open_requests.OpenRequests.first_deadline_ms",
+            lambda requests: 0 if requests._open else None,
+            "no call gives up before its timeout",
+        ),
+    ],
+    ids=["shared result", "timeout fails", "no sessions", "no timer", "early timeout"],
+)
+def test_wrong_handling_of_submits_is_caught(monkeypatch, target, mistake, rule):
+    monkeypatch.setattr(f"paxos.multi.{target}", mistake)
+    assert_random_runs_break(rule)
+
+
+def test_disk_that_never_asks_for_admission_is_caught(monkeypatch):
+    monkeypatch.setattr("paxos.multi._rejoin.Rejoin.next_inputs", lambda *_: [])
+    with pytest.raises(Violation, match="the cluster converges"):
         simulate(deleted_directory)

@@ -67,6 +67,13 @@ def test_requests_wait_for_the_admission_and_fail_without_a_majority(new_cluster
     cluster.check()
 
 
+def test_largest_submits_can_wait_together_for_the_admission(new_cluster):
+    cluster = new_cluster()
+    cluster.wipe(3)
+    requests = [cluster.request(3, "submit", b"x" * 24 * 1024) for _ in range(2)]
+    assert [cluster.reply(one).status for one in requests] == ["ok", "ok"]
+
+
 def test_requests_that_wait_for_the_admission_are_limited(new_cluster):
     cluster = new_cluster(create=False)
     requests = [cluster.start_write(1) for _ in range(MAX_OPEN_CALL_COUNT + 1)]
