@@ -81,7 +81,7 @@ When `explore` searches several models, it returns the worst code: 1 before 3 be
 A series of scenarios continues after a timeout or a failed call to a node, and ends with its \
 summary. A run counts as 2 if it could not start, or was aborted because a fault could not be undone \
 or a node's log could not be collected. The series returns the worst code: 1 before 2 before 3 \
-before 0. See [Slow machines](../how-to/write-a-scenario.md#slow-machines).
+before 0. See [Slow machines](scenario-format.md#slow-machines).
 
 | Code | Meaning for every command |
 |---|---|

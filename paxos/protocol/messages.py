@@ -3,7 +3,7 @@
 They are frozen, so a message in flight can be shared, compared and hashed. Each
 carries its instance. The sender is passed alongside a message, not inside it.
 
-To add a field, follow the recipe "A message field" in ``CONTRIBUTING.md``.
+To add a field, follow the recipe "A message field" in ``docs/internals/extending.md``.
 """
 
 from dataclasses import dataclass

@@ -58,7 +58,7 @@ _STORE_EXIT_CODES: Final = (
 )
 _REPLACE_EXIT_CODES: Final = (
     "Exit codes: 0 done; 1 another replacement gave the node a different disk; 2 not done; "
-    "3 the replacement is unfinished, so run it again.\n\nSee docs/how-to/recover-a-node.md."
+    "3 the replacement is unfinished, so run it again.\n\nSee docs/how-to/replace-a-node.md."
 )
 
 

@@ -27,7 +27,6 @@ grep -o -m 1 StorageFailed $data/n3.log
 
 def test_guide_prints_its_output_and_a_failed_node_ends_its_process(root, tmp_path):
     guide = (root / "docs/how-to/replicate-a-service.md").read_text(encoding="utf-8")
-    guide = guide.split("## Run it under systemd")[0]
     _setup, *steps, clean_up = re.findall(r"(?s)```sh\n(.*?)```", guide)
     expected = "".join(re.findall(r"(?s)```text\n(.*?)```", guide))
     with reserved_addresses(6) as addresses:
