@@ -1,7 +1,7 @@
 """The driver of the core inside :class:`Replica` and :class:`Node`. It does no I/O.
 
 It turns requests, messages and time into the core's inputs, and holds the resulting messages and
-replies back until the records before them are durable.
+replies back until the records that they rely on are durable.
 """
 
 from collections import deque

@@ -40,14 +40,15 @@ PYSYNCOBJ_TIMERS = {
 class Load(NamedTuple):
     open_count: int
     command_bytes: int
+    content: str = "zeros"
 
     def commands(self):
-        """Return a command for each client. They are random, because PySyncObj compresses."""
-        chance = random.Random(0)
-        return [chance.randbytes(self.command_bytes) for _ in range(self.open_count)]
+        """Return a command for each client. The content matters, because PySyncObj compresses."""
+        make = random.Random(0).randbytes if self.content == "random" else bytes
+        return [make(self.command_bytes) for _ in range(self.open_count)]
 
 
-LOADS = Load(1, 1), Load(30, 1), Load(1000, 1), Load(1000, 1000)
+LOADS = Load(1, 1), Load(30, 1), Load(1000, 1), Load(1000, 1000), Load(1000, 1000, "random")
 
 
 class Measurement(NamedTuple):
@@ -187,7 +188,7 @@ def compare(load, turn_count, seconds):
         {name: measure(run, load, seconds) for name, run in contenders.items()}
         for _ in range(turn_count)
     ]
-    print(f"{load.open_count:,} open, {load.command_bytes:,} B each")
+    print(f"{load.open_count:,} open, {load.command_bytes:,} B each ({load.content})")
     for name in contenders:
         per_second = statistics.median(turn[name].per_second for turn in turns)
         peak_mib = max(turn[name].peak_mib for turn in turns)
