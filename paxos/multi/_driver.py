@@ -7,7 +7,6 @@ replies back until the records that they rely on are durable.
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import Final
 
 from paxos._multi import effects
 from paxos._multi.commands import Command
@@ -23,16 +22,13 @@ from paxos.multi._machine import (
     check_kind,
     machine_core_class,
 )
-from paxos.multi._messages import MessageEncoder, decode_message
+from paxos.multi._messages import MessageEncoder, decode_message, max_message_bytes
 from paxos.multi._open_requests import OpenRequests
 from paxos.multi._outputs import Output, UnencodedWrite, Write
 from paxos.multi._packs import encode_submit
 from paxos.multi._records import encode_record, on_disk, read_records
 from paxos.multi._rejoin import Rejoin
 from paxos.storage.records import FormatRecord, IncarnationRecord
-
-_SESSIONS_BYTES: Final = 3 << 20
-"""One node's sessions keep up to 1,024 results of single submits, and as many of packs."""
 
 
 class ReplicaDriver:
@@ -66,9 +62,7 @@ class ReplicaDriver:
         self._machine = (
             None if machine is None else GuardedMachine(machine, node, snapshot_limit_bytes)
         )
-        # Encoding at most doubles a snapshot, which also has the sessions of every node.
-        state_bytes = max(snapshot_limit_bytes, MAX_SNAPSHOT_BYTES)
-        self.max_message_bytes = 2 * state_bytes + node_count * _SESSIONS_BYTES
+        self.max_message_bytes = max_message_bytes(node_count, snapshot_limit_bytes)
         # Messages carry this identity, so a machine and a store reject each other's messages.
         suffix = "/machine" if self._machine else ""
         self._address = replace(owner, identity=owner.identity + suffix)

@@ -14,6 +14,7 @@ from typing import Any, Final
 from paxos._multi.commands import Command
 from paxos._multi.data import to_json
 from paxos._multi.effects import Received
+from paxos._multi.limits import MAX_STORE_BYTES
 from paxos._multi.messages import KINDS, MESSAGE_VERSION, Message, version_mismatch
 from paxos.multi._arguments import check_node
 from paxos.protocol import Ballot, Proposal
@@ -24,6 +25,16 @@ _TYPES: Final[dict[str, Any]] = {kind.__name__: kind for kind in (*KINDS, Ballot
 _FIELDS: Final = {kind: [one.name for one in fields(kind)] for kind in _TYPES.values()}
 _SEPARATOR: Final = "\x1f"
 _MIN_ATTACHMENT_LENGTH: Final = 1024
+
+
+def max_message_bytes(node_count: int, snapshot_limit_bytes: int) -> int:
+    """Return a bound on the largest message: a snapshot, with the sessions of every node."""
+    state_bytes = max(snapshot_limit_bytes, MAX_STORE_BYTES)
+    # Encoding at most doubles any state, and a node has 1,024 sessions with one result each.
+    without_packs = 2 * state_bytes + node_count * (2 << 20)
+    # Packs keep as many results again. Only a machine has packs, and its state is in Base64.
+    with_packs = state_bytes * 4 // 3 + node_count * (3 << 20)
+    return max(without_packs, with_packs)
 
 
 class MessageEncoder:

@@ -22,8 +22,9 @@ MAX_OPEN_PACK_COUNT: Final = 32
 def encode_submit(command: bytes) -> str:
     """Return the text of a submit, or raise ``ValueError``."""
     if not isinstance(command, bytes):
-        kind = type(command).__name__
-        raise ValueError(f"invalid submit: the command must be bytes, not {kind}")  # noqa: TRY004
+        raise ValueError(  # noqa: TRY004
+            f"invalid submit: the command must be bytes, not {type(command).__name__}"
+        )
     if len(command) > MAX_COMMAND_BYTES:
         raise ValueError(
             f"invalid submit: the command has {len(command):,} bytes; "

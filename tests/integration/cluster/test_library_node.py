@@ -7,14 +7,20 @@ import subprocess
 import sys
 from contextlib import ExitStack
 
+import pytest
+
 from paxos import multi
+from paxos.multi._driver import ReplicaDriver
 from tests.support.multi.library_nodes import Jobs, reserved_addresses
 from tests.support.thorough import THOROUGH
 
 # Adds jobs without a pause, saves each one that was acknowledged, and prints the first few.
 PRODUCER = """
 import asyncio, itertools, os, sys
+import pytest
+
 from paxos import multi
+from paxos.multi._driver import ReplicaDriver
 from tests.support.multi.library_nodes import Jobs
 
 async def produce(node, name, receipts):
@@ -37,7 +43,10 @@ asyncio.run(asyncio.wait_for(main(*sys.argv[1:]), 120))
 # The same work with a command line that never changes. It prints the node's log and "serves".
 SUPERVISED = """
 import asyncio, itertools, logging, os, sys, uuid
+import pytest
+
 from paxos import multi
+from paxos.multi._driver import ReplicaDriver
 from tests.support.multi.library_nodes import Jobs
 
 async def main(number, path, *addresses):
@@ -185,15 +194,16 @@ def test_largest_snapshot_of_the_store_reaches_a_node_that_was_down(tmp_path, mo
             replies = [await n1.put(f"k{n}", value, timeout_ms=120_000) for n in range(200)]
         assert replies[-1].status == "failed", "the store is full"
         async with node(2), node(3) as n3:
-            monkeypatch.setattr(multi.Replica, "receive", measured)
+            monkeypatch.setattr(ReplicaDriver, "receive", measured)
             assert (await n3.get("k0", timeout_ms=120_000)).value == value
 
     def measured(replica, now_ms, message):
         sizes.append(len(message))
         receive(replica, now_ms, message)
 
-    receive, sizes = multi.Replica.receive, []
+    receive, sizes = ReplicaDriver.receive, []
     value = '"' * 32 * 1024  # Each layer of JSON doubles a quote.
     with reserved_addresses(3) as addresses:
         asyncio.run(main())
-    assert 15 << 20 < max(sizes) <= multi.Replica(1, 3, []).max_message_bytes == 22 << 20
+    assert max(sizes) == pytest.approx(8 << 20, rel=0.02), "the store is not escaped again"
+    assert max(sizes) <= multi.Replica(1, 3, []).max_message_bytes == 22 << 20

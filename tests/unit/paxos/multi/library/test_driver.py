@@ -9,7 +9,7 @@ from paxos._multi.long_json import LONG_LENGTH, long_json
 from paxos._multi.messages import Accept, Entries, Forward
 from paxos.multi._arguments import owner_of
 from paxos.multi._machine import MAX_SNAPSHOT_BYTES
-from paxos.multi._messages import MessageEncoder, decode_message
+from paxos.multi._messages import MessageEncoder, decode_message, max_message_bytes
 from paxos.multi._packs import MAX_COMMAND_BYTES, MAX_OPEN_PACK_COUNT, unpack
 from paxos.protocol import Ballot
 from tests.support.multi.drivers import Drivers
@@ -86,7 +86,7 @@ def test_node_that_skips_its_pack_gets_each_small_result_from_the_snapshot():
     assert [cluster.machines[node].applied.count(b"") for node in (1, 3)] == [1, 0]
 
 
-def test_fullest_sessions_fit_in_their_share_of_a_message():
+def test_fullest_sessions_and_state_fit_in_a_message():
     cluster = Drivers()
     for machine in cluster.machines.values():
         machine.apply = lambda _: bytes(1024)
@@ -94,8 +94,11 @@ def test_fullest_sessions_fit_in_their_share_of_a_message():
         for _ in range(1024 // size):
             cluster.submit(1, *[b""] * size)
         cluster.settle()
-    share_bytes = (cluster.nodes[1].max_message_bytes - 2 * MAX_SNAPSHOT_BYTES) // 3
-    assert 0.9 < len(cluster.nodes[1]._core.learner.store.dump()) / share_bytes < 0.95
+    sessions_bytes = len(cluster.nodes[1]._core.learner.store.dump())
+    assert sessions_bytes > 2048 * 1024 * 4 / 3
+    for node_count in range(1, 100):
+        snapshot_bytes = MAX_SNAPSHOT_BYTES * 4 / 3 + node_count * sessions_bytes
+        assert snapshot_bytes < 0.96 * max_message_bytes(node_count, MAX_SNAPSHOT_BYTES)
 
 
 def test_leader_sends_accepts_before_its_sync_but_counts_its_vote_after_it():
