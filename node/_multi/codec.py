@@ -54,8 +54,8 @@ _FIELDS: Final = {
     "entries": {"more"},
     "snapshot": set(),
     "forward": {"relayed"},
-    "ping": {"offset"},
-    "pong": {"offset"},
+    "ping": {"offset", "offered_bytes"},
+    "pong": {"offset", "source"},
 }
 _KINDS_WITH_APPLIED_SLOT: Final = ("have", "forward", "ping", "pong")
 _LINE_COUNTS: Final = {"accept": 1, "snapshot": 1, "forward": 1}
@@ -93,8 +93,10 @@ def encode(message: Message) -> bytes:
             lines = message.values
         case messages.Snapshot():
             lines = (message.store,)
-        case messages.Ping() | messages.Pong():
-            header["offset"] = message.offset
+        case messages.Ping():
+            header |= {"offset": message.offset, "offered_bytes": message.offered_bytes}
+        case messages.Pong():
+            header |= {"offset": message.offset, "source": message.source}
     return "\n".join((to_json(header), *lines)).encode()
 
 
@@ -143,9 +145,17 @@ class Decoder:
                     raise WireError("bad values", "this Entries message has no values")
                 message = messages.Entries(slot, tuple(map(_batch, lines)), _flag(header, "more"))
             case "ping":
-                message = messages.Ping(slot, _number(header["offset"], "offset", least=0))
+                offset = _number(header["offset"], "offset", least=0)
+                offered_bytes = _number(header["offered_bytes"], "offered_bytes", least=0)
+                message = messages.Ping(slot, offset, offered_bytes)
             case "pong":
-                message = messages.Pong(slot, _number(header["offset"], "offset", least=0))
+                offset = _number(header["offset"], "offset", least=0)
+                peer = (
+                    None
+                    if header["source"] is None
+                    else _number(header["source"], "source", least=1)
+                )
+                message = messages.Pong(slot, offset, peer)
             case _:
                 check_store(lines[0], MAX_NUMBER)
                 message = messages.Snapshot(slot, lines[0])

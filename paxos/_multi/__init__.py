@@ -20,6 +20,7 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``replica``: one node with all of these roles; the driver's entry point.
 - ``outbox``, ``link``, ``admission``: flow control, which bounds what is on its way to each peer
   and to the leader. It surrounds the roles, and none of them calls it.
+- ``transfer``, ``source``, ``poll``: flow control for a node that is far behind.
 - ``messages``, ``effects``, ``records``, ``commands``: data types.
 - ``context``, ``limits``: settings and limits.
 - ``long_json``: fast encoding of long values.

@@ -163,6 +163,10 @@ class Admission:
             # A large state has many slots between checkpoints. After a restart of all nodes, phase
             # 1 must report them all, and a new ballot would start from the beginning.
             return True
+        if self.outbox.source.excuses_timeout():
+            # This node could not win an election, and its own promise would make it reject the
+            # leader's Accepts afterwards.
+            return True
         moved_bytes = self.outbox.moved_bytes
         unapplied_bytes = sum(byte_count(one.value) for one in self.acceptor.accepted.values())
         work_bytes, self._applied_bytes = unapplied_bytes + self._applied_bytes, 0

@@ -6,7 +6,7 @@ from typing import Final, get_args
 from paxos._multi.commands import Command, encode_batch
 from paxos._multi.data import byte_count
 from paxos._multi.records import Pairs
-from paxos.protocol import Ballot
+from paxos.protocol import Ballot, NodeId
 
 MESSAGE_VERSION: Final = 3
 """The version of these messages and of the commands in them. Raise it with any change to either.
@@ -134,19 +134,22 @@ class Forward:
 class Ping:
     """A marker behind the first ``offset`` bytes for the receiver; see ``outbox``.
 
-    ``slot`` is the sender's last applied slot, as it is in a ``Pong``.
+    ``slot`` is the sender's last applied slot, as it is in a ``Pong``. ``offered_bytes`` is the
+    size of a large catch-up message that the sender has for the receiver, or 0; see ``source``.
     """
 
     slot: int
     offset: int
+    offered_bytes: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class Pong:
-    """The reply to the ``Ping`` with this offset."""
+    """The reply to the ``Ping`` with this offset. Its sender catches up from ``source``."""
 
     slot: int
     offset: int
+    source: NodeId | None = None
 
 
 Message = (

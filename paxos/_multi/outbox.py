@@ -14,8 +14,6 @@ The stage withholds messages, which the network could also lose, and sends chose
 peer asks for them (see ``transfer``). Neither can affect safety.
 """
 
-from typing import Final
-
 from paxos._multi.clients import Clients
 from paxos._multi.commands import encoded_bytes
 from paxos._multi.context import CHECKPOINT_SLOT_COUNT, Context
@@ -35,6 +33,7 @@ from paxos._multi.link import Link, message_bytes
 from paxos._multi.messages import (
     Accept,
     Accepted,
+    Commit,
     Entries,
     Forward,
     Have,
@@ -45,14 +44,10 @@ from paxos._multi.messages import (
     Snapshot,
     payload_bytes,
 )
-from paxos._multi.restart_poll import RestartPoll
-from paxos._multi.transfer import Transfer
+from paxos._multi.poll import Poll
+from paxos._multi.source import Source
+from paxos._multi.transfer import CATCH_UP, Transfer
 from paxos.protocol import NodeId
-
-_LARGE_CATCH_UP_BYTES: Final = 4096
-"""A peer that lacks less than this simply gets a reply to each request, without a transfer."""
-_CATCH_UP: Final = "catch-up"
-"""Stands for any withheld ``Entries`` or ``Snapshot``."""
 
 
 class Outbox:
@@ -61,6 +56,7 @@ class Outbox:
     Attributes:
         links: the accounts for each peer. Messages to the node itself always pass.
         transfers: each peer's position in the log, if it is or was far behind.
+        poll, source: the peers that are ahead of this node, and the one that it catches up from.
         kept_slot_count: how many values the last checkpoint kept only for such peers.
         has_long_report: whether a late part of a long Promise has arrived here or was sent in this
             election timeout.
@@ -76,13 +72,14 @@ class Outbox:
         self.clients = clients
         self.links = {peer: Link(context.limits) for peer in context.peers}
         self.transfers = {peer: Transfer(learner, link) for peer, link in self.links.items()}
-        self.restart_poll = RestartPoll(context, learner)
+        self.poll = Poll(context, learner)
+        self.source = Source(context, self.poll)
         self.kept_slot_count = 0
         self.has_long_report = False
         self._transferred: list[Effect] = []
         self.moved_bytes = 0
-        # The peer whose Have or Pong is the current input.
-        self._reporting_peer: NodeId | None = None
+        # The peer whose Pong is the current input, if it names this node as its source.
+        self._accepting_peer: NodeId | None = None
         self._resend_delay_ms = 0
         self._is_resending = False
 
@@ -105,7 +102,7 @@ class Outbox:
 
     def on_input(self, given: Input) -> None:
         """Record what an input shows about the links, and handle a Ping or a Pong."""
-        self._is_resending, self._reporting_peer = False, None
+        self._is_resending, self._accepting_peer = False, None
         match given:
             case Received(source, message) if source in self.links:
                 self._on_message(source, self.links[source], message)
@@ -114,14 +111,20 @@ class Outbox:
                 offset = self.links[peer].sent_offset
                 self.links[peer] = Link(self.context.limits, offset, offset, offset)
                 self.transfers[peer] = Transfer(self.learner, self.links[peer])
+            case LinkChanged(peer):
+                self.source.on_link_down(peer)
             case TimerFired(Timer.RESEND):
                 self._is_resending = True
                 for link in self.links.values():
                     link.pass_time(self._resend_delay_ms)
-                self.restart_poll.on_resend_timer(self.links)
+                self.source.pass_time(self._resend_delay_ms)
+                self.poll.on_resend_timer(self.links, self.source.awaited_peer)
             case TimerFired(Timer.ELECTION):
                 for link in self.links.values():
                     link.may_repeat_ping = True  # The last one may be lost.
+                if (sender := self.source.peer) is not None and self.clients.is_overdue:
+                    # The leader's Pong ends a detour, whose replies would slow the catch-up.
+                    self.context.send(sender, self.transfers[sender].ping())
             case _:
                 pass
 
@@ -135,13 +138,18 @@ class Outbox:
                 link.withheld.pop(slot, None)
                 if slot in link.end_offsets:
                     self.moved_bytes += link.confirm(link.end_offsets[slot])
+            case Commit():
+                self.source.leader = peer
             case Have(applied):
                 self._on_peer_applied(peer, applied)
             case Ping(_, offset):
-                self.context.send(peer, Pong(self.learner.applied, offset))
-            case Pong(applied, offset):
+                source = self.source.on_ping(peer, message)
+                self.context.send(peer, Pong(self.learner.applied, offset, source))
+            case Pong(applied, offset, source):
+                self._accepting_peer = peer if source == self.context.node_id else None
                 self._on_peer_applied(peer, applied)
-                self.restart_poll.on_pong(peer, applied)
+                self.poll.on_pong(peer, applied)
+                self.transfers[peer].on_source_named(source)
                 confirmed_bytes = link.confirm(offset)
                 self.moved_bytes += confirmed_bytes
                 if offset == link.confirmed_offset:
@@ -155,7 +163,6 @@ class Outbox:
                     self._note_report(message)
 
     def _on_peer_applied(self, peer: NodeId, applied: int) -> None:
-        self._reporting_peer = peer
         self.links[peer].on_peer_applied(applied)
         self.transfers[peer].on_peer_applied(applied)
 
@@ -170,7 +177,7 @@ class Outbox:
         left out, because the candidate or the command's own node repeats its request.
         """
         withheld, link.withheld = link.withheld, {}
-        if _CATCH_UP in withheld:
+        if CATCH_UP in withheld:
             self.learner.catch_up(peer, peer_applied)
         for accept in self.leader.unanswered_accepts(peer):
             if accept.slot in withheld:
@@ -200,8 +207,10 @@ class Outbox:
         context.effects = passed
         for peer, link in self.links.items():
             if peer in may_send and link.end_step():
-                context.send(peer, Ping(self.learner.applied, link.sent_offset))
-            needs_timer = link.snapshot_delay_ms or peer in self.restart_poll.targets
+                context.send(peer, self.transfers[peer].ping())
+            needs_timer = (
+                link.snapshot_delay_ms or peer in self.poll.targets or peer == self.source.peer
+            )
             if needs_timer and Timer.RESEND not in context.timers:
                 # The core has no clock, so this timer measures the delay, even at a follower.
                 context.set_timer(Timer.RESEND, interval_ms, interval_ms)
@@ -219,15 +228,9 @@ class Outbox:
         """Return as much of a message as may leave now, and count it as in flight."""
         link, transfer = self.links[peer], self.transfers[peer]
         match message:
-            case Accept(slot) if transfer.is_active:
+            case Accept(slot) if transfer.replaces_accepts:
                 link.withhold(slot)
                 passes = False
-            case Snapshot() if transfer.is_active or self._may_be_needless(peer, message):
-                link.withhold(_CATCH_UP)
-                passes = False
-            case Entries(slot) if transfer.covers(slot):
-                # Only a Ping leaves. Its Pong shows whether a part of the transfer was lost.
-                link.is_blocked, passes = True, False
             case Accept(slot):
                 passes = link.try_send(slot, message_bytes(message), withheld_as=slot)
             case Forward(slot, commands, relayed):
@@ -244,48 +247,11 @@ class Outbox:
                 passes = link.try_send(item, message_bytes(message), withheld_as="promise")
                 self._note_report(message)
             case Entries():
-                return self._allowed_entries(link, transfer, message)
+                return transfer.allowed_entries(
+                    message, is_source=peer == self._accepting_peer, is_leader=self.leader.leads
+                )
             case Snapshot():
-                passes = self._try_snapshot(link, transfer, message)
+                passes = transfer.try_snapshot(message, is_source=peer == self._accepting_peer)
             case _:
                 passes = True
         return message if passes else None
-
-    def _may_be_needless(self, peer: NodeId, snapshot: Snapshot) -> bool:
-        """Return whether a large snapshot should wait until a Pong shows how far the peer is.
-
-        An Accept, a Prepare or a Forward can name a slot that its sender has long since applied.
-        """
-        is_large = message_bytes(snapshot) > _LARGE_CATCH_UP_BYTES
-        return is_large and peer != self._reporting_peer
-
-    def _allowed_entries(self, link: Link, transfer: Transfer, entries: Entries) -> Entries | None:
-        first, last = entries.slot, entries.slot + len(entries.values) - 1
-        is_large = message_bytes(entries) > _LARGE_CATCH_UP_BYTES
-        if is_large and first not in link.end_offsets:
-            # Fill only the gap before the values that are in flight.
-            for slot in range(first + 1, last + 1):
-                if slot in link.end_offsets:
-                    entries = Entries(first, entries.values[: slot - first])
-                    break
-        if not link.try_send(first, message_bytes(entries), withheld_as=_CATCH_UP):
-            return None
-        link.on_entries_sent(entries)
-        if is_large and entries.more:
-            transfer.start(first - 1, last)
-            link.is_blocked = True
-        return entries
-
-    def _try_snapshot(self, link: Link, transfer: Transfer, snapshot: Snapshot) -> bool:
-        size_bytes = message_bytes(snapshot)
-        # During a delay the snapshot is dropped. The peer keeps asking, as after any loss.
-        if link.snapshot_delay_ms or not link.try_send(
-            "snapshot", size_bytes, withheld_as=_CATCH_UP
-        ):
-            return False
-        if size_bytes > self.context.limits.small_bytes:
-            link.on_snapshot_sent(snapshot.slot, self.context.settings.resend_interval_ms)
-        if size_bytes + self.learner.bytes_since_checkpoint > _LARGE_CATCH_UP_BYTES:
-            transfer.start(snapshot.slot, snapshot.slot)
-            link.is_blocked = True
-        return True

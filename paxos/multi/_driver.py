@@ -106,7 +106,7 @@ class ReplicaDriver:
         self._synced_votes: deque[Accepted] = deque()
         self._syncing: tuple[Write, Output, list[Accepted]] | None = None
         if stored.record_count:
-            self._core.outbox.restart_poll.start()
+            self._core.outbox.poll.start()
         # The caller reports no connections, so every peer always counts as reachable.
         for peer in context.peers:
             self._step(effects.LinkChanged(peer, is_up=True))

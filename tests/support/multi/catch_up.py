@@ -1,6 +1,6 @@
 """A cluster under steady load, whose last node is behind and has slow links. Times are virtual."""
 
-from collections import Counter
+from collections import Counter, deque
 from heapq import heappush
 
 from tests.support.multi.slow_links import LONG_MS, SlowCluster
@@ -27,19 +27,25 @@ class PaddedCounter:
 class LoadedCluster(SlowCluster):
     """Only the links of the last node have the bandwidth and the round trip. The others take 1 ms.
 
+    The peers share the last node's downlink equally, as TCP connections do. So a snapshot delays
+    its own sender's later messages, while those of the other peers still arrive.
+
     Attributes:
+        cut: the pairs of a sender and a receiver between which all messages are lost.
         snapshots: how many snapshots each node has sent.
     """
 
     def __init__(self, seed, state_bytes, *, has_machine=True, size=3, round_trip_ms=2, **options):
         self.state_bytes, self.has_machine = state_bytes, has_machine
         self.machines, self.snapshots = {}, Counter()
+        self.cut, self._downlink = set(), {}
         super().__init__(seed, size, 1_000, round_trip_ms, **options)
         self.elect()
-        for number in range(0 if has_machine else state_bytes // 30_000):
+        for number in range(0 if has_machine else max(1, state_bytes // 30_000)):
             self.wait_for(self.put(1, 30_000, key=f"k{number}"))
 
     def start(self, node):
+        self._downlink.pop(node, None)
         if self.has_machine:
             self.options["machine"] = self.machines[node] = PaddedCounter(self.state_bytes)
         super().start(node)
@@ -71,6 +77,7 @@ class LoadedCluster(SlowCluster):
             self.load(1, 24_000, 3)
         self._wire = sorted(one for one in self._wire if one[2] != self.size)
         self._free_ms.clear()
+        self._downlink.clear()
         self.snapshots.clear()
 
     def catch_up(self, command_bytes, interval_ms, limit_ms, *, has_client=False):
@@ -86,10 +93,40 @@ class LoadedCluster(SlowCluster):
                 return self.now_ms - began_ms
         return None
 
+    def _advance(self, end_ms=float("inf")):
+        """Move bytes over the downlink until a message is complete or another event is due."""
+        self._downlink = {
+            peer: queue
+            for peer, queue in self._downlink.items()
+            if queue and peer not in self.down and (peer, self.size) not in self.cut
+        }
+        if not self._downlink:
+            return super()._advance(end_ms)
+        times = [one.next_tick_ms for n, one in self.nodes.items() if n not in self.down]
+        times += [end_ms, self._wire[0][0] if self._wire else None]
+        event_ms = max(self.now_ms, min(one for one in times if one is not None))
+        bytes_per_ms = self.bytes_per_ms / len(self._downlink)
+        first = min(self._downlink.values(), key=lambda queue: queue[0][0])
+        complete_ms = self.now_ms + max(0, first[0][0]) / bytes_per_ms
+        for queue in self._downlink.values():
+            queue[0][0] -= (min(event_ms, complete_ms) - self.now_ms) * bytes_per_ms
+        self.now_ms = min(event_ms, complete_ms)
+        if event_ms < complete_ms:
+            return super()._advance(end_ms)
+        _, message = first.popleft()
+        if self.random.random() * 100 >= self.loss_percent:
+            arrival_ms = self.now_ms + self.round_trip_ms / 2
+            heappush(self._wire, (arrival_ms, next(self._order), self.size, message))
+        return True
+
     def _send(self, link, message):
         if b'"Snapshot"' in message[:200]:
             self.snapshots[link[0]] += 1
-        if self.size in link:
+        if link in self.cut:
+            return
+        if link[1] == self.size:
+            self._downlink.setdefault(link[0], deque()).append([len(message), message])
+        elif link[0] == self.size:
             super()._send(link, message)
         else:
             self.sent_bytes[link] += len(message)

@@ -76,6 +76,9 @@ def test_snapshot_is_repeated_only_after_a_pong_or_on_a_new_link():
     request, counts = Received(3, Have(0, lacks=True)), []
     for given in (request, request, request, LinkChanged(3, is_up=True), request, request):
         cluster.step(1, given)
+        if given is request and not cluster[1].outbox.transfers[3].is_active:
+            assert cluster.take(Snapshot) == [], "n3 must accept the offer first"
+            exchange_ping(cluster, 1, 3)
         counts.append(len(cluster.take(Snapshot)))
     assert counts == [1, 0, 0, 0, 1, 0]
     exchange_ping(cluster, 1, 3)
@@ -268,3 +271,19 @@ def test_single_node_needs_no_flow_control():
     cluster.flush()
     assert set(names) <= cluster.results.keys()
     assert not events(cluster, "multi_ping_sent")
+
+
+@pytest.mark.parametrize(
+    "event", [LinkChanged(1, is_up=False), Received(1, Pong(0, 0))], ids=["down", "behind"]
+)
+def test_source_is_replaced_without_a_timeout_if_it_is_known_to_be_useless(event):
+    cluster = Cluster(3)
+
+    def offer(peer):
+        cluster.step(3, Received(peer, Ping(9, 0, offered_bytes=10**6)))
+        return cluster.take(Pong)[0].message.source
+
+    assert [offer(1), offer(2)] == [1, 1]
+    cluster.step(3, event)
+    cluster.fire(3, Timer.RESEND)
+    assert offer(2) == 2

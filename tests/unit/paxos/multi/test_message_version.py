@@ -32,8 +32,12 @@ VOCABULARIES = {
     },
 }
 """What the messages of each version can say. Never change a row: add one, with a new version."""
-# The fields are the same, but a machine's log and snapshot can hold the admission of a disk.
-VOCABULARIES[3] = VOCABULARIES[2]
+# A machine's log and snapshot can also hold the admission of a disk.
+VOCABULARIES[3] = VOCABULARIES[2] | {
+    "ping": "slot offset offered_bytes",
+    "pong": "slot offset source",
+    "gRPC fields": "accepted ballot chosen lacks last more offered_bytes offset promised relayed source",
+}
 
 FIRST_MESSAGE_OF_0_6_0 = b'0d8adc6c[1,"5296451d9379a821",2,1,{"type":"Have","slot":0,"lacks":true}]'
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from paxos._multi import outbox
+from paxos._multi import outbox, transfer
 from paxos._multi.link import Link
 from paxos._multi.messages import payload_bytes
 from paxos._multi.transfer import Transfer
@@ -14,7 +14,8 @@ from tests.support.thorough import THOROUGH
 
 def count_no_header(patch):
     """An empty Promise then ends at an offset that is already confirmed."""
-    patch.setattr(outbox, "message_bytes", payload_bytes)
+    for module in (outbox, transfer):
+        patch.setattr(module, "message_bytes", payload_bytes)
 
 
 def count_no_header_without_backstop(patch):
@@ -89,7 +90,7 @@ def test_backstop_turns_a_mistake_in_the_accounts_into_a_delay(patch):
 def test_transfers_are_safe_and_live_under_faults(monkeypatch):
     """The fuzzer's stores are small, so here every catch-up counts as large."""
     start, starts = Transfer.start, []
-    monkeypatch.setattr(outbox, "_LARGE_CATCH_UP_BYTES", 0)
+    monkeypatch.setattr(transfer, "_LARGE_CATCH_UP_BYTES", 0)
     monkeypatch.setattr(Transfer, "start", lambda *given: starts.append(start(*given)))
     for seed in range(1, 101 if THOROUGH else 6):
         assert run_seed(seed).rule is None, seed

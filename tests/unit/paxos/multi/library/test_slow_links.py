@@ -115,7 +115,7 @@ def test_replica_rejects_invalid_timing(name, value):
         multi.Replica(1, 3, [], **{name: value})
 
 
-def test_returning_node_gets_one_snapshot_from_each_peer():
+def test_returning_node_gets_at_most_one_snapshot_from_each_peer():
     """Each takes 6 s, during which the leader keeps asking how far the node has got."""
     cluster = SlowCluster(0, 3, 4, 50, checkpoint_slot_count=10).elect()
     cluster.down.add(3)
@@ -126,8 +126,7 @@ def test_returning_node_gets_one_snapshot_from_each_peer():
     assert cluster.wait_for(cluster.put(3, 1, 20_000)) == {"ok"}
     cluster.run(30_000)
     sent = cluster.sent_bytes - before
-    assert 3_000_000 < sent[1, 3] < 3_500_000
-    assert sent[2, 3] < 3_500_000
+    assert 3_000_000 < max(sent[1, 3], sent[2, 3]) < 3_500_000
 
 
 def test_silent_peer_gets_a_bounded_amount_and_catches_up_later():

@@ -1,0 +1,118 @@
+"""How a node that is far behind chooses its *source*, the one peer that sends it what it lacks.
+
+All peers share the node's downlink, so their copies would only delay each other. A peer therefore
+first makes an *offer* in a ``Ping``, and the node's ``Pong`` names the source (see ``transfer``).
+
+The node takes the first offer, and keeps that source while its log grows. A snapshot is one
+message, so a slow source looks like a dead one until the snapshot arrives. The node therefore
+replaces its first source soon, at the risk of a second snapshot, and gives later ones much longer.
+"""
+
+from typing import Final
+
+from paxos._multi.context import Context
+from paxos._multi.messages import Have, Ping
+from paxos._multi.poll import Poll
+from paxos.protocol import NodeId
+
+# The time for a source, in election timeouts: a fixed part, and a part for each offered megabyte.
+_FIRST_TIMEOUT_COUNT: Final = 4
+_FIRST_TIMEOUT_COUNT_PER_MB: Final = 2
+_MAX_FIRST_TIMEOUT_COUNT: Final = 20
+_LATER_TIMEOUT_COUNT: Final = 60
+_LATER_TIMEOUT_COUNT_PER_MB: Final = 16
+_DRAIN_TIMEOUT_COUNT: Final = 4
+
+
+class Source:
+    """One node's choice among the offers of its peers.
+
+    Attributes:
+        peer: the current source, if any.
+        leader: the sender of the last Commit. It takes over when the source has sent its whole log,
+            because only the leader can keep the node up to date without further requests.
+    """
+
+    def __init__(self, context: Context, poll: Poll) -> None:
+        self.context = context
+        self.poll = poll
+        self.peer: NodeId | None = None
+        self.leader: NodeId | None = None
+        self._offered_bytes = 0
+        self._stalled_ms = 0
+        self._drain_count = 0
+        # The sources that were replaced during this catch-up, oldest first.
+        self._replaced: list[NodeId] = []
+
+    @property
+    def awaited_peer(self) -> NodeId | None:
+        """The source, unless it has timed out."""
+        return self.peer if self._stalled_ms < self._timeout_ms() else None
+
+    def excuses_timeout(self) -> bool:
+        """Return whether the catch-up explains an election timeout.
+
+        It does while the source is ahead, and a few more times while the log still grows, because
+        the leader's Accepts have queued up behind the transfer.
+        """
+        if self.awaited_peer is None:
+            self._drain_count = 0
+        elif self.poll.is_ahead(self.awaited_peer):
+            self._drain_count = _DRAIN_TIMEOUT_COUNT
+            return True
+        elif self._drain_count:
+            self._drain_count -= 1
+            return True
+        return False
+
+    def on_ping(self, peer: NodeId, ping: Ping) -> NodeId | None:
+        """Consider a Ping's offer, if it has one. Return the source that the Pong should name."""
+        if not ping.offered_bytes:
+            # Even the source must make an offer first, because the size sets its timeout.
+            return None if peer == self.peer else self.peer
+        self.poll.targets[peer] = ping.slot
+        if peer != self.peer and self.poll.is_ahead(peer) and self._may_change_to(peer):
+            self._change_to(peer)
+        if peer == self.peer:
+            self._offered_bytes = ping.offered_bytes
+            if not self.poll.is_ahead(peer) and self.leader and self.poll.is_ahead(self.leader):
+                self.peer, self._stalled_ms, self._replaced = self.leader, 0, []
+        return self.peer
+
+    def on_link_down(self, peer: NodeId) -> None:
+        """Stop waiting for a peer. The node asks it again when the link comes up."""
+        self.poll.targets.pop(peer, None)
+        if peer == self.peer:
+            self.peer = None
+
+    def pass_time(self, elapsed_ms: int) -> None:
+        """Count the time without progress, and release a source that has nothing more to send."""
+        self._stalled_ms = 0 if self.poll.has_log_grown else self._stalled_ms + elapsed_ms
+        if self.peer is None or not self.poll.is_ahead(self.peer):
+            self._replaced = []
+            if self._stalled_ms:
+                self.peer = None
+
+    def _change_to(self, peer: NodeId) -> None:
+        if self.peer is not None:
+            self._replaced = [one for one in (*self._replaced, self.peer) if one != peer]
+            # The new source may fail too, so collect offers from the remaining peers.
+            for other in self.context.peers:
+                if other not in self.poll.targets:
+                    self.context.send(other, Have(self.poll.learner.applied, lacks=True))
+        self.peer, self._stalled_ms = peer, 0
+
+    def _may_change_to(self, peer: NodeId) -> bool:
+        # Former sources wait longer, so that two useless peers cannot take turns forever.
+        rank = self._replaced.index(peer) + 1 if peer in self._replaced else 0
+        delay_ms = rank * _FIRST_TIMEOUT_COUNT * self.context.settings.election_timeout_ms
+        return self.peer is None or self._stalled_ms >= self._timeout_ms() + delay_ms
+
+    def _timeout_ms(self) -> float:
+        megabytes = self._offered_bytes / 1e6
+        if self._replaced:
+            count = _LATER_TIMEOUT_COUNT + _LATER_TIMEOUT_COUNT_PER_MB * megabytes
+        else:
+            count = _FIRST_TIMEOUT_COUNT + _FIRST_TIMEOUT_COUNT_PER_MB * megabytes
+            count = min(count, _MAX_FIRST_TIMEOUT_COUNT)
+        return count * self.context.settings.election_timeout_ms
