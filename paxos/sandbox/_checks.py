@@ -169,6 +169,26 @@ def _violated(report: dict[str, Any], where: str, run: Run) -> Check:
     return Check(report, failure, evidence, run)
 
 
+@dataclass(frozen=True, slots=True)
+class _FailedReplay:
+    """A counterexample in which the user's code violated a rule. Replays are numbered from 1."""
+
+    story: str
+    number: int
+    play: Play
+    violations: Sequence[Violation]
+
+    @property
+    def violates_agreement(self) -> bool:
+        return any(violation.rule == "agreement" for violation in self.violations)
+
+
+def _clearest(failed: Sequence[_FailedReplay]) -> _FailedReplay:
+    """Return the shortest replay that violates agreement, or else the shortest of all."""
+    harmful = [replay for replay in failed if replay.violates_agreement]
+    return min(harmful or failed, key=lambda replay: len(replay.play.lines))
+
+
 def _replayed(subject: Subject) -> Check:
     """Run every recorded counterexample, starting with the variant's own and its siblings'."""
     variant, stories = subject.variant, subject.stories
@@ -185,19 +205,17 @@ def _replayed(subject: Subject) -> Check:
     for count, story in enumerate(names, start=1):
         play = _played(story, subject.parts, stories)
         if violations := check_lines(play.lines, trusted=True).violations:
-            is_harmless = all(one.rule != "agreement" for one in violations)
-            failed.append((is_harmless, len(play.lines), count, play, violations))
+            failed.append(_FailedReplay(story, count, play, violations))
             if not subject.is_exercise:
                 break
     if not failed:
         play = _played(names[0], subject.parts, stories)
         return Check(_replay_report(names[0], play, len(names)))
-    *_, count, play, violations = min(failed)
-    story = names[count - 1]
-    owner = stories[story].get("variant")
+    clearest = _clearest(failed)
+    owner = stories[clearest.story].get("variant")
     where = "The counterexample " + ("still" if owner == variant.name else f"of {owner}")
-    run = Run(play.lines, violations, table_of(play))
-    return _violated(_replay_report(story, play, count), where, run)
+    run = Run(clearest.play.lines, clearest.violations, table_of(clearest.play))
+    return _violated(_replay_report(clearest.story, clearest.play, clearest.number), where, run)
 
 
 def _played(story: str, parts: Parts, stories: Stories) -> Play:
