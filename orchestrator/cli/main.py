@@ -2,11 +2,12 @@
 
 import atexit
 import codecs
+import contextlib
 import functools
 import io
 import signal
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
@@ -445,13 +446,15 @@ def run(arguments: Sequence[str] | None = None) -> None:
     _print_in_any_encoding()
     # A Ctrl-C during interpreter shutdown would otherwise print a long traceback.
     atexit.register(signal.signal, signal.SIGINT, signal.SIG_DFL)
-    with clean_output():
-        _run(arguments)
-
-
-def _run(arguments: Sequence[str] | None) -> None:
-    try:
+    with clean_output(), _exiting_on_error():
         app.main(args=arguments, prog_name="paxos-lab", standalone_mode=False)
+
+
+@contextlib.contextmanager
+def _exiting_on_error() -> Iterator[None]:
+    """Print an error that the block raises, and exit with the matching code."""
+    try:
+        yield
     except click.ClickException as error:
         if isinstance(error, click.NoSuchOption) and error.option_name == "--protocol":
             print_error(_without_protocol(error.ctx.info_name if error.ctx else None))

@@ -28,6 +28,7 @@ from orchestrator.results.journal import NODE as LAB
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import Brake, braked
 from paxos._protocols import MULTI, protocol_info
+from paxos._renamed import old_method
 from paxos.events import Line, closing_fields, ends_together
 from paxos.events.rules import OWN_CLASSES
 from paxos.lab._timeouts import is_timeout
@@ -111,14 +112,14 @@ class Runner:
     def _present(self) -> tuple[str, ...]:
         return self._cluster.roster.present
 
-    def play(
+    def record_run(
         self,
         scenario: Scenario,
         run: str,
         on_begin: Callable[[Sequence[int]], None] = lambda _instances: None,
         brake: Brake | None = None,
     ) -> RealRun:
-        """Run one scenario. All faults are undone when this returns or raises.
+        """Run a scenario and record its events. All faults are undone when this returns or raises.
 
         The first interrupt stops the steps and returns the run so far, with ``is_interrupted``
         set. A second interrupt raises.
@@ -135,7 +136,7 @@ class Runner:
         """
         if brake is None:
             with braked() as own:
-                return self.play(scenario, run, on_begin, own)
+                return self.record_run(scenario, run, on_begin, own)
         # These instance numbers are placeholders, which are replaced when the run starts.
         instances = number_instances(scenario, 1)
         watch = Watch(instances, self._tell)
@@ -152,7 +153,7 @@ class Runner:
         try:
             self._prepare(record, follower)
             self._begin(record, on_begin)
-            error: Exception | None = self._perform(record, brake)
+            error: Exception | None = self._run_and_undo(record, brake)
             record.elapsed_s = time.monotonic() - started
             try:
                 self._end(record, drain)
@@ -261,7 +262,7 @@ class Runner:
         with contextlib.suppress(LabError, NodeSilent):
             at_once(restore, running(self._cluster))
 
-    def _perform(self, record: RealRun, brake: Brake) -> LabError | None:
+    def _run_and_undo(self, record: RealRun, brake: Brake) -> LabError | None:
         """Run the steps and undo the faults. Return the error if a fault could not be undone."""
         error = None
         steps = steps_for_real_nodes(record.scenario, has_stops=self._on_stop is not None)
@@ -272,7 +273,7 @@ class Runner:
             )
         try:
             with brake.steps(), self._undoing(record):
-                if failed := record.player.play_steps(steps, stop):
+                if failed := record.player.run_until_failure(steps, stop):
                     self._note_failure(record, failed)
         except LabError as not_undone:
             error = not_undone
@@ -392,3 +393,5 @@ class Runner:
                     complaint = self._cluster.complaint(node)
                     text += f"; {node} has exited" + (f": {complaint}" if complaint else "")
         return text
+
+    play = old_method(record_run)

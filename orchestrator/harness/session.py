@@ -31,6 +31,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import UNDONE, braked
 from paxos._protocols import MULTI
+from paxos._renamed import old_method
 from paxos.events import Line, line_id, narrate
 from paxos.events._faults import OUTSIDE
 from paxos.lab._timeouts import is_timeout
@@ -105,7 +106,7 @@ class Session:
         if not self.silent and self.detail > VERDICT:
             report.paragraph(self.console, text, style)
 
-    def play_all(self, plays: Sequence[tuple[Scenario, str, int]]) -> None:
+    def run_series(self, plays: Sequence[tuple[Scenario, str, int]]) -> None:
         """Run scenarios in order. If there are several, skip those that need an unavailable node.
 
         A series continues after a timeout or a failed control call. :func:`show_end` reports them.
@@ -123,7 +124,7 @@ class Session:
                 self._not_run.append(name)
                 continue
             try:
-                self.play(*play)
+                self.run_and_print(*play)
                 failed_starts = 0
             except NodesUnavailable as unavailable:
                 if len(plays) == 1:
@@ -149,8 +150,8 @@ class Session:
         """Print a warning that affects the verdict. With JSON output, it goes to stderr."""
         report.paragraph(self.console, text, "yellow")
 
-    def play(self, scenario: Scenario, world: str, node_count: int) -> Result:
-        """Run one scenario and check its log.
+    def run_and_print(self, scenario: Scenario, world: str, node_count: int) -> Result:
+        """Run one scenario, check its log, and print the result.
 
         Raises:
             LabError: the cluster cannot run it.
@@ -173,7 +174,7 @@ class Session:
                 "To mark one, add `look: SENTENCE` to a step."
             )
         with self._waiting(scenario):
-            result, record = self._play(scenario, world, node_count)
+            result, record = self._run_and_save(scenario, world, node_count)
         self.results.append(result)
         if self._narrator is not None:
             self._narrator.flush()
@@ -203,7 +204,10 @@ class Session:
             report.show_row(self.console, result, self.name_width)
         return result
 
-    def _play(self, scenario: Scenario, world: str, node_count: int) -> tuple[Result, RunRecord]:
+    def _run_and_save(
+        self, scenario: Scenario, world: str, node_count: int
+    ) -> tuple[Result, RunRecord]:
+        """Run a scenario on the cluster that it needs, then save and check its log."""
         run = new_run_name(self.places, scenario.name)
         if world == "sim":
             return self._play_sim(scenario, node_count, run)
@@ -222,7 +226,7 @@ class Session:
             on_stop = self._stop if self._has_stops(scenario) else None
             runner = _runner_class(world)(cluster, clients, sink, on_stop=on_stop)
             try:
-                record, aborted = runner.play(scenario, run, self._begin, brake), None
+                record, aborted = runner.record_run(scenario, run, self._begin, brake), None
             except RunAborted as error:
                 record, aborted = error.record, error
             finally:
@@ -447,6 +451,9 @@ class Session:
     def _show(self, progress: str) -> None:
         if self._status is not None:
             self._status.update(Text(progress))
+
+    play_all = old_method(run_series)
+    play = old_method(run_and_print)
 
 
 def _runner_class(world: str) -> type[Runner]:

@@ -438,7 +438,7 @@ class LiveRun(Runner):
         """
         step = self.read_wait(data)
         if isinstance(step.action, do.Exits):
-            # Do not use ``stage.perform``, which would log the exit. Only ``look``, on the
+            # Do not use ``stage.tick_and_run``, which would log the exit. Only ``look``, on the
             # controller thread, may log an exit.
             node, code = step.action.node, step.action.code
             is_present = node in self._present
@@ -454,7 +454,7 @@ class LiveRun(Runner):
             await_applied(self._clients, running(self._cluster), step.action, step.limit_s)
             return step.action
         try:
-            self._player.stage.perform(1, step)
+            self._player.stage.tick_and_run(1, step)
         except StepFailed as failed:
             raise TimeoutError(str(failed.__cause__ or failed)) from failed
         return step.action
@@ -473,7 +473,7 @@ class LiveRun(Runner):
             except LabError as error:
                 raise Refusal(409, typed(sentence(f"The command failed: {error}"))) from error
         try:
-            self._player.play([Cue(order.step)], self._player.give)
+            self._player.run_when_due([Cue(order.step)], self._player.announce_and_run)
         except StepFailed as failed:
             self._undo_unconfirmed(action)
             self._record_partial_start(order, seen)

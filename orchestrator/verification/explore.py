@@ -301,7 +301,7 @@ def _play_counterexample(
         return report | {"not_played": str(error), "moves": moves}
     session = Session(Places.from_environment(), 2, silent=search.as_json, in_full=True, seed=1)
     with interruptible(), contextlib.closing(session):
-        session.play(story, "sim", found.model.nodes)
+        session.run_and_print(story, "sim", found.model.nodes)
     result = session.results[-1]
     path = result.folder / f"{story.name}.yaml"
     write_scenario(path, data)

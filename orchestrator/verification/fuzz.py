@@ -154,7 +154,7 @@ def _save(
     name = f"fuzz-{parts.name or 'default'}-seed-{least.plan.seed}"
     data = as_scenario(least, parts)
     session = Session(places, 0, silent=True, seed=least.plan.seed, classes=classes)
-    result = session.play(parse(name, data), "sim", least.plan.node_count)
+    result = session.run_and_print(parse(name, data), "sim", least.plan.node_count)
     path = result.folder / f"{name}.yaml"
     write_scenario(path, data)
     return {

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from paxos._protocols import MULTI
+from paxos._renamed import old_method
 from paxos.events._quorums import sizes_field
 from paxos.lab._logged_failures import logged_failure
 from paxos.lab._multi.backend import multi_backend_of
@@ -60,7 +61,9 @@ class Player:
             **{name: text for name, text in more.items() if text is not None},
         )
 
-    def play(self, script: Iterable[Cue[AnyStep]], give: Callable[[int, AnyStep], bool]) -> None:
+    def run_when_due(
+        self, script: Iterable[Cue[AnyStep]], give: Callable[[int, AnyStep], bool]
+    ) -> None:
         """Run a script. ``give`` takes a command and its number, and returns whether it ran."""
         for number, (command, moment) in enumerate(script, start=1):
             if moment is not None:
@@ -68,7 +71,7 @@ class Player:
             if give(number, command):
                 self._commanded_at = self._world.line_count(of_lab=False)
 
-    def play_steps(
+    def run_until_failure(
         self, steps: Sequence[Step], on_stop: Callable[[], None] | None = None
     ) -> StepFailed | None:
         """Run steps until one fails, and return that failure, if any.
@@ -80,8 +83,8 @@ class Player:
             NotPossible: the world does not support one of the steps. No step was run.
         """
 
-        def give_and_stop(number: int, step: Step) -> bool:
-            has_run = self.give(number, step)
+        def run_and_stop(number: int, step: Step) -> bool:
+            has_run = self.announce_and_run(number, step)
             if step.look and on_stop is not None:
                 self._world.begin_step()
                 self._world.write("step_started", step=number, say=step.look, stop=True)
@@ -90,18 +93,19 @@ class Player:
 
         for step in steps:
             self._world.check(step.action)
+        run_step = self.announce_and_run if on_stop is None else run_and_stop
         try:
-            self.play(script_of(steps), give_and_stop)
+            self.run_when_due(script_of(steps), run_step)
         except StepFailed as failed:
             return failed
         return None
 
-    def give(self, number: int, step: Step) -> bool:
+    def announce_and_run(self, number: int, step: Step) -> bool:
         """Log a step's ``say`` text, if any, and perform the step."""
         if step.say:
             self._world.begin_step()
             self._world.write("step_started", step=number, say=step.say)
-        self._perform(number, step)
+        self._run_step(number, step)
         return True
 
     def finish(self, failure: str | None) -> None:
@@ -124,14 +128,18 @@ class Player:
 
     # --- hooks for subclasses that record their steps -------------------------------
 
-    def _perform(self, number: int, step: Step) -> None:
-        self.stage.perform(number, step)
+    def _run_step(self, number: int, step: Step) -> None:
+        self.stage.tick_and_run(number, step)
 
     def _look(self) -> None:
         """React to progress while waiting for the next command to become due."""
 
     def _note_wait(self, began_ns: int | None = None, /) -> None:
         """React when the next command has become due."""
+
+    play = old_method(run_when_due)
+    play_steps = old_method(run_until_failure)
+    give = old_method(announce_and_run)
 
 
 @dataclass(slots=True)

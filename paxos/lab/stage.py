@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 
+from paxos._renamed import old_method
 from paxos.events import node_key
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperations
@@ -53,25 +54,28 @@ class Stage:
         # The number of events when the last command began.
         self._commanded_at = 0
 
-    def perform(self, number: int, step: do.Step) -> None:
-        """Perform one step.
+    def tick_and_run(self, number: int, step: do.Step) -> None:
+        """Advance the clock, if it is simulated, and run one step.
 
         Raises:
             StepFailed: the step was impossible or exceeded its time limit.
         """
         self.world.begin_step()
-        self.carry_out(number, step)
+        self.run_action(number, step)
 
-    def carry_out(self, number: int, step: do.Step) -> None:
-        """Like :meth:`perform`, for a caller that has already called ``world.begin_step``."""
+    def run_action(self, number: int, step: do.Step) -> None:
+        """Run a step's action, and turn its failure into a ``StepFailed`` with the step's number.
+
+        The caller must have called ``world.begin_step``, as :meth:`tick_and_run` does.
+        """
         if not isinstance(step.action, (do.Wait, do.Await, do.Learned, Applied)):
             self._commanded_at = len(self.world.lines().all)
         try:
-            self._do(step.action, step.limit_s)
+            self._dispatch(step.action, step.limit_s)
         except self._errors as failed:
             raise StepFailed(f"step {number}: {failed}") from failed
 
-    def _do(self, action: do.Action, limit_s: float) -> None:
+    def _dispatch(self, action: do.Action, limit_s: float) -> None:
         match action:
             case do.Propose():
                 self._propose(action, limit_s)
@@ -105,9 +109,9 @@ class Stage:
             case _:
                 # Defer interrupts, so that a fault is never left half applied.
                 with self.world.undisturbed():
-                    self.command(action, limit_s)
+                    self.change_cluster(action, limit_s)
 
-    def command(self, action: do.Action, limit_s: float = 0.0) -> None:
+    def change_cluster(self, action: do.Action, limit_s: float = 0.0) -> None:
         """Perform an action that changes nodes or links."""
         faults = self.faults
         match action:
@@ -140,7 +144,7 @@ class Stage:
             case do.Configure(settings):
                 self.world.control.configure(dict(settings))
             case _:
-                raise AssertionError(f"Stage.command has no case for {action}")
+                raise AssertionError(f"Stage.change_cluster has no case for {action}")
 
     def _begin_replacement(self, action: Replace) -> Replacement:
         replacement = Replacement(self.world, self.faults, action)
@@ -212,3 +216,7 @@ class Stage:
                 self.operations.wait(begun[-1:], until_ns)
         self.operations.wait(begun, until_ns)
         self.measured[measure.row] = begun
+
+    perform = old_method(tick_and_run)
+    carry_out = old_method(run_action)
+    command = old_method(change_cluster)

@@ -94,7 +94,7 @@ class MultiStage(Stage):
         self._uncut = cluster.uncut
 
     def command(self, action: do.Action, limit_s: float = 0.0) -> None:
-        """Perform an action that changes nodes or links."""
+        """Extend ``change_cluster``. Overriding its released name serves callers of both names."""
         if isinstance(action, NewDisk | RestoreDisk):
             self._uncut(super().command, action, limit_s)
         else:

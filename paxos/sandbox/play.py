@@ -161,7 +161,7 @@ class Play(Player):
         try:
             if self.recipe.scenario is not None:
                 self._play_scenario()
-            self.play(self.recipe.script(), lambda number, one: self._give(number - 1, one))
+            self.run_when_due(self.recipe.script(), lambda number, one: self._give(number - 1, one))
             if self.is_early and not is_last:
                 return
             self._rest()
@@ -189,7 +189,7 @@ class Play(Player):
         if self.recipe.commands:
             world.cut_at = self.recipe.commands[0].after
         try:
-            if failed := self.play_steps(scenario.steps):
+            if failed := self.run_until_failure(scenario.steps):
                 self.failure = str(failed)
             world.begin_step()
             self.told.is_closed = True
@@ -204,14 +204,14 @@ class Play(Player):
             world.cut_at = None
             self._known_down = self._logged_down()
 
-    def _perform(self, number: int, step: Step) -> None:
+    def _run_step(self, number: int, step: Step) -> None:
         world, transcript = self.world, self.told
         transcript.said = step.say
         world.begin_step()
         transcript.said = ""
         before = world.wait_count
         try:
-            self.stage.carry_out(number, step)
+            self.stage.run_action(number, step)
         except ScenarioCut:
             transcript.cut_step = number - 1
             transcript.cut_nodes = self._virtual.done_to
@@ -310,7 +310,7 @@ class Play(Player):
             # A delivery does not wait for its message. With manual delivery, a message that has
             # not been sent yet will not be sent without another command.
             limit_s = 0.0 if isinstance(action, do.Deliver) else step.limit_s
-            self.stage.carry_out(number + 1, replace(step, action=action, limit_s=limit_s))
+            self.stage.run_action(number + 1, replace(step, action=action, limit_s=limit_s))
         except (NotPossible, StepFailed) as failed:
             self._note_failure(action, failed)
             raise

@@ -260,7 +260,7 @@ class _Run(Player):
 
     def perform(self) -> float | None:
         """Run the plan, heal, and return the seconds that it then took to decide."""
-        self.play(self.plan.script(), lambda _, action: self._do(action))
+        self.run_when_due(self.plan.script(), lambda _, action: self._do(action))
         self._heal_all()
         return self._settle()
 
@@ -275,7 +275,7 @@ class _Run(Player):
             return False
         step = Step(action)
         try:
-            self.stage.carry_out(0, step)
+            self.stage.run_action(0, step)
         except StepFailed as failed:
             if not (isinstance(action, do.Command) and action.verb == "start"):
                 raise AssertionError(f"a step passed its checks but failed: {failed}") from failed

@@ -84,7 +84,9 @@ def play(
     record = RunRecord(scenario, name, instances, player, settings=virtual.settings)
     record.begin(virtual.starts)
     virtual.begin(scenario.settings)
-    if failed := player.play_steps(scenario.steps, partial(on_stop, record) if on_stop else None):
+    if failed := player.run_until_failure(
+        scenario.steps, partial(on_stop, record) if on_stop else None
+    ):
         record.failure = str(failed)
     world.tick()
     player.stage.faults.undo_all()

@@ -145,14 +145,14 @@ def user(lab):
 
 def run_disturbed(user, monkeypatch, *steps, **fields):
     """Run a scenario, and give each step's `say` text to Docker. Return the result and the faults."""
-    give = player.ReconcilingPlayer.give
+    give = player.ReconcilingPlayer.announce_and_run
 
     def give_after_docker(self, number, step):
         if step.say:
             user.docker(step.say)
         return give(self, number, step)
 
-    monkeypatch.setattr(player.ReconcilingPlayer, "give", give_after_docker)
+    monkeypatch.setattr(player.ReconcilingPlayer, "announce_and_run", give_after_docker)
     file = user.home / "disturbed.yaml"
     file.write_text(json.dumps({"version": 1, "title": "T", "nodes": 3, "steps": steps, **fields}))
     with contextlib.closing(Session(Places(user.home), rows=0)) as session:

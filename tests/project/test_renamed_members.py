@@ -1,17 +1,25 @@
-"""The released names of the daemon and its parts still work: keeper, holder, desk and lender."""
+"""The released names of renamed methods, parameters and attributes still work."""
 
+import contextlib
 import json
 from dataclasses import asdict, replace
 
+import pytest
+
 from orchestrator.admin import live_client, live_session
 from orchestrator.admin.discovery import FoundCluster
+from orchestrator.harness.runner import Runner
+from orchestrator.harness.session import Session
 from orchestrator.live.backend import LabWorld
 from orchestrator.live.controller import LiveController, NoWorld
 from orchestrator.live.terminal_api import SharedWorld
+from orchestrator.scenarios.files import FOLDER, read_scenario
 from orchestrator.utils.paths import Places
 from orchestrator.web import create_app, serve
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.sse import EventStream
+from paxos.lab.run import Player
+from paxos.lab.stage import Stage
 
 DAEMON = live_client.LiveClient(
     "run", "local", 3, None, is_keeper=True, process=1, port=1, token=""
@@ -61,3 +69,50 @@ def test_desk_is_still_a_keyword_and_an_attribute(tmp_path):
     controller.stop()
     serve(tmp_path, 0, desk=controller, tell=lambda _, one: started.append(one), shared=shared)
     assert started == [controller]
+
+
+@pytest.mark.parametrize(
+    ("base", "old", "new"),
+    [
+        (Session, "play_all", "run_series"),
+        (Session, "play", "run_and_print"),
+        (Runner, "play", "record_run"),
+        (Player, "play_steps", "run_until_failure"),
+        (Player, "play", "run_when_due"),
+        (Player, "give", "announce_and_run"),
+        (Stage, "perform", "tick_and_run"),
+        (Stage, "carry_out", "run_action"),
+        (Stage, "command", "change_cluster"),
+    ],
+)
+def test_new_method_name_reaches_an_override_of_the_old_name(base, old, new):
+    assert getattr(base, old) is getattr(base, new)
+    subclass = type("Subclass", (base,), {old: lambda _: "overridden"})
+    assert getattr(object.__new__(subclass), new)() == "overridden"
+
+
+def test_scenario_calls_the_released_overrides_in_their_released_order(tmp_path, monkeypatch):
+    calls = []
+
+    def overriding(base, *names):
+        def override(name):
+            def method(self, *arguments):
+                calls.append(name)
+                return getattr(super(subclass, self), name)(*arguments)
+
+            return method
+
+        subclass = type("Subclass", (base,), {name: override(name) for name in names})
+        return subclass
+
+    of_session = ["play_all", "play"]
+    of_player = ["play_steps", "play", "give"]
+    of_stage = ["perform", "carry_out", "command"]
+    monkeypatch.setattr("paxos.simulator.player.Player", overriding(Player, *of_player))
+    monkeypatch.setattr("paxos.lab.run.Stage", overriding(Stage, *of_stage))
+    session = overriding(Session, *of_session)(Places(tmp_path), silent=True)
+    with contextlib.closing(session):
+        session.play_all([(read_scenario(FOLDER / "partition.yaml"), "sim", 5)])
+    assert session.results[0].exit_code == 0
+    expected = of_session + of_player + of_stage
+    assert calls[: len(expected)] == expected

@@ -70,7 +70,7 @@ def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
     )
     free = borrowed(session.places, [("local", node_count)])
     with interruptible(), free, contextlib.closing(session):
-        session.play_all([(scenario, "local", node_count) for scenario in found])
+        session.run_series([(scenario, "local", node_count) for scenario in found])
         code = show_end(session)
     if code == 0 and not is_multi:
         session.say("Then: `make demo PROTOCOL=multi` shows a replicated log.")
@@ -160,7 +160,7 @@ def run_scenarios(
         )
     free = borrowed(places, [(where, size) for one, where, size in plays if not Unsafe.of(one)])
     with interruptible(), free, contextlib.closing(session):
-        session.play_all(plays)
+        session.run_series(plays)
         again = None if seed is None else _replay(names, counts, variant, seed, classes)
         code = show_end(session, again)
     failed = [result for result in session.results if result.exit_code]
@@ -229,7 +229,7 @@ def run_broken(detail: int, *, as_json: bool, protocol: str = "single") -> int:
     session.name_width = _name_width([(one, one.node_counts[0]) for one in scenarios])
     with interruptible(), contextlib.closing(session):
         scenarios.sort(key=lambda one: (one.breaks or "", one.name))
-        session.play_all([(one, "local", one.node_counts[0]) for one in scenarios])
+        session.run_series([(one, "local", one.node_counts[0]) for one in scenarios])
         caught = [
             {
                 "scenario": result.scenario,

@@ -102,14 +102,15 @@ class ReconcilingPlayer(Player):
             if self.changes:
                 self.reconciler.prepare_end()
 
-    def _perform(self, number: int, step: do.Step) -> None:
+    def _run_step(self, number: int, step: do.Step) -> None:
+        """Run a step once its nodes are ready. If it fails, look for an outside change."""
         self._keeps_limit = step.limit_s > _LONGEST_SHORTENED_S
         try:
             self._await_nodes(step)
         except (LabError, NodeSilent, StepFailed) as error:
             raise StepFailed(f"step {number}: {error}") from error
         try:
-            super()._perform(number, step)
+            self.stage.tick_and_run(number, step)
         except StepFailed:
             with self._world.undisturbed(), contextlib.suppress(LabError, NodeSilent):
                 self._find_cause(step.action)

@@ -179,7 +179,7 @@ class Judges:
             with contextlib.closing(Clients(cluster)) as clients:
                 make_whole(cluster, clients)
                 name = writer.new_run_name(self._places, OWN_CLASSES)
-                record = Runner(cluster, clients).play(scenario, name)
+                record = Runner(cluster, clients).record_run(scenario, name)
             run = writer.collect(self._places, cluster, record, classes=self._guard.snapshot)
             ends = {node: cluster.wait_exit(node, 0) for node in cluster.members}
             failed = [

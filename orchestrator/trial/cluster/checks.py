@@ -183,7 +183,7 @@ class _Run:
         world.turn_to(numbers)
         world.write("step_started", step=len(self.names), say=play.name)
         try:
-            self._player.play(play.script, self._give)
+            self._player.run_when_due(play.script, self._give)
         except StepFailed:
             self.astray.append(play.name)
         stage.faults.undo_all()
@@ -213,7 +213,7 @@ class _Run:
 
     def _give(self, number: int, step: do.Step) -> bool:
         self._trial.left_s()
-        return self._player.give(number, step)
+        return self._player.announce_and_run(number, step)
 
     def _read(self, node: str, play: schedules.Play) -> None:
         """Propose another value in each instance until the node reports a chosen one.

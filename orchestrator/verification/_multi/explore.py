@@ -278,7 +278,7 @@ def _replay(console: Console, name: str, data: dict[str, Any]) -> dict[str, Any]
         data["steps"] = data.pop("steps")
     session = Session(places, silent=True, seed=_SEED)
     with interruptible(), contextlib.closing(session):
-        result = session.play(parse(name, data), "sim", data["nodes"])
+        result = session.run_and_print(parse(name, data), "sim", data["nodes"])
     path = result.folder / f"{name}.yaml"
     write_scenario(path, data)
     if violations:

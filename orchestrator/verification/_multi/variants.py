@@ -196,6 +196,6 @@ def simulate(name: str) -> int:
     scenario = read_scenario(find_scenario(name))
     session = Session(Places.from_environment(), 0, rows=SCREEN, alone=True, seed=SCENARIO_SEED)
     with interruptible(), closing(session):
-        session.play_all([(scenario, "sim", scenario.node_counts[0])])
+        session.run_series([(scenario, "sim", scenario.node_counts[0])])
         show_end(session, command(f"paxos-lab scenario {name} --world sim --seed {SCENARIO_SEED}"))
     return 0 if session.results and session.results[0].caught else 1

@@ -48,7 +48,7 @@ def play(cluster: LocalCluster, clients: Clients, home: Path, name: str) -> tupl
 def interrupt(monkeypatch: pytest.MonkeyPatch, at: int, question: int) -> None:
     """Press Ctrl-C in a step, before its nth call to a node. 0 means at once."""
     left: list[int] = []
-    perform, ask = Stage.perform, Clients.call_control
+    perform, ask = Stage.tick_and_run, Clients.call_control
 
     def press() -> None:
         left.clear()
@@ -68,7 +68,7 @@ def interrupt(monkeypatch: pytest.MonkeyPatch, at: int, question: int) -> None:
                 press()
         return ask(self, *given, **settings)
 
-    monkeypatch.setattr(Stage, "perform", performed)
+    monkeypatch.setattr(Stage, "tick_and_run", performed)
     monkeypatch.setattr(Clients, "call_control", asked)
 
 

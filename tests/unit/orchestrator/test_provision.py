@@ -559,7 +559,7 @@ def test_scenario_for_several_sizes_runs_on_those_that_exist(
     chosen = choose_world("docker", sizes, [])
     assert chosen.counts == [3]
     assert "Skipped: sizes with 5, 7, 9 nodes" in chosen.left_out
-    monkeypatch.setattr(Session, "play", lambda *_: None)
+    monkeypatch.setattr(Session, "run_and_print", lambda *_: None)
     for world in ("docker", None):
         engine.things["containers"][f"{NAME}_n1"]["State"] = "running"
         run_scenarios(["sizes"], world, [], None, 0, None, as_json=False)
