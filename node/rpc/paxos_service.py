@@ -2,6 +2,10 @@
 
 A handler decodes its request, submits it to the driver and encodes the reply. It never
 steps the core itself; ``node/runtime/driver.py`` explains why.
+
+Peers normally bypass the handlers of Prepare, Accept and Learn: they send these requests on a
+stream, which ``node/rpc/peers_service.py`` serves. The handlers here serve guests, and peers that
+have no open stream. ``docs/internals/architecture.md`` follows a Prepare through the code.
 """
 
 import asyncio
@@ -165,11 +169,11 @@ class PaxosService:
         return behaviours_of(self, PAXOS)
 
     async def prepare(self, request: wire.PrepareRequest, context: Context) -> wire.PrepareReply:
-        """Handle a Prepare (phase 1)."""
+        """Handle a unary Prepare (phase 1). One on a stream goes to ``PeersService._ask``."""
         return self._codec.prepare_reply(*await self._ask(request, context))
 
     async def accept(self, request: wire.AcceptRequest, context: Context) -> wire.AcceptReply:
-        """Handle an Accept (phase 2)."""
+        """Handle a unary Accept (phase 2). One on a stream goes to ``PeersService._ask``."""
         return self._codec.accept_reply(*await self._ask(request, context))
 
     async def learn(self, request: wire.LearnRequest, context: Context) -> wire.LearnReply:

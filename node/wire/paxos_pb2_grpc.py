@@ -31,6 +31,10 @@ class PaxosStub:
     Any client can act as a proposer: choose a guest ID (101 to 109, shown as g1
     to g9) that no other client uses for the instance, and call Prepare and Accept
     on a majority of the nodes.
+
+    The built-in nodes send each other Prepare, Accept and Learn on a stream
+    (Peers.Exchange in proto/node/wire/peers.proto), and make these three calls
+    only while no stream is open. Other implementations do not need the stream.
     """
 
     def __init__(self, channel):
@@ -72,6 +76,10 @@ class PaxosServicer:
     Any client can act as a proposer: choose a guest ID (101 to 109, shown as g1
     to g9) that no other client uses for the instance, and call Prepare and Accept
     on a majority of the nodes.
+
+    The built-in nodes send each other Prepare, Accept and Learn on a stream
+    (Peers.Exchange in proto/node/wire/peers.proto), and make these three calls
+    only while no stream is open. Other implementations do not need the stream.
     """
 
     def Prepare(self, request, context):
@@ -154,6 +162,10 @@ class Paxos:
     Any client can act as a proposer: choose a guest ID (101 to 109, shown as g1
     to g9) that no other client uses for the instance, and call Prepare and Accept
     on a majority of the nodes.
+
+    The built-in nodes send each other Prepare, Accept and Learn on a stream
+    (Peers.Exchange in proto/node/wire/peers.proto), and make these three calls
+    only while no stream is open. Other implementations do not need the stream.
     """
 
     @staticmethod

@@ -1,0 +1,74 @@
+"""The two call paths on the architecture page match the code."""
+
+import inspect
+import pkgutil
+import re
+from pathlib import Path
+from unittest import mock
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.backends.docker.engine import layout_of
+from orchestrator.backends.docker.networks import DockerCables
+from orchestrator.cli.main import app
+from orchestrator.harness.network import Network
+from paxos.lab.errors import StepFailed
+from tests.support.paths import ROOT
+
+
+def documented_steps(subject):
+    """Return the file and the function of each row in the table of a path."""
+    page = (ROOT / "docs/internals/architecture.md").read_text(encoding="utf-8")
+    section = page.split(f"\n## The path of a {subject}\n")[1].split("\n## ")[0]
+    rows = [line.split("|") for line in section.splitlines() if re.match(r"\| \d", line)]
+    return [(row[2].strip(" `"), row[3].strip(" `")) for row in rows]
+
+
+def location(code):
+    return Path(code.co_filename).relative_to(ROOT).as_posix(), code.co_qualname
+
+
+@pytest.mark.parametrize("subject", ["partition", "Prepare"])
+def test_every_function_of_a_path_is_defined_in_its_file(subject):
+    steps = documented_steps(subject)
+    assert steps
+    for file, name in steps:
+        module = file.removesuffix(".py").replace("/", ".")
+        function = inspect.unwrap(pkgutil.resolve_name(f"{module}:{name}"))
+        assert location(function.__code__) == (file, name)
+
+
+def test_the_path_of_a_partition_is_the_stack_at_the_docker_call(tmp_path, monkeypatch):
+    """Local processes stand in for the containers, and a mock for the Docker SDK."""
+    stack = []
+
+    def record_stack(_container, _network):
+        stack.extend(
+            location(call.frame.f_code)
+            for call in reversed(inspect.stack(context=0))
+            if call.frame.f_globals["__name__"].startswith(("orchestrator.", "paxos."))
+            # Before Python 3.12, a comprehension has a frame of its own.
+            and call.function != "<listcomp>"
+        )
+        raise StepFailed("the test needs no further step")
+
+    api = mock.Mock(disconnect_container_from_network=record_stack)
+    api.inspect_network.return_value = {"IPAM": {"Config": [{"Subnet": "192.0.2.0/29"}]}}
+    cut = Network.cut
+
+    def cut_with_docker(network, name, pairs):
+        with mock.patch.object(network._cluster, "cables", DockerCables(api, layout_of(5), ())):
+            # Several links would be cut on other threads, whose stacks lack the callers.
+            cut(network, name, pairs[:1])
+
+    monkeypatch.setattr(Network, "cut", cut_with_docker)
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    result = CliRunner().invoke(app, ["scenario", "partition", "--world", "local"])
+    assert stack, result.output
+
+    # Only a run on containers overrides this method.
+    hook = stack.index(("paxos/lab/run.py", "Player._run_step"))
+    stack[hook] = ("orchestrator/harness/_outside/player.py", "ReconcilingPlayer._run_step")
+    command = stack.index(("orchestrator/cli/main.py", "scenario"))
+    assert stack[command + 1 :] == documented_steps("partition")
