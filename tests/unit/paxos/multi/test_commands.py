@@ -17,7 +17,7 @@ from paxos._multi.context import Context, Settings
 from paxos._multi.data import MAX_KEY_BYTES, MAX_NUMBER, MAX_VALUE_BYTES, InvalidCommand, byte_count
 from paxos._multi.effects import LinkChanged, Requested
 from paxos._multi.limits import LIMITS, MAX_MESSAGE_BYTES
-from paxos._multi.messages import Entries, Forward, Have
+from paxos._multi.messages import Entries, Forward, Have, Ping, Pong
 from tests.support.multi.schedules import among, led_by_n1
 
 PUT = Command("alice", 1, "put", "k", "v")
@@ -165,7 +165,8 @@ def test_entries_are_split_at_the_size_of_a_message():
     cluster.take()
     cluster.step(3, LinkChanged(1, is_up=True))
     for _ in range(2):
-        cluster.deliver(cluster.take(Have))
+        for kind in (Have, Ping, Pong):
+            cluster.deliver(cluster.take(kind))
         [entries] = cluster.take(Entries)
         assert sum(map(byte_count, entries.message.values)) <= MAX_MESSAGE_BYTES
         cluster.deliver([entries])
