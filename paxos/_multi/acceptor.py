@@ -1,7 +1,7 @@
 """The acceptor: phases 1(b) and 2(b) for all slots, with a single promise.
 
-"An acceptor responds with more than a simple OK only if it has already received a phase 2 message
-from some proposer" ("Paxos Made Simple" §3), so one short Promise covers infinitely many slots.
+A Promise lists only slots in which the acceptor has accepted a proposal. Empty slots take no space,
+so one short Promise can cover infinitely many slots ("Paxos Made Simple" §3).
 
 The replica passes a request to the acceptor only if the node has not yet applied the request's
 slot.

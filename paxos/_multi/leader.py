@@ -146,8 +146,8 @@ class Leader:
 
         A reported value may already be chosen, so it is proposed again. If a slot has no report but
         a later slot has one, the earlier slot is a gap. No later slot can be applied until the gap
-        is filled, "by proposing, as commands 136 and 137, a special 'no-op' command that leaves the
-        state unchanged" (§3).
+        is filled. A majority has promised and reported nothing for the gap, so no lower ballot can
+        choose a value there, and the leader proposes a no-op (§3).
         """
         reported = election.reported
         return [

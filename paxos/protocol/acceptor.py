@@ -1,7 +1,7 @@
 """The acceptor: phases 1(b) and 2(b) of "Paxos Made Simple" §2.2.
 
 Safety depends on two duties, which an acceptor must also fulfil after a crash:
-it keeps its promise, and it reports the highest-numbered proposal that it has accepted.
+it keeps its promise, and it reports its accepted proposal with the highest ballot, if any.
 """
 
 from dataclasses import dataclass
@@ -38,8 +38,8 @@ class Acceptor:
         A repeated Prepare for the promised ballot gets a Promise again, in case
         the first was lost. The state does not change, so nothing is written. If the acceptor has
         already accepted a proposal at this ballot, the Promise reports that proposal. The proposer
-        is then past phase 1 and ignores the reply. (The paper lets the acceptor "ignore a prepare
-        request for a proposal it has already accepted", which only saves a message.)
+        is then past phase 1 and ignores the reply. (§2.2 lets the acceptor send no reply in that
+        case, which only saves a message.)
 
         Returns:
             The next state and the effects: ``Persist`` if the state changed,
@@ -47,11 +47,9 @@ class Acceptor:
         """
         if message.ballot < self.promised:
             return self, [self._nack(source, message.ballot)]
-        # "If an acceptor receives a prepare request with number n greater than
-        # that of any prepare request to which it has already responded, then it
-        # responds to the request with a promise not to accept any more proposals
-        # numbered less than n and with the highest-numbered proposal (if any)
-        # that it has accepted."
+        # No higher ballot was promised, so the acceptor can promise this one.
+        # The Promise reports its accepted proposal with the highest ballot, if
+        # it has any, because that proposal's value may already be chosen.
         reply = Send(source, Promise(self.instance, message.ballot, self.accepted))
         if message.ballot == self.promised:
             return self, [reply]
@@ -61,9 +59,9 @@ class Acceptor:
     def on_accept(self, source: NodeId, message: Accept) -> tuple["Acceptor", list[Effect]]:
         """Handle Accept: accept the proposal unless a higher ballot was promised.
 
-        Phase 2(b) of §2.2: "it accepts the proposal unless it has already
-        responded to a prepare request having a number greater than n". The
-        proposal is persisted before the reply is sent (§2.5).
+        Phase 2(b) of §2.2. The ballot may equal the promised one or exceed it, so
+        the acceptor need not have seen this ballot's Prepare. The proposal is
+        persisted before the reply is sent (§2.5).
 
         Like the paper's acceptor, this class does not check whether it accepted
         another value at the same ballot. Sending one value per ballot is the
@@ -88,11 +86,8 @@ class Acceptor:
         return accepted, [accepted._persist(), reply]
 
     def _nack(self, source: NodeId, ballot: Ballot) -> Send:
-        # "It is probably a good idea to abandon a proposal if some proposer has
-        # begun trying to issue a higher-numbered one. Therefore, if an acceptor
-        # ignores a prepare or accept request because it has already received a
-        # prepare request with a higher number, then it should probably inform
-        # the proposer" (end of §2.2). A Nack helps progress; safety does not need it.
+        # The Nack reports the higher ballot that was promised, so the proposer can
+        # retry above it (end of §2.2). A Nack helps progress; safety does not need it.
         return Send(source, Nack(self.instance, ballot, self.promised))
 
     def _persist(self) -> Persist:

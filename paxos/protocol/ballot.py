@@ -1,9 +1,8 @@
 """Ballots (the paper's proposal numbers) and three schemes for choosing the next one.
 
 A ballot is a (round, node) pair, ordered by round and then by node, so two
-proposers never share one ("different proposers choose their numbers from disjoint
-sets of numbers", "Paxos Made Simple" §2.5). A scheme only chooses the next
-round. Ballots compare in the same way under every scheme.
+proposers never share one ("Paxos Made Simple" §2.5). A scheme only chooses the
+next round. Ballots compare in the same way under every scheme.
 """
 
 from dataclasses import dataclass

@@ -2,9 +2,9 @@
 
 A handler returns the next state and a list of effects, which the driver executes
 **in list order**. The effects after a ``Persist`` with ``sync`` may start only when
-the sync has returned: "an acceptor records its intended response in stable storage
-before actually sending the response" ("Paxos Made Simple" §2.5). A crash can stop
-the list at any position.
+the sync has returned. So a Promise or an Accepted is sent only after the state that
+it reports is on disk ("Paxos Made Simple" §2.5). A crash can stop the list at any
+position.
 """
 
 from dataclasses import dataclass

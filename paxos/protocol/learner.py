@@ -1,14 +1,13 @@
 """The learner: it finds out which value is chosen ("Paxos Made Simple" §2.3).
 
-"To learn that a value has been chosen, a learner must find out that a
-proposal has been accepted by a majority of acceptors." Acceptors send Accepted
+A value is chosen once a majority has accepted it at the same ballot. Acceptors send Accepted
 to the proposer's node, which acts as the paper's distinguished learner. That node counts the
-replies. Once a majority has accepted, it sends Learn to every peer and repeats the message until
-the peer acknowledges it.
+replies. Once a majority has replied Accepted for one proposal, it sends Learn to every peer and
+repeats the message until the peer acknowledges it.
 
 A node that missed the Learn asks its peers with Status. If no peer knows the
-value, a node that has accepted a proposal starts a ballot of its own ("have a
-proposer issue a proposal", §2.3).
+value and ``own_ballots`` is on, a node that has accepted a proposal starts a ballot
+of its own (§2.3). If a value is already chosen, that ballot can choose no other.
 
 With ``Config.quorums``, read "majority" as "phase 2 quorum".
 """

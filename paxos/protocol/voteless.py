@@ -1,7 +1,7 @@
 """The roles of a non-voting node: it lost its disk, so it learns but never votes again.
 
-"An acceptor must remember this information even if it fails and then
-restarts" ("Paxos Made Simple" §2.2), and a proposer must remember its highest
+An acceptor's promise and its accepted proposal with the highest ballot must survive
+a crash ("Paxos Made Simple" §2.2), and a proposer must remember its highest
 ballot (§2.5). A node that has forgotten this state is safe only if its acceptor and its proposer
 act as though the node had stayed down. The other nodes get no votes from it, as if it were
 permanently down. They get only forwarded requests and its learner's messages, and they treat a

@@ -1,7 +1,7 @@
 """A node's stable storage: an append-only log of JSON records, readable with ``jq``.
 
-"An acceptor records its intended response in stable storage before actually
-sending the response" ("Paxos Made Simple" §2.5). The guarantee is that the next start
+An acceptor may send a Promise or an Accepted only after the state that the reply reports is
+synced to disk ("Paxos Made Simple" §2.5). The guarantee is that the next start
 reads back everything that was synced, or else fails. An acceptor that restarts without
 one of its promises can let two values be chosen.
 

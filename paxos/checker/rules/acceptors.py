@@ -204,7 +204,7 @@ def _check_other_implementation(
     A Promise must report the highest pair for which the acceptor has sent an Accepted. If a disk
     record was only inferred from traffic, the Promise may report its pair but need not. The
     acceptor may omit pairs at or above the ballot that it promises, because §2.2 of the paper
-    asks for "the proposal with the highest number less than n".
+    requires a Promise to report only the highest pair below that ballot, if there is one.
     """
     claimed: dict[Pair, Line] = {}
     guessed: dict[Pair, Line] = {}

@@ -177,7 +177,7 @@ def test_rule_explains_every_check(rule: str) -> None:
 
 class TestAccept:
     def test_reported_value_must_be_proposed(self) -> None:
-        """Paxos Made Simple §2.2: the value of the highest-numbered proposal reported."""
+        """Paxos Made Simple §2.2: the reported proposal with the highest ballot sets the value."""
         why = only(whys("late-proposer"), "accept", line=line_of(
             "late-proposer", node="n5", event="accept_sent"
         ))  # fmt: skip

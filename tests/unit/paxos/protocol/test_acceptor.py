@@ -42,18 +42,18 @@ def record(promised: str, pair: str | None = None) -> AcceptorRecord:
 
 class TestPhase1:
     def test_prepare_above_the_promise_gets_a_promise(self) -> None:
-        """§2.2, 1(b): "with number n greater than that of any prepare request ... it responds"."""
+        """§2.2, 1(b): a Prepare whose ballot is above the promise raises the promise to it."""
         node = Node(2, disk=stored("1.n1")).hears(3, prepare("1.n3"))
         node.assert_sends(promise("1.n3"), 3)
         node.assert_persists(record("1.n3"))
 
     def test_a_promise_reports_the_highest_accepted_proposal(self) -> None:
-        """§2.2, 1(b): "and with the highest-numbered proposal (if any) that it has accepted"."""
+        """§2.2, 1(b): of several accepted proposals, it reports the one with the highest ballot."""
         node = Node(2).hears(1, accept("1.n1 apple")).hears(3, accept("2.n3 pear"))
         node.hears(1, prepare("3.n1")).assert_sends(promise("3.n1", "2.n3 pear"), 1)
 
     def test_a_promise_reports_nothing_if_nothing_was_accepted(self) -> None:
-        """§2.2, 1(b): "(if any)". An earlier promise is no acceptance."""
+        """§2.2, 1(b): a ballot that was only promised is not reported."""
         node = Node(2, disk=stored("1.n1")).hears(3, prepare("2.n3"))
         node.assert_sends(promise("2.n3"), 3)
 
@@ -62,13 +62,13 @@ class TestPhase1:
         node.assert_persists(record("2.n3", "1.n1 apple"))
 
     def test_prepare_below_the_promise_is_rejected(self) -> None:
-        """§2.2: "There is then no reason for the acceptor to respond to the new prepare request"."""
+        """§2.2: a Promise would be useless, because an Accept at this ballot would be rejected."""
         node = Node(2, disk=stored("3.n5", "1.n1 apple")).hears(1, prepare("2.n1"))
         node.assert_sends(nack("2.n1", "3.n5"), 1)
         node.assert_persists()
 
     def test_nack_reports_the_promised_ballot(self) -> None:
-        """§2.2: "then it should probably inform the proposer"."""
+        """End of §2.2: the Nack shows the proposer which ballot it must exceed."""
         node = Node(2, disk=stored("3.n5")).hears(1, prepare("3.n1"))
         node.assert_sends(nack("3.n1", "3.n5"), 1)
 
@@ -79,7 +79,7 @@ class TestPhase1:
         node.assert_persists()
 
     def test_prepare_for_the_accepted_ballot_reports_that_proposal(self) -> None:
-        """§2.2 would "ignore a prepare request for a proposal it has already accepted".
+        """§2.2 lets an acceptor send no reply to a Prepare for a ballot that it has accepted.
 
         Ours answers, truthfully (R2): its proposer is past phase 1 and ignores it.
         """
@@ -87,20 +87,20 @@ class TestPhase1:
         node.assert_sends(promise("1.n3", "1.n3 pear"), 3)
 
     def test_acceptor_can_promise_after_accepting(self) -> None:
-        """§2.2: "It can always respond to a prepare request", also after it has accepted."""
+        """§2.2: an accepted proposal does not prevent a Promise for a higher ballot."""
         node = Node(2).hears(1, accept("1.n1 apple")).hears(3, prepare("9.n3"))
         node.assert_sends(promise("9.n3", "1.n1 apple"), 3)
 
 
 class TestPhase2:
     def test_the_first_proposal_is_accepted(self) -> None:
-        """§2.2, P1: "An acceptor must accept the first proposal that it receives"."""
+        """§2.2, P1 and P1a: an acceptor that has promised nothing replies Accepted to an Accept."""
         node = Node(2).hears(1, accept("1.n1 apple"))
         node.assert_sends(accepted("1.n1 apple"), 1)
         node.assert_persists(record("1.n1", "1.n1 apple"))
 
     def test_accept_at_the_promised_ballot_succeeds(self) -> None:
-        """§2.2, P1a: "iff it has not responded to a prepare request having a number greater than n".
+        """§2.2, P1a: an acceptor may accept a ballot unless it has promised a higher one.
 
         Equal is not greater: an acceptor that required a higher ballot would never accept anything.
         """
@@ -113,13 +113,13 @@ class TestPhase2:
         node.assert_sends(accepted("2.n3 pear"), 3)
 
     def test_accept_below_the_promised_ballot_is_rejected(self) -> None:
-        """§2.2, 2(b): "unless it has already responded to a prepare request ... greater than n"."""
+        """§2.2, 2(b): after a Promise, the acceptor must reject every Accept at a lower ballot."""
         node = Node(2, disk=stored("2.n3")).hears(1, accept("1.n1 apple"))
         node.assert_sends(nack("1.n1", "2.n3"), 1)
         node.assert_persists()
 
     def test_acceptor_can_accept_several_proposals(self) -> None:
-        """§2.2: "we must allow an acceptor to accept more than one proposal"."""
+        """§2.2: if each acceptor accepted only once, a split vote could never be resolved."""
         node = Node(2).hears(1, accept("1.n1 apple")).hears(3, accept("2.n3 pear"))
         node.assert_sends(accepted("2.n3 pear"), 3)
         assert node.disk.accepted == proposal("2.n3 pear")
@@ -149,20 +149,20 @@ class TestPhase2:
 
 class TestStableStorage:
     def test_the_reply_follows_the_write(self) -> None:
-        """§2.5: it "records its intended response in stable storage before actually sending" it."""
+        """§2.5: a changed state is persisted before the Promise or Accepted that reports it."""
         promised = Node(2).hears(1, prepare("1.n1"))
         assert [type(e) for e in promised.effects][:2] == [Persist, Send]
         promised.hears(1, accept("1.n1 apple"))
         assert [type(e) for e in promised.effects][:2] == [Persist, Send]
 
     def test_what_was_promised_and_accepted_survives_a_restart(self) -> None:
-        """§2.2: it "must remember this information even if it fails and then restarts"."""
+        """§2.2: an acceptor that forgot either of them could let two values be chosen."""
         node = Node(2).hears(1, accept("1.n1 apple")).hears(3, prepare("2.n3")).restarts()
         node.hears(1, accept("1.n1 apple")).assert_sends(nack("1.n1", "2.n3"), 1)
         node.hears(1, prepare("3.n1")).assert_sends(promise("3.n1", "1.n1 apple"), 1)
 
     def test_acceptor_stores_only_promised_and_accepted(self) -> None:
-        """§2.2: "only the highest-numbered proposal ... and the number of the highest-numbered prepare"."""
+        """§2.2: it needs only its highest promise and its highest accepted proposal."""
         many = Node(2)
         for at in ("1.n1", "2.n3", "4.n1"):
             many.hears(1, accept(f"{at} apple")).hears(3, prepare(at))
@@ -204,7 +204,7 @@ class TestLaws:
     def test_promised_and_accepted_never_decrease(
         self, acceptor: Acceptor, request: Prepare | Accept
     ) -> None:
-        """§2.2: a promise is "not to accept any more proposals numbered less than n", for ever."""
+        """§2.2: a promise to reject lower ballots is never withdrawn."""
         after, _ = answer(acceptor, request)
         assert after.promised >= acceptor.promised
         if acceptor.accepted is not None:

@@ -34,7 +34,7 @@ class TestOrder:
         assert (one == other) == (str(one) == str(other))
 
     def test_different_proposers_never_share_a_ballot(self) -> None:
-        """§2.5: "Different proposers choose their numbers from disjoint sets of numbers"."""
+        """§2.5: a ballot includes its proposer's node, so equal rounds give different ballots."""
         assert Ballot(3, 1) != Ballot(3, 2)
 
     def test_guests_are_above_all_members(self) -> None:
@@ -148,7 +148,7 @@ class TestSchemes:
     def test_next_ballot_is_above_all_used_and_seen(
         self, scheme: NumberScheme, node: int, last: int, highest: Ballot
     ) -> None:
-        """§2.5: it "begins phase 1 with a higher proposal number than any it has already used"."""
+        """§2.5: a proposer's new ballot is above all of its earlier ballots in the instance."""
         try:
             round_ = next_round(scheme, node, 5, last, highest)
         except RangeExhausted:

@@ -57,7 +57,7 @@ from tests.support.thorough import THOROUGH
 
 class TestOneNode:
     def test_each_process_plays_all_three_roles(self) -> None:
-        """§2.5: "each process plays the role of proposer, acceptor, and learner"."""
+        """§2.5: the only node of a cluster proposes, accepts and learns a value by itself."""
         node = Node(1, 1).wishes("apple")
         node.hears(1, prepare("1.n1")).hears(1, promise("1.n1"))
         node.hears(1, accept("1.n1 apple")).hears(1, accepted("1.n1 apple"))
@@ -300,9 +300,8 @@ class TestCluster:
     def test_safety_holds_and_everyone_learns_after_a_heal(self, count: int) -> None:
         """*Always*, against loss, duplicates, any order, and kills within a step: §2.1.
 
-        "Only a value that has been proposed may be chosen", "only a single
-        value is chosen", and "a process never learns that a value has been
-        chosen unless it actually has been": the judge raises when one of them
+        An instance chooses at most one value, which a client proposed, and a node learns
+        a value only if it is chosen. The test fails when one of these rules
         is broken. *Sometimes*: what a cluster that does nothing never shows.
         """
         seeds, moves = SCHEDULES[count]
@@ -339,7 +338,7 @@ class TestProgress:
         ("count", "up"), [(3, (1, 2)), (5, (1, 2, 3)), (5, (2, 4, 5)), (4, (1, 2, 3))]
     )
     def test_a_majority_makes_progress(self, count: int, up: tuple[int, ...]) -> None:
-        """§2.2: "a value to be chosen even if only one value is proposed by a single proposer"."""
+        """§2.2: a lone proposer gets a value chosen if a majority replies to it in time."""
         chaos = Chaos(1, count)
         chaos.propose(up[-1])
         chaos.heal(*up)
@@ -398,7 +397,7 @@ class TestProgress:
             assert chaos.seen["a client was told chosen"] == 2
 
     def test_proposers_can_livelock_under_an_adversarial_network(self) -> None:
-        """§2.4: "increasing numbers, none of which are ever chosen": so back-off, not safety, ends it."""
+        """§2.4: nothing is chosen while each ballot's Accepts arrive after a higher Prepare."""
         chaos = Chaos(1, 3)
         chaos.propose(1)
         chaos.propose(3)

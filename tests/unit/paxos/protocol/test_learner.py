@@ -40,7 +40,7 @@ def told(*peers: int, count: int = 3) -> Node:
 
 class TestCounting:
     def test_majority_at_one_ballot_is_learned(self) -> None:
-        """§2.3: it "must find out that a proposal has been accepted by a majority of acceptors"."""
+        """§2.3: Accepted from a majority, for one ballot and value, proves the value chosen."""
         node = Node(1, 5).hears_all(accepted("1.n1 apple"), 4, 2)
         assert node.state.learner.learned is None
         node.hears(5, accepted("1.n1 apple")).assert_learned("1.n1 apple", 2, 4, 5)
@@ -69,7 +69,7 @@ class TestCounting:
         assert node.state.learner.learned is None
 
     def test_an_old_ballot_may_still_be_completed(self) -> None:
-        """§2.2: responses "may arrive at their destinations long after the proposal was abandoned"."""
+        """§2.2: a delayed Accepted counts for its ballot, even after a higher ballot has begun."""
         node = Node(1, 5).hears_all(accepted("1.n1 apple"), 2, 3).hears(4, accepted("2.n3 apple"))
         node.hears(5, accepted("1.n1 apple")).assert_learned("1.n1 apple", 2, 3, 5)
 
@@ -98,7 +98,7 @@ class TestCounting:
 
 class TestSendingLearn:
     def test_distinguished_learner_sends_learn_to_its_peers(self) -> None:
-        """§2.3: it "in turn informs the other learners when a value has been chosen"."""
+        """§2.3: one node counts the Accepted replies, so the others need only its Learn."""
         node = Node(1, 5).hears_all(accepted("1.n1 apple"), 3, 1, 5)
         node.assert_sends(learn("1.n1 apple", 1, 3, 5), 2, 3, 4, 5)
 
@@ -183,7 +183,7 @@ class TestReceivingLearn:
 
 class TestStatus:
     def test_status_gets_a_learn_if_the_value_is_known(self) -> None:
-        """§2.3: "a value could be chosen with no learner ever finding out": so learners ask."""
+        """§2.3: lost messages can leave a node unaware of the chosen value, so it asks peers."""
         told().hears(3, QUESTION).assert_sends(learn("1.n1 apple", 1, 2), 3)
 
     def test_status_gets_no_reply_if_the_value_is_unknown(self) -> None:
@@ -258,7 +258,7 @@ class TestOwnBallot:
         return Node(2, settings=settings).hears(1, accept("1.n1 apple"))
 
     def test_node_that_cannot_learn_starts_a_ballot(self) -> None:
-        """§2.3: "it can have a proposer issue a proposal, using the algorithm described above"."""
+        """§2.3: a node can learn the value by completing both phases with a ballot of its own."""
         node = self.involved()
         node.assert_waits(Timer.OWN_BALLOT, 3_000, 6_000)
         node.fires(Timer.OWN_BALLOT).assert_sends(prepare("1.n2"), 1, 2, 3)

@@ -51,24 +51,24 @@ def accepting(value: str = "apple", count: int = 3, settings: Settings | None = 
 
 class TestPhase1:
     def test_proposer_sends_prepare_to_all_acceptors(self) -> None:
-        """§2.2, 1(a): "selects a proposal number n and sends a prepare request with number n"."""
+        """§2.2, 1(a): phase 1 starts with a Prepare for a new ballot."""
         preparing(count=5).assert_sends(prepare("1.n1"), 1, 2, 3, 4, 5)
 
     def test_round_is_persisted_before_prepare(self) -> None:
-        """§2.5: "remembers (in stable storage) the highest-numbered proposal it has tried to issue"."""
+        """§2.5: the proposer's highest round must survive a crash, or it could reuse a ballot."""
         node = preparing()
         node.assert_persists(RoundRecord(INSTANCE, 1))
         kinds = [type(e).__name__ for e in node.effects if not isinstance(e, SetTimer)]
         assert kinds == ["Persist", "Send", "Send", "Send"]
 
     def test_ballot_is_never_reused(self) -> None:
-        """§2.5: "begins phase 1 with a higher proposal number than any it has already used"."""
+        """§2.5: even after a restart, its next ballot in the instance is above its earlier ones."""
         node = preparing().restarts().wishes("pear")
         node.assert_sends(prepare("2.n1"), 1, 2, 3)
         node.restarts().wishes("fig").assert_sends(prepare("3.n1"), 1, 2, 3)
 
     def test_less_than_a_majority_is_no_quorum(self) -> None:
-        """§2.2, 2(a): "a response ... from a majority of acceptors"."""
+        """§2.2, 2(a): no Accept is sent until a majority has promised its ballot."""
         node = preparing(count=5).hears_all(promise("1.n1"), 1, 2)
         node.assert_sends_nothing()
         node.assert_phase(Phase.PREPARING, "1.n1")
@@ -97,17 +97,17 @@ class TestPhase1:
 
 class TestPhase2:
     def test_majority_of_promises_triggers_accept(self) -> None:
-        """§2.2, 2(a): "then it sends an accept request to each of those acceptors"; ours, to all."""
+        """§2.2, 2(a). This proposer also sends Accept to the acceptors that have not promised."""
         accepting().assert_sends(accept("1.n1 apple"), 1, 2, 3)
 
     def test_clients_value_is_proposed_if_nothing_is_reported(self) -> None:
-        """§2.2, 2(a): "or is any value if the responses reported no proposals"."""
+        """§2.2, 2(a): any value is safe if none of a majority's Promises reports a proposal."""
         node = accepting("pear")
         assert node.state.proposer.pushing == proposal("1.n1 pear")
         assert node.state.proposer.reported is None
 
     def test_reported_value_must_be_proposed(self) -> None:
-        """§2.2, 2(a): "the value of the highest-numbered proposal among the responses"."""
+        """§2.2, 2(a): of the reported proposals, the one with the highest ballot sets the value."""
         node = Node(1, disk=stored(round=1)).wishes("pear")
         node.hears(1, promise("2.n1")).hears(2, promise("2.n1", "1.n2 apple"))
         node.assert_sends(accept("2.n1 apple"), 1, 2, 3)
@@ -168,12 +168,12 @@ class TestPhase2:
 
 class TestAbandoning:
     def test_proposer_can_abandon_a_proposal_at_any_time(self) -> None:
-        """§2.2: "It can abandon a proposal in the middle of the protocol at any time"."""
+        """§2.2: giving up a ballot is safe in either phase, if the ballot is never reused."""
         node = accepting().loses_patience().fires(Timer.RETRY)
         node.assert_sends(prepare("2.n1"), 1, 2, 3)
 
     def test_abandoned_ballot_may_still_succeed(self) -> None:
-        """§2.2: "even though requests and/or responses ... may arrive ... long after"."""
+        """§2.2: messages of a ballot can still be delivered after its proposer has given it up."""
         node = accepting().loses_patience().fires(Timer.RETRY)
         node.hears_all(accepted("1.n1 apple"), 2, 3)
         node.assert_learned("1.n1 apple", 2, 3)
@@ -192,7 +192,7 @@ class TestAbandoning:
         node.hears_all(accepted("1.n1 apple"), 1, 2).assert_answers((1, CHOSEN, "apple"))
 
     def test_ballot_is_abandoned_when_nacks_leave_no_quorum(self) -> None:
-        """§2.2: the proposer "should then abandon its proposal"; it tries above what it met."""
+        """End of §2.2. The next ballot is above every promise that the Nacks reported."""
         node = accepting().hears(3, nack("1.n1", "4.n3")).hears(2, nack("1.n1", "2.n2"))
         node.assert_phase(Phase.BACKING_OFF, "1.n1")
         node.fires(Timer.RETRY).assert_sends(prepare("5.n1"), 1, 2, 3)
@@ -228,7 +228,7 @@ class TestAbandoning:
 
 class TestBackingOff:
     def test_back_off_doubles_up_to_its_limit(self) -> None:
-        """§2.4: two proposers can each "keep issuing a sequence of proposals": so they wait."""
+        """§2.4: two proposers can pre-empt each other forever, so they wait before they retry."""
         node = preparing(settings=Settings(backoff_base_ms=50, backoff_most_ms=300))
         waits = []
         for _ in range(5):

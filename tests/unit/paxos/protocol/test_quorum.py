@@ -22,7 +22,7 @@ def test_majority_and_tolerated_failures_by_cluster_size(
 
 @pytest.mark.parametrize("acceptors", range(1, 10))
 def test_any_two_majorities_share_an_acceptor(acceptors: int) -> None:
-    """§2.2: "any two majorities have at least one acceptor in common"."""
+    """§2.2: each has more than half of the same acceptors, so they must overlap."""
     quorums = [set(q) for q in combinations(range(acceptors), majority(acceptors))]
     assert all(one & other for one in quorums for other in quorums)
 

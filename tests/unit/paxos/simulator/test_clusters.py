@@ -201,7 +201,7 @@ def test_power_loss_before_sync_loses_only_unacknowledged_state() -> None:
 
 
 def test_loss_and_duplication_only_delay_a_decision() -> None:
-    """§2: messages "can take arbitrarily long to be delivered, can be duplicated, and can be lost"."""
+    """§2.1: the network may lose or duplicate a message, or delay it without limit."""
     rough = Conditions(loss_percent=20, duplicate_percent=20)
     nacks = 0
     for seed in range(30):
