@@ -33,7 +33,10 @@ def duel(lab: Lab) -> None:
     """Let two candidates ask the same node for its vote, one after the other."""
     pivot, (first, second) = lab.leader, await_candidate(lab)
     lab.links.exchange(first, [pivot], _election_hop_count(lab))
-    lab.reboot(pivot, 0.85)
+    # Only a restart reveals a vote that was not saved. But a slow restart hides a double vote,
+    # because the candidates move on to later elections meanwhile. So the attempts alternate.
+    if lab.attempt % 2 == 1:
+        lab.reboot(pivot)
     lab.links.await_timeout(links_from(second, [pivot]))
     lab.links.exchange(second, [pivot], _election_hop_count(lab))
     lab.lead(first, pivot)

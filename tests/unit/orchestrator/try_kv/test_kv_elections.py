@@ -46,6 +46,15 @@ def test_classic_mistakes_are_found_in_other_styles_of_node(style, mistake):
     assert first_failure([*STYLES[style].split(), "--mistake", mistake])
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(1, 9) if THOROUGH else [3, 6])
+def test_double_vote_is_found_in_a_node_that_restarts_slowly(seed, monkeypatch):
+    monkeypatch.setattr("tests.support.trial.virtual_store.START_S", 0.6)
+    monkeypatch.setattr("tests.support.trial.virtual_store.STEP_S", 0.04)
+    words = ["--mistake", "votes-twice", "--no-op", "--forwards", "--full-heartbeats"]
+    assert try_virtually(words, seed, names=ELECTIONS).report.outcome is Outcome.BROKEN
+
+
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_every_store_gets_the_episodes_for_both_protocols(protocol, monkeypatch):
     played, play = [], election_episodes.play
