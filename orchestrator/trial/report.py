@@ -180,7 +180,7 @@ class Report:
         """Explain each failure and error under its part's name, unless they are all the same."""
         parts: dict[tuple[str, ...], list[str]] = {}
         for name, result in self.results.items():
-            if result.outcome in (Outcome.BROKEN, Outcome.UNUSABLE):
+            if self._is_explained(result):
                 parts.setdefault(tuple(result.told(width)), []).append(name)
         rows = [
             row
@@ -188,6 +188,10 @@ class Report:
             for row in ("", *wrapped(f"{', '.join(names)}:", width), *lines)
         ]
         return rows[1:] if len(parts) > 1 else []
+
+    def _is_explained(self, result: Result) -> bool:
+        """Return whether a part's explanation is printed even beside that of another part."""
+        return result.outcome in (Outcome.BROKEN, Outcome.UNUSABLE)
 
     def _gaps(self) -> list[str]:
         """List the parts that got no verdict. Return nothing if the trial failed or had an error."""

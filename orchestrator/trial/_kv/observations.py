@@ -1,15 +1,43 @@
 """What the lab saw before a part ended without a verdict."""
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.trial._kv.cluster import Cluster
+from orchestrator.trial._kv.diagram import Focus, focus_on_end
 from orchestrator.trial._kv.journal import seconds
 from orchestrator.trial._kv.node import Node
 from orchestrator.trial._output import ending_of
 from paxos.checker._registers import Operation, Status
 
 _STUCK_AFTER_S: Final = 1.0
+
+
+@dataclass(frozen=True)
+class Stall:
+    """A wait that timed out, as the lab saw it when the wait ended.
+
+    Attributes:
+        story: the latest fault, and what each node did during the wait.
+        output: the end of each node's stderr.
+        focus: the period that the page shows.
+    """
+
+    duration_s: float
+    story: list[str]
+    output: str
+    focus: Focus
+
+
+def describe_stall(cluster: Cluster, since_ns: int) -> Stall:
+    """Describe a wait that began at this time and has just timed out."""
+    return Stall(
+        duration_s=(cluster.now_ns() - since_ns) / 1e9,
+        story=list(observations(cluster, since_ns)),
+        output=stderr_endings(cluster),
+        focus=focus_on_end(open_request(cluster, since_ns), cluster.journal.entries),
+    )
 
 
 def open_request(cluster: Cluster, since_ns: int) -> Operation | None:

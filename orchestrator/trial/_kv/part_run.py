@@ -11,7 +11,7 @@ from typing import Final
 from orchestrator.trial import runner
 from orchestrator.trial._kv.cluster import Cluster
 from orchestrator.trial._kv.lab import Lab
-from orchestrator.trial._kv.observations import observations, stderr_endings
+from orchestrator.trial._kv.observations import Stall, describe_stall
 from orchestrator.trial._kv.plans import Plan
 from orchestrator.trial._kv.results import SkippedResult, StoreResult
 from orchestrator.trial._kv.schedule import NoFailover, Schedule
@@ -36,14 +36,14 @@ class PartRun:
 
     Attributes:
         violation: what the check of the history found, if anything.
-        silent_since_ns: when the wait began that the part ended with, if it did.
+        stall: the wait that left the part without a verdict, if any.
     """
 
     def __init__(
         self, plan: Plan, cluster: Cluster, trial: runner.Trial, seed: int, *, has_disk: bool
     ) -> None:
         """Prepare the part. ``has_disk`` says that the store has passed a part with restarts."""
-        self.silent_since_ns: int | None = None
+        self.stall: Stall | None = None
         self.violation: Violation | None = None
         self._plan, self._cluster, self._trial, self._has_disk = plan, cluster, trial, has_disk
         rng = random.Random(seed)  # noqa: S311
@@ -96,15 +96,17 @@ class PartRun:
             return None
         if is_late and self._plan.is_optional:
             return Result(Outcome.NOT_JUDGED, "no time left")
-        what, since_ns = str(silence), silence.since_ns
-        self.silent_since_ns = since_ns
-        duration_s = (self._cluster.now_ns() - since_ns) / 1e9
+        if isinstance(silence, NoFailover):
+            self.stall = silence.stall
+        else:
+            self.stall = describe_stall(self._cluster, silence.since_ns)
+        what, duration_s = str(silence), self.stall.duration_s
         return (SkippedResult if isinstance(silence, NoFailover) else StoreResult)(
             Outcome.NOT_JUDGED,
             what,
             sentence=f"{what.capitalize()}. This is what happened in the last {duration_s:.0f} s:",
-            story=[*observations(self._cluster, since_ns)],
-            output=stderr_endings(self._cluster),
+            story=self.stall.story,
+            output=self.stall.output,
             hint="The time limit was reached; raise it with --time." if is_late else "",
         )
 

@@ -92,7 +92,7 @@ class StoreTrial:
             cluster.create(self._program)
             run = PartRun(plan, cluster, trial, seed, has_disk=self._has_disk)
             result = run.result(show)
-            save(cluster, folder, result, run.violation, run.silent_since_ns)
+            save(cluster, folder, result, run.violation, run.stall)
         self._has_no_answers = not run.schedule.has_begun and result.outcome is not Outcome.BROKEN
         self._has_disk |= plan.needs_restarts and result.outcome is Outcome.KEPT
         # The complete output is saved already, so pass on only the excerpt's text.

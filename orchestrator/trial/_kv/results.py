@@ -74,6 +74,12 @@ class StoreReport(Report):
         caveat = wrapped(_NO_PROOF, width) if self.outcome is Outcome.KEPT else []
         return "".join(f"\n{row}" for row in caveat) + super().ending(width)
 
+    def _is_explained(self, result: Result) -> bool:
+        # A part without a verdict may show the cause of a failure or error, such as a traceback.
+        if result.outcome is Outcome.NOT_JUDGED and result.sentence:
+            return self.outcome in (Outcome.BROKEN, Outcome.UNUSABLE)
+        return super()._is_explained(result)
+
     def as_json(self) -> dict[str, Any]:
         """Return the report as JSON data. Every part has every field."""
         data = super().as_json()

@@ -9,7 +9,7 @@ from typing import Final
 from orchestrator.trial._kv import diagram, page
 from orchestrator.trial._kv.cluster import Cluster
 from orchestrator.trial._kv.journal import seconds
-from orchestrator.trial._kv.observations import open_request
+from orchestrator.trial._kv.observations import Stall
 from orchestrator.trial._kv.results import PAGE_NAME, StoreResult
 from orchestrator.trial.report import Outcome, Result, printable
 from paxos.checker._registers import History, Violation, to_edn
@@ -24,7 +24,7 @@ def save(
     folder: Path,
     result: Result,
     violation: Violation | None,
-    silent_since_ns: int | None = None,
+    stall: Stall | None = None,
 ) -> None:
     """Write the files of a part that has ended, and give a failure the times of its steps."""
     history = History(cluster.clients.operations, cluster.faults)
@@ -44,9 +44,10 @@ def save(
     result.story_times_s[:] = [float(seconds(one)) for one in times_ns]
     if violation:
         focus = diagram.focus_on(violation)
+    elif stall:
+        focus = stall.focus
     else:
-        request = None if silent_since_ns is None else open_request(cluster, silent_since_ns)
-        focus = diagram.focus_on_end(request, cluster.journal.entries)
+        focus = diagram.focus_on_end(None, cluster.journal.entries)
     rows = diagram.rows_of(cluster.journal.entries, cluster.faults, focus)
     text = page.render(folder.name, result, focus, rows, stderr)
     (folder / PAGE_NAME).write_text(text, encoding="utf-8")

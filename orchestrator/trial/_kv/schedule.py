@@ -5,12 +5,12 @@ import random
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
-from functools import partial
 from typing import Final
 
 from orchestrator.trial import runner
 from orchestrator.trial._kv import election_episodes, fault_episodes
 from orchestrator.trial._kv.lab import Episode, Lab
+from orchestrator.trial._kv.observations import Stall, describe_stall
 from orchestrator.trial._kv.plans import Plan
 from orchestrator.trial._kv.waits import Silence
 
@@ -26,6 +26,10 @@ _EXTRAS_WEIGHT: Final = 1.5
 
 class NoFailover(Silence):
     """A bare majority did not replace the leader in time, so the episodes cannot run."""
+
+    def __init__(self, stall: Stall) -> None:
+        super().__init__("no write succeeded without the leader")
+        self.stall = stall
 
 
 class Schedule:
@@ -47,10 +51,7 @@ class Schedule:
         _begin(lab)
         self.has_begun = True
         if self._plan.is_optional:
-            lab.heal()
-            election_episodes.play(lab, partial(election_episodes.rotate, count=1))
-            if not lab.waits.failovers_s:
-                raise NoFailover("no write succeeded without the leader")
+            _require_failover(lab)
         for episode in self._taking_turns() if self._plan.is_optional else self._in_rounds():
             on_episode()
             lab.attempt = self._done[episode] + 1
@@ -77,13 +78,26 @@ class Schedule:
     def _taking_turns(self) -> Iterator[Episode]:
         """Divide the time between the episodes and the extras, whatever the store's protocol is."""
         plan = self._plan
-        kinds = [self._shuffled(plan.episodes), itertools.cycle(plan.extras)]
-        used_s, counts = [0.0, 0.0], [0, 0]
-        while due := [x for x in (0, 1) if counts[x] < len(plan.episodes) or self._has_room()]:
-            kind, began_s = min(due, key=used_s.__getitem__), time.monotonic()
-            yield next(kinds[kind])
-            used_s[kind] += (time.monotonic() - began_s) * _EXTRAS_WEIGHT**kind
-            counts[kind] += 1
+        episodes, extras = self._shuffled(plan.episodes), itertools.cycle(plan.extras)
+        episodes_s = extras_s = 0.0
+        episode_count = extra_count = 0
+        # Each kind gets this many turns even if the part's share of the time is over.
+        minimum_count = len(plan.episodes)
+        while True:
+            has_room, began_s = self._has_room(), time.monotonic()
+            is_episode_due = has_room or episode_count < minimum_count
+            is_extra_due = has_room or extra_count < minimum_count
+            are_extras_behind = extras_s * _EXTRAS_WEIGHT < episodes_s
+            if is_extra_due and (are_extras_behind or not is_episode_due):
+                yield next(extras)
+                extras_s += time.monotonic() - began_s
+                extra_count += 1
+            elif is_episode_due:
+                yield next(episodes)
+                episodes_s += time.monotonic() - began_s
+                episode_count += 1
+            else:
+                return
 
     def _shuffled(self, episodes: Sequence[Episode]) -> Iterator[Episode]:
         while True:
@@ -110,6 +124,25 @@ def _begin(lab: Lab) -> None:
     requests.send_randomly()
     requests.await_write("even without faults")
     requests.await_read("even without faults")
+
+
+def _require_failover(lab: Lab) -> None:
+    """Cut the leader off once, and raise :class:`NoFailover` if no other node takes over."""
+    stall: Stall | None = None
+
+    def replace_leader(lab: Lab) -> None:
+        nonlocal stall
+        try:
+            election_episodes.rotate(lab, count=1)
+        except Silence as silence:
+            # Describe the wait now, because the healed network may answer its open requests.
+            stall = describe_stall(lab.cluster, silence.since_ns)
+            raise
+
+    lab.heal()
+    election_episodes.play(lab, replace_leader)
+    if stall and not lab.waits.failovers_s:
+        raise NoFailover(stall)
 
 
 def _end_random_requests(lab: Lab) -> None:

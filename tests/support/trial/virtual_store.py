@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from orchestrator.trial import runner
-from orchestrator.trial._kv import cluster, part_run, parts, schedule, waits
+from orchestrator.trial._kv import cluster, part_run, parts, saving, schedule, waits
 from orchestrator.trial._kv.protocol import Reader
 from orchestrator.trial._kv.results import StoreReport
 from tests.support.trial import multi_paxos, raft
@@ -124,6 +124,7 @@ def try_virtually(
     restarts=True,
     time_s=None,
     create=None,
+    saves=False,
 ):
     """Run parts on the nodes of a protocol, with these command-line words.
 
@@ -133,6 +134,12 @@ def try_virtually(
     clock, rng, options, clusters = Clock(), random.Random(seed), module.options_of(words), []
     create = create or (lambda *given: core(*given, options))
     power = SimpleNamespace(works=lambda: True, why_it_stopped=lambda _: "")
+
+    def save(made, *rest):
+        clusters.append(made)
+        if saves:
+            saving.save(made, *rest)
+
     with pytest.MonkeyPatch.context() as patch:
         for module in runner, cluster, schedule, waits, parts, part_run:
             patch.setattr(module, "time", clock)
@@ -140,7 +147,7 @@ def try_virtually(
         patch.setattr(cluster, "Node", lambda _, *given: VirtualNode(*given, clock, rng, create))
         for module in parts, part_run:
             patch.setattr(module, "_traced_power", power)
-        patch.setattr(parts, "save", lambda made, *_: clusters.append(made))
+        patch.setattr(parts, "save", save)
         trial = parts.StoreTrial(["true"], node_count, seed, time_s)
         results = dict(trial.play(names or list(parts.PLANS), restarts=restarts))
     report = StoreReport("kv", results, frozenset(), restarts=restarts)

@@ -1,0 +1,56 @@
+"""What `try --kv` reports about a part without a verdict, in virtual time."""
+
+import re
+
+import pytest
+
+from orchestrator.trial.report import Outcome
+from tests.support.trial.raft import Raft, options_of
+from tests.support.trial.virtual_store import VirtualNode, try_virtually
+
+
+@pytest.fixture(autouse=True)
+def _home(tmp_path, monkeypatch):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+
+
+class FixedLeader(Raft):
+    """Only n0 starts elections, so no node takes over from it."""
+
+    def tick(self, now):
+        if self.name != "n0":
+            self.restart_timer(now)
+        super().tick(now)
+
+
+@pytest.mark.parametrize("words", [["--forwards"], []], ids=["open requests", "error replies"])
+def test_missing_failover_is_described_without_the_repair(words):
+    def create(*given):
+        return FixedLeader(*given, options_of(words))
+
+    run = try_virtually([], 1, names=["kv.elections"], restarts=False, create=create, saves=True)
+    [result], [cluster] = run.report.results.values(), run.clusters
+    assert result.outcome is Outcome.NOT_JUDGED
+    assert re.findall(r"n[12] served (\d+) of [1-9]", " ".join(result.story)) == ["0", "0"]
+    page = result.page.read_text(encoding="utf-8")
+    repair_ns = max(one.at for one in cluster.faults if "healed" in one.text)
+    assert max(map(int, re.findall(r'data-sent="(\d+)"', page))) < repair_ns
+    # The store must still show that it serves again on a healed network.
+    assert any(one.start > repair_ns for one in cluster.clients.answered)
+
+
+def test_later_failure_does_not_hide_why_a_part_had_no_verdict(monkeypatch):
+    # The nodes of the first part elect no second leader, and those of the second have a mistake.
+    kinds = iter([FixedLeader] * 3)
+
+    def create(*given):
+        return next(kinds, Raft)(*given, options_of(["--mistake", "forgets-log"]))
+
+    monkeypatch.setattr(VirtualNode, "stderr", b"KeyError: 'term'\n")
+    report = try_virtually([], 1, names=["kv.pauses", "kv.elections"], create=create).report
+    silent, failed = report.results.values()
+    assert (silent.outcome, failed.outcome) == (Outcome.NOT_JUDGED, Outcome.BROKEN)
+    text = report.ending(80)
+    assert "KeyError" in text
+    for name, result in report.results.items():
+        assert "\n".join([f"{name}:", *result.told(80)]) in text
