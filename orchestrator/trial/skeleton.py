@@ -48,6 +48,9 @@ def write_skeleton(language: str, folder: Path) -> str:
             f"cannot write {error.filename or folder} ({error.strerror}); choose another directory"
         ) from error
     rows = "".join(f"    {name}\n" for name in sources)
+    if language != "classes" and not folder.samefile("."):
+        # The commands of a skeleton's README work only in its directory.
+        readme = f"Change to that directory:\n\n    cd {shlex.quote(str(folder))}\n\n{readme}"
     return f"Created in {folder}:\n\n{rows}\n{readme}"
 
 

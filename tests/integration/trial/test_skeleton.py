@@ -1,6 +1,7 @@
 """``try --skeleton`` writes a program whose failures guide the user to a passing acceptor."""
 
 import re
+from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
@@ -103,6 +104,14 @@ def test_skeleton_has_proto_file_four_fills_and_a_command(language, tmp_path):
     assert sorted(re.findall(r"FILL (\d):", frame.read_text())) == list("1234")
     assert "paxos-lab try -- " in done.output
     assert ("was not run" in done.output) == (language not in FILLINGS)
+
+
+def test_instructions_change_directory_only_if_their_commands_need_it(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    instructions = write_skeleton("python", Path("my node"))
+    assert instructions.index("    cd 'my node'\n") < instructions.index("python3 -m venv")
+    assert "    cd " not in write_skeleton("python", Path())
+    assert "    cd " not in write_skeleton("classes", Path("exercises"))
 
 
 @pytest.mark.parametrize(
