@@ -40,7 +40,7 @@ def details(page: Page) -> None:
 
 def tour(page: Page) -> None:
     """The step with two different reports, before its question is answered."""
-    expect(page.locator(".question")).to_be_visible()
+    expect(page.locator(".guide[data-arrived] .question")).to_be_visible()
 
 
 def violation(page: Page) -> None:
