@@ -59,7 +59,7 @@ _README: Final = """\
 
 This directory is a complete static web site. To view it, run
 
-    python3 -m http.server --directory {name} 8000
+    python3 -m http.server --bind 127.0.0.1 --directory {name} 8000
 
 and open <http://127.0.0.1:8000/>. To publish it, copy the directory to any path
 on a static web server; all its URLs are relative. The server should send

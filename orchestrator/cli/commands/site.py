@@ -27,4 +27,4 @@ def site_command(out: Path, runs: tuple[str, ...]) -> None:
     click.echo(f"Sandbox: {made.sandbox['why']}")
     if made.core_byte_count:
         click.echo(f"The sandbox's Python archive is {made.core_byte_count / 1e3:.0f} kB.")
-    click.echo(f"Try it: python3 -m http.server --directory {made.folder} 8000")
+    click.echo(f"Try it: python3 -m http.server --bind 127.0.0.1 --directory {made.folder} 8000")
