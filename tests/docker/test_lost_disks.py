@@ -174,6 +174,7 @@ def test_damaged_disk_is_set_aside_and_its_node_returns_as_non_voting(lab, tmp_p
     assert "n3 never votes" in _said(lab, "scenario", "sizes", *HERE)
 
 
+@pytest.mark.thorough
 def test_node_with_a_removed_volume_is_recovered_with_a_higher_incarnation(lab):
     """The node's log is gone, and no run recorded its last start, so the peers' logs decide."""
     name = lab.layout.container_name(3)

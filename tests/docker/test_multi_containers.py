@@ -86,6 +86,7 @@ class TestOnOneCluster:
                 lambda: running.json("status")["leader"],
             )
 
+    @pytest.mark.thorough
     def test_running_node_and_removed_volume_are_replaced(self, running):
         port, layout = running.layout.paxos_port, running.layout
         epoch = running.json("status")["epoch"]

@@ -324,6 +324,7 @@ class TestSingleDecree:
         assert "container was removed" in verdict["unknown"][0]["reason"]
 
     @pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="needs Linux")
+    @pytest.mark.thorough
     def test_cluster_with_new_disks_is_not_taken_for_the_old_one(self, user):
         run = user.lab(propose("n1"))["run"]
         (owner,) = run_owners(Places(user.home))
@@ -346,6 +347,7 @@ def test_random_commands_on_multi_paxos(tmp_path):
             lab.run("down", "--nodes", "3")
 
 
+@pytest.mark.thorough
 def test_multi_paxos_scenario_continues_without_a_removed_container(tmp_path, monkeypatch):
     monkeypatch.setattr(player, "SHORT_LIMIT_S", 60)
     with lab_of(3, tmp_path) as lab:

@@ -136,6 +136,7 @@ def test_compose_commands_work_on_the_cluster_of_make_up(lab, tmp_path, monkeypa
     assert leftovers(lab) == []
 
 
+@pytest.mark.thorough
 def test_make_up_keeps_the_containers_and_the_image_of_compose(lab):
     """The image is missing at first, so Compose must build it instead of pulling it."""
     if images.has_image(lab.layout.image):

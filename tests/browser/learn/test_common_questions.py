@@ -28,6 +28,7 @@ def test_page_is_readable_on_a_phone(visit, theme):
     assert_accessible(page)
 
 
+@pytest.mark.thorough
 def test_every_link_opens_its_run(visit):
     page = open_questions(visit)
     address, links = page.url, re.findall(r"\]\(http://[^#]+(#[^)]+)\)", DOCUMENT)

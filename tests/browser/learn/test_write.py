@@ -33,6 +33,7 @@ def run(page, source):
 
 
 @pytest.mark.timeout(900)
+@pytest.mark.thorough
 def test_from_an_empty_exercise_to_a_file_that_passes(browser, sandbox_address, tmp_path):
     with visiting(browser, sandbox_address) as visit:
         page = visit("#write", fresh=True, **LAPTOP)

@@ -126,6 +126,7 @@ def test_live_each_button_posts_its_step_and_the_log_records_it(
         site.command(kill="n2")
 
 
+@pytest.mark.thorough
 def test_live_disk_faults_of_a_crashed_node(
     browser: Browser, tmp_path_factory: pytest.TempPathFactory
 ) -> None:

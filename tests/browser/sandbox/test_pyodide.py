@@ -314,6 +314,7 @@ class TestFailedStart:
         assert self.start(browser, address, "**/pyodide.asm.wasm", counted) == "it started"
         assert len(loads) == 1
 
+    @pytest.mark.thorough
     def test_next_request_retries_a_failed_start(self, tab: Tab) -> None:
         cancelled = """async (endless) => {
           const asked = globalThis.engine.repair("accept-below-promise", endless).catch((error) => error);

@@ -202,6 +202,7 @@ def test_a_command_forks_a_recorded_run_into_the_sandbox(sandbox: Page, by: str)
     expect(node(sandbox, "n2")).to_be_focused()
 
 
+@pytest.mark.thorough
 def test_messages_of_a_live_cluster_are_animated(browser: Browser, site: Site) -> None:
     """Real processes decide in milliseconds, which is too fast to follow."""
     with live_run(site), visiting(browser, site.url) as visit:

@@ -16,7 +16,6 @@ from paxos import explorer
 from paxos.explorer import ALWAYS, Model
 from paxos.explorer._coverage import untested
 from paxos.protocol import Acceptor, Learner, Proposer
-from tests.support.thorough import THOROUGH
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -113,8 +112,9 @@ def test_agreement_counts_as_tested_exactly_if_disjoint_quorums_can_violate_it(b
 @pytest.mark.parametrize(
     ("promises", "accepts"),
     # The default search above already covers (2, 2).
-    list(itertools.product((1, 2, 3), repeat=2)) if THOROUGH else [(1, 2), (2, 1), (3, 1)],
+    list(itertools.product((1, 2, 3), repeat=2)),
 )
+@pytest.mark.thorough
 def test_three_nodes_are_safe_exactly_if_the_quorums_overlap(promises, accepts):
     result = explore("--nodes", "3", "--quorums", f"{promises},{accepts}", "--json")
     found = json.loads(result.stdout)

@@ -60,6 +60,7 @@ def test_make_passes_the_protocol_to_a_scenario():
 
 
 @pytest.mark.slow
+@pytest.mark.thorough
 def test_hints_lead_from_no_cluster_through_both_protocols(terminal):
     def follow(text):
         hints = hints_in(text)

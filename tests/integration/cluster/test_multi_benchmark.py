@@ -29,6 +29,7 @@ def bench(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.thorough
 def test_all_systems_and_both_stages_are_measured(bench):
     result = bench("--growth-writes", "10", "100", "--json")
     assert result.exit_code == 0, result.output

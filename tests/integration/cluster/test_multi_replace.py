@@ -113,6 +113,7 @@ def test_old_disk_that_an_operator_copies_back_does_not_vote(terminal):
 
 
 @pytest.mark.slow
+@pytest.mark.thorough
 def test_interrupted_replacement_is_finished_by_running_it_again(terminal):
     """The interruptions come after the admission, before it, and during the swap of the disks."""
 

@@ -77,6 +77,7 @@ def test_terminal_shows_the_same_phases_and_leaks(log: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.thorough
 def test_views_of_released_runs_have_no_violation_and_keep_their_order(tmp_path: Path) -> None:
     released = ROOT / "tests" / "released"
     logs = list(released.glob("**/runs/*/events.jsonl"))

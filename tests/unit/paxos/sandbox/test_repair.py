@@ -60,7 +60,7 @@ class TestRepaired:
         assert "values are still chosen" in found["sentence"]
         assert found["counterexample"]["verdict"]["verdict"] == "ok"
 
-    @pytest.mark.parametrize("name", VARIANTS if THOROUGH else list(VARIANTS)[::4])
+    @pytest.mark.parametrize("name", VARIANTS if THOROUGH else list(VARIANTS)[::8])
     def test_correct_source_is_a_repair_and_broken_source_is_not(
         self, name: str, monkeypatch: pytest.MonkeyPatch
     ) -> None:
