@@ -1,9 +1,10 @@
 """Silent exit on Ctrl-C during imports, when there is nothing to clean up yet.
 
 A ``KeyboardInterrupt`` in the middle of an import can surface as an unrelated error or a long
-traceback. This module is loaded first, so it imports nothing but ``signal``.
+traceback. This module is loaded first, so it imports nothing but ``gc`` and ``signal``.
 """
 
+import gc
 import signal
 
 
@@ -11,7 +12,9 @@ class Loading:
     """A context manager for slow imports, as in ``with Loading(): import something``."""
 
     def __enter__(self) -> None:
-        """Make Ctrl-C exit silently."""
+        """Make Ctrl-C exit silently, and pause the garbage collector, which would free little."""
+        self._was_collecting = gc.isenabled()
+        gc.disable()
         self._before = None
         try:
             self._before = signal.signal(signal.SIGINT, signal.SIG_DFL)
@@ -20,6 +23,8 @@ class Loading:
             return
 
     def __exit__(self, *_: object) -> None:
-        """Restore the previous handler."""
+        """Restore the previous handler and the garbage collector."""
+        if self._was_collecting:
+            gc.enable()
         if self._before is not None:
             signal.signal(signal.SIGINT, self._before)
