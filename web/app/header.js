@@ -138,6 +138,6 @@ function verdict(app, act) {
   const verdict = mark !== "ok" ? mark : app.timeline.witnessed ? "partial" : over ? "held" : "so-far";
   return html`<button class="verdict-sign ${mark}" data-verdict=${verdict} @click=${act.verdict}>
     <svg viewBox="0 0 20 20" aria-hidden="true"><circle cx="10" cy="10" r="9" /><path d=${bad ? "M6.5 6.5l7 7m0-7l-7 7" : mark === "ok" ? "M5.8 10.4l3 3 5.6-6.3" : "M10 5.5v5m0 3v.5"} /></svg>
-    <span>${mark === "ok" && app.timeline.witnessed ? texts.noViolationSeen : mark === "ok" && over ? texts.safe : texts.verdicts[mark]}</span>
+    <span class="verdict-sign-text">${mark === "ok" && app.timeline.witnessed ? texts.noViolationSeen : mark === "ok" && over ? texts.safe : texts.verdicts[mark]}</span>
   </button>`;
 }

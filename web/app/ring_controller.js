@@ -82,7 +82,9 @@ export function makeStage(store, acts, player, commands) {
       ),
       batches: timeline.multi !== null,
     };
-    element.setAttribute("viewBox", `0 0 ${width} ${height}`);
+    // Setting the attribute makes the browser lay out the whole drawing again, even if the value is the same.
+    const viewBox = `0 0 ${width} ${height}`;
+    if (element.getAttribute("viewBox") !== viewBox) element.setAttribute("viewBox", viewBox);
     const scene = sceneFor(app, geo, { ms, now }, { isManual: commands.waits, expanded });
     if (scene.count === null) expanded = false;
     const hadFocus = element.contains(document.activeElement);

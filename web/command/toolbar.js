@@ -78,7 +78,7 @@ export function toolbar(app, state, world, act, status) {
   // aria-disabled, because a disabled button would lose the keyboard focus after its command.
   /** @type {(tool: string, usable: boolean, click: () => void) => unknown} */
   const button = (tool, usable, click) =>
-    html`<button id=${formOf(tool)} title=${texts.toolHints[tool]} aria-disabled=${!usable}
+    html`<button class="tool-button" id=${formOf(tool)} title=${texts.toolHints[tool]} aria-disabled=${!usable}
       aria-expanded=${tool in AT_ONCE ? nothing : tool === open}
       @click=${() => usable && click()}>${texts.tools[tool]}</button>`;
 

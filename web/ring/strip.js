@@ -46,7 +46,7 @@ export function strip(app, act) {
 
 /** @param {App} app @param {Turn} turn @param {number} place @param {number} now @param {{turn: (turn: Turn) => void}} act */
 function point(app, turn, place, now, act) {
-  if (place > now) return html`<button aria-label=${texts.toCome} @click=${() => act.turn(turn)}><svg viewBox="-12 -12 24 24" aria-hidden="true"><circle class="ahead" r="4" /></svg></button>`;
+  if (place > now) return html`<button class="turn-button" aria-label=${texts.toCome} @click=${() => act.turn(turn)}><svg viewBox="-12 -12 24 24" aria-hidden="true"><circle class="ahead" r="4" /></svg></button>`;
   const timeline = /** @type {Timeline} */ (app.timeline);
   const caption = captionOf(app, turn);
   const value = caption.label.find((part) => typeof part !== "string");
@@ -54,7 +54,7 @@ function point(app, turn, place, now, act) {
   const label = place === now && isAsking(app) ? texts.asking : text(caption.label);
   const sign = TURN_SIGNS[BORROWED_SIGNS[turn.kind] ?? SLOT_SIGNS[turn.kind] ?? REAL_SIGNS[turn.change ?? turn.kind] ?? turn.kind];
   return html`
-    <button aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(caption.parts) : label} @click=${() => act.turn(turn)}>
+    <button class="turn-button" aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(caption.parts) : label} @click=${() => act.turn(turn)}>
       <svg class="sign" viewBox="-7.5 -7.5 15 15" aria-hidden="true">
         ${sign.parts.map((part) => svg`<path opacity=${turn.change ? 0.5 : nothing} class="turn ${colour}${part.filled ? "" : "outline"}" d=${pathOf(part, 0, 0)} />`)}
       </svg>

@@ -92,6 +92,7 @@ export function makeTime({ get, update }, paint) {
   /** @param {App} app @param {Float64Array} ms @param {number} passed */
   function play(app, ms, passed) {
     if (app.slotWanted !== null) return ask();
+    const painted = now;
     if (reading > 0) reading -= passed;
     else now += passed;
     // The next event of a Multi-Paxos slot may be far ahead, so do not wait for it before changing slots.
@@ -113,7 +114,7 @@ export function makeTime({ get, update }, paint) {
     const at = leaves ? app.cursor + Number(reading <= 0 && now >= restMs(ms, app.cursor)) : Math.min(lineAt(ms, now), limit);
     const over = app.playing && !leaves && app.cursor >= ms.length - 1;
     if (at > app.cursor || over) update((current) => change.reached(current, Math.max(at, current.cursor)));
-    else paint(app, ms, now);
+    else if (now !== painted) paint(app, ms, now);
     ask();
   }
 
