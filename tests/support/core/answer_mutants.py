@@ -93,11 +93,11 @@ def _replacements(node):
             yield ast.parse(new, mode="eval").body
 
 
-def mutants():
+def mutants(exercises=tuple(SOLUTIONS)):
     """Yield every distinct answer that differs from a solution in one place."""
     for style, solutions in STYLES.items():
-        for exercise, solution in solutions.items():
-            tree = ast.parse(solution)
+        for exercise in exercises:
+            tree = ast.parse(solutions[exercise])
             seen = {ast.unparse(tree)}
             for node in (one for top in tree.body for part in top.body for one in ast.walk(part)):
                 for new in _replacements(node):

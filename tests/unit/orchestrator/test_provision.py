@@ -40,6 +40,13 @@ NAME: Final = "pretended-3"
 NAMES: Final = ("format", "n1", "n2", "n3")
 
 
+@pytest.fixture(scope="module", autouse=True)
+def _freeze_earlier_objects() -> None:
+    """Keep the collection after each test from scanning what other test files have cached."""
+    gc.collect()
+    gc.freeze()
+
+
 @pytest.fixture
 def engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
     """An engine for a cluster of three nodes, whose images are there."""

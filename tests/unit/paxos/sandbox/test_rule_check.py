@@ -17,7 +17,7 @@ pytestmark = pytest.mark.slow
 @pytest.mark.parametrize("name", SOLUTIONS)
 def test_exactly_the_harmless_mutants_survive(name):
     harmless = (PROJECT / "tests" / "data" / "harmless_mutants.txt").read_text().splitlines()
-    every = [one for one in mutants() if one.exercise == name]
+    every = list(mutants([name]))
     sample = every if THOROUGH else random.Random(1).sample(every, 15)
     survivors = [str(one) for one in sample if outcome(one) == "survived"]
     assert survivors == [str(one) for one in sample if str(one) in harmless]
