@@ -240,3 +240,13 @@ def test_a_full_store_remembers_a_refusal_and_still_admits_a_disk():
     assert run(cluster.request(3, "delete", "a")) is Status.OK
     assert run(cluster.request(2, **refused)) is Status.STORE_FULL
     assert run(cluster.request(2, **refused | {"number": 2})) is Status.OK
+
+
+@pytest.mark.parametrize("peer", [1, 3], ids=["leader", "follower"])
+def test_a_link_that_has_come_back_causes_no_election(peer):
+    cluster = led_by_n1()
+    cluster.step(2, LinkChanged(peer, is_up=False))
+    cluster.step(2, LinkChanged(peer, is_up=True))
+    cluster.request(2, "get", "k")
+    assert cluster.take(Prepare) == []
+    assert [packet.to for packet in cluster.take(Forward)] == [1]

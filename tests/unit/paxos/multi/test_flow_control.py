@@ -8,6 +8,7 @@ from paxos._multi.limits import LIMITS
 from paxos._multi.messages import (
     Accept,
     Commit,
+    Entries,
     Forward,
     Have,
     Ping,
@@ -287,3 +288,55 @@ def test_source_is_replaced_without_a_timeout_if_it_is_known_to_be_useless(event
     cluster.step(3, event)
     cluster.fire(3, Timer.RESEND)
     assert offer(2) == 2
+
+
+@pytest.mark.parametrize(("megabytes", "counts"), [(1, [6, 76, 80]), (10, [20, 220, 224])])
+def test_larger_offer_gives_a_source_more_election_timeouts(megabytes, counts):
+    """The first source gets the least time, and a former source must wait longest for its turn."""
+    source = Cluster(5)[5].outbox.source
+    offer = Ping(9, 0, offered_bytes=megabytes * 10**6)
+
+    def timeouts_until_taken(peer):
+        for count in range(300):
+            if source.on_ping(peer, offer) == peer:
+                return count
+            source.pass_time(source.context.settings.election_timeout_ms)
+        raise AssertionError("the source is never replaced")
+
+    assert [timeouts_until_taken(peer) for peer in (1, 2, 3, 1)] == [0, *counts]
+
+
+def test_poll_ends_at_the_first_reported_slot_although_the_peer_moves_on():
+    cluster = Cluster(3)
+    poll = cluster[3].outbox.poll
+    poll.start()
+    targets = []
+    for applied in (5, 9, 2):
+        cluster.step(3, Received(1, Pong(applied, 0)))
+        targets.append(poll.targets[1])
+    assert targets == [5, 5, 2]
+
+
+def test_source_that_is_ahead_excuses_election_timeouts_until_it_times_out():
+    source = Cluster(3)[3].outbox.source
+    assert not source.excuses_timeout()
+    source.on_ping(1, Ping(9, 0, offered_bytes=10**6))
+    assert source.excuses_timeout()
+    source.pass_time(60_000)
+    assert not source.excuses_timeout()
+
+
+@pytest.mark.parametrize(
+    ("size_bytes", "more", "is_sent"),
+    [
+        (LIMITS.batch_bytes - 1000, False, True),
+        (LIMITS.batch_bytes - 1000, True, False),
+        (LIMITS.batch_bytes + 1000, False, False),
+    ],
+)
+def test_leader_sends_only_a_last_batch_without_an_offer(size_bytes, more, is_sent):
+    transfer = Cluster(3)[1].outbox.transfers[3]
+    entries = Entries(1, ("x" * size_bytes,), more)
+    sent = transfer.allowed_entries(entries, is_source=False, is_leader=True)
+    assert sent == (entries if is_sent else None)
+    assert (transfer.ping().offered_bytes == 0) == is_sent

@@ -174,3 +174,8 @@ def test_load_restores_everything_that_dump_wrote(store):
     loaded.history = store.history
     assert (vars(loaded), loaded.dump()) == (vars(store), store.dump())
     assert Store.load("").dump() == Store().dump()
+
+
+def test_a_lease_adds_the_released_size_to_an_entry():
+    """With another size, replaying a stored log could refuse a write that once succeeded."""
+    assert entry_bytes("k", "v", "1f") - entry_bytes("k", "v") == 32
