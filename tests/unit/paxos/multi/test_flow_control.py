@@ -340,3 +340,22 @@ def test_leader_sends_only_a_last_batch_without_an_offer(size_bytes, more, is_se
     sent = transfer.allowed_entries(entries, is_source=False, is_leader=True)
     assert sent == (entries if is_sent else None)
     assert (transfer.ping().offered_bytes == 0) == is_sent
+
+
+@pytest.mark.parametrize(("has_source", "peers"), [(False, [1, 2]), (True, [1])])
+def test_node_polls_all_peers_until_it_has_a_source(has_source, peers):
+    cluster = Cluster(3)
+    cluster[3].outbox.poll.start()
+    if has_source:
+        cluster.step(3, Received(1, Ping(9, 0, offered_bytes=10**6)))
+    cluster.step(3, TimerFired(Timer.RESEND, ()))
+    assert [packet.to for packet in cluster.take(Ping)] == peers
+
+
+def test_new_command_is_forwarded_although_a_copy_in_its_batch_is_withheld():
+    cluster = led_by_n1()
+    request_large(cluster, 2, 1)
+    cluster.take()
+    _, new = request_large(cluster, 2, 2)
+    (forward,) = cluster.take(Forward)
+    assert [command.name for command in forward.message.commands] == [new]
