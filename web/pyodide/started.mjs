@@ -5,19 +5,10 @@ import { readFile, writeFile } from "node:fs/promises";
 import { gzipSync } from "node:zlib";
 import { loadPyodide } from "./node_modules/pyodide/pyodide.mjs";
 
-/** Parts of the core, in the order in which they depend on each other. */
-const MODULES = ["scenario", "simulator.player", "checker", "variants", "sandbox.border"];
-
 const [core, out] = process.argv.slice(2);
 const python = await loadPyodide({ _makeSnapshot: true });
 // Python does not accept Node's Buffer, so copy the bytes.
 python.unpackArchive(new Uint8Array(await readFile(core)).buffer, "zip");
-let snapshot = python.makeMemorySnapshot();
-for (const name of MODULES) {
-  const heapBytes = python._module.HEAP8.length;
-  python.runPython(`import paxos.${name}`);
-  // Pyodide cannot restore a snapshot of a heap that has grown. The tab imports the remaining modules.
-  if (python._module.HEAP8.length > heapBytes) break;
-  snapshot = python.makeMemorySnapshot();
-}
-await writeFile(out, gzipSync(snapshot));
+python.runPython("import paxos.sandbox.border");
+// The memory has grown by now, so sandbox/worker.js enlarges its own before it restores the snapshot.
+await writeFile(out, gzipSync(python.makeMemorySnapshot()));

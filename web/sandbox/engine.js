@@ -34,6 +34,14 @@ const CHECK_LIMIT_S = 30;
 /** The limit for a repair's model checker and fuzzer, which search far more than an exercise's. */
 const SEARCH_LIMIT_S = 300;
 
+/**
+ * While the page holds Pyodide's module, Chromium gives its optimized machine code to each new worker
+ * instead of compiling it again. A module has no state, so edited code cannot affect the next worker.
+ *
+ * @type {{module?: WebAssembly.Module}}
+ */
+const compiled = {};
+
 /** Start a Pyodide worker, and wait until it is ready. @param {(progress: Progress) => void} onProgress @returns {Promise<Worker>} */
 async function started(onProgress, tries = TRIES) {
   /** @type {Worker} */
@@ -44,7 +52,11 @@ async function started(onProgress, tries = TRIES) {
     throw new EngineError(WORDS.noWorker);
   }
   const { kind, sentence } = await new Promise((ended) => {
-    worker.onmessage = ({ data }) => (data.kind === "progress" ? onProgress(data) : ended(data));
+    worker.onmessage = ({ data }) => {
+      if (data.kind === "progress") onProgress(data);
+      else if (data.kind === "compiled") compiled.module = data.module;
+      else ended(data);
+    };
     worker.onerror = (event) => {
       event.preventDefault();
       ended({ kind: "failed", sentence: WORDS.notLoaded("sandbox/worker.js", event.message ?? "") });

@@ -7,6 +7,7 @@
 //
 // In:  {id, request}                      JSON of {do, ...}, see paxos/sandbox/border.py
 // Out: {kind: "progress", stage, loaded, total}
+//      {kind: "compiled", module}         Pyodide's WebAssembly.Module, in Chromium
 //      {kind: "ready"} | {kind: "failed", sentence}
 //      {kind: "check", id, check}         a check of a repair has started
 //      {kind: "answer", id, answer, lines: ArrayBuffer}
@@ -26,6 +27,8 @@ import { ENGINE_WORDS as WORDS } from "./engine-words.js";
 
 /** An empty WebAssembly module, used to test whether compiling is allowed. */
 const SMALLEST = new Uint8Array([0, 97, 115, 109, 1, 0, 0, 0]);
+
+const WASM_PAGE_BYTES = 65_536;
 
 /** The two files that make up nearly all of the download. */
 const LARGE = /\/(?:pyodide\.asm\.wasm|python_stdlib\.zip)$/;
@@ -89,6 +92,25 @@ function watchFetch(lose) {
 }
 
 /**
+ * Wrap the instantiation of Pyodide's module, for two things that Pyodide does not do: enlarge the
+ * memory so that the snapshot fits, and send the compiled module to the page, which keeps it.
+ *
+ * @param {number} snapshotBytes
+ */
+function wrapInstantiation(snapshotBytes) {
+  const instantiate = WebAssembly.instantiateStreaming;
+  WebAssembly.instantiateStreaming = async (source, imports) => {
+    const result = await instantiate(source, imports);
+    const memory = /** @type {WebAssembly.Memory} */ (result.instance.exports.memory);
+    const missingBytes = snapshotBytes - memory.buffer.byteLength;
+    if (missingBytes > 0) memory.grow(Math.ceil(missingBytes / WASM_PAGE_BYTES));
+    // Only Chromium has `userAgentData`. Firefox would refuse the module under the page's security policy.
+    if ("userAgentData" in navigator) postMessage({ kind: "compiled", module: result.module });
+    return result;
+  };
+}
+
+/**
  * Start Python and import the core.
  *
  * @returns {Promise<Border>}
@@ -124,6 +146,7 @@ async function loadPython(memory) {
     throw new NotLoaded(WORDS.notLoaded("pyodide/pyodide.mjs", reason(error)));
   });
   const started = await memory;
+  wrapInstantiation(started?.length ?? 0);
   if (started !== undefined) {
     try {
       return await pyodide.loadPyodide({ indexURL: folder, _loadSnapshot: started });

@@ -1,6 +1,7 @@
 """The Pyodide engine in Chromium, which must give the same results as CPython and the server."""
 
 import gzip
+import zipfile
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -217,6 +218,20 @@ class TestEngine:
         assert told["cancelled"] is True
         assert told["sha256"] == run(MANY["duel"], scenario_data())["sha256"]
 
+    def test_worker_sends_its_compiled_module_to_the_page(self, tab):
+        """Otherwise each check of edited code would compile Pyodide again."""
+        assert tab.page.evaluate(
+            """async () => {
+              const { workerAt } = await import("/log/trusted.js");
+              const worker = workerAt(new URL("/sandbox/worker.js", location.href));
+              const message = await new Promise((resolve) => {
+                worker.onmessage = ({ data }) => data.kind === "progress" || resolve(data);
+              });
+              worker.terminate();
+              return message.module instanceof WebAssembly.Module;
+            }"""
+        )
+
     @pytest.mark.parametrize("what", HOSTILE)
     def test_edited_handler_cannot_affect_the_next_run(self, tab: Tab, what: str) -> None:
         told = tab.page.evaluate(
@@ -301,18 +316,15 @@ class TestFailedStart:
         told = self.start(browser, address, pattern, lambda route: route.fulfill(body=memory))
         assert told == "it started"
 
-    def test_real_snapshot_is_accepted(self, browser: Browser, address: str) -> None:
-        """A rejected snapshot makes the tab load Pyodide a second time, which takes seconds."""
+    def test_snapshot_is_accepted_and_holds_the_core(self, browser, address, tmp_path):
+        """With an empty archive, the start fails if the tab must import any part of the core."""
         pyodide_snapshot.make(PYODIDE_FOLDER)
-        assert pyodide_snapshot.started_python(PYODIDE_FOLDER) is not None
-        loads = []
-
-        def counted(route):
-            loads.append(route)
-            route.continue_()
-
-        assert self.start(browser, address, "**/pyodide.asm.wasm", counted) == "it started"
-        assert len(loads) == 1
+        empty = tmp_path / "empty.zip"
+        zipfile.ZipFile(empty, "w").close()
+        result = self.start(
+            browser, address, "**/core.zip", lambda route: route.fulfill(path=empty)
+        )
+        assert result == "it started"
 
     @pytest.mark.thorough
     def test_next_request_retries_a_failed_start(self, tab: Tab) -> None:

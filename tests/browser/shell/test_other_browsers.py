@@ -84,3 +84,11 @@ def test_the_sandbox_chooses_a_value_and_shows_the_details(window: Session) -> N
     window.click(".run-row button", "Details")
     window.find("#spacetime")
     window.find(".events li")
+
+
+def test_pyodide_checks_an_unchanged_bug(window: Session) -> None:
+    need_engine()
+    follow(window, "variant=promise-omits-accepted")
+    window.click("#repair-start")
+    window.click(".repair button:enabled", "Run")
+    window.find("[data-call=returned]", "Promise")
