@@ -16,10 +16,9 @@ from docker.errors import NotFound
 
 from orchestrator.backends.docker import images
 from orchestrator.backends.docker._lab import lab_service
-from orchestrator.backends.docker.compose_cli import find_compose
 from orchestrator.backends.docker.compose_file import document_of
 from orchestrator.utils.paths import PROJECT
-from tests.support.docker_lab import COMMAND_LIMIT_S, Lab, lab_that_is_up
+from tests.support.docker_lab import COMMAND_LIMIT_S, Lab, compose_command, lab_that_is_up
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 
@@ -37,9 +36,8 @@ class Service:
 
     def compose(self, *words, code=0):
         """Run Compose, and return its output. After a failure, that is both streams on one line."""
-        program, _ = find_compose()
         done = subprocess.run(
-            [*program, "-p", self.lab.layout.project, "-f", str(self.file), *words],
+            [*compose_command(), "-p", self.lab.layout.project, "-f", str(self.file), *words],
             env=os.environ | {"PAXOS_LAB_WEB_PORT": str(WEB_PORT)},
             stdin=subprocess.DEVNULL,
             capture_output=True,

@@ -16,11 +16,10 @@ from node.state.formatting import make_ready
 from node.wire import paxos_pb2, paxos_pb2_grpc
 from orchestrator.backends.docker import images
 from orchestrator.backends.docker.cluster import DockerCluster
-from orchestrator.backends.docker.compose_cli import find_compose
 from orchestrator.backends.docker.compose_file import document_of
 from orchestrator.backends.docker.engine import missing_limits
 from orchestrator.utils.paths import PROJECT, Places
-from tests.support.docker_lab import COMMAND_LIMIT_S, lab_of
+from tests.support.docker_lab import COMMAND_LIMIT_S, compose_command, lab_of
 from tests.support.thorough import THOROUGH
 
 pytestmark = [pytest.mark.timeout(600), pytest.mark.slow]
@@ -72,7 +71,7 @@ def run(words, folder):
 
 def compose(lab, *words):
     """Run Compose in the lab directory, without naming a project or a file."""
-    return run([*find_compose()[0], *words], lab.home)
+    return run([*compose_command(), *words], lab.home)
 
 
 def starts(lab):

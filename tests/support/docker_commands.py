@@ -6,11 +6,11 @@ import subprocess
 from click.testing import CliRunner
 
 from orchestrator.backends.docker import engine
-from orchestrator.backends.docker.compose_cli import find_compose
 from orchestrator.backends.docker.compose_file import compose_file
 from orchestrator.cli.main import app
 from orchestrator.utils.paths import PROJECT
 from paxos.events import node_key
+from tests.support.docker_lab import compose_command
 
 
 class User:
@@ -37,7 +37,7 @@ class User:
         words = command.split()
         if words[0] == "compose":
             file = compose_file(PROJECT, self.layout, engine.missing_limits(self.api))
-            argv = [*find_compose()[0], "-p", self.layout.project, "-f", str(file), *words[1:]]
+            argv = [*compose_command(), "-p", self.layout.project, "-f", str(file), *words[1:]]
         else:
             names = {node: self._name(node) for node in self.layout.members} | self.networks
             argv = ["docker", *(names.get(word, word) for word in words)]

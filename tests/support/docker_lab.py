@@ -12,12 +12,14 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
 import docker
 import pytest
 
+from orchestrator.backends.docker.compose_cli import find_compose
 from orchestrator.backends.docker.engine import connect, layout_of
 from orchestrator.backends.docker.provision import bring_up
 from orchestrator.backends.docker.teardown import everything, remove, take_over
@@ -78,6 +80,12 @@ class Lab:
             }
             for number in self.layout.node_ids
         }
+
+
+@cache
+def compose_command() -> tuple[str, ...]:
+    """Return the command that runs Compose. Finding it can take a second."""
+    return tuple(find_compose()[0])
 
 
 @contextlib.contextmanager
