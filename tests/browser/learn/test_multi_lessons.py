@@ -114,7 +114,10 @@ def test_known_bug_shows_its_diff_evidence_and_lesson(visit: Visit) -> None:
 def test_multi_paxos_code_is_loaded_only_when_its_story_is_opened(visit: Visit) -> None:
     urls: list[str] = []
     page = visit(
-        "", prepare=lambda new: new.on("request", lambda one: urls.append(one.url)), **CALM
+        "",
+        prepare=lambda new: new.on("request", lambda one: urls.append(one.url)),
+        bundled=False,
+        **CALM,
     )
     page.get_by_role("button", name="Runs", exact=True).click()
     story = page.locator(".chooser .story", has_text="multi-leader-crash")

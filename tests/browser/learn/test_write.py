@@ -89,7 +89,7 @@ def test_the_last_single_decree_lesson_leads_here_and_only_then_the_editor_loads
         without_pyodide(page)
         page.on("request", lambda request: urls.append(request.url))
 
-    page = visit(f"#exhibit={EXHIBITS[-1]}.99", prepare=prepare, **LAPTOP)
+    page = visit(f"#exhibit={EXHIBITS[-1]}.99", prepare=prepare, bundled=False, **LAPTOP)
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     assert not any("codemirror" in url for url in urls)
     page.locator(".guide .next").click()

@@ -97,7 +97,7 @@ def test_dropped_logs_open_and_only_they_load_the_code(visit):
     def record(tab):
         tab.on("request", lambda request: urls.append(request.url))
 
-    page = visit("#story=basic", prepare=record)
+    page = visit("#story=basic", prepare=record, bundled=False)
     expect(page.locator("#say")).to_be_visible()
     assert any(url.endswith("/main.js") for url in urls)
     # The sandbox's texts need the small module that names slots.
