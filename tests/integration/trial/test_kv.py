@@ -195,7 +195,8 @@ def test_javascript_store_passes_without_faults_and_restarts():
 @pytest.mark.slow
 def test_javascript_store_with_local_reads_fails():
     # With this seed, the first nodes to be cut off are backups, so the primary goes on writing.
-    report = _report("--only=kv.random", "--", *_javascript("--local-reads"))
+    # Without --time the part has two seconds, and a busy machine needs half of them for the start.
+    report = _report("--only=kv.random", "--time=30", "--", *_javascript("--local-reads"))
     assert report["exit_code"] == 1, report
 
 
