@@ -14,7 +14,7 @@ DOCUMENT = (ROOT / "docs/explanation/questions.md").read_text("utf-8")
 
 
 def open_questions(visit, **options):
-    page = visit("#lessons", **CALM, **options)
+    page = visit("#lessons", bundled=False, **CALM, **options)
     page.locator("a[href='questions.html']:visible").click()
     expect(page.locator("h2")).to_have_text(re.findall(r"^## (.+)", DOCUMENT, re.MULTILINE))
     return page
