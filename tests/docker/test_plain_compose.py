@@ -22,7 +22,7 @@ from orchestrator.utils.paths import PROJECT, Places
 from tests.support.docker_lab import COMMAND_LIMIT_S, compose_command, lab_of
 from tests.support.thorough import THOROUGH
 
-pytestmark = [pytest.mark.timeout(600), pytest.mark.slow]
+pytestmark = pytest.mark.timeout(600)
 
 RELEASES = {
     "0.1.0": "c0fd5dd",
@@ -30,6 +30,7 @@ RELEASES = {
     "0.5.0": "7783231a",
     "0.6.0": "6edc6a00",
     "0.7.0": "26d9d403",
+    "0.8.0": "42a88f96",
 }
 *_, LATEST = RELEASES
 UP = ("up", "--nodes", "3")
@@ -135,7 +136,6 @@ def test_compose_commands_work_on_the_cluster_of_make_up(lab, tmp_path, monkeypa
     assert leftovers(lab) == []
 
 
-@pytest.mark.thorough
 def test_make_up_keeps_the_containers_and_the_image_of_compose(lab):
     """The image is missing at first, so Compose must build it instead of pulling it."""
     if images.has_image(lab.layout.image):

@@ -47,6 +47,8 @@ from tests.support.web.server import Page, serving
 RELEASES: Final = sorted(RELEASED.glob("[0-9]*/"))
 SINCE_0_2: Final = RELEASES[1:]
 """The releases that have live runs, ``recover``, ``runs`` and ``try``."""
+SINCE_0_8: Final = RELEASES[7:]
+"""The releases that have ``--classes`` and stops."""
 MULTI: Final = sorted(RELEASED.glob("[0-9]*/multi/"))
 """The folders with Multi-Paxos data, which have the same layout as a release's folder."""
 SIMULATED: Final = RELEASES if THOROUGH else RELEASES[-1:]
@@ -162,6 +164,30 @@ def test_runs_include_faults_from_outside_the_lab(release: Path, tmp_path: Path)
     for event in ("fault_applied", "fault_undone"):
         faults = {line["fault"] for line in outside if line["event"] == event}
         assert faults == {"kill", "pause", "cut"}
+
+
+@only(SINCE_0_8)
+@pytest.mark.parametrize(("name", "exit_code"), [("classes-passed", 0), ("classes-failed", 1)])
+def test_classes_stored_in_a_run_still_run(release, name, exit_code, tmp_path):
+    shutil.unpack_archive(release / "runs" / f"{name}.zip", tmp_path / name)
+    then = recorded(tmp_path / name, "run")
+    file = tmp_path / then["classes"]["name"]
+    file.write_text(then["classes"]["text"], encoding="utf-8")
+    words = ("scenario", then["scenario"], "--world", "sim", "--classes", str(file))
+    lab(tmp_path, *words, exit_codes=(exit_code,))
+    now = recorded(tmp_path / "logs" / "latest", "run")
+    assert as_released(then["classes"], now["classes"]) == then["classes"]
+
+
+@only(SINCE_0_8)
+def test_scenario_has_the_same_stops(release, tmp_path):
+    def stops(run):
+        lines = lines_of((run / "events.jsonl").read_bytes())
+        return [(line["step"], line["say"]) for line in lines if line.get("stop")]
+
+    shutil.unpack_archive(release / "runs" / "stops-local.zip", tmp_path / "then")
+    lab(tmp_path, "scenario", str(release / "scenarios/stops.yaml"), "--world", "local", "--step")
+    assert stops(tmp_path / "logs" / "latest") == stops(tmp_path / "then") != []
 
 
 def test_exported_logs_get_the_same_verdict(release: Path) -> None:

@@ -33,6 +33,7 @@ since_0_4 = pytest.mark.parametrize("release", FOLDERS[1:], ids=lambda path: pat
 since_0_5 = pytest.mark.parametrize("release", FOLDERS[2:], ids=lambda path: path.parent.name)
 since_0_6 = pytest.mark.parametrize("release", FOLDERS[3:], ids=lambda path: path.parent.name)
 since_0_7 = pytest.mark.parametrize("release", FOLDERS[4:], ids=lambda path: path.parent.name)
+since_0_8 = pytest.mark.parametrize("release", FOLDERS[5:], ids=lambda path: path.parent.name)
 # The short list opens every release's disks, but starts nodes only on the oldest and the newest.
 on_nodes = pytest.mark.parametrize(
     "release", FOLDERS if THOROUGH else [FOLDERS[0], FOLDERS[-1]], ids=lambda path: path.parent.name
@@ -213,6 +214,24 @@ def test_library_nodes_continue_from_their_directories(release, kind, name, tmp_
     async def main():
         async with library_nodes.running(tmp_path, (3, 1), has_machine=kind == "machine") as nodes:
             await (check_machine if kind == "machine" else check_store)(nodes[1])
+
+    asyncio.run(main())
+
+
+@since_0_8
+def test_library_nodes_continue_from_packs_and_an_admitted_disk(release, tmp_path):
+    """Without n2, a request needs the vote of n3's admitted disk."""
+    unpack_disks(release, "node-rejoined", tmp_path)
+    assert recorded(release, "disks")["node-rejoined/n3"]["disk"] != "original"
+    stored = b"".join(one.read_bytes() for one in tmp_path.glob("n3/segment-*"))
+    assert all(tag in stored for tag in (b'"version":7', b'"acceptor_v7"', b"/pack/"))
+    digest = sha256(b"".join(2 * library_nodes.PACKED)).hexdigest().encode()
+
+    async def main():
+        async with library_nodes.running(tmp_path, (3, 1), has_machine=True) as nodes:
+            for node in nodes.values():
+                reply = await node.submit(b"", timeout_ms=library_nodes.TIMEOUT_MS)
+                assert (reply.result, node.votes) == (digest, True)
 
     asyncio.run(main())
 

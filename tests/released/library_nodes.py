@@ -1,6 +1,7 @@
 """A cluster of ``paxos.multi.Node``, to record its directories and to open them."""
 
 import asyncio
+import shutil
 from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, ExitStack, asynccontextmanager
 from pathlib import Path
@@ -11,6 +12,8 @@ from paxos import multi
 from tests.released.library import CHECKPOINT_SLOT_COUNTS, MACHINE_STARTS, NODES, STARTS, Journal
 
 TIMEOUT_MS: Final = 60_000
+PACKED: Final = (b"fig",) * 40
+"""Commands that are submitted at once, so that a node packs them. Their order does not matter."""
 
 
 @asynccontextmanager
@@ -30,7 +33,7 @@ async def running(
 
 
 def write_node_data(made: Path) -> None:
-    """Record the directories of a store and of a machine, with and without a checkpoint."""
+    """Record the directories of a store and a machine, with and without a checkpoint, and a rejoin."""
     submits = [[("submit", command) for command in commands] for commands in MACHINE_STARTS]
     for name, count in CHECKPOINT_SLOT_COUNTS.items():
         for kind, starts in (("store", STARTS), ("machine", submits)):
@@ -38,6 +41,28 @@ def write_node_data(made: Path) -> None:
             root.mkdir(parents=True)
             settings = {"has_machine": kind == "machine", "checkpoint_slot_count": count}
             asyncio.run(_run(root, starts, **settings))
+    rejoined = made / "disks" / "node-rejoined"
+    rejoined.mkdir()
+    asyncio.run(_rejoin(rejoined))
+
+
+async def _rejoin(root: Path) -> None:
+    """Submit packs before n3 loses its disk, and again once its new disk is admitted.
+
+    The admission writes a checkpoint, so the disks hold packs both in it and in later votes.
+    """
+    async with running(root, NODES, create=True, has_machine=True) as nodes:
+        await _submit_packed(nodes[1])
+    shutil.rmtree(root / "n3")
+    async with running(root, NODES, rejoin=True, has_machine=True) as nodes:
+        # A request at n3 waits for the admission.
+        assert (await nodes[3].submit(b"", timeout_ms=TIMEOUT_MS)).status == "ok"
+        await _submit_packed(nodes[3])
+
+
+async def _submit_packed(node: multi.Node) -> None:
+    replies = await asyncio.gather(*(node.submit(one, timeout_ms=TIMEOUT_MS) for one in PACKED))
+    assert {reply.status for reply in replies} == {"ok"}, replies
 
 
 async def _run(root: Path, starts: Sequence[Sequence[tuple[Any, ...]]], **settings: Any) -> None:

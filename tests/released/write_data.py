@@ -30,6 +30,7 @@ from node.state.formatting import read_directory
 from orchestrator.utils.paths import PROJECT
 from orchestrator.verification.explore import write_scenario
 from orchestrator.web.assets.stories import SEED
+from paxos._exercises.file import assembled
 from paxos.events import Line, encode, line_id
 from paxos.judging import judge_path
 from paxos.scenario.steps import VERBS
@@ -58,6 +59,7 @@ from tests.released.recording import (
     write_run_list,
 )
 from tests.released.write_multi_data import write_multi_data
+from tests.support.core.exercise_answers import OTHER_STYLE
 from tests.support.node_cluster import accept, cluster
 
 Played = dict[str, tuple[list[Line], Mapping[str, Any]]]
@@ -98,6 +100,8 @@ def main() -> None:
         _write_scenarios(made, home)
         copy_container_runs(arguments.containers, made)
         _write_runs(made, home)
+        _write_stepped_run(made, home / "stepped")
+        _write_runs_with_classes(made, home / "classes")
         _write_live_runs(made, home)
         write_parts(made, home / "parts", stored.LIVE_PARTS)
         _write_recovered_cluster(made, home / "recovered")
@@ -176,6 +180,25 @@ def _write_runs(made: Path, home: Path) -> None:
         for node in DISKS.get(name, ()):
             (disk,) = (own / "state" / "local").glob(f"*/{node}")
             shutil.copytree(disk, made / "disks" / name / node)
+
+
+def _write_stepped_run(made: Path, home: Path) -> None:
+    """Record a run that has waited at each of its stops."""
+    lab(home, "scenario", str(made / "scenarios" / "stops.yaml"), "--world", "local", "--step")
+    copy_latest_run(home, made, "stops-local")
+
+
+def _write_runs_with_classes(made: Path, home: Path) -> None:
+    """Record a scenario on a student's correct answers, and one on a faulty acceptor."""
+    home.mkdir()
+    for name, source, world, exit_code in (
+        ("classes-passed", assembled(OTHER_STYLE)[0], "local", 0),
+        ("classes-failed", stored.WRONG_ACCEPTOR, "sim", 1),
+    ):
+        (home / "my_paxos.py").write_text(source, encoding="utf-8")
+        words = ("scenario", "late-proposer", "--world", world, "--classes", "my_paxos.py")
+        lab(home, *words, exit_codes=(exit_code,), cwd=home)
+        copy_latest_run(home, made, name)
 
 
 def _write_live_runs(made: Path, home: Path) -> None:
