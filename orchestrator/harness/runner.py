@@ -28,7 +28,7 @@ from orchestrator.results.journal import NODE as LAB
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import Brake, braked
 from paxos._protocols import MULTI, protocol_info
-from paxos._renamed import old_method
+from paxos._renamed import RenamedMethods, old_method
 from paxos.events import Line, closing_fields, ends_together
 from paxos.events.rules import OWN_CLASSES
 from paxos.lab._timeouts import is_timeout
@@ -87,7 +87,7 @@ def _is_first_run(watch: Watch, starts: Starts) -> bool:
     return True
 
 
-class Runner:
+class Runner(RenamedMethods):
     """Runs scenarios on one cluster, one after another.
 
     Args:

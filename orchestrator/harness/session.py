@@ -31,7 +31,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import UNDONE, braked
 from paxos._protocols import MULTI
-from paxos._renamed import old_method
+from paxos._renamed import RenamedMethods, old_method
 from paxos.events import Line, line_id, narrate
 from paxos.events._faults import OUTSIDE
 from paxos.lab._timeouts import is_timeout
@@ -51,7 +51,7 @@ _FAILED_STARTS_COUNT: Final = 3
 
 
 @dataclass(eq=False)
-class Session:
+class Session(RenamedMethods):
     """A series of runs. It keeps a cluster open while consecutive scenarios need the same one.
 
     Args:

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from paxos._protocols import MULTI
-from paxos._renamed import old_method
+from paxos._renamed import RenamedMethods, old_method
 from paxos.events._quorums import sizes_field
 from paxos.lab._logged_failures import logged_failure
 from paxos.lab._multi.backend import multi_backend_of
@@ -20,7 +20,7 @@ Starts = Mapping[str, tuple[int, int]]
 """For each node, the incarnation and sequence number of its first event in the run."""
 
 
-class Player:
+class Player(RenamedMethods):
     """A runner that performs each command of a script when the command is due.
 
     Args:

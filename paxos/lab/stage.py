@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from paxos._renamed import old_method
+from paxos._renamed import RenamedMethods, old_method
 from paxos.events import node_key
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperations
@@ -33,7 +33,7 @@ from paxos.scenario._multi.actions import (
 )
 
 
-class Stage:
+class Stage(RenamedMethods):
     """The executor of one run's steps.
 
     Args:

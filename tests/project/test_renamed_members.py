@@ -3,6 +3,8 @@
 import contextlib
 import json
 from dataclasses import asdict, replace
+from itertools import product
+from unittest import mock
 
 import pytest
 
@@ -18,6 +20,7 @@ from orchestrator.utils.paths import Places
 from orchestrator.web import create_app, serve
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.sse import EventStream
+from paxos._renamed import RenamedMethods, old_method
 from paxos.lab.run import Player
 from paxos.lab.stage import Stage
 
@@ -85,10 +88,51 @@ def test_desk_is_still_a_keyword_and_an_attribute(tmp_path):
         (Stage, "command", "change_cluster"),
     ],
 )
-def test_new_method_name_reaches_an_override_of_the_old_name(base, old, new):
+def test_either_method_name_reaches_an_override_of_either_name(base, old, new):
     assert getattr(base, old) is getattr(base, new)
-    subclass = type("Subclass", (base,), {old: lambda _: "overridden"})
-    assert getattr(object.__new__(subclass), new)() == "overridden"
+    for overridden, called in product((old, new), repeat=2):
+        subclass = type("Subclass", (base,), {overridden: lambda _: "overridden"})
+        assert getattr(object.__new__(subclass), called)() == "overridden"
+
+
+NAMES = ("old", "new")
+
+
+class Base(RenamedMethods):
+    def new(self):
+        return ["Base"]
+
+    old = old_method(new)
+
+
+def extending(label, bases, overridden, inherited):
+    """Return a class that overrides one name, and calls one name through ``super()``."""
+
+    def method(self):
+        return [label, *getattr(super(made, self), inherited)()]
+
+    made = type(label, bases, {overridden: method})
+    return made
+
+
+@pytest.mark.parametrize("layout", ["chain", "mixin", "diamond"])
+def test_each_override_runs_once_with_any_mix_of_names(layout):
+    for called, *names in product(NAMES, repeat=5):
+        inner = extending("Inner", () if layout == "mixin" else (Base,), *names[:2])
+        outer = extending("Outer", (inner,) if layout == "chain" else (Base,), *names[2:])
+        instance = type("Both", (outer, inner, Base), {})()
+        assert getattr(instance, called)() == ["Outer", "Inner", "Base"], (called, names)
+        assert getattr(Base, called)(instance) == ["Base"]
+
+
+@pytest.mark.parametrize("patched", NAMES)
+def test_new_method_name_reaches_a_patch_of_either_name(patched):
+    subclass = type("Subclass", (Base,), {})
+    instance = subclass()
+    for target in (Base, subclass, instance):
+        with mock.patch.object(target, patched, return_value=["patch"]):
+            assert instance.new() == ["patch"]
+        assert instance.new() == ["Base"]
 
 
 def test_scenario_calls_the_released_overrides_in_their_released_order(tmp_path, monkeypatch):
