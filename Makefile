@@ -60,7 +60,7 @@ pyodide: setup ## Download Pyodide for the web sandbox (needs npm)
 
 .PHONY: site
 site: setup ## Export the web UI as a static site (OUT=site RUNS=)
-	@$(PY) -m orchestrator.web.assets.pyodide || true
+	@$(PY) -m orchestrator.web.assets.pyodide --no-summary || true
 	@$(LAB) site $(if $(OUT),--out '$(OUT)') $(foreach run,$(RUNS),--run '$(run)')
 
 .PHONY: check

@@ -112,6 +112,10 @@ class Membership:
 
     def sentences(self) -> list[str]:
         """Describe each non-voter, then how many more failures are tolerated. Empty if all vote."""
+        if not self.present and all(absence.cause == "lost" for absence in self.out.values()):
+            # An empty disk is known to be lost only if another node has state. Compose 1 creates
+            # the empty volumes as soon as it runs any service.
+            return [f"No node has a formatted disk. `{self._start}` starts a new cluster."]
         lacking = [self.told(node) for node in self.members if node not in self.voters]
         return [*lacking, self.margin()] if lacking else []
 

@@ -70,7 +70,8 @@ Inconclusive |
 Time ran out, or a required part was not checked. With `--kv`, also: the store answered too \
 little, or the search reached its limit, in a part other than `kv.elections` |
 | `down` | The cluster has stopped, also if the verdict is unknown | \
-A rule was violated, a fault could not be undone, or a node departed from the protocol core | \
+A rule was violated, a fault could not be undone, a node departed from the protocol core, \
+or an error in your classes stopped a node | \
 The log could not be written |
 | Live cluster commands | Done. For a proposal: a value was chosen, possibly another client's | \
 The wait timed out, or a request or its comparison failed | \

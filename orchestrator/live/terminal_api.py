@@ -144,7 +144,7 @@ class SharedWorld:
         with self._noting:
             ended = self._run.end()
         if errors := self._run.class_errors.describe():
-            return ended | {"warning": f"During this run, {errors}."}
+            return ended | {"warning": f"During this run, {errors}.", "exit_code": 1}
         return ended | (self._warning() if ended["exit_code"] == 1 else {})
 
     # --- called on server threads ---------------------------------------------

@@ -20,7 +20,7 @@ from orchestrator.backends.docker.compose_file import document_of
 from orchestrator.utils.paths import PROJECT
 from tests.support.docker_lab import COMMAND_LIMIT_S, Lab, compose_command, lab_that_is_up
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
+pytestmark = pytest.mark.timeout(900)
 
 NODE_COUNT = 3
 # Only root can give the lab directory to another user.
@@ -205,6 +205,8 @@ def test_compose_stop_ends_the_live_run_and_down_leaves_nothing(service):
     before = lab.addresses()
     service.run("propose", "n1", "pear", "--instance", "new")
     service.run("isolate", "n3")
+    (server,) = service.containers("web")
+    assert b"`docker compose --profile lab stop`" in lab.api.logs(server["Id"])
     service.compose("--profile", "lab", "stop")
     service.await_daemon_exit()
     assert not any(lab.inspect(number)["State"]["Running"] for number in lab.layout.node_ids)

@@ -72,11 +72,14 @@ def run_web(
         daemon = relay.daemon()
         leaves = "leaves the live run as it is" if daemon else "undoes the faults of any live run"
         stops = f"Ctrl-C stops the server and {leaves}."
+        if IN_CONTAINER:
+            # Compose may run detached, and then Ctrl-C does not reach the container.
+            stops = "`docker compose --profile lab stop` stops the server and the nodes."
         for head, sentence in (
             ("Runs", _runs(places.logs)),
             ("Live", _live(daemon or controller)),
             ("Sandbox", ANNOUNCEMENT if download.is_needed else str(sandbox_state()["why"])),
-            ("", "Ctrl-C stops the server and the nodes." if IN_CONTAINER else stops),
+            ("", stops),
         ):
             click.echo(_row(head, sentence))
         download.start()

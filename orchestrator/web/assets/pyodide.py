@@ -121,6 +121,11 @@ def pyodide_command() -> None:
 
 def main() -> None:
     """Fetch and verify Pyodide, and print the result. This is ``make pyodide``."""
+    _install()
+    print(sandbox_json()["why"])
+
+
+def _install() -> None:
     if isinstance(pyodide_files(), str) and shutil.which("npm"):
         click.echo(f"Downloading Pyodide {version()} with npm (for at most {LIMIT_S} s) ...")
     trouble = fetch()
@@ -129,11 +134,14 @@ def main() -> None:
         sys.exit(2)
     with undisturbed(), interruptible_once():
         start_ahead()
-    print(sandbox_json()["why"])
 
 
 if __name__ == "__main__":
     try:
-        main()
+        # `make site` passes this flag, because the export reports the result itself.
+        if "--no-summary" in sys.argv[1:]:
+            _install()
+        else:
+            main()
     except KeyboardInterrupt:
         sys.exit(130)

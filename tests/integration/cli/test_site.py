@@ -24,13 +24,13 @@ from orchestrator.web.assets._background_download import BackgroundDownload
 from orchestrator.web.assets.core_archive import core_zip, scenario_data
 from paxos.sandbox import run
 from tests.support.core.sandbox_recipes import MANY
+from tests.support.web.sandbox import need_engine
 from tests.support.web.static_site import made
 
 __all__ = ["made"]
 
 
 class TestFolder:
-    @pytest.mark.slow
     def test_site_has_every_file_the_web_ui_requests(self, made: Path) -> None:
         for name in (
             "index.html",
@@ -157,8 +157,16 @@ class TestBuild:
         assert "python3 -m http.server" in done.output
 
 
+def test_make_site_leaves_the_description_of_the_sandbox_to_the_export(root):
+    need_engine()
+    # Run the target's own steps, without the set-up and the slow export.
+    command = ["make", "--old-file=setup", "site", "LAB=true"]
+    done = subprocess.run(command, cwd=root, capture_output=True, text=True, check=True)
+    assert "Traceback" not in done.stderr
+    assert pyodide.sandbox_json()["why"] not in done.stdout
+
+
 class TestCore:
-    @pytest.mark.slow
     def test_equal_sources_give_equal_bytes(self) -> None:
         """The archive is built in another process, with another hash seed, at another time."""
         code = "import sys; from orchestrator.web.assets.core_archive import core_zip; sys.stdout.buffer.write(core_zip())"
@@ -182,7 +190,6 @@ class TestCore:
         assert "paxos/variants/gallery.py" in names
         assert "paxos/explorer/arrays.py" not in names
 
-    @pytest.mark.slow
     def test_core_runs_from_the_archive_with_only_the_standard_library(
         self, tmp_path: Path
     ) -> None:

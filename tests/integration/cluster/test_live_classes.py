@@ -2,8 +2,6 @@
 
 import json
 
-import pytest
-
 from paxos._exercises.file import assembled
 from tests.support.core.exercise_answers import SOLUTIONS
 from tests.support.terminal import terminal_in
@@ -28,13 +26,12 @@ def test_live_cluster_keeps_its_code_across_an_edit_and_a_restart(tmp_path):
         assert "an earlier version of mine.py" in terminal.done("restart all")
         assert place_of("valeu", MISSPELT) in terminal.done("propose n1 apple", 3)
         assert "promised 1.n1" in terminal.done("state --records n1")
-        terminal.down()
+        assert terminal.down(1)["violations"] == []
     run = json.loads((tmp_path / "logs/latest/run.json").read_bytes())
     assert run["classes"]["text"] == MISSPELT
     assert not (tmp_path / "state/local/3").exists()
 
 
-@pytest.mark.slow
 def test_scenario_names_the_handler_that_returned_nothing(tmp_path):
     file = tmp_path / "mine.py"
     file.write_text(WITHOUT_RESULT)
