@@ -283,3 +283,12 @@ def test_saved_log_of_own_classes_keeps_variant_and_sizes():
     saved = paxos.check_lines(world.log().decode().splitlines())
     assert (saved.ok, saved.quorums) == (True, (3, 1))
     assert "own-classes" in {line.get("variant") for line in world.lines}
+
+
+@pytest.mark.parametrize(("sizes", "broken"), [("1,1", "agreement"), ("2,1", None)])
+def test_explore_command_finds_two_values_only_with_disjoint_quorums(sizes, broken, tmp_path):
+    words = ["explore", "--nodes", "2", "--quorums", sizes, "--json"]
+    result = CliRunner().invoke(app, words, env={"PAXOS_LAB_HOME": str(tmp_path)})
+    found = json.loads(result.stdout)
+    assert (result.exit_code, found.get("first_broken")) == (1 if broken else 0, broken)
+    assert "agreement" not in found["untested"]
