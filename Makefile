@@ -188,6 +188,13 @@ test-all: setup-dev ## Run all tests, with their full lists of cases
 	@$(update_pyodide)
 	@$(paced) --thorough $(PYTEST_ARGS)
 
+# tests/support/shares.py defines the shares. By default, run those that CI runs on this commit.
+ci_shares = always,$(shell cat .ci/share)
+.PHONY: test-share
+test-share: setup-dev ## Run one share of test-all (SHARE=2; default: as in CI)
+	@$(update_pyodide)
+	@$(paced) --thorough --share='$(or $(SHARE),$(ci_shares))' $(PYTEST_ARGS)
+
 .PHONY: lint
 lint: setup-dev ## Check style and format
 	@$(PY) -m ruff check .

@@ -14,7 +14,7 @@ from hypothesis import settings
 from playwright.sync_api import Browser, Page, Playwright, expect
 
 from orchestrator.results._gc import collect_rarely
-from tests.support import pace, skips, thorough, tiers, transcripts
+from tests.support import pace, shares, skips, thorough, tiers, transcripts
 from tests.support.machine import browser_path, no_browser_reason, no_docker_reason
 from tests.support.paths import ROOT
 from tests.support.web import quiet_browser
@@ -34,11 +34,12 @@ settings.load_profile("ci" if os.environ.get("CI") == "true" else "local")
 
 
 def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
-    """Add ``--thorough``, ``--rewrite``, ``--tier`` and the options of :mod:`tests.support.pace`."""
+    """Add ``--thorough``, ``--rewrite`` and the options of our plug-ins."""
     parser.addoption("--thorough", action="store_true", help="run the full lists of cases")
     parser.addoption("--rewrite", action="store_true", help="regenerate the stored transcripts")
     pace.add_options(parser)
     pluginmanager.register(tiers)
+    pluginmanager.register(shares)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -72,7 +73,7 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Group and order the tests for the workers."""
-    pace.share_out(config, items)
+    pace.group_and_order(config, items)
     # The collected tests stay alive, so the garbage collector need not scan them again.
     collect_rarely()
 

@@ -56,6 +56,8 @@ def test_partition_is_watched_and_its_value_survives_a_restart(browser, tmp_path
                 page = visit(f"#token={site.token}", **CALM)
                 choose(page, "Live cluster")
                 watch_partition(lab, terminal, page)
+                assert "apple" in terminal.done("state")
+                assert "learned 'apple'" in terminal.done("state --records n4")
                 action(page, "leave-scenario").click()
                 expect(page.locator("#tool-kill")).to_be_visible(timeout=LIMIT_MS)
             terminal.done("down")

@@ -11,7 +11,6 @@ from tests.support.web.server import lab_web, live_run
 pytestmark = pytest.mark.timeout(600)
 
 
-@pytest.mark.thorough
 def test_faults_carry_over_into_the_next_part(tmp_path, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "400")
     with (

@@ -148,7 +148,6 @@ def test_partition_disconnects_links_and_the_end_of_the_run_reconnects_them(
     assert lab.json("status")["faults"] == []
 
 
-@pytest.mark.thorough
 def test_faults_from_a_terminal_outlive_the_web_server(lab: Lab) -> None:
     size = ("--nodes", str(NODE_COUNT))
     for is_shared in (False, True):
@@ -175,7 +174,6 @@ def test_disk_fault_on_a_persistent_disk_is_refused(site: Page, run: str) -> Non
     assert "`make web DISK_FAULTS=1`" in told["sentence"]
 
 
-@pytest.mark.thorough
 def test_throwaway_containers_allow_disk_faults(lab: Lab) -> None:
     layout = unsafe_layout_of(NODE_COUNT, Unsafe(manual=True))
     words = ("--nodes", str(NODE_COUNT), "--disk-faults")

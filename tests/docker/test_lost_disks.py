@@ -64,7 +64,6 @@ def test_control_answers_the_orchestrator_but_not_a_peer_container(lab):
         assert clients.info("n2").node_id == 2
 
 
-@pytest.mark.thorough
 def test_volume_that_root_owns_is_reported_with_a_command_that_repairs_it(lab, tmp_path):
     name = lab.layout.container_name(3)
     lab.api.stop(name)
@@ -138,7 +137,6 @@ def _delete_the_image_of_the_running_nodes(lab):
         cluster.start(cluster.members)
 
 
-@pytest.mark.thorough
 def test_lost_disk_is_noticed_after_the_image_of_the_nodes_was_deleted(lab, tmp_path):
     if "Podman" in str(lab.api.version()):
         pytest.skip("Podman removes an image's containers together with the image")
@@ -174,7 +172,6 @@ def test_damaged_disk_is_set_aside_and_its_node_returns_as_non_voting(lab, tmp_p
     assert "n3 never votes" in _said(lab, "scenario", "sizes", *HERE)
 
 
-@pytest.mark.thorough
 def test_node_with_a_removed_volume_is_recovered_with_a_higher_incarnation(lab):
     """The node's log is gone, and no run recorded its last start, so the peers' logs decide."""
     name = lab.layout.container_name(3)

@@ -16,7 +16,7 @@ from tests.support.terminal import latest_verdict
 from tests.support.thorough import THOROUGH
 from tests.support.views import assert_views_are_true
 
-pytestmark = [pytest.mark.timeout(900), pytest.mark.slow]
+pytestmark = pytest.mark.timeout(900)
 
 UP = ("up", "--nodes", "3", "--protocol", "multi")
 
@@ -76,7 +76,6 @@ def running(tmp_path_factory):
 class TestOnOneCluster:
     """Each test leaves three voters running."""
 
-    @pytest.mark.thorough
     def test_locks_and_watches_outlast_a_killed_an_isolated_and_a_replaced_leader(self, running):
         ports = [running.layout.paxos_port(number) for number in (1, 2, 3)]
         with Etcdctl([*ETCDCTLS.values()][-1], ports, running.home) as newest:
@@ -86,7 +85,6 @@ class TestOnOneCluster:
                 lambda: running.json("status")["leader"],
             )
 
-    @pytest.mark.thorough
     def test_running_node_and_removed_volume_are_replaced(self, running):
         port, layout = running.layout.paxos_port, running.layout
         epoch = running.json("status")["epoch"]
@@ -104,7 +102,6 @@ class TestOnOneCluster:
         running.done("start", "n1")
 
 
-@pytest.mark.thorough
 def test_node_survives_200_clients_that_list_a_full_store_at_once(lab):
     lab.done(*UP)
     before = lab.inspect(1)

@@ -26,7 +26,7 @@ from tests.support.docker_lab import lab_of, lab_that_is_up
 from tests.support.thorough import THOROUGH
 from tests.support.views import assert_views_are_true
 
-pytestmark = [pytest.mark.timeout(3_000 if THOROUGH else 600), pytest.mark.slow]
+pytestmark = pytest.mark.timeout(3_000 if THOROUGH else 600)
 
 HEALTHY = dict.fromkeys(("n1", "n2", "n3"), "running"), set()
 STEP_COUNT = 150 if THOROUGH else 8
@@ -311,7 +311,6 @@ class TestSingleDecree:
         assert outside(user, run)[-3:] == ["-stop n3", "+cut n1 n2", "-isolate n2"]
         assert verdict["verdict"] == "ok"
 
-    @pytest.mark.thorough
     def test_random_commands(self, user):
         mix_commands(user, propose)
 
@@ -324,7 +323,6 @@ class TestSingleDecree:
         assert "container was removed" in verdict["unknown"][0]["reason"]
 
     @pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="needs Linux")
-    @pytest.mark.thorough
     def test_cluster_with_new_disks_is_not_taken_for_the_old_one(self, user):
         run = user.lab(propose("n1"))["run"]
         (owner,) = run_owners(Places(user.home))
@@ -336,7 +334,6 @@ class TestSingleDecree:
         assert verdict["verdict"] == "ok"
 
 
-@pytest.mark.thorough
 def test_random_commands_on_multi_paxos(tmp_path):
     with lab_of(3, tmp_path) as lab:
         lab.done("up", "--nodes", "3", "--protocol", "multi")
@@ -347,7 +344,6 @@ def test_random_commands_on_multi_paxos(tmp_path):
             lab.run("down", "--nodes", "3")
 
 
-@pytest.mark.thorough
 def test_multi_paxos_scenario_continues_without_a_removed_container(tmp_path, monkeypatch):
     monkeypatch.setattr(player, "SHORT_LIMIT_S", 60)
     with lab_of(3, tmp_path) as lab:

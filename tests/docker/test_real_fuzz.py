@@ -14,7 +14,6 @@ from tests.support.docker_lab import lab_of
 pytestmark = pytest.mark.timeout(600)
 
 
-@pytest.mark.thorough
 def test_correct_containers_pass_and_only_their_own_volumes_are_removed(tmp_path):
     """The volume has the name that `make up` would give it."""
     with lab_of(3, tmp_path) as lab:
@@ -33,7 +32,6 @@ def test_correct_containers_pass_and_only_their_own_volumes_are_removed(tmp_path
     assert [one["met"] for one in summary["expectations"]] == [True, True]
 
 
-@pytest.mark.slow
 def test_multi_paxos_containers_pass_with_every_rule_checked(tmp_path):
     """The log must include the start of each container, or some rules are checked only in part."""
     with lab_of(3, tmp_path) as lab:

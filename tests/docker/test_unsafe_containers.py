@@ -81,7 +81,6 @@ def test_unsafe_cluster_shares_no_name_address_or_port_with_the_normal_one(lab: 
     assert safe.control_port(1) != unsafe.control_port(1)
 
 
-@pytest.mark.thorough
 def test_terminal_delivers_messages_between_containers(lab: Lab) -> None:
     terminal = Terminal(lab.home, lab.layout.settings.port_base, has_engine=True)
     terminal.done("up --manual --nodes 3")

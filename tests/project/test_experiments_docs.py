@@ -74,7 +74,6 @@ def test_every_scenario_is_listed_with_its_title(name: str, listing: str) -> Non
         for variant in read_scenario(FOLDER / f"{name}.yaml").broken_by
     ],
 )
-@pytest.mark.slow
 def test_each_broken_by_variant_violates_its_rule(name: str, variant: str) -> None:
     """The first violation is of the variant's own rule."""
     scenario = replace(read_scenario(FOLDER / f"{name}.yaml"), variant=variant)

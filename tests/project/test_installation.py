@@ -20,8 +20,6 @@ from orchestrator.utils.resources import CODE, standing_in
 from tests.support.core.scenarios import schema_of
 from tests.support.library_scripts import SCRIPTS, printed
 
-pytestmark = pytest.mark.slow
-
 LIMIT_S = 120
 
 

@@ -2,7 +2,6 @@
 
 import json
 import re
-import shlex
 import subprocess
 import sys
 from collections import Counter
@@ -11,20 +10,12 @@ from types import SimpleNamespace
 import pytest
 
 from tests.support import tiers
+from tests.support.make_targets import pytest_arguments
 from tests.support.pace import Pace
 from tests.support.paths import ROOT
 
 TESTS = ROOT / "tests"
 FILE_LIMIT = 30
-
-
-def pytest_arguments(target, *variables):
-    """Return the arguments with which a target of the Makefile runs pytest."""
-    command = ["make", "--dry-run", target, *variables]
-    # Under `make test PYTEST_ARGS=...`, MAKEFLAGS would pass the outer arguments on.
-    clean = ["env", "-u", "MAKEFLAGS", "-u", "PYTEST_ARGS", *command]
-    printed = subprocess.run(clean, cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    return shlex.split(re.search(r"-m pytest (.*)", printed)[1])
 
 
 def run_pytest(folder, plugin, *arguments):
@@ -47,7 +38,7 @@ def test_every_test_file_is_in_a_folder_for_its_kind():
 
 
 def test_each_test_is_in_exactly_one_tier(tmp_path):
-    """CI runs ``test`` and ``test-slow``, and must lose no unmarked test, even in a new folder."""
+    """``test`` and ``test-slow`` together lose no test, even in a new folder."""
     default = {"tests/unit/new/test_new.py", tiers.SMOKE_FILES[0]}
     files = default | {"tests/new/test_new.py", tiers.SLOW_UNIT_FILES[0]}
     for name in files:
@@ -67,14 +58,6 @@ def test_each_test_is_in_exactly_one_tier(tmp_path):
     assert tests["test"] == {f"{name}::test_a" for name in default}
     assert tests["test-slow"] == tests["test-all"] - tests["test"]
     assert imported["test"] == default
-
-
-def test_thorough_test_runs_only_without_a_tier(tmp_path):
-    (tmp_path / "test_long.py").write_text(
-        "import pytest\n@pytest.mark.thorough\ndef test_a(): pass\n"
-    )
-    assert "1 deselected" in run_pytest(tmp_path, "tiers", "--tier=slow")
-    assert "1 passed" in run_pytest(tmp_path, "tiers")
 
 
 def test_tiers_name_existing_files():
@@ -118,21 +101,23 @@ def test_missing_program_is_an_error_only_in_ci(tmp_path, monkeypatch, ci, outco
     assert f"1 passed, {outcome}" in run_pytest(tmp_path, "skips", "-o", "markers=needs")
 
 
-def test_times_of_one_tier_do_not_replace_those_of_the_other(tmp_path, monkeypatch):
+def test_times_of_make_test_do_not_replace_those_of_test_all(tmp_path, monkeypatch):
     times = tmp_path / "times.json"
+    times.write_text(json.dumps({"test": {}, "test-all": {"deleted.py": 1}}))
     monkeypatch.setattr("tests.support.pace.TIMES", times)
-    for markers, seconds in [({}, 9), ({}, 4), ({"slow": 1}, 1)]:
-        pace = Pace(SimpleNamespace(getoption=lambda _: True))
+    for tier, seconds in [(None, 9), (None, 4), ("default", 1)]:
+        pace = Pace(SimpleNamespace(getoption={"--keep-times": True, "--tier": tier}.get))
         pace.pytest_runtest_logreport(
-            pytest.TestReport(__file__, (), markers, "passed", None, "call", duration=seconds)
+            pytest.TestReport(__file__, (), {}, "passed", None, "call", duration=seconds)
         )
         pace.pytest_sessionfinish()
-    assert json.loads(times.read_text()) == {__file__: 4, f"{__file__} (slow)": 1}
+    assert json.loads(times.read_text()) == {"test": {__file__: 1}, "test-all": {__file__: 4}}
 
 
-def test_only_test_all_runs_the_full_lists_of_cases():
-    targets = ("test", "test-quick", "test-slow", "test-all")
-    assert [one for one in targets if "--thorough" in pytest_arguments(one)] == ["test-all"]
+def test_only_test_all_and_its_shares_run_the_full_lists_of_cases():
+    targets = ("test", "test-quick", "test-slow", "test-share", "test-all")
+    with_full_lists = [one for one in targets if "--thorough" in pytest_arguments(one)]
+    assert with_full_lists == ["test-share", "test-all"]
 
 
 def test_slowest_files_are_listed_first(capsys):

@@ -7,8 +7,6 @@ import signal
 import subprocess
 import sys
 
-import pytest
-
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
 from tests.support.paths import ROOT
 from tests.support.terminal import ended, terminal_in
@@ -39,7 +37,6 @@ def test_tutorial_commands_print_the_output_that_is_shown(tmp_path):
             assert is_shown(printed, shown), f"{words}\n{printed}"
 
 
-@pytest.mark.slow
 @needs_etcdctl
 def test_multi_paxos_tutorial_prints_the_output_that_is_shown(tmp_path):
     """The test's own ports replace 7001 to 7003."""
@@ -55,7 +52,6 @@ def test_multi_paxos_tutorial_prints_the_output_that_is_shown(tmp_path):
             assert is_shown(printed, shown), f"{words}\n{printed}"
 
 
-@pytest.mark.slow
 @needs_etcdctl
 def test_lock_tutorial_prints_the_output_that_is_shown(tmp_path):
     """All commands run in one shell. Output may also come from a job in the background."""

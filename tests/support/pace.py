@@ -16,8 +16,9 @@ import pytest
 
 TIMES: Final = Path(__file__).with_name("times.json")
 """Seconds per test file, recorded by ``--keep-times``. Only the ratios matter."""
-SLOW: Final = " (slow)"
-"""Suffix of the entry for a file's tests that are marked ``slow``, which may run separately."""
+QUICK: Final = "test"
+FULL: Final = "test-all"
+"""The two tables of times, each named after the make target that records it."""
 NEW_TEST_S: Final = 0.1
 """Assumed duration of a test whose file has no recorded time."""
 REPORT_INTERVAL_S: Final = 20.0
@@ -31,7 +32,7 @@ def add_options(parser: pytest.Parser) -> None:
     group.addoption("--keep-times", action="store_true", help=f"update {TIMES.name}")
 
 
-def share_out(config: pytest.Config, items: list[pytest.Item]) -> None:
+def group_and_order(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Group the tests by file, so that they share fixtures, and put the longest group first.
 
     All Docker tests form one group, because they share an engine, names and addresses.
@@ -58,10 +59,7 @@ def share_out(config: pytest.Config, items: list[pytest.Item]) -> None:
 
 def expected_seconds(config: pytest.Config, ids: Sequence[str]) -> dict[str, float]:
     """Estimate each test's duration as an equal share of its file's time."""
-    times: dict[str, float] = defaultdict(float)
-    for entry, seconds in _stored_times().items():
-        if not entry.endswith(SLOW) or config.getoption("--tier", None) != "default":
-            times[entry.removesuffix(SLOW)] += seconds
+    times = stored_times()[_table_of(config)]
     counts: dict[str, int] = defaultdict(int)
     for test in ids:
         counts[_file_of(test)] += 1
@@ -71,8 +69,13 @@ def expected_seconds(config: pytest.Config, ids: Sequence[str]) -> dict[str, flo
     }
 
 
-def _stored_times() -> dict[str, float]:
-    return json.loads(TIMES.read_text("utf-8")) if TIMES.exists() else {}
+def stored_times() -> dict[str, dict[str, float]]:
+    """Return both tables of recorded times."""
+    return json.loads(TIMES.read_text("utf-8"))
+
+
+def _table_of(config: pytest.Config) -> str:
+    return QUICK if config.getoption("--tier") == "default" else FULL
 
 
 def _file_of(test: str) -> str:
@@ -119,8 +122,7 @@ class Pace:
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         """Print a failure, and count a test as done after its teardown."""
-        suffix = SLOW if "slow" in report.keywords else ""
-        self._spent[_file_of(report.nodeid) + suffix] += report.duration
+        self._spent[_file_of(report.nodeid)] += report.duration
         if report.failed:
             self._failed += 1
             self._write(f"FAILED {report.nodeid} ({report.when})", red=True)
@@ -156,9 +158,10 @@ class Pace:
     def pytest_sessionfinish(self) -> None:
         """Save the measured times if ``--keep-times`` was given."""
         if self._config.getoption("--keep-times"):
-            new = _stored_times() | {key: round(spent, 1) for key, spent in self._spent.items()}
-            kept = {key: new[key] for key in sorted(new) if Path(key.removesuffix(SLOW)).exists()}
-            TIMES.write_text(json.dumps(kept, indent=1) + "\n", encoding="utf-8")
+            tables, name = stored_times(), _table_of(self._config)
+            new = tables[name] | {file: round(spent, 1) for file, spent in self._spent.items()}
+            tables[name] = {file: new[file] for file in sorted(new) if Path(file).exists()}
+            TIMES.write_text(json.dumps(tables, indent=1) + "\n", encoding="utf-8")
 
 
 def _duration_text(seconds: float) -> str:

@@ -3,7 +3,8 @@
 THOROUGH = False
 """Whether to run the cases that take seconds and repeat a smaller case.
 
-``pytest --thorough`` sets it before the test modules are imported. ``make test-all`` passes it.
+``pytest --thorough`` sets it before the test modules are imported.
+``make test-all`` and ``make test-share`` pass it.
 """
 
 

@@ -2,15 +2,12 @@
 
 The default tier is defined here, and the slow tier is every other test. The default tier is
 chosen by path, because importing the other files only to deselect them takes many seconds.
-A test that is marked ``thorough`` is in neither tier, unless ``--thorough`` is given.
 """
 
 from pathlib import Path
 from typing import Final
 
 import pytest
-
-from tests.support import thorough
 
 SMOKE_FILES: Final = (
     "tests/browser/stage/test_playback.py",
@@ -122,8 +119,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 
 def _tier_of(item: pytest.Item) -> str:
-    if item.get_closest_marker("thorough") and not thorough.THOROUGH:
-        return "thorough"
     if item.get_closest_marker("slow") or not is_default_file(item.path, item.config.rootpath):
         return "slow"
     return "default"

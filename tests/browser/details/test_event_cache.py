@@ -102,7 +102,6 @@ def test_an_old_event_of_a_live_run_shows_its_changes_and_explanation(
         expect(tab.locator(".card.notice", has_text="without their details")).to_have_count(0)
 
 
-@pytest.mark.thorough
 def test_a_failed_load_of_events_is_reported_and_retried(browser: Browser, tmp_path: Path) -> None:
     told = list(log_lines(25_000))
     write_run(tmp_path, RUN, told, title="A long one")

@@ -12,8 +12,6 @@ from tests.support.web.page import choose, drop
 from tests.support.web.replay import run
 from tests.support.web.server import recorded, serving, text_of, write_run
 
-pytestmark = pytest.mark.slow
-
 LINES = recorded("local-partition")
 START_NS = next(line["at_ns"] for line in LINES if line["event"] == "run_started")
 DURATION_S = (LINES[-1]["at_ns"] - START_NS) / 1e9

@@ -208,7 +208,6 @@ class TestSheet:
         log = made(page, "Log")[1]
         assert sorted(log.splitlines(keepends=True)) == sorted(map(encode, lines))
 
-    @pytest.mark.thorough
     def test_a_long_run_is_exported_from_its_file(
         self, visit: Callable[..., Page], tmp_path: Path
     ) -> None:

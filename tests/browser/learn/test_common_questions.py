@@ -14,7 +14,7 @@ DOCUMENT = (ROOT / "docs/explanation/questions.md").read_text("utf-8")
 
 
 def open_questions(visit, **options):
-    page = visit("#lessons", bundled=False, **CALM, **options)
+    page = visit("#lessons", **CALM, **options)
     page.locator("a[href='questions.html']:visible").click()
     expect(page.locator("h2")).to_have_text(re.findall(r"^## (.+)", DOCUMENT, re.MULTILINE))
     return page
@@ -28,7 +28,6 @@ def test_page_is_readable_on_a_phone(visit, theme):
     assert_accessible(page)
 
 
-@pytest.mark.thorough
 def test_every_link_opens_its_run(visit):
     page = open_questions(visit)
     address, links = page.url, re.findall(r"\]\(http://[^#]+(#[^)]+)\)", DOCUMENT)

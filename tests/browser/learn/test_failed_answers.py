@@ -109,7 +109,6 @@ def test_some_of_the_answers_can_be_downloaded(visit):
     assert "best = report" in download.value.path().read_text()
 
 
-@pytest.mark.thorough
 def test_a_call_that_python_cannot_interrupt_ends_by_itself(visit):
     page = open_page(visit, "#write=3")
     page.evaluate("""() => {

@@ -116,7 +116,6 @@ def test_multi_paxos_code_is_loaded_only_when_its_story_is_opened(visit: Visit) 
     page = visit(
         "",
         prepare=lambda new: new.on("request", lambda one: urls.append(one.url)),
-        bundled=False,
         **CALM,
     )
     page.get_by_role("button", name="Runs", exact=True).click()

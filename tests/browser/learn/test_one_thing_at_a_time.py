@@ -68,7 +68,6 @@ def course(page: Page) -> Iterator[str]:
             page.get_by_role("button", name="Lesson:").click()
 
 
-@pytest.mark.thorough
 def test_no_glossary_term_is_visible_before_it_is_introduced(visit: Visit) -> None:
     """This reads the whole window at each screen of the course."""
     page = visit("#intro=1", **LAPTOP)

@@ -28,7 +28,6 @@ def hidden_at(page: Page, key: str) -> list[str]:
 
 
 @pytest.mark.parametrize("answer", range(MAX_ANSWERS))
-@pytest.mark.thorough
 def test_every_step_and_answer_is_in_view_with_the_current_rule(visit: Visit, answer: int) -> None:
     page = visit("#intro=1")
     ready(page)

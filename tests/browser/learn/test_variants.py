@@ -447,7 +447,6 @@ def test_someone_who_came_to_fix_a_bug_sees_its_diff_only_on_request(visit) -> N
     expect(page.locator(".diff")).to_be_visible()
 
 
-@pytest.mark.thorough
 def test_the_shown_solution_is_accepted(python: Page) -> None:
     page = repairing(python)
     stage(page).get_by_role("button", name="Show the solution").click()
@@ -467,7 +466,6 @@ def test_the_shown_solution_is_accepted(python: Page) -> None:
         ("no-backoff", "The setting", "backoff = True"),
     ],
 )
-@pytest.mark.thorough
 def test_solution_is_accepted_for_a_hook_and_a_setting(
     python: Page, name: str, label: str, source: str
 ) -> None:
@@ -488,7 +486,6 @@ def test_wrong_repair_is_rejected(python: Page) -> None:
     expect(answer.locator("[data-action=show-run]")).to_be_visible()
 
 
-@pytest.mark.thorough
 def test_refusing_everything_is_no_repair(python: Page) -> None:
     """A handler that rejects every message violates no rule, but no value can be chosen."""
     answer = repaired(

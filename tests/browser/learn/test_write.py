@@ -33,7 +33,6 @@ def run(page, source):
 
 
 @pytest.mark.timeout(900)
-@pytest.mark.thorough
 def test_from_an_empty_exercise_to_a_file_that_passes(browser, sandbox_address, tmp_path):
     with visiting(browser, sandbox_address) as visit:
         page = visit("#write", fresh=True, **LAPTOP)
@@ -89,7 +88,7 @@ def test_the_last_single_decree_lesson_leads_here_and_only_then_the_editor_loads
         without_pyodide(page)
         page.on("request", lambda request: urls.append(request.url))
 
-    page = visit(f"#exhibit={EXHIBITS[-1]}.99", prepare=prepare, bundled=False, **LAPTOP)
+    page = visit(f"#exhibit={EXHIBITS[-1]}.99", prepare=prepare, **LAPTOP)
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     assert not any("codemirror" in url for url in urls)
     page.locator(".guide .next").click()

@@ -30,7 +30,7 @@ from tests.support.web.server import Page as Site
 
 __all__ = ["site"]
 
-pytestmark = [pytest.mark.timeout(600)]
+pytestmark = pytest.mark.timeout(600)
 
 NAMES = [fault.name for fault in FAULTS]
 FORMS = {fault.press[0] if "…" in str(fault.press[0]) else "": fault for fault in FAULTS}
@@ -126,7 +126,6 @@ def test_live_each_button_posts_its_step_and_the_log_records_it(
         site.command(kill="n2")
 
 
-@pytest.mark.thorough
 def test_live_disk_faults_of_a_crashed_node(
     browser: Browser, tmp_path_factory: pytest.TempPathFactory
 ) -> None:

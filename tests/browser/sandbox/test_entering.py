@@ -134,7 +134,6 @@ def test_the_welcome_screen_reports_a_missing_engine(visit: Callable[..., Page])
 # --- judging ----------------------------------------------------------------------------
 
 
-@pytest.mark.thorough
 def test_a_dropped_log_is_checked_on_request(visit: Callable[..., Page]) -> None:
     """The check does not start by itself, because starting the engine takes seconds."""
     need_engine()
@@ -177,7 +176,6 @@ def dropped(page: Page) -> None:
 
 
 @pytest.mark.parametrize("opens", [served, dropped], ids=["served", "dropped"])
-@pytest.mark.thorough
 def test_a_recorded_runs_counterexample_opens_in_the_sandbox(
     shared: Page, opens: Callable[[Page], None]
 ) -> None:

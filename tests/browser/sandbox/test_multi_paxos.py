@@ -23,7 +23,7 @@ from tests.support.web.stage import (
     node,
 )
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(600)]
+pytestmark = pytest.mark.timeout(600)
 
 PUT = {"put": {"key": "x", "value": "apple", "at": "n1"}}
 

@@ -288,7 +288,6 @@ class TestFailedStart:
     ) -> None:
         assert named in self.start(browser, address, lost)
 
-    @pytest.mark.thorough
     def test_aborted_download_is_retried(self, browser: Browser, address: str) -> None:
         """A browser aborts downloads when the machine's networks change, as when containers start."""
         routes: list[Route] = []
@@ -308,7 +307,6 @@ class TestFailedStart:
     @pytest.mark.parametrize(
         "memory", [gzip.compress(b"of another", mtime=0), *([b"torn"] if THOROUGH else [])]
     )
-    @pytest.mark.thorough
     def test_invalid_snapshot_is_ignored(
         self, browser: Browser, address: str, memory: bytes
     ) -> None:
@@ -326,7 +324,6 @@ class TestFailedStart:
         )
         assert result == "it started"
 
-    @pytest.mark.thorough
     def test_next_request_retries_a_failed_start(self, tab: Tab) -> None:
         cancelled = """async (endless) => {
           const asked = globalThis.engine.repair("accept-below-promise", endless).catch((error) => error);

@@ -65,7 +65,6 @@ class TestAxe:
         assert_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") <= 390
 
-    @pytest.mark.thorough
     def test_the_zoomed_out_view_is_accessible(self, visit: Callable[..., Page]) -> None:
         page = visit(reduced_motion="reduce")
         drop(page, {"long.jsonl": text_of(long_run(16_000))})

@@ -66,7 +66,6 @@ class TestAddress:
         page.keyboard.press("End")
         expect(page).to_have_url(re.compile(f"{entered}&at="))
 
-    @pytest.mark.thorough
     def test_fast_stepping_writes_the_final_position_to_the_url(self, visit: Visit) -> None:
         """Browsers reject or ignore more than about 100 changes of the URL in half a minute."""
         noted = """

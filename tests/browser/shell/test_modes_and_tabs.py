@@ -9,8 +9,6 @@ from playwright.sync_api import Browser, Page, Route, expect
 
 from orchestrator.web.files import page_files
 from orchestrator.web.static_site import with_policy
-from tests.support.thorough import THOROUGH
-from tests.support.web.bundle import bundled_files
 from tests.support.web.page import MARKUP, Visit, choose, settled, visiting
 from tests.support.web.replay import reopened, run, sentence, shared
 from tests.support.web.tools import PARTITION
@@ -43,7 +41,7 @@ class TestLoading:
                 page.route(f"{address}{name}", answer)
 
         with visiting(browser, address, complains=False) as open_page:
-            page = open_page(run(PARTITION), prepare=drop_once, bundled=False)
+            page = open_page(run(PARTITION), prepare=drop_once)
             expect(page.locator(".sentence")).to_be_visible()
             assert sorted(asked) == sorted([*lost, *lost])
             expect(page.locator("body")).to_have_css("margin", "0px")
@@ -65,7 +63,6 @@ class TestLoading:
         with visiting(browser, address, complains=False) as open_page:
             body = "export const header = 1;"
             page = open_page(
-                bundled=False,
                 prepare=lambda page: page.route(
                     "**/app/frame.js",
                     lambda route: route.fulfill(body=body, content_type="text/javascript"),
@@ -74,15 +71,6 @@ class TestLoading:
             expect(page.get_by_role("alert")).to_contain_text(
                 "files may be from different versions"
             )
-
-
-def test_tests_load_bundles_unless_they_ask_for_the_modules(visit):
-    if THOROUGH or not bundled_files():
-        pytest.skip("bundles need esbuild, and are not used with --thorough")
-    for bundled in (True, False):
-        page = visit(bundled=bundled)
-        urls = page.evaluate("performance.getEntriesByType('resource').map((one) => one.name)")
-        assert any(url.endswith("/app/page.js") for url in urls) != bundled
 
 
 @pytest.mark.parametrize("held", ["boot.js", "catalogue.json"])

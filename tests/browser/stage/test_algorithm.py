@@ -116,7 +116,6 @@ class TestPanel:
         assert page.evaluate("document.documentElement.scrollWidth") == SIZES["phone"]["width"]
 
     @pytest.mark.parametrize("size", ["laptop", "projector"] if THOROUGH else ["laptop"])
-    @pytest.mark.thorough
     def test_the_panel_fits_beside_every_step_of_the_tour(self, visit: Visit, size: str) -> None:
         page = visit("#intro=1", viewport=SIZES[size], **CALM)
         offered = []
@@ -143,7 +142,6 @@ class TestSpeed:
         expect(page.locator("#speed")).to_have_value("2")
 
     @pytest.mark.parametrize("link", ["#story=basic", "#intro=1"])
-    @pytest.mark.thorough
     def test_a_faster_step_takes_fewer_frames(self, visit: Visit, link: str) -> None:
         """Frames are simulated, so the machine's load does not matter."""
 

@@ -171,7 +171,6 @@ def test_manual_delivery_needs_no_menu(sandbox: Page, by: str) -> None:
         expect(sandbox.locator("#ring :focus")).to_have_count(1)
 
 
-@pytest.mark.thorough
 def test_each_of_many_held_messages_can_be_clicked_at_every_size(sandbox: Page) -> None:
     wishes = [propose(value, f"n{at}") for at, value in enumerate(("apple", "pear", "fig"), 1)]
     open_recipe(sandbox, recipe(nodes=5, manual=True, commands=wishes))
@@ -202,7 +201,6 @@ def test_a_command_forks_a_recorded_run_into_the_sandbox(sandbox: Page, by: str)
     expect(node(sandbox, "n2")).to_be_focused()
 
 
-@pytest.mark.thorough
 def test_messages_of_a_live_cluster_are_animated(browser: Browser, site: Site) -> None:
     """Real processes decide in milliseconds, which is too fast to follow."""
     with live_run(site), visiting(browser, site.url) as visit:

@@ -97,7 +97,7 @@ def test_dropped_logs_open_and_only_they_load_the_code(visit):
     def record(tab):
         tab.on("request", lambda request: urls.append(request.url))
 
-    page = visit("#story=basic", prepare=record, bundled=False)
+    page = visit("#story=basic", prepare=record)
     expect(page.locator("#say")).to_be_visible()
     assert any(url.endswith("/main.js") for url in urls)
     # The sandbox's texts need the small module that names slots.
@@ -113,7 +113,6 @@ def test_dropped_logs_open_and_only_they_load_the_code(visit):
     nothing_ran(page)
 
 
-@pytest.mark.slow
 def test_a_long_log_opens_from_the_server(logs, visit):
     """Above 5 MB, the events of a slot are read on demand."""
     lines = steady([f"{number}:{'x' * 30_000}" for number in range(170)]).lines
@@ -127,7 +126,6 @@ def test_a_long_log_opens_from_the_server(logs, visit):
     expect(page.locator("#say")).to_contain_text("fruit=148:xxx")
 
 
-@pytest.mark.slow
 def test_a_static_export_opens_the_run(logs, browser, tmp_path, monkeypatch):
     """The site must include the modules that load on demand."""
     monkeypatch.setattr(static_site.stories, "list_stories", list)

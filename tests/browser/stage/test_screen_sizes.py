@@ -154,7 +154,6 @@ def projected(visit: Visit, link: str, zoom: float) -> Page:
 
 
 @pytest.mark.parametrize(("link", "zoom"), GUIDES)
-@pytest.mark.thorough
 def test_a_guide_is_complete_and_legible_in_full_screen(
     visit: Visit, link: str, zoom: float
 ) -> None:

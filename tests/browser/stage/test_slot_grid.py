@@ -14,8 +14,6 @@ from tests.support.web.page import visiting
 from tests.support.web.server import serving, write_run
 from tests.support.web.stage import CALM, SIZES, expect_moment, expect_slot, flaws, ready
 
-pytestmark = pytest.mark.slow
-
 VISIT = CALM
 CAS = "cas lock=client-number-1"
 

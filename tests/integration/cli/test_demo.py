@@ -141,7 +141,6 @@ def test_demo_is_short_and_ends_with_the_verdict_and_a_next_step(
     assert "`make state WORLD=local` reads them." in first.stdout
 
 
-@pytest.mark.slow
 def test_multi_paxos_demo_tells_its_three_parts_in_about_100_rows(tmp_path: Path) -> None:
     run = lab("demo", "--protocol", "multi", home=tmp_path, cwd=tmp_path)
     assert run.returncode == 0, run.stdout + run.stderr

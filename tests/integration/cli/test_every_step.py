@@ -64,7 +64,6 @@ def test_sessions_use_every_step_that_is_a_command(protocol):
     assert used == steps
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "flag"), SESSIONS)
 def test_each_step_succeeds_on_a_live_cluster(terminal, monkeypatch, protocol, flag):
     monkeypatch.setenv(HOME_VARIABLE, str(terminal.home))

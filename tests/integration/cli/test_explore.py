@@ -146,7 +146,6 @@ class TestExitCodes:
     def test_exits_2_for_malformed_arguments(self, call: Call, words: list[str]) -> None:
         assert call("explore", *words).exit_code == 2
 
-    @pytest.mark.slow
     def test_oversized_model_exits_3_with_partial_result(self, call: Call) -> None:
         """Nine nodes with maximal bounds overflow the 64-bit state during the search."""
         bounds = "--nodes 9 --proposing 9 --values 4 --ballots 7 --crashes 7 --disk-faults 3"
@@ -210,7 +209,7 @@ class TestReplay:
 
 
 class TestTerminal:
-    @pytest.mark.parametrize("variant", [None, pytest.param("half-quorum", marks=pytest.mark.slow)])
+    @pytest.mark.parametrize("variant", [None, "half-quorum"])
     def test_piped_output_is_plain_and_fits_80_columns(self, variant: str | None) -> None:
         words = QUICK if variant is None else ["--variant", variant]
         done = subprocess.run(

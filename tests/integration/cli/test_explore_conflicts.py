@@ -114,7 +114,6 @@ def test_agreement_counts_as_tested_exactly_if_disjoint_quorums_can_violate_it(b
     # The default search above already covers (2, 2).
     list(itertools.product((1, 2, 3), repeat=2)),
 )
-@pytest.mark.thorough
 def test_three_nodes_are_safe_exactly_if_the_quorums_overlap(promises, accepts):
     result = explore("--nodes", "3", "--quorums", f"{promises},{accepts}", "--json")
     found = json.loads(result.stdout)

@@ -39,7 +39,6 @@ def fill(folder):
             file.write(bytes(4096))
 
 
-@pytest.mark.slow
 def test_full_disk_is_reported_by_status_down_check_and_up(terminal, small_logs):
     terminal.done(f"{UP} --protocol multi")
     terminal.done("put k 1")
@@ -54,7 +53,6 @@ def test_full_disk_is_reported_by_status_down_check_and_up(terminal, small_logs)
     assert terminal.json(f"check '{small_logs / status['run']}'", 3)["verdict"] == "unknown"
 
 
-@pytest.mark.slow
 def test_disk_without_room_for_the_last_part_is_reported(terminal, small_logs, monkeypatch):
     """The events fit, but the process that writes the part's other files fails."""
     monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "300")

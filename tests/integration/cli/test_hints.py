@@ -59,8 +59,6 @@ def test_make_passes_the_protocol_to_a_scenario():
     assert "--protocol 'multi'" in subprocess.check_output(dry, cwd=ROOT, text=True)
 
 
-@pytest.mark.slow
-@pytest.mark.thorough
 def test_hints_lead_from_no_cluster_through_both_protocols(terminal):
     def follow(text):
         hints = hints_in(text)

@@ -18,8 +18,6 @@ from paxos.checker import LogFormatError, check_path, whole_lines
 from paxos.sandbox.border import answer
 from tests.support.thorough import THOROUGH, if_thorough
 
-pytestmark = pytest.mark.slow
-
 RAISE = "set PAXOS_LAB_LIMIT_FACTOR=10"
 STEPS = "title: t\nsteps:\n"
 RECIPE = {"v": 1, "seed": 1, "nodes": 3, "commands": []}

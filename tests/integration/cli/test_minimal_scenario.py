@@ -40,7 +40,7 @@ def test_omitted_fields_have_defaults(path):
     assert json_schema()["required"] == ["title", "steps"]
 
 
-@pytest.mark.parametrize("world", ["sim", pytest.param("local", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("world", ["sim", "local"])
 def test_minimal_scenario_runs(path, world):
     call = [sys.executable, "-m", "orchestrator", "scenario", str(path), "--world", world]
     env = os.environ | {"PAXOS_LAB_HOME": str(path.parent)}

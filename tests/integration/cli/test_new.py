@@ -51,7 +51,7 @@ def line_of(part):
     return TEXT[: TEXT.index(part)].count("\n") + 1
 
 
-@pytest.mark.parametrize("world", ["sim", pytest.param("local", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("world", ["sim", "local"])
 def test_new_scenario_runs_with_the_printed_command(path, world):
     told = CliRunner().invoke(app, ["new", "my story"]).output.splitlines()
     (command,) = (shlex.split(row) for row in told if row.endswith(world))

@@ -148,7 +148,6 @@ def test_quick_commands_import_no_heavy_modules(tmp_path: Path, words: tuple[str
     assert done.stderr.strip() == "[]"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "words", [("list",), ("scenario", "competing", "--world", "sim", "--seed", "1")]
 )
@@ -226,7 +225,6 @@ def test_an_error_fits_its_terminal_while_the_output_is_redirected(monkeypatch):
         assert 20 < len(screen.readline().rstrip()) <= 40
 
 
-@pytest.mark.slow
 def test_status_and_state_import_only_what_they_need(tmp_path: Path) -> None:
     """The modules for containers add the Docker client, and no other slow package."""
     disk = tmp_path / "state/local/3/n1"

@@ -137,7 +137,6 @@ def test_missing_quorum_is_described_from_the_details_and_not_from_the_reason():
     )
 
 
-@pytest.mark.slow
 def test_manual_cluster_supports_delivery_and_disk_faults(terminal):
     terminal.done(f"{UP} --manual")
     assert "already running with --manual" in terminal.done(UP, 2)
@@ -213,7 +212,6 @@ def test_status_says_which_port_serves_clients(up):
     }
 
 
-@pytest.mark.slow
 def test_scenario_with_active_faults_fails_or_asks_on_a_terminal(up):
     scenario = "scenario sizes --nodes 3"
     up.done("pause n2")
@@ -244,7 +242,6 @@ def test_web_ui_shares_the_run_and_leaves_its_faults_on_exit(up):
     assert "healed" in up.done("heal 'cut n1-n2'")
 
 
-@pytest.mark.slow
 def test_terminal_controls_a_run_that_the_web_ui_started(terminal):
     with lab_web(terminal.home, "--world", "local", "--nodes", "3") as (site, _):
         run = site.post("live/begin", {})[1]["run"]
@@ -305,7 +302,6 @@ def test_up_reports_a_port_in_use_and_starts_nothing(terminal):
     assert [path.name for path in terminal.home.rglob("*") if path.is_file()] == ["lab.lock"]
 
 
-@pytest.mark.slow
 def test_recover_brings_a_node_back_and_clean_ends_the_run(terminal):
     terminal.done(UP)
     run = terminal.json("kill n3")["run"]
@@ -319,7 +315,6 @@ def test_recover_brings_a_node_back_and_clean_ends_the_run(terminal):
     assert (run_owners(Places(terminal.home)), disks.exists()) == ([], False)
 
 
-@pytest.mark.slow
 def test_try_explains_a_wrong_path(terminal):
     assert "is a directory" in terminal.done(f"try '{terminal.home}'", 2)
     assert "create its directory" in terminal.done(

@@ -42,7 +42,7 @@ def name(tmp_path):
     return "s\x07\u202e.yaml"
 
 
-@pytest.mark.parametrize("detail", [(), pytest.param(("-vv",), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("detail", [(), ("-vv",)])
 def test_scenario_is_printed_with_colours_but_without_its_control_characters(
     tmp_path, name, detail
 ):
@@ -52,7 +52,6 @@ def test_scenario_is_printed_with_colours_but_without_its_control_characters(
     assert "\\u001b[1m" not in printed
 
 
-@pytest.mark.slow
 def test_texts_from_a_log_are_escaped_and_json_keeps_its_meaning(tmp_path, name):
     """The log keeps the original text, so each reader must clean it again."""
     run(tmp_path, "scenario", name, "--world", "sim", "--json")
@@ -62,7 +61,7 @@ def test_texts_from_a_log_are_escaped_and_json_keeps_its_meaning(tmp_path, name)
     assert "1 run" in run(tmp_path, "runs")[0]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", pytest.param("ascii", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("encoding", ["utf-8", "ascii"])
 def test_errors_that_quote_input_are_escaped(tmp_path, encoding):
     (tmp_path / "s.yaml").write_text(json.dumps({"title": "t", TEXT: 1}))
     for command in (["scenario", "s.yaml"], ["check", TEXT], ["list", TEXT]):

@@ -52,7 +52,6 @@ def run(tmp_path, monkeypatch):
     assert list(tmp_path.glob("state/*")) == []
 
 
-@pytest.mark.slow
 @needs_etcd
 def test_nodes_and_etcd_get_the_same_client_counts(run, monkeypatch):
     monkeypatch.setenv("ETCD_NAME", "mine")
@@ -80,7 +79,6 @@ def test_a_missing_or_broken_etcd_is_named_and_left_out(run, tmp_path, monkeypat
     assert "times etcd" not in told
 
 
-@pytest.mark.slow
 @needs_etcd
 def test_an_interrupt_leaves_no_process(run, monkeypatch):
     pids = []

@@ -162,8 +162,8 @@ class TestNarration:
 @pytest.mark.parametrize(
     ("ahead_s", "step_s"),
     [
-        pytest.param(-0.05, 0, id="behind", marks=pytest.mark.slow),
-        pytest.param(30, 0, id="ahead", marks=pytest.mark.slow),
+        pytest.param(-0.05, 0, id="behind"),
+        pytest.param(30, 0, id="ahead"),
         pytest.param(0, -10, id="set back"),
     ],
 )

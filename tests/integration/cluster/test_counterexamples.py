@@ -50,7 +50,6 @@ SLOW: Final = ("late-promise",)
 """The search for these takes long, so only ``--rewrite`` repeats it."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", (*QUICK, *SLOW) if REWRITE else QUICK)
 def test_recorded_counterexample_matches_model_checker(name: str) -> None:
     """A changed step means that the protocol, the model or the variant changed."""

@@ -8,7 +8,6 @@ import itertools
 from collections import Counter
 
 import grpc
-import pytest
 
 from node._multi.etcd_api import kv_names
 from node.wire import _kv_pb2 as wire
@@ -22,7 +21,6 @@ from tests.support.thorough import THOROUGH
 
 __all__ = ["folder"]
 
-pytestmark = pytest.mark.slow
 
 SEEDS = range(15 if THOROUGH else 2)
 CALL_COUNT, WATCH_COUNT = 300, 6

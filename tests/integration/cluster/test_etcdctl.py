@@ -20,7 +20,6 @@ from tests.support.terminal import UP, terminal
 
 __all__ = ["folder", "terminal"]
 
-pytestmark = pytest.mark.slow
 
 LONGEST_KEY = "k" * MAX_KEY_BYTES
 

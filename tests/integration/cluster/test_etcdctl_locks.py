@@ -13,7 +13,7 @@ from tests.support.thorough import THOROUGH
 
 __all__ = ["terminal"]
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(400), needs_etcdctl]
+pytestmark = [pytest.mark.timeout(400), needs_etcdctl]
 
 
 @pytest.fixture(params=list(ETCDCTLS)[: None if THOROUGH else 1])

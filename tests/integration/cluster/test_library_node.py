@@ -159,7 +159,6 @@ def test_wipes_and_returning_disks_lose_no_acknowledged_job(root, tmp_path):
             assert len(set(jobs)) == len(jobs)
 
 
-@pytest.mark.thorough
 def test_state_above_the_default_limit_reaches_a_node_that_was_down(tmp_path):
     class Large(Jobs):
         def snapshot(self):

@@ -462,10 +462,7 @@ def test_killing_the_orchestrator_leaves_no_node_even_if_paused(tmp_path: Path) 
 @needs_linux
 @pytest.mark.parametrize(
     "number",
-    [
-        signal.SIGINT,
-        *(pytest.param(one, marks=pytest.mark.slow) for one in (signal.SIGTERM, signal.SIGHUP)),
-    ],
+    [signal.SIGINT, signal.SIGTERM, signal.SIGHUP],
 )
 def test_an_interrupt_undoes_the_faults_and_ends_the_nodes(
     tmp_path: Path, number: signal.Signals

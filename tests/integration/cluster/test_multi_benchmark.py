@@ -28,8 +28,6 @@ def bench(tmp_path, monkeypatch):
     assert list(tmp_path.glob("state/*")) == []
 
 
-@pytest.mark.slow
-@pytest.mark.thorough
 def test_all_systems_and_both_stages_are_measured(bench):
     result = bench("--growth-writes", "10", "100", "--json")
     assert result.exit_code == 0, result.output
@@ -46,7 +44,6 @@ def test_all_systems_and_both_stages_are_measured(bench):
     assert all(stage["disk_bytes"] and stage["start_ms"] for stage in found["growth"])
 
 
-@pytest.mark.slow
 def test_growth_makes_exactly_the_writes_and_keeps_no_events(tmp_path, monkeypatch):
     """The totals need not be multiples of the number of clients or restarts."""
     monkeypatch.setattr(growth, "RESTART_COUNT", 2)

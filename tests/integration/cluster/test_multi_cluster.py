@@ -77,7 +77,6 @@ def test_store_survives_down_and_up(terminal):
 
 
 @pytest.mark.slow
-@pytest.mark.thorough
 def test_each_protocol_refuses_the_commands_and_disks_of_the_other(terminal):
     terminal.done(UP)
     for words in ("put a b", "get a", "delete a", "cas a b c", "workload", "applied"):
@@ -120,7 +119,6 @@ def test_long_run_is_split_into_parts_without_false_violations(terminal, monkeyp
 
 
 @pytest.mark.slow
-@pytest.mark.thorough
 def test_manual_delivery_and_disk_faults(terminal):
     terminal.done(f"{UP_MULTI} --manual")
     assert "prepare 1.n1 for slot 1 from n1 to n3" in terminal.done("put fruit apple --at n1")

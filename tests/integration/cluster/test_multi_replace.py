@@ -5,8 +5,6 @@ import re
 import shutil
 import signal
 
-import pytest
-
 from node.state._multi.disk_swap import new_disk
 from orchestrator.admin.live_client import run_owners
 from orchestrator.utils.paths import Places
@@ -59,7 +57,6 @@ def test_replacing_all_nodes_under_load_loses_no_acknowledged_write(terminal):
     assert terminal.json("check")["verdict"] == "ok"
 
 
-@pytest.mark.slow
 def test_disk_that_up_found_lost_is_replaced_but_only_with_a_quorum(terminal):
     terminal.done(UP_MULTI)
     terminal.done("put fruit apple")
@@ -78,7 +75,6 @@ def test_disk_that_up_found_lost_is_replaced_but_only_with_a_quorum(terminal):
     assert terminal.down()["verdict"] == "ok"
 
 
-@pytest.mark.slow
 def test_old_disk_that_returns_does_not_vote(terminal):
     terminal.done(UP_MULTI)
     terminal.done("put fruit apple")
@@ -92,8 +88,6 @@ def test_old_disk_that_returns_does_not_vote(terminal):
     assert terminal.down()["verdict"] == "ok"
 
 
-@pytest.mark.slow
-@pytest.mark.thorough
 def test_old_disk_that_an_operator_copies_back_does_not_vote(terminal):
     for words in (UP_MULTI, "put fruit apple", "replace n3", "put fruit pear", "down"):
         terminal.done(words)
@@ -112,8 +106,6 @@ def test_old_disk_that_an_operator_copies_back_does_not_vote(terminal):
     assert terminal.down()["verdict"] == "ok"
 
 
-@pytest.mark.slow
-@pytest.mark.thorough
 def test_interrupted_replacement_is_finished_by_running_it_again(terminal):
     """The interruptions come after the admission, before it, and during the swap of the disks."""
 

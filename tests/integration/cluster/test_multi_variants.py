@@ -15,7 +15,6 @@ SAMPLE = ("leader-reads-alone", "commit-any-ballot", "checkpoint-drops-tail", "n
 """These cover clients, messages, checkpoints and replacement. The simulator always runs all."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", VARIANTS if THOROUGH else SAMPLE)
 def test_the_checker_catches_the_variant_on_local_processes(tmp_path, name):
     scenario = read_scenario(find_scenario(name))

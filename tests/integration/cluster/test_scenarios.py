@@ -22,8 +22,6 @@ from paxos.variants import GROUPS
 from tests.support.thorough import THOROUGH
 from tests.support.views import assert_views_are_true
 
-pytestmark = pytest.mark.slow
-
 STAYS_DOWN = """\
 version: 1
 title: Two are killed and stay down

@@ -11,8 +11,6 @@ import pytest
 from tests.support.multi.nodes import assert_safe, multi_cluster, put
 from tests.support.skips import missing_tool
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[3]
 INSTALLED = ROOT / ".etcd-clients"
 

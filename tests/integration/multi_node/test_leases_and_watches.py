@@ -129,7 +129,6 @@ class TestWatches:
             stream.send(data)
             assert stream.error()[0] is code
 
-    @pytest.mark.slow
     def test_idle_watch_gets_progress_notices_if_it_asks(self, client):
         stream = client.watch(b"idle")
         asking = stream.create(b"idle", progress_notify=True).watch_id
@@ -150,7 +149,6 @@ def test_open_streams_end_at_once_when_the_node_stops(tmp_path):
         assert made["n1"].errors == ""
 
 
-@pytest.mark.slow
 def test_lease_expires_no_earlier_than_its_ttl_and_then_the_cluster_is_silent(tmp_path):
     with multi_cluster(tmp_path, PAXOS_ELECTION_TIMEOUT_MS="500") as made:
         made.start()
@@ -172,7 +170,6 @@ def test_lease_expires_no_earlier_than_its_ttl_and_then_the_cluster_is_silent(tm
         assert_safe(made)
 
 
-@pytest.mark.slow
 def test_pulse_finds_a_change_that_the_dead_leader_never_announced(tmp_path):
     with multi_cluster(tmp_path, PAXOS_ELECTION_TIMEOUT_MS="500") as made:
         made.start()
@@ -186,7 +183,6 @@ def test_pulse_finds_a_change_that_the_dead_leader_never_announced(tmp_path):
         assert_safe(made)
 
 
-@pytest.mark.slow
 def test_cut_off_node_ends_streams_and_reads_and_refuses_calls_until_it_has_a_majority(tmp_path):
     with multi_cluster(tmp_path, PAXOS_ELECTION_TIMEOUT_MS="500") as made:
         made.start()
@@ -217,7 +213,6 @@ def test_cut_off_node_ends_streams_and_reads_and_refuses_calls_until_it_has_a_ma
         assert_safe(made)
 
 
-@pytest.mark.slow
 def test_cut_off_node_refuses_a_transaction_that_waits_behind_other_ranges(tmp_path):
     """Each `etcdctl lock` sends such a transaction, and must be able to move to another node."""
     reads = [{"request_range": {"key": b"a", "range_end": b"z"}}] * MAX_RUNNING_RANGE_COUNT
@@ -237,7 +232,7 @@ def test_cut_off_node_refuses_a_transaction_that_waits_behind_other_ranges(tmp_p
                 assert ("paxos-outcome", "failed") in call.trailing_metadata()
 
 
-@pytest.mark.parametrize("variant", ["", pytest.param("watch-skips-gap", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("variant", ["", "watch-skips-gap"])
 def test_watch_that_would_skip_changes_after_a_crash_ends_as_compacted(tmp_path, variant):
     settings = {"PAXOS_CHECKPOINT_SLOT_COUNT": "1"}
     if variant:

@@ -73,7 +73,6 @@ def test_messages_at_the_size_limits_are_taken_and_larger_ones_are_not(made):
     assert state(node).applied_slot == 9
 
 
-@pytest.mark.slow
 def test_paused_peer_gets_two_windows_of_accepts_and_catches_up_later(tmp_path):
     with multi_cluster(tmp_path) as nodes:
         nodes.start()

@@ -88,7 +88,6 @@ def test_failed_first_connection_to_the_old_leader_starts_an_election(tmp_path):
         assert made["n2"].events("multi_timer_fired", timer="election") == []
 
 
-@pytest.mark.slow
 def test_late_node_gets_a_full_store_as_one_snapshot(tmp_path):
     """The snapshot is twice gRPC's default message limit, and quotes double each value."""
     with multi_cluster(tmp_path, PAXOS_MESSAGE_LIMIT_BYTES="1048576") as made:

@@ -20,8 +20,6 @@ from tests.support.multi.streams import Client
 from tests.support.node_cluster import PATIENCE_S
 from tests.support.thorough import THOROUGH
 
-pytestmark = pytest.mark.slow
-
 ROUND_COUNT = 50 if THOROUGH else 2
 LOCK_COUNT = 14
 

@@ -17,8 +17,6 @@ from paxos._multi.limits import LIMITS
 from tests.support.multi.nodes import multi_cluster
 from tests.support.multi.streams import STALLING, Client
 
-pytestmark = pytest.mark.slow
-
 Code = grpc.StatusCode
 LARGEST = b"v" * MAX_VALUE_BYTES
 PROGRESS = wire.WatchRequest(progress_request={})

@@ -42,7 +42,7 @@ def nodes(tmp_path):
         yield made["n1"], made["n2"], made["n3"]
 
 
-@pytest.mark.parametrize("absence", ["down", pytest.param("partition", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("absence", ["down", "partition"])
 def test_each_value_is_sent_at_most_three_times(nodes, absence):
     """Once when it is chosen, once again by its proposer, and once on request."""
     n1, n2, n3 = nodes
@@ -70,7 +70,7 @@ def test_each_value_is_sent_at_most_three_times(nodes, absence):
         assert (replay.finish(), replay.doubts) == ([], [])
 
 
-@pytest.mark.parametrize("proposer", ["gone", pytest.param("restarted", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("proposer", ["gone", "restarted"])
 def test_node_fetches_each_value_once_if_the_proposer_has_crashed(nodes, proposer):
     """A restarted proposer no longer knows which Learns were unacknowledged."""
     n1, n2, n3 = nodes

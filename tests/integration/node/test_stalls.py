@@ -104,7 +104,6 @@ def test_signal_during_start_up_stops_the_node_cleanly(tmp_path, stop):
     assert (first["event"], last["reason"]) == ("node_started", f"received {stop.name}")
 
 
-@pytest.mark.slow
 def test_calls_that_wait_for_a_blocked_loop_are_not_cancelled(tmp_path):
     """With its default options, gRPC cancels some calls once 1,000 are waiting."""
 

@@ -92,7 +92,6 @@ class TestEveryStep:
         assert early_counts == {0, 1, 2, 3}
 
     @pytest.mark.parametrize(("harm", "fault"), RECOVERIES)
-    @pytest.mark.slow
     def test_interrupted_recovery_is_finished(self, root, harm, fault):
         HARMS[harm](root / "n3")
         old, again_count = segments(root / "n3"), 0

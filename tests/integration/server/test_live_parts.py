@@ -17,7 +17,7 @@ from orchestrator.web.security import Refusal
 from paxos.judging import judge_path
 from tests.support.terminal import terminal_in
 
-pytestmark = [pytest.mark.timeout(600), pytest.mark.slow]
+pytestmark = pytest.mark.timeout(600)
 SIZE = "PAXOS_LAB_PART_EVENTS"
 
 

@@ -492,7 +492,6 @@ class TestInternalErrors:
         (run,) = (path for path in (tmp_path / "logs").glob("*-live"))
         assert json.loads((run / "verdict.json").read_bytes())["verdict"] == "unknown"
 
-    @pytest.mark.slow
     def test_leftovers_of_a_killed_server_are_cleared_at_the_next_start(
         self, home: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
@@ -527,7 +526,6 @@ def until(last: str, rows: Iterable[str]) -> Iterator[str]:
 
 
 class TestCommand:
-    @pytest.mark.slow
     def test_web_command_prints_a_short_summary(self, home: Path) -> None:
         with lab_web(home / "rows", "--world", "local", "--nodes", "7") as (site, process):
             assert site.live()["members"] == [f"n{number}" for number in range(1, 8)]
@@ -632,7 +630,6 @@ class TestEnd:
         undone = [line for line in events if line["event"] == "fault_undone"]
         assert [line["fault"] for line in undone] == ["isolate"]
 
-    @pytest.mark.slow
     def test_interrupt_during_a_command_ends_the_run(self, home: Path) -> None:
         with (
             ThreadPoolExecutor(1) as pool,

@@ -45,7 +45,7 @@ def verdicts_in(home):
 
 @pytest.mark.parametrize(
     "keeps_disks",
-    [pytest.param(False, id="new disks", marks=pytest.mark.slow), pytest.param(True, id="kept")],
+    [pytest.param(False, id="new disks"), pytest.param(True, id="kept")],
 )
 def test_stale_read_is_caught_in_the_first_and_a_later_part(tmp_path, monkeypatch, keeps_disks):
     monkeypatch.setenv(PART_SIZE, "400")
@@ -53,7 +53,6 @@ def test_stale_read_is_caught_in_the_first_and_a_later_part(tmp_path, monkeypatc
     assert_stale_reads_are_caught(places, opened(places, UNSAFE), keeps_disks=keeps_disks)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_stale", [True, False])
 def test_exported_scenario_runs_the_same_variant(terminal, is_stale):
     """A run without a violation must not make its replay expect one."""
@@ -69,7 +68,6 @@ def test_exported_scenario_runs_the_same_variant(terminal, is_stale):
     assert (headline("fruit") in said, "Caught: L3" in said) == (is_stale, is_stale)
 
 
-@pytest.mark.slow
 def test_correct_nodes_pass_in_full_although_the_daemon_lags(terminal, monkeypatch):
     monkeypatch.setenv(PART_SIZE, "500")
     terminal.done(f"{UP} --protocol multi")
@@ -91,7 +89,6 @@ def test_correct_nodes_pass_in_full_although_the_daemon_lags(terminal, monkeypat
     assert sum(one["operation_count"] for one in verdicts) == len(writers.acknowledged)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("checkpoint_slot_count", [1000, 4], ids=["log only", "checkpoint"])
 def test_run_on_kept_disks_omits_only_the_earlier_slots(
     tmp_path, monkeypatch, checkpoint_slot_count
@@ -120,7 +117,7 @@ def test_run_on_kept_disks_omits_only_the_earlier_slots(
     assert parts[1]["not_checked"] == []
 
 
-@pytest.mark.parametrize("step_s", [-3600, pytest.param(3600, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("step_s", [-3600, 3600])
 def test_stepped_wall_clock_causes_no_violation(tmp_path, step_s):
     """Each node's clock steps at another point of the history, because the leader logs more."""
     places, nodes = Places(tmp_path), ["n1", "n2", "n3"] * 3
@@ -135,7 +132,6 @@ def test_stepped_wall_clock_causes_no_violation(tmp_path, step_s):
     assert (json.loads(rows[-1])["at_ns"] - json.loads(rows[0])["at_ns"]) / step_s > 0.9e9
 
 
-@pytest.mark.slow
 def test_part_is_bounded_in_bytes(tmp_path, monkeypatch):
     limit_bytes, places = 60_000, Places(tmp_path)
     monkeypatch.setattr(recorder, "MULTI_PART_BYTES", limit_bytes)

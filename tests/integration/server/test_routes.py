@@ -445,7 +445,6 @@ class TestServe:
                 process.kill()
         assert (process.returncode, errors) == (0, "")
 
-    @pytest.mark.slow
     def test_slow_response_does_not_delay_the_exit(self, logs: Path) -> None:
         command = (
             "import sys, threading; from pathlib import Path;"

@@ -199,7 +199,6 @@ class TestLimits:
         assert "time limit of 1 s" in sentence
         assert children.of_request(1).poll() == -signal.SIGKILL
 
-    @pytest.mark.slow
     def test_child_over_the_memory_limit_is_replaced(self, limited):
         site = limited(memory_bytes=70_000_000)
         status, sentence = refusal(site, LONG_SEARCH)
@@ -248,7 +247,6 @@ class TestProcess:
             assert connection.getresponse().status == 503
         assert process.poll() == -signal.SIGKILL
 
-    @pytest.mark.slow
     def test_child_exits_when_the_server_is_killed(self, tmp_path):
         """The child shares the server's stderr, so that pipe ends only when both have exited."""
         with lab_web(tmp_path, "--world", "local") as (site, server):

@@ -89,7 +89,6 @@ def test_web_ui_in_a_frame_gets_a_hint_to_use_a_tab(site: Page) -> None:
     assert "in a normal browser tab" in body.decode()
 
 
-@pytest.mark.slow
 def test_configured_host_name_is_accepted_and_other_checks_remain(
     tmp_path: Path,
 ) -> None:

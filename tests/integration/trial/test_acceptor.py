@@ -13,8 +13,6 @@ from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.trial.programs import EXAMPLES, HERE, javascript, lab_node, python, trial
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(autouse=True)
 def _home(tmp_path, monkeypatch):

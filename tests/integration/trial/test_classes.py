@@ -29,8 +29,6 @@ from tests.support.core.exercise_answers import SOLUTIONS, UNSAFE
 from tests.support.paths import ROOT
 from tests.support.thorough import THOROUGH
 
-pytestmark = pytest.mark.slow
-
 EXAMPLE = ROOT / "examples" / "acceptor_class.py"
 HEAD = """\
 import itertools, os, random, sys, threading

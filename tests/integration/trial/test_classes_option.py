@@ -80,7 +80,6 @@ def test_both_styles_run_the_scenarios_of_the_readme(style):
     check_table(TABLE)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", HARMLESS)
 def test_harmless_variation_passes_or_is_told_what_the_scenario_needs(name):
     write(HARMLESS[name])

@@ -18,8 +18,6 @@ from tests.support.trial.clusters import scenario, trap
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import lab_node, trial
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(autouse=True)
 def _home(tmp_path, monkeypatch):

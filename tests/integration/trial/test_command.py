@@ -119,7 +119,7 @@ def test_noisy_forking_program_is_tested_normally(tmp_path):
 
 @pytest.mark.parametrize(
     ("number", "code"),
-    [(signal.SIGINT, 130), pytest.param(signal.SIGKILL, -9, marks=pytest.mark.slow)],
+    [(signal.SIGINT, 130), pytest.param(signal.SIGKILL, -9)],
 )
 def test_no_process_survives_an_interrupted_or_killed_trial(
     number, code, tmp_path, temporary, monkeypatch

@@ -12,8 +12,6 @@ from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH
 from tests.support.trial.programs import HERE
 
-pytestmark = pytest.mark.slow
-
 FOLDER = HERE / "dozen"
 ROWS = re.findall(
     r"^\| `(\w+\.py)` \| (safe|wrong) \| .* \| `([\w.]+)` \| `paxos-lab try .*` \|$",

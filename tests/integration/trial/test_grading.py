@@ -61,7 +61,6 @@ def test_parts_after_a_failure_run_only_on_request(keep_going, outcomes):
     assert ("second failure" in report.ending(80)) == keep_going
 
 
-@pytest.mark.slow
 def test_keep_going_runs_an_acceptors_later_parts(tmp_path):
     only = ["--only=acceptor.sequences", "--only=acceptor.killed"]
     program = [sys.executable, HERE / "acceptor.py", "log", "omits-pair"]
@@ -69,7 +68,6 @@ def test_keep_going_runs_an_acceptors_later_parts(tmp_path):
     assert _outcomes(report) == ["broken", "broken"], report
 
 
-@pytest.mark.slow
 def test_keep_going_outlasts_a_class_that_ends_its_process(tmp_path):
     (tmp_path / "mine.py").write_text(
         "import os, paxos\n"
@@ -107,7 +105,6 @@ def test_interrupted_store_trial_is_listed_without_a_pass(tmp_path, monkeypatch)
     assert [run.verdict for run in kept_runs(tmp_path / "logs")] == ["unknown"]
 
 
-@pytest.mark.slow
 def test_run_of_a_cluster_records_its_seed():
     node = trial(python(HERE / "dozen/node_reserves_rounds.py"))
     result = checks.judge(node, "plays", 3, [schedules.Play("no faults", ["fruit"], [])])

@@ -97,7 +97,6 @@ def _needs_strace():
         missing_tool("needs strace")
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("_no_repeats")
 def test_example_passes_every_part():
     _needs_strace()
@@ -106,9 +105,7 @@ def test_example_passes_every_part():
     assert report["exit_code"] == 0
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("_no_repeats")
-@pytest.mark.thorough
 def test_example_passes_on_five_nodes():
     report = _report("--nodes=5", "--only=kv.partitions", "--", *EXAMPLE)
     assert report["exit_code"] == 0, report
@@ -133,7 +130,6 @@ def test_stale_read_fails_with_a_short_story_and_a_history_that_fails_again(tmp_
     assert part["rule"] in again.stdout
 
 
-@pytest.mark.slow
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("mistake", MISTAKES if THOROUGH else ["votes-twice"])
 def test_raft_mistake_is_found_on_real_processes(mistake):
@@ -143,7 +139,6 @@ def test_raft_mistake_is_found_on_real_processes(mistake):
     assert len(part["story"]) <= 12
 
 
-@pytest.mark.slow
 @pytest.mark.timeout(300)
 def test_mistake_that_needs_a_leaders_unsynced_vote_is_found_on_real_processes():
     _needs_strace()
@@ -152,7 +147,6 @@ def test_mistake_that_needs_a_leaders_unsynced_vote_is_found_on_real_processes()
     assert part["outcome"] == "broken", part
 
 
-@pytest.mark.slow
 def test_crash_after_a_restart_has_a_hint_at_no_restarts(tmp_path):
     program = _patched_example(tmp_path, "os.mkdir('started')")
     report = _report("--only=kv.kills", "--", *program)
@@ -160,7 +154,6 @@ def test_crash_after_a_restart_has_a_hint_at_no_restarts(tmp_path):
     assert "--no-restarts" in report["parts"][0]["hint"]
 
 
-@pytest.mark.slow
 def test_store_that_never_syncs_survives_kills_but_not_power_loss(tmp_path):
     _needs_strace()
     # It syncs while it formats its disk, because it could not restart otherwise.
@@ -176,7 +169,6 @@ def test_store_that_never_syncs_survives_kills_but_not_power_loss(tmp_path):
     assert "Unsynced" in report["parts"][1]["hint"]
 
 
-@pytest.mark.slow
 def test_store_that_forgets_its_disk_fails_with_a_hint_at_no_restarts(tmp_path):
     program = _patched_example(tmp_path, "os.chdir(tempfile.mkdtemp())")
     report = _report("--only=kv.kills", "--time=150", "--", *program)
@@ -192,7 +184,6 @@ def test_javascript_store_passes_without_faults_and_restarts():
     assert (report["exit_code"], report["restarts"]) == (0, False)
 
 
-@pytest.mark.slow
 def test_javascript_store_with_local_reads_fails():
     # With this seed, the first nodes to be cut off are backups, so the primary goes on writing.
     # Without --time the part has two seconds, and a busy machine needs half of them for the start.
@@ -200,7 +191,6 @@ def test_javascript_store_with_local_reads_fails():
     assert report["exit_code"] == 1, report
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("_no_repeats")
 def test_store_that_is_silent_during_a_partition_does_not_pass(monkeypatch):
     monkeypatch.setattr(waits, "ANSWER_LIMIT_S", 5.0)
@@ -209,7 +199,6 @@ def test_store_that_is_silent_during_a_partition_does_not_pass(monkeypatch):
     assert report["exit_code"] == 3
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("_no_repeats")
 def test_search_at_its_limit_is_not_checked(monkeypatch):
     monkeypatch.setattr(part_run, "check_history", lambda _: Result(unchecked_keys=(1,)))
@@ -232,10 +221,10 @@ def test_power_loss_is_not_checked_without_strace(monkeypatch):
         ("logs-to-stdout", "not JSON: `?[31mgot a request`"),
         ("unknown-dest", '"dest": "node0"'),
         ("floods-one-line", "without a line break"),
-        pytest.param("floods-blank-lines", "floods its output", marks=pytest.mark.slow),
-        pytest.param("floods-replies", "floods its output", marks=pytest.mark.slow),
-        pytest.param("calls-service", "built-in lin-kv service", marks=pytest.mark.slow),
-        pytest.param("starts-full", "before anything was written", marks=pytest.mark.slow),
+        ("floods-blank-lines", "floods its output"),
+        ("floods-replies", "floods its output"),
+        ("calls-service", "built-in lin-kv service"),
+        ("starts-full", "before anything was written"),
     ],
 )
 def test_program_that_breaks_the_protocol_is_an_error(how, words, tmp_path):
@@ -250,7 +239,6 @@ def test_program_that_breaks_the_protocol_is_an_error(how, words, tmp_path):
 
 
 @pytest.mark.usefixtures("_short_waits")
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("how", "words"),
     [
@@ -271,7 +259,6 @@ def test_program_that_serves_nothing_is_not_checked(how, words, tmp_path):
     assert not _survivors(tmp_path)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("_no_repeats")
 def test_node_that_waits_for_its_peers_before_it_answers_init_passes():
     assert _report("--only=kv.quiet", "--", *FAULTY, "greets")["exit_code"] == 0
@@ -283,7 +270,6 @@ def test_program_that_never_reads_is_not_checked_within_the_time_limit():
     assert "has not read its stdin" in report["parts"][0]["story"][0]
 
 
-@pytest.mark.slow
 def test_program_that_reads_init_but_does_not_answer_gets_advice_to_flush(monkeypatch):
     monkeypatch.setattr(waits, "START_LIMIT_S", 5.0)
     report = _report("--only=kv.quiet", "--", "sh", "-c", "read line; sleep 600")
@@ -291,7 +277,6 @@ def test_program_that_reads_init_but_does_not_answer_gets_advice_to_flush(monkey
     assert "flush" in report["parts"][0]["story"][0]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM], ids=["Ctrl-C", "SIGTERM"])
 def test_no_process_outlives_an_interrupted_command(number, tmp_path):
     argv = [*PAXOS_LAB, "try", "--kv", "--", *FAULTY, "refuses"]

@@ -17,8 +17,6 @@ from orchestrator.trial.targets.process import LocalProgram
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import HERE, trial
 
-pytestmark = pytest.mark.slow
-
 NO_DISK = [sys.executable, str(HERE / "acceptor.py"), "log", "no-fsync", "keeps-nothing"]
 
 

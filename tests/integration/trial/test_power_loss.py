@@ -11,8 +11,6 @@ from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.trial.programs import HERE, python, trial
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(autouse=True)
 def _setting(tmp_path, monkeypatch):

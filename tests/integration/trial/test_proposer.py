@@ -19,8 +19,6 @@ from tests.support.thorough import if_thorough
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import lab_node, trial
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def tried(tmp_path, monkeypatch):

@@ -12,8 +12,6 @@ from tests.support.skips import missing_tool
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import HERE, python, trial
 
-pytestmark = pytest.mark.slow
-
 LAST_KILL = [case for case in CASES if case.is_killed][-1:]
 NODE = """\
 import sys

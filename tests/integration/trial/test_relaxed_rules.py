@@ -15,8 +15,6 @@ from paxos.judging import judge_path
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import trial
 
-pytestmark = pytest.mark.slow
-
 LATE_ACCEPT = '        if ballot < state["promised"]:\n'
 SAME_PAIR = 'state["accepted"] == [ballot, request.value.decode()]'
 SAME_VALUE = (

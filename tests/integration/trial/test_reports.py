@@ -22,8 +22,6 @@ from orchestrator.trial.targets.process import LocalProgram
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import HERE, python, trial
 
-pytestmark = pytest.mark.slow
-
 ACCEPTOR = [sys.executable, str(HERE / "acceptor.py"), "log"]
 
 

@@ -15,8 +15,6 @@ from orchestrator.utils.resources import CODE
 from tests.support.thorough import THOROUGH
 from tests.support.trial import programs
 
-pytestmark = pytest.mark.slow
-
 # The code that each FILL comment asks for, in order.
 FILLINGS = {
     "python": (

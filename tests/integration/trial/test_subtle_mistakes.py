@@ -20,8 +20,6 @@ from tests.support.trial.clusters import trap
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import HERE, python, trial
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(autouse=True)
 def _home(tmp_path, monkeypatch):

@@ -14,8 +14,6 @@ from tests.support.thorough import THOROUGH
 from tests.support.trial.clusters import scenario, trap
 from tests.support.trial.programs import lab_node, trial
 
-pytestmark = pytest.mark.slow
-
 SERVES = ("Prepare", "Accept", "Propose", "Learn")
 
 BY_SEQUENCES = {

@@ -43,7 +43,6 @@ class TestFuzzMulti:
         result = _fuzz(tmp_path, "--seeds", "1..99", "--time", "0.02", "--jobs", jobs)
         assert re.search(r"^[01] seeds, ", result.output, re.MULTILINE), result.output
 
-    @pytest.mark.slow
     def test_a_failure_is_shrunk_and_saved_as_a_run_that_can_be_checked(self, tmp_path):
         result = _fuzz(tmp_path, "--seeds", "1..5", "--variant", "leader-reads-alone", "--json")
         assert result.exit_code == 1

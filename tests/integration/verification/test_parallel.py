@@ -23,8 +23,6 @@ from orchestrator.verification.fuzz_batches import FuzzOrder, fuzz
 from orchestrator.verification.parallel import dask, serialization
 from orchestrator.verification.parallel.base import go_on
 
-pytestmark = pytest.mark.slow
-
 ENDLESS = partial(all, map(go_on, range(10**18)))
 """A task that ends only when it is cancelled."""
 BILLION = FuzzOrder(1, 10**9, (3,), None, None, 1)

@@ -26,7 +26,7 @@ from tests.support.terminal import terminal_in
 from tests.support.thorough import if_thorough
 from tests.support.views import assert_views_are_true
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(400)]
+pytestmark = pytest.mark.timeout(400)
 
 
 def run(home, **changes):
@@ -231,7 +231,6 @@ def test_refused_replacement_waits_until_the_active_faults_are_healed(tmp_path, 
     assert 1 <= summary["replacements"]["refused"] < 5
 
 
-@pytest.mark.thorough
 def test_disks_in_every_state_are_replaced(tmp_path, monkeypatch):
     """The plan has only replacements, and each is awaited, so the counts do not depend on time."""
     plan = [Fault(n, "replace", (f"n{n % 3 + 1}",), n, n) for n in range(1, 5)]

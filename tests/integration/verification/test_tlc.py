@@ -13,8 +13,6 @@ from paxos.explorer import Model, explore
 from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH
 
-pytestmark = pytest.mark.slow
-
 # Pinned, so that both cannot change together unseen: a changed count is a changed protocol.
 DISTINCT: dict[tlc.Bounds, int] = {
     # nodes, proposing, values, ballots, crashes, faults of a disk

@@ -9,9 +9,7 @@ from typing import Any, Final, Literal
 from playwright.sync_api import Browser, BrowserContext, ConsoleMessage, Locator, Page, expect
 from playwright.sync_api import Page as Tab
 
-from tests.support import thorough
 from tests.support.paths import ROOT
-from tests.support.web.bundle import BUNDLE_HEADER
 
 Visit = Callable[..., Page]
 VIEWPORT = {"width": 1360, "height": 1000}
@@ -129,7 +127,6 @@ def visiting(browser: Browser, address: str, *, complains: bool = True) -> Itera
 
     The function's ``prepare`` is called with the tab before it loads. Add init scripts and event
     listeners only there: a tab without ``prepare`` or ``fresh`` is used again by later tests.
-    With ``bundled=False`` or ``--thorough``, the page fetches each module as it does for a user.
 
     Args:
         browser: the browser to use.
@@ -146,12 +143,9 @@ def visiting(browser: Browser, address: str, *, complains: bool = True) -> Itera
         prepare: Callable[[Page], None] | None = None,
         details: bool = True,
         fresh: bool = False,
-        bundled: bool = True,
         **settings: Any,
     ) -> Page:
         own = {name: settings.pop(name, default) for name, default in _PAGE_SETTINGS.items()}
-        if bundled and not thorough.THOROUGH:
-            settings["extra_http_headers"] = {BUNDLE_HEADER: "yes"}
         profile = _Profile.take(browser, settings)
         profiles.append(profile)
         page = profile.tab(details=details, reusable=prepare is None and not fresh)

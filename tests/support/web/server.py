@@ -25,7 +25,6 @@ from paxos.checker import check_lines
 from paxos.events import Line, encode
 from tests.support.core.log_builder import build
 from tests.support.paths import DATA, ROOT
-from tests.support.web.bundle import ServeBundles
 
 TOKEN: Final = "a-token-of-the-tests"
 _START_LIMIT_S: Final = 120.0
@@ -60,7 +59,6 @@ def serving(logs: Path, desk: LiveController | None = None) -> Iterator[str]:
     Commands need :data:`TOKEN`. A caller that passes a controller must run it.
     """
     app = create_app(logs, desk, TOKEN)
-    app.add_middleware(ServeBundles)
     app.add_middleware(_KeptByBrowsers)
     server = Server(configuration(app))
     with _listen() as listener:

@@ -147,7 +147,6 @@ class TestPythonAndJavaScript:
         with pytest.raises(ColumnsError):
             encode_columns(data, [], "events.jsonl")
 
-    @pytest.mark.slow
     def test_both_indexers_validate_each_line(self) -> None:
         assert all(page("checks", lines=[*samples()]))
         assert not any(page("checks", lines=[*spoiled()]))

@@ -32,8 +32,6 @@ from tests.support.core.random_faults import rough_world
 from tests.support.paths import DATA
 from tests.support.thorough import THOROUGH
 
-pytestmark = pytest.mark.slow
-
 STORED = sorted(
     [
         *DATA.glob("fixtures/*/*.jsonl"),
@@ -146,7 +144,6 @@ def test_same_explanations_are_dropped_at_the_limit(limit, tmp_path):
     assert len(whys["whys"]) == limit
 
 
-@pytest.mark.thorough
 def test_log_of_many_pages_is_held_one_shard_at_a_time(tmp_path, monkeypatch):
     """Neither the rules nor the replay hold more than one shard."""
     folder, file = write(tmp_path, log_lines(12_000)), io.BytesIO()

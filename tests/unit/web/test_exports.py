@@ -30,8 +30,6 @@ from tests.support.web.export_rules import (
 from tests.support.web.server import recorded, text_of
 from tests.support.web.tools import ask, judged, on_a_real_day, simulated
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(scope="module")
 def stories() -> dict[str, list[Line]]:

@@ -59,7 +59,6 @@ def dropped(name: str, data: bytes, **more: bytes) -> Any:
     return ask("dropped", files={one: base64.b64encode(its).decode() for one, its in files.items()})
 
 
-@pytest.mark.slow
 class TestLimits:
     @pytest.mark.parametrize(
         ("piece", "count", "expected"),
@@ -182,7 +181,6 @@ def wanted(log: bytes, right: bytes) -> Any:
     return served(log, right)
 
 
-@pytest.mark.slow
 class TestDamagedIndexes:
     """A log of more than five megabytes comes with an index that the server keeps beside it."""
 

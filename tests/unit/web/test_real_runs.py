@@ -76,8 +76,6 @@ def test_terminal_shows_the_same_phases_and_leaks(log: Path) -> None:
     assert bool(leaked) == (log in {LEAK, MULTI})
 
 
-@pytest.mark.slow
-@pytest.mark.thorough
 def test_views_of_released_runs_have_no_violation_and_keep_their_order(tmp_path: Path) -> None:
     released = ROOT / "tests" / "released"
     logs = list(released.glob("**/runs/*/events.jsonl"))
@@ -143,7 +141,6 @@ def test_message_sent_during_a_partition_is_shown_as_that() -> None:
     )
 
 
-@pytest.mark.slow
 @each_log
 @pytest.mark.parametrize("opened", ["live", "long"])
 def test_live_and_long_runs_look_like_recorded_ones(log: Path, opened: str) -> None:

@@ -27,26 +27,22 @@ def first_failure(words, **options):
     return next(result for result in results if result.outcome is Outcome.BROKEN)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_each_mistake_is_found_with_a_short_account(mistake):
     assert 2 <= len(first_failure(["--mistake", mistake]).story) <= 12
 
 
-@pytest.mark.slow
 def test_late_write_of_an_old_leader_is_found_by_the_partitions():
     run = try_virtually(["--mistake", "obeys-old-leader"], 1, names=["kv.partitions"])
     assert run.report.outcome is Outcome.BROKEN
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mistake", ["votes-twice", "commits-old-term"])
 @pytest.mark.parametrize("style", ["resends", "batches", "slow"])
 def test_classic_mistakes_are_found_in_other_styles_of_node(style, mistake):
     assert first_failure([*STYLES[style].split(), "--mistake", mistake])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 9) if THOROUGH else [3, 6])
 def test_double_vote_is_found_in_a_node_that_restarts_slowly(seed, monkeypatch):
     monkeypatch.setattr("tests.support.trial.virtual_store.START_S", 0.6)
@@ -79,7 +75,6 @@ def test_waits_adapt_to_the_programs_timeout(timeout_ms):
     assert first_failure(["--mistake", "votes-twice", "--timeout-ms", timeout_ms])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(
     ("words", "node_count"),
@@ -95,7 +90,6 @@ def test_correct_node_passes_every_part(words, node_count, seed):
     assert run.seconds < parts.DEFAULT_LIMIT_S
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("time_s", range(24, 60, 5 if THOROUGH else 15))
 def test_lack_of_time_for_the_elections_never_prevents_a_pass(time_s):
     words, earlier = ["--timeout-ms", "600"], list(parts.PLANS)[:-1]
@@ -122,7 +116,6 @@ def test_store_that_elects_no_second_leader_is_not_checked_but_may_pass():
     assert report.outcome is Outcome.KEPT
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("restarts", [True, False])
 def test_node_without_a_stored_log_fails_only_with_restarts(restarts):
     words = ["--mistake", "forgets-log"]

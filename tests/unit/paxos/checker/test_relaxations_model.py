@@ -108,7 +108,6 @@ def not_below_reports(earlier, reported):
     ],
     ids=["strict", "R1", "R4", "both"],
 )
-@pytest.mark.slow
 def test_relaxation_violates_the_strict_rule_and_keeps_agreement(rules, is_relaxed):
     """Each relaxation is used in some state, so the check is not vacuous."""
     assert search(**rules) == (is_relaxed, True)

@@ -91,7 +91,6 @@ class TestCounts:
         assert set(found.verdicts.values()) == {"holds", "seen"}
 
     @pytest.mark.parametrize(("model", "variant"), BOTH, ids=str)
-    @pytest.mark.slow
     def test_engines_agree_on_counts_verdicts_and_trace_lengths(
         self, model: Model, variant: str | None
     ) -> None:

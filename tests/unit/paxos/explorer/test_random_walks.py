@@ -43,8 +43,6 @@ from tests.support.core.explorer_cases import accused_of, visited
 from tests.support.core.protocol_cases import written
 from tests.support.thorough import THOROUGH
 
-pytestmark = pytest.mark.slow
-
 INSTANCE = 1
 Told = tuple[object, ...]
 

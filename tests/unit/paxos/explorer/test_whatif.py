@@ -102,7 +102,6 @@ class TestChoices:
             assert after["properties"] == {"agreement": "holds", "chosen": "seen"}
 
     @pytest.mark.parametrize("name", ["competing", "tour"])
-    @pytest.mark.slow
     def test_competing_values_are_both_possible_until_one_is_chosen(self, name: str) -> None:
         """This holds although n5 uses a higher ballot."""
         log, options = story(name), {"instance": 1 if name == "competing" else "fruit"}
@@ -193,7 +192,6 @@ class TestChoices:
         assert not found["complete"]
 
 
-@pytest.mark.slow
 class TestAgainstWholeNodes:
     """The reduced search is compared with the search over complete nodes."""
 
@@ -257,7 +255,6 @@ class TestAgainstWholeNodes:
 BROKEN = [*(f"broken--{name}" for name in broken_names()), "tour--ignore-accepted"]
 
 
-@pytest.mark.slow
 class TestVariants:
     """A broken protocol, shortly before it breaks a rule."""
 

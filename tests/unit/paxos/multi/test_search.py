@@ -44,7 +44,6 @@ STATE_COUNTS = {
     "forward": 536_009,
     "duel": 787_093,
 }
-QUICK_MODELS = {"election", "two-slots", "checkpoint"}
 LARGEST_MODELS = {"forward", "duel"}
 VIOLATED = {
     "leader-reads-alone": "reads",
@@ -67,14 +66,7 @@ def successors(search, nodes, facts):
                 yield step, ((*nodes[:at], step.after, *nodes[at + 1 :]), left | step.added)
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        pytest.param(one, marks=() if one in QUICK_MODELS else pytest.mark.slow)
-        for one in MODELS
-        if THOROUGH or one not in LARGEST_MODELS
-    ],
-)
+@pytest.mark.parametrize("name", [one for one in MODELS if THOROUGH or one not in LARGEST_MODELS])
 def test_correct_core_has_every_property_and_the_pinned_state_count(name):
     found = Search(MODELS[name]).run()
     assert set(found.verdicts.values()) == {"holds", "seen"}
@@ -95,13 +87,7 @@ def test_default_models_require_everything_but_the_return_of_an_old_disk():
     assert rules.SOMETIMES.keys() - required == {"chosen", "old-disk"}
 
 
-@pytest.mark.parametrize(
-    "variant",
-    [
-        pytest.param(variant, marks=pytest.mark.slow if model == "retry" else ())
-        for variant, model in EXPOSED_BY.items()
-    ],
-)
+@pytest.mark.parametrize("variant", EXPOSED_BY)
 def test_counterexample_of_a_variant_replays_and_is_confirmed(variant):
     model = MODELS[EXPOSED_BY[variant]]
     found = Search(model, VARIANTS[variant].replica).run()
@@ -123,7 +109,6 @@ def test_model_in_which_nothing_is_chosen_does_not_pass(monkeypatch):
     assert (found.ended, found.verdicts["chosen"]) == (Ended.COMPLETE, "never")
 
 
-@pytest.mark.slow
 def test_search_finds_a_bug_that_needs_a_crash_between_two_effects(monkeypatch):
     """The patched node sends its messages before it writes."""
     step = Replica.step

@@ -17,8 +17,6 @@ from paxos.variants import VARIANTS
 from tests.support.core.sandbox_recipes import APPLE, MANY, PEAR, fork, recipe
 from tests.support.thorough import THOROUGH
 
-pytestmark = pytest.mark.slow
-
 TAKE_OVER = {"by_hand": True}
 MOVED_BY_HAND = {"counterexample", "by hand", "by hand from there"}
 TIMED = {name: made for name, made in MANY.items() if name not in MOVED_BY_HAND}

@@ -19,8 +19,6 @@ from tests.support.core.sandbox_recipes import APPLE, MANY, PEAR, recipe
 from tests.support.thorough import THOROUGH
 from tests.support.web.nodejs import ask_node
 
-pytestmark = pytest.mark.slow
-
 QUINCE: Final = {"propose": {"at": "n1", "value": "quince"}}
 CRASHES: Final = recipe(
     (6, PEAR),

@@ -17,9 +17,6 @@ from tests.support.core.fixes import FIXES
 from tests.support.core.sandbox_recipes import ACCEPT
 from tests.support.thorough import THOROUGH
 
-pytestmark = pytest.mark.slow
-
-
 GALLERY = {one["name"]: one for one in variants_json()["variants"]}
 """As the page reads it: what the editor begins with, and what it can be told to hold."""
 REFUSES = """\

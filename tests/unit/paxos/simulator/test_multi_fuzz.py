@@ -46,7 +46,6 @@ def fails_quickly(monkeypatch):
 
 
 class TestCorrectProtocol:
-    @pytest.mark.slow
     @pytest.mark.timeout(1_800)
     def test_no_seed_fails_and_everything_happens_sometimes(self):
         """A fuzzer that never reaches a situation shows nothing about it."""
@@ -80,7 +79,6 @@ class TestCorrectProtocol:
         assert all(make_plan(seed, replaces=True).replaces for seed in SEEDS)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("fails_quickly")
 class TestPlantedMistakes:
     def test_a_node_that_gets_no_vote_back_violates_liveness(self, monkeypatch):

@@ -35,7 +35,6 @@ def test_partial_connectivity(case, how, seed):
 
 
 @pytest.mark.parametrize("seed", range(150 if THOROUGH else 6))
-@pytest.mark.slow
 def test_any_links_that_connect_one_node_to_a_majority(seed):
     rng, clients = random.Random(seed), []
     while not clients:

@@ -72,7 +72,6 @@ def test_a_crash_during_compaction_leaves_the_old_records_or_the_checkpoint():
 
 
 @pytest.mark.parametrize("checkpoint", [False, True], ids=["first", "later"])
-@pytest.mark.slow
 def test_a_second_crash_during_the_next_start_loses_nothing(checkpoint):
     """The disk's first compaction removes record 1; a later one removes a checkpoint."""
     checked = sum(

@@ -67,7 +67,6 @@ class TestExplorer:
             assert (first, len(found.traces[first])) == (variant.breaks, variant.steps)
 
     @pytest.mark.parametrize(("name", "bound"), REDUCIBLE)
-    @pytest.mark.slow
     def test_smaller_model_finds_nothing(self, name: str, bound: str) -> None:
         """``exposed_by`` is the smallest size that exposes the bug."""
         variant = VARIANTS[name]
@@ -88,7 +87,6 @@ class TestExplorer:
         assert len(found.traces["agreement"]) == variant.two_values_steps
 
     @pytest.mark.parametrize("name", IN_MESSAGES)
-    @pytest.mark.slow
     def test_message_set_model_matches_documented_figures(self, name: str) -> None:
         """Finding two values at three ballots takes seconds, so the short list omits it."""
         variant = VARIANTS[name]

@@ -9,7 +9,6 @@ from tests.support.multi.catch_up import LoadedCluster
 from tests.support.thorough import THOROUGH
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(24) if THOROUGH else (3, 12, 15, 19))
 def test_node_catches_up_if_its_link_is_faster_than_the_load(seed):
     draw = random.Random(seed)
@@ -103,7 +102,6 @@ def test_node_catches_up_and_serves_through_its_only_neighbour(directions):
     assert cluster.snapshots == {4: 1}
 
 
-@pytest.mark.slow
 def test_log_that_is_kept_for_a_peer_is_bounded_and_released():
     cluster = LoadedCluster(0, 300_000)
     cluster.fall_behind(24_000, 5, 0.5)
@@ -132,7 +130,6 @@ def test_only_the_default_checkpoint_interval_grows_with_the_state(state_bytes, 
     assert cluster.learner(1).snapshot.slot == slot
 
 
-@pytest.mark.slow
 def test_restart_of_all_nodes_recovers_more_slots_than_a_node_may_accept_while_behind():
     cluster = LoadedCluster(0, 100, checkpoint_slot_count=5_000)
     cluster.load(1_300, 1, 3)
@@ -142,7 +139,6 @@ def test_restart_of_all_nodes_recovers_more_slots_than_a_node_may_accept_while_b
     assert cluster.wait_for(cluster.put(2, 1, 90)) == {"ok"}
 
 
-@pytest.mark.slow
 def test_election_outlasts_its_timeouts_while_a_long_report_arrives():
     cluster = LoadedCluster(0, 100, size=2, checkpoint_slot_count=5_000, election_timeout_ms=10)
     cluster.load(4_000, 1, 3)

@@ -251,7 +251,6 @@ def run_random_wipes(cluster):
     assert all(cluster.write(node).status == "ok" for node in cluster.nodes)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(24 if THOROUGH else 1))
 def test_random_wipes_lose_no_acknowledged_write(new_cluster, seed):
     """This covers the store. ``test_node_simulation.py`` covers a machine."""
@@ -260,7 +259,6 @@ def test_random_wipes_lose_no_acknowledged_write(new_cluster, seed):
     assert len(cluster.writes_with("ok")) > 10
 
 
-@pytest.mark.slow
 def test_random_wipes_catch_an_empty_disk_that_votes(new_cluster, monkeypatch):
     def run_seeds():
         for seed in range(10):

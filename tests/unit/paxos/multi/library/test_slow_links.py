@@ -40,7 +40,6 @@ def test_burst_costs_at_most_twice_the_minimum(link, size, seed, clients):
     assert leaders(cluster) == {1}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("link", LINKS if THOROUGH else [(4, 300)])
 def test_burst_of_many_small_commands_costs_at_most_twice_the_minimum(link):
     burst = SlowCluster(0, 3, *link).elect().burst([1, 2, 3], 1_500_000, 1_000)
