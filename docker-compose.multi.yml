@@ -35,16 +35,11 @@ services:
 volumes:
   n1:
     name: paxos-lab-5_multi-n1
-    labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.node: n1}
   n2:
     name: paxos-lab-5_multi-n2
-    labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.node: n2}
   n3:
     name: paxos-lab-5_multi-n3
-    labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.node: n3}
   n4:
     name: paxos-lab-5_multi-n4
-    labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.node: n4}
   n5:
     name: paxos-lab-5_multi-n5
-    labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.node: n5}

@@ -26,10 +26,13 @@ def multi_override(layout: Layout) -> str:
     services: dict[str, Any] = {"format": {"environment": dict(MULTI.environment)}}
     for node in layout.members:
         services[node] = {"environment": dict(MULTI.environment), "labels": dict(MULTI.labels)}
+    # Compose 2.40 rejects a label that both files give a volume. Other volume keys would avoid
+    # that, but `down -v` of Compose 1 would then delete the single-decree disks too.
+    volumes = {node: {"name": volume["name"]} for node, volume in disk_volumes(layout).items()}
     text = io.StringIO()
     yaml = YAML()
     yaml.width = 4096
-    yaml.dump({"services": services, "volumes": disk_volumes(layout)}, text)
+    yaml.dump({"services": services, "volumes": volumes}, text)
     return _MULTI_HEAD + text.getvalue()
 
 
@@ -42,7 +45,7 @@ def disk_volumes(layout: Layout) -> dict[str, Any]:
 
 
 def labels_of(layout: Layout, **more: str) -> CommentedMap:
-    """Return the labels that mark our Docker objects. Objects without them are never touched."""
+    """Return the labels that mark our Docker objects."""
     labels = {"lab.paxos": Quoted("1"), "lab.paxos.nodes": Quoted(str(layout.node_count))}
     return flow_mapping(labels | {f"lab.paxos.{key}": text for key, text in more.items()})
 

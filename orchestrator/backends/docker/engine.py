@@ -27,6 +27,7 @@ from orchestrator.backends.docker.context import (
 )
 from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
 from orchestrator.utils.errors import LabError
+from paxos._protocols import MULTI
 
 LABEL: Final = "lab.paxos"
 COUNT_LABEL: Final = "lab.paxos.nodes"
@@ -215,9 +216,20 @@ def networks_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, An
 def volumes_of(api: docker.APIClient, layout: Layout) -> list[str]:
     """Return the names of a cluster's volumes that hold a disk."""
     with doing(f"listing the volumes of {layout.project}"):
-        found = api.volumes(filters={"label": f"{LABEL}=1"})["Volumes"] or []
+        found = api.volumes()["Volumes"] or []
     disks = [entry for entry in found if not entry["Name"].endswith(("_home", "_identity"))]
-    return sorted(entry["Name"] for entry in disks if _is_of(layout, entry["Name"], entry))
+    return sorted(
+        entry["Name"]
+        for entry in disks
+        if _is_of(layout, entry["Name"], entry) or _is_of_multi_override(layout, entry)
+    )
+
+
+def _is_of_multi_override(layout: Layout, volume: Mapping[str, Any]) -> bool:
+    """Recognise a disk of docker-compose.multi.yml, which Compose 1 creates without our labels."""
+    names = map(replace(layout, protocol=MULTI.name).volume_name, layout.node_ids)
+    project = (volume.get("Labels") or {}).get(_COMPOSE_LABEL)
+    return project == layout.project and volume["Name"] in names
 
 
 def _is_of(layout: Layout, name: str, entry: Mapping[str, Any]) -> bool:

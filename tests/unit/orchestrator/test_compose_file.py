@@ -66,7 +66,8 @@ def test_the_committed_override_gives_the_nodes_of_make_up_with_multi_paxos(root
     assert text == multi_override(Layout(5))
     override, single = parse(text), parse(compose_document(5))
     multi = parse(document_of(Layout(5, protocol="multi")))
-    assert single["volumes"] | override["volumes"] == multi["volumes"]
+    for name, volume in multi["volumes"].items():
+        assert single["volumes"][name] | override["volumes"].get(name, {}) == volume
     assert multi["volumes"]["n1"]["name"] != single["volumes"]["n1"]["name"]
     for name, service in single["services"].items():
         changes = override["services"].get(name, {})

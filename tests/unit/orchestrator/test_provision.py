@@ -262,6 +262,15 @@ def test_clean_keeps_all_disks_while_a_users_container_mounts_one(tmp_path, engi
     assert len(engine.things["volumes"]) == 3
 
 
+def test_clean_finds_the_multi_paxos_disks_that_compose_1_did_not_label(tmp_path, engine):
+    of_compose = {"com.docker.compose.project": NAME}
+    engine.add("volumes", f"{NAME}_multi-n1", of_compose)
+    engine.add("volumes", f"{NAME}_multi-n2", {})
+    engine.add("volumes", f"{NAME}_mine", of_compose)
+    found = everything(Places(tmp_path), [3], engine=True, images=False)
+    assert found.volumes == (f"{NAME}_multi-n1",)
+
+
 def test_renamed_container_is_taken_down(tmp_path: Path, engine: Engine) -> None:
     engine.add("containers", f"0123456789ab_{NAME}_n2", labels())
     engine.add(
