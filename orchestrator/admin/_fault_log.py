@@ -39,8 +39,10 @@ class FaultLog:
 
     def _read_scenario(self) -> list[Line]:
         found = self._found
-        if self._scenario is None and found.protocol == SINGLE.name and not found.unsafe:
-            self._scenario = open_shared_faults(self._places, found.world, found.node_count)
+        if self._scenario is None and found.protocol == SINGLE.name:
+            self._scenario = open_shared_faults(
+                self._places, found.world, found.node_count, is_unsafe=bool(found.unsafe)
+            )
         if self._scenario is None:
             return []
         has_ended = os.fstat(self._scenario.fileno()).st_nlink == 0
@@ -52,7 +54,8 @@ class FaultLog:
     def _read_live_run(self) -> list[Line]:
         logs, found = self._places.logs, self._found
         events: list[Line] = []
-        for owner in run_owners(self._places, found.world, found.node_count, tidies=False)[:1]:
+        owners = run_owners(self._places, found.world, found.node_count, tidies=False)
+        for owner in [one for one in owners if bool(one.unsafe) == bool(found.unsafe)][:1]:
             parts = [logs / owner.run, *logs.glob(f"{owner.run}-part-*[0-9]")]
             folder = max(parts, key=lambda path: (len(path.name), path.name))
             if folder != self._folder:

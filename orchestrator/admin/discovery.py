@@ -5,7 +5,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, Final
 
-from orchestrator.admin.live_client import LiveClient, daemon_of
+from orchestrator.admin._current import (
+    RunningCluster,
+    running_clusters,
+    started_clusters,
+)
+from orchestrator.admin.live_client import DaemonPlan, LiveClient
 from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
@@ -15,6 +20,7 @@ from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._renamed import old_attribute, old_keywords
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
+from orchestrator.utils.wrapping import text_width, wrapped
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
 from paxos.events import node_key
 
@@ -41,6 +47,7 @@ class FoundCluster:
         why: a sentence for the user that names the cluster.
         daemon: the client for the daemon that controls a live run on it, if there is one.
         protocol: ``single`` or ``multi``.
+        plan: the cluster's settings, if it is running.
     """
 
     world: str
@@ -48,13 +55,15 @@ class FoundCluster:
     why: str
     daemon: LiveClient | None = None
     protocol: str = field(default=SINGLE.name, kw_only=True)
+    plan: DaemonPlan | None = field(default=None, kw_only=True)
 
     keeper = old_attribute("daemon")
 
     @property
     def unsafe(self) -> Unsafe:
         """The settings that make its nodes unsafe for real data, if any."""
-        return Unsafe.live(self.daemon.unsafe if self.daemon else "", protocol=self.protocol)
+        settings = self.plan or self.daemon
+        return Unsafe.live(settings.unsafe if settings else "", protocol=self.protocol)
 
     def local(self, places: Places) -> LocalCluster:
         """Return the local cluster, for inspection."""
@@ -67,7 +76,7 @@ class FoundCluster:
 def find(
     places: Places, world: str | None, node_count: int | None, *, protocol: str | None = None
 ) -> FoundCluster:
-    """Find the cluster to inspect. Prefer one with a daemon, then Docker, then local disks.
+    """Find the cluster to inspect. Prefer the current one, and else the disks of a stopped one.
 
     Args:
         protocol: the protocol to look for. The default is the protocol of the running nodes, or
@@ -77,26 +86,28 @@ def find(
         LabError: there is no cluster.
     """
     protocols = [protocol] if protocol else list(PROTOCOL_NAMES)
-    if (daemon := daemon_of(places, world, node_count)) and daemon.protocol in protocols:
-        return _first([(daemon.world, daemon.node_count, daemon.protocol)], daemon)
+    for running in running_clusters(places, world, node_count):
+        if running.plan.protocol in protocols:
+            return _of_running(running)
     # Try the default size first.
     all_counts = sorted(NODE_COUNTS, key=lambda count: (count != DEFAULT_NODE_COUNT, count))
     counts = all_counts if node_count is None else [node_count]
+    found = []
     if world != "local" and (world == "docker" or engine_answers()):
-        if found := _in_docker(counts, protocols):
-            return _first(found)
-        if world == "docker":
+        found = _in_docker(counts, protocols)
+        if world == "docker" and not found:
             up = ClusterHints(world, node_count, protocols[0]).up
             raise LabError(f"no Docker cluster found; start one with `{up}`")
-    local = places.state / "local"
-    found = [
-        ("local", count, name)
-        for name in protocols
-        for count in counts
-        if any((local / f"{count}{protocol_info(name).path_suffix}").glob("n*/segment-*"))
-    ]
+    if world != "docker":
+        local = places.state / "local"
+        found += [
+            ("local", count, name)
+            for name in protocols
+            for count in counts
+            if any((local / f"{count}{protocol_info(name).path_suffix}").glob("n*/segment-*"))
+        ]
     if found:
-        return _first(found)
+        return _of_stopped(places, found, is_default=not (world or node_count or protocol))
     size = "" if node_count is None else f" of {node_count} nodes"
     start = ClusterHints(world, node_count, protocols[0]).how_to_start()
     if protocol == MULTI.name:
@@ -104,14 +115,43 @@ def find(
     raise LabError(f"found no running cluster{size} and no state directories; {start}")
 
 
-def _first(found: Sequence[_Candidate], daemon: LiveClient | None = None) -> FoundCluster:
+def _of_running(running: RunningCluster) -> FoundCluster:
+    """Describe a running cluster. Its ``why`` says whose code runs, unless it is the lab's."""
+    plan = running.plan
+    found = _first([(plan.world, plan.node_count, plan.protocol)])
+    sentences = [found.why]
+    if plan.classes:
+        sentences.append(plan.classes.sentence)
+    elif plan.unsafe:
+        sentences.append(f"The nodes were started with --{plan.unsafe}.")
+    rows = [row for text in filter(None, sentences) for row in wrapped(text, text_width())]
+    return replace(found, why="\n".join(rows), daemon=running.daemon, plan=plan)
+
+
+def _of_stopped(places: Places, found: list[_Candidate], *, is_default: bool) -> FoundCluster:
+    """Choose among stopped clusters. Without options, prefer the one that ``up`` started last."""
+    last = next(iter(started_clusters(places)), None)
+    if last is None or not is_default:
+        return _first(found)
+    if not last.unsafe:
+        preferred = last.world, last.node_count, last.protocol
+        return _first(sorted(found, key=lambda one: one != preferred))
+    other = _first(found)
+    notice = (
+        f"The {RunningCluster(last).description} have stopped, and their disks were only for that "
+        "run. This shows another cluster, which ran the built-in code."
+    )
+    return replace(other, why="\n".join([*wrapped(notice, text_width()), other.why]))
+
+
+def _first(found: Sequence[_Candidate]) -> FoundCluster:
     """Return the first cluster. Its ``why`` mentions any Multi-Paxos disks that were skipped."""
     world, count, protocol = found[0]
     what = "docker" if world == "docker" else "local processes"
     why = f"World: {what}, {count} nodes{', Multi-Paxos' if protocol == MULTI.name else ''}."
     if protocol == SINGLE.name and any(other == MULTI.name for _, _, other in found):
         why += " For the Multi-Paxos disks, add --protocol multi."
-    return FoundCluster(world, count, why, daemon, protocol=protocol)
+    return FoundCluster(world, count, why, protocol=protocol)
 
 
 def _in_docker(counts: Sequence[int], protocols: Sequence[str]) -> list[_Candidate]:

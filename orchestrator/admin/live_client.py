@@ -140,6 +140,15 @@ def daemon_of(places: Places, world: str | None, node_count: int | None) -> Live
     return next((one for one in run_owners(places, world, node_count) if one.is_daemon), None)
 
 
+def _daemon_for(places: Places, plan: DaemonPlan) -> LiveClient | None:
+    """Return the daemon whose nodes have the ports that a plan needs, if there is one."""
+    for owner in run_owners(places, plan.world, plan.node_count):
+        # Throwaway containers have ports of their own, so they can run beside the ordinary ones.
+        if owner.is_daemon and (plan.world == "local" or bool(owner.unsafe) == bool(plan.unsafe)):
+            return owner
+    return None
+
+
 def _report_dead_process(places: Places, note: bytes, kind: type[LiveClient]) -> None:
     # After a power loss the file may be incomplete.
     with contextlib.suppress(ValueError, TypeError):
@@ -166,9 +175,9 @@ def ensure_daemon(places: Places, plan: DaemonPlan) -> LiveClient:
         turn = os.open(folder, os.O_RDONLY)
         stack.callback(os.close, turn)
         lock(turn, fcntl.LOCK_EX)
-        if daemon_of(places, plan.world, plan.node_count) is None:
+        if _daemon_for(places, plan) is None:
             _start(places, plan)
-        found = daemon_of(places, plan.world, plan.node_count)
+        found = _daemon_for(places, plan)
     if found is None:
         raise LabError(f"the daemon exited at once; check that {folder} supports file locks")
     starts_nodes = plan.world == "local" or plan.unsafe
@@ -195,7 +204,8 @@ def drop_empty(path: Path) -> None:
 
 def complaints_of(places: Places, plan: DaemonPlan | LiveClient) -> Path:
     """Return the path of the file that receives a daemon's standard error."""
-    return _folder(places) / f"{plan.world}-{plan.node_count}.stderr"
+    kind = "docker-unsafe" if plan.world == "docker" and plan.unsafe else plan.world
+    return _folder(places) / f"{kind}-{plan.node_count}.stderr"
 
 
 def _start(places: Places, plan: DaemonPlan) -> None:

@@ -8,8 +8,15 @@ from typing import Any
 
 import click
 
+from orchestrator.admin._current import (
+    RunningCluster,
+    borrowed_error,
+    mark_borrowed,
+    needs_no_daemon,
+    plan_of,
+)
 from orchestrator.admin._ending import end_with_progress
-from orchestrator.admin.live_client import DaemonPlan, LiveClient, daemon_of, ensure_daemon
+from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon, run_owners
 from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -91,21 +98,34 @@ def borrowed(
     *,
     but_for: str = "",
     protocol: str = SINGLE.name,
+    throwaway: DaemonPlan | None = None,
 ) -> Iterator[None]:
-    """End the live runs on these clusters for the block, and restart the local ones afterwards.
+    """End the live runs on these clusters for the block, and restart them afterwards.
+
+    The ordinary containers keep running without a live run, so theirs is not restarted.
 
     Args:
         clusters: the world and size of each cluster.
         but_for: a node that is about to be recovered. If this node is down, the user is not asked
             to confirm that the fault may be undone.
         protocol: only live runs with this protocol are ended. The other protocol has its own disks.
+        throwaway: a cluster with throwaway disks to borrow too. Other such clusters are left alone.
 
     Raises:
         LabError: injected faults are active, and the user did not agree to undo them.
     """
     real = [one for one in dict.fromkeys(clusters) if one[0] != "sim"]
-    daemons = [found for one in real if (found := daemon_of(places, *one)) and not found.unsafe]
-    daemons = [daemon for daemon in daemons if daemon.protocol == protocol]
+    daemons = {
+        owner: plan_of(owner)
+        for cluster in real
+        for owner in run_owners(places, *cluster)
+        if owner.is_daemon and not owner.unsafe and owner.protocol == protocol
+    }
+    if throwaway is not None:
+        owners = run_owners(places, throwaway.world, throwaway.node_count)
+        if not (owner := next((one for one in owners if one.unsafe), None)):
+            raise borrowed_error(throwaway)
+        daemons[owner] = throwaway
     about_node = f"{but_for} is down", f"{but_for} has no container"
     for daemon in daemons:
         # A run that has lost the Docker engine cannot list its faults, and must still be ended.
@@ -114,11 +134,14 @@ def borrowed(
         if orders:
             _confirm_undo(daemon, orders)
     with contextlib.ExitStack() as afterwards:
-        for daemon in daemons:
+        for daemon, plan in daemons.items():
+            restarts = not needs_no_daemon(plan)
+            if restarts:
+                afterwards.enter_context(mark_borrowed(places, plan))
             tell(f"Ending the live run on {daemon.cluster} to free the cluster.", aside=True)
             end(places, daemon, aside=True)
-            if daemon.world == "local":
-                afterwards.callback(_restart_daemon, places, daemon)
+            if restarts:
+                afterwards.callback(_restart_daemon, places, plan)
         yield
 
 
@@ -137,14 +160,14 @@ def _confirm_undo(daemon: LiveClient, orders: list[str]) -> None:
     )
 
 
-def _restart_daemon(places: Places, daemon: LiveClient) -> None:
+def _restart_daemon(places: Places, plan: DaemonPlan) -> None:
+    cluster = RunningCluster(plan).description
     try:
-        ensure_daemon(
-            places,
-            DaemonPlan(daemon.world, daemon.node_count, daemon.port_base, protocol=daemon.protocol),
-        )
+        ensure_daemon(places, plan)
     except LabError as error:
         # This error must not replace the verdict of the run that used the cluster.
-        tell(f"The {daemon.cluster} could not be restarted: {error}.", aside=True)
+        tell(f"The {cluster} could not be restarted: {error}.", aside=True)
     else:
-        tell(f"The {daemon.cluster} are up again.", aside=True)
+        tell(
+            f"The {cluster} are {'up again' if plan.world == 'local' else 'still up'}.", aside=True
+        )

@@ -61,7 +61,7 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
     if found.daemon is None:
         if found.world != "docker":
             return _of_local(places, found)
-        return _of_docker(places, found) | _code_warning(found)
+        return _of_docker(places, found) | ({} if found.unsafe else _code_warning(found))
     seen = _look(found.daemon)
     live = {"run": seen.get("run", found.daemon.run), "standing": seen["standing"]}
     live |= {key: seen[key] for key in ("log_failure", "warning") if key in seen}

@@ -44,8 +44,8 @@ _WORLD = click.option(
     "--world",
     type=click.Choice(["docker", "local", "sim"]),
     envvar="WORLD",
-    help="Run on containers, on local processes or in the simulator. Default: docker if a "
-    "cluster of containers is up, otherwise local.",
+    help="Run on containers, on local processes or in the simulator. Default: the current "
+    "cluster, which `up` started last, or local if none is up.",
 )
 _SEED = click.option("--seed", type=int, help="Random seed for --world sim.")
 
@@ -274,6 +274,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
         from orchestrator.console.spinner import waiting
         from orchestrator.results._latest import latest_run, newer_unfinished_run
         from orchestrator.results._truncated import as_truncated, is_truncated
+        from orchestrator.utils._classes_file import classes_of_run
         from orchestrator.utils.json_io import indented
         from orchestrator.utils.paths import Places
         from orchestrator.utils.pipes import kept
@@ -321,6 +322,8 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
 
                 print(why_text(paths, why, text_width()), end="\n\n")
             print(verdict.as_text("(--json shows all)", text_width(), _brief=not verbose))
+            for classes in filter(None, map(classes_of_run, paths)):
+                print(classes.verdict_sentence)
     unmet = [one for one in verdict.expectations if not one["met"]]
     for one in () if as_json else unmet:
         text = unmet_text(one["expectation"], one["evidence"])
@@ -336,7 +339,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
     "--world",
     type=click.Choice(["docker", "local"]),
     envvar="WORLD",
-    help="Live cluster to use. Default: containers if they are up, otherwise local processes.",
+    help="Live cluster to use. Default: the current cluster, otherwise local processes.",
 )
 @click.option(
     "--disk-faults",

@@ -15,7 +15,7 @@ REAL_WORLD: Final = click.option(
     "--world",
     type=click.Choice(["docker", "local"]),
     envvar="WORLD",
-    help="Containers or local processes. Default: the cluster that exists.",
+    help="Containers or local processes. Default: the current cluster.",
 )
 FORCE: Final = click.option("--force", is_flag=True, help="Do not ask for confirmation.")
 JSON: Final = click.option("--json", "as_json", is_flag=True, help="Print JSON.")

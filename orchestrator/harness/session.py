@@ -213,7 +213,7 @@ class Session(RenamedMethods):
             return self._play_sim(scenario, node_count, run)
         if any(is_virtual(step.action) for step in scenario.steps):
             raise LabError(ONLY_VIRTUAL)
-        unsafe = Unsafe.of(scenario).with_classes(self.classes)
+        unsafe = self._unsafe_for(scenario, node_count)
         cluster, clients = self._open(world, node_count, unsafe)
         scenario = cast(scenario, cluster.roster)
         with (
@@ -248,10 +248,21 @@ class Session(RenamedMethods):
                 self._print_flow(record, result)
             self.say(f"Interrupted. The run so far is saved in {Places.shown(result.folder)}.")
             raise KeyboardInterrupt(UNDONE)
-        if self.alone or not unsafe:
+        if self.alone or not unsafe or unsafe.reuses_disks:
             # In a series, an unsafe run has its own disks, which no command reads.
-            self.state_places.append(cluster.state_place + _reading(world, node_count, unsafe))
+            self.state_places.append(cluster.state_place + self._reading(world, node_count, unsafe))
         return result, record
+
+    def _unsafe_for(self, scenario: Scenario, _node_count: int, /) -> Unsafe:
+        """Return the settings of the cluster on which a scenario runs."""
+        return Unsafe.of(scenario).with_classes(self.classes)
+
+    def _reading(self, world: str, node_count: int, unsafe: Unsafe) -> str:
+        """Return the hint for reading the disks."""
+        if unsafe:
+            return ""
+        size = "" if node_count == DEFAULT_NODE_COUNT else f" NODES={node_count}"
+        return f"; `make state{' WORLD=local' if world == 'local' else ''}{size}` reads them"
 
     def _has_stops(self, scenario: Scenario) -> bool:
         return self.step and any(step.look for step in scenario.steps)
@@ -359,11 +370,11 @@ class Session(RenamedMethods):
             announcement.add_events(lines)
             self._on_events(lines)
 
-        if unsafe:
+        if unsafe and not unsafe.reuses_disks:
             # The run has a cluster of its own, which `logs` does not follow.
             yield show
             return
-        with sharing_faults(self.places, world, node_count) as share:
+        with sharing_faults(self.places, world, node_count, is_unsafe=bool(unsafe)) as share:
 
             def receive(lines: list[Line]) -> None:
                 share(lines)
@@ -422,11 +433,14 @@ class Session(RenamedMethods):
         return self._make_containers(node_count, unsafe)
 
     def _make_containers(self, node_count: int, unsafe: Unsafe) -> Cluster:
-        from orchestrator.backends.docker import _container_code  # noqa: PLC0415
+        from orchestrator.backends.docker import _container_code, engine  # noqa: PLC0415
         from orchestrator.backends.docker import _tracked_cluster as tracked  # noqa: PLC0415
 
         cluster: tracked.TrackedCluster
-        if unsafe:
+        if unsafe.reuses_disks:
+            layout = engine.unsafe_layout_of(node_count, unsafe)
+            cluster = tracked.TrackedCluster(self.places, node_count, layout=layout)
+        elif unsafe:
             kind = "new disks" if unsafe.protocol == MULTI.name else "unsafe settings"
             kind = self.classes.name if self.classes else kind
             self.say(f"Starting {node_count} temporary containers with {kind}, for this run only.")
@@ -464,14 +478,6 @@ def _runner_class(world: str) -> type[Runner]:
     return ReconcilingRunner
 
 
-def _reading(world: str, node_count: int, unsafe: Unsafe) -> str:
-    """Return the hint for reading the disks. By default ``state`` reads five containers."""
-    if unsafe:
-        return ""
-    size = "" if node_count == DEFAULT_NODE_COUNT else f" NODES={node_count}"
-    return f"; `make state{' WORLD=local' if world == 'local' else ''}{size}` reads them"
-
-
 def show_end(session: Session, again: str | None = None) -> int:
     """Print the paths, the overall verdict and a next command. Return the overall exit code.
 
@@ -495,6 +501,8 @@ def show_end(session: Session, again: str | None = None) -> int:
             )
         else:
             report.show_sum(console, results)
+        if session.classes is not None:
+            report.paragraph(console, session.classes.verdict_sentence)
         if is_printed and session._outdated:
             # Repeated, because the verdict is about that older code.
             session._warn(session._outdated)

@@ -9,7 +9,8 @@ for the run.
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from orchestrator.admin.live_client import LiveClient
+from orchestrator.admin._current import container_sizes, is_borrowed
+from orchestrator.admin.live_client import DaemonPlan, LiveClient
 from orchestrator.backends.base import SAFE, Cluster, Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.selection import clusters_up, engine_answers
@@ -70,6 +71,10 @@ class LabWorld:
         # This applies only to nodes that a run creates, never to the containers of `make up`.
         flag = unsafe or ("disk-faults" if is_made else "")
         self._unsafe = Unsafe.live(flag, protocol=protocol).with_classes(classes)
+        if unsafe and world and node_count:
+            # A scenario that has borrowed the cluster starts its next daemon.
+            reuses_disks = is_borrowed(places, DaemonPlan(world, node_count, unsafe=unsafe))
+            self._unsafe = replace(self._unsafe, reuses_disks=reuses_disks)
         self._protocol = protocol
         self._is_strict = is_strict
         self.disks: Disks | None = None
@@ -91,7 +96,7 @@ class LabWorld:
         self._choice = Choice(protocol, variant) if protocol else None
 
     @old_keywords(holder="run_owner")
-    def means(self, run_owner: LiveClient) -> bool:
+    def means(self, run_owner: LiveClient | DaemonPlan) -> bool:
         """Return whether another process's live run is on the kind of cluster requested."""
         fits = self._world in {None, run_owner.world} and self._count in {
             None,
@@ -188,7 +193,7 @@ class LabWorld:
             sized = "" if self._count is None else f"{self._count} "
             sized += f"{protocol_info(self._protocol).title} " if self._is_strict else ""
             raise LabError(f"No cluster of {sized}containers is up: {self._instead}")
-        return DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in fitting else fitting[0]
+        return min(fitting, key=container_sizes(self._places).index)
 
     def _cluster(self, containers_up: int | None, unsafe: Unsafe, protocol: str) -> Cluster:
         count = self._count or DEFAULT_NODE_COUNT

@@ -256,6 +256,7 @@ class LiveRun(Runner):
             "paused": [n for n, found in conditions.items() if found is Condition.PAUSED],
             "faults": [fault.as_json() for fault in self._situation.in_force.values()],
             "commands": list(self._situation.verbs),
+            "command_count": self._recorder.notes.command_count,
             **self._held_fields(),
             # A later part does not begin with that state.
             **(self._recorder.state() or ({"before": self._before} if self._before else {})),
@@ -322,6 +323,11 @@ class LiveRun(Runner):
     def stop_nodes_at_end(self) -> None:
         """Make :meth:`end` stop the nodes, even containers that would outlive the run."""
         self._stops_nodes = True
+
+    def keep_containers_at_end(self) -> None:
+        """Make :meth:`end` leave the containers running, even those that the run has created."""
+        self._cluster.outlives_run = True
+        self._stops_nodes = False
 
     def end(self) -> dict[str, Any]:
         """Undo every fault, and write the run directory."""

@@ -12,8 +12,8 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
+from orchestrator.admin._current import is_borrowed
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
-from orchestrator.live._classes_warning import classes_warning
 from orchestrator.live._kv_commands import CLIENT_VERBS
 from orchestrator.live._not_sent import was_not_sent
 from orchestrator.live._outdated import code_check
@@ -21,6 +21,7 @@ from orchestrator.live._refusal import Refusal, sentence
 from orchestrator.live.backend import LabWorld
 from orchestrator.live.controller import AtWork, LiveController, Offer
 from orchestrator.live.feed import Bells
+from orchestrator.utils._classes_warning import classes_warning, is_edited
 from orchestrator.utils._renamed import old_attribute
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -140,9 +141,16 @@ class SharedWorld:
         """Undo every fault, and write the run directory."""
         if self.plan:
             self.controller.stop()
+            if self.plan.world == "docker" and is_borrowed(self.places, self.plan):
+                self._run.keep_containers_at_end()
         self._run._is_cluster_stopped = self._is_cluster_stopped
         with self._noting:
             ended = self._run.end()
+        classes = self.plan.classes if self.plan else None
+        if classes and not all(part.get("is_empty") for part in ended["parts"]):
+            ended["sentence"] += f" {classes.verdict_sentence}"
+            if is_edited(classes):
+                ended["sentence"] += " The nodes ran an earlier version of that file."
         if errors := self._run.class_errors.describe():
             return ended | {"warning": f"During this run, {errors}.", "exit_code": 1}
         return ended | (self._warning() if ended["exit_code"] == 1 else {})

@@ -13,16 +13,16 @@ from paxos.events import Line, encode
 SHARED_EVENTS: Final = ("fault_applied", "fault_undone", "faults_restored", "log_lost")
 
 
-def _path(places: Places, world: str, node_count: int) -> Path:
-    return places.state / f"faults-{world}-{node_count}.jsonl"
+def _path(places: Places, world: str, node_count: int, is_unsafe: bool) -> Path:
+    return places.state / f"faults-{world}-{node_count}{'-unsafe' if is_unsafe else ''}.jsonl"
 
 
 @contextlib.contextmanager
 def sharing_faults(
-    places: Places, world: str, node_count: int
+    places: Places, world: str, node_count: int, *, is_unsafe: bool = False
 ) -> Iterator[Callable[[list[Line]], None]]:
     """Yield a function that appends fault events to the file, which exists during the block."""
-    path = _path(places, world, node_count)
+    path = _path(places, world, node_count, is_unsafe)
     with writing(places, path.parent):
         path.parent.mkdir(parents=True, exist_ok=True)
         # A reader may still have the file of a killed run open.
@@ -44,10 +44,12 @@ def sharing_faults(
             path.unlink(missing_ok=True)
 
 
-def open_shared_faults(places: Places, world: str, node_count: int) -> IO[bytes] | None:
+def open_shared_faults(
+    places: Places, world: str, node_count: int, *, is_unsafe: bool = False
+) -> IO[bytes] | None:
     """Open the file of a running scenario. A scenario that was killed no longer locks its file."""
     with contextlib.suppress(OSError), contextlib.ExitStack() as closing:
-        file = closing.enter_context(_path(places, world, node_count).open("rb"))
+        file = closing.enter_context(_path(places, world, node_count, is_unsafe).open("rb"))
         try:
             lock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
         except BlockingIOError:

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.json_io import object_in
 
 _SIZE_LIMIT_BYTES: Final = 64 * 1024
 
@@ -43,6 +44,11 @@ class ClassesFile:
         """A sentence that says whose code runs."""
         return f"Every node runs your classes from {self.name} (SHA-256 {self.sha256[:8]})."
 
+    @property
+    def verdict_sentence(self) -> str:
+        """A sentence that says whose code a verdict is about."""
+        return f"This verdict is about your classes in {self.name} (SHA-256 {self.sha256[:8]})."
+
     def as_json(self) -> dict[str, str]:
         """Return the value of ``classes`` in a run's record."""
         return {"name": self.name, "sha256": self.sha256, "text": self.text}
@@ -56,6 +62,15 @@ class ClassesFile:
 def classes_field(classes: ClassesFile | None) -> dict[str, dict[str, str]]:
     """Return the field to add to a run's record. A run of our own code has none."""
     return {} if classes is None else {"classes": classes.as_json()}
+
+
+def classes_of_run(folder: Path) -> ClassesFile | None:
+    """Return the classes that a run directory records, if it has any."""
+    match object_in(folder / "run.json").get("classes"):
+        case {"name": str(name), "sha256": str(sha256), "text": str(text)}:
+            return ClassesFile(name, sha256, text)
+        case _:
+            return None
 
 
 def read_snapshot(path: Path) -> ClassesFile:

@@ -37,6 +37,7 @@ def watch_partition(lab, terminal, page):
             expect(page.locator(".node[data-node=n3]")).to_contain_text("apple")
             expect(page.locator(".node[data-node=n4]")).not_to_contain_text("apple")
             assert volumes_with_apple(lab) == ["n1", "n2", "n3"]
+            terminal.done("down", 2)
             run.stdin.write("\n")
             ended(run)
         finally:

@@ -232,12 +232,13 @@ class UnsafeDockerCluster(DockerCluster):
         self._places = places
         self._held = own_for_start(places, layout, say)
         try:
-            with engine.connect() as api:
-                _need_supported_engine(api)
-                build_images(PROJECT, say, [layout.target])
-                need_own(api, places, layout)
-                teardown.remove_with_disks(api, layout)
-                _start(api, places, layout, say)
+            if not unsafe.reuses_disks:
+                with engine.connect() as api:
+                    _need_supported_engine(api)
+                    build_images(PROJECT, say, [layout.target])
+                    need_own(api, places, layout)
+                    teardown.remove_with_disks(api, layout)
+                    _start(api, places, layout, say)
             super().__init__(places, node_count, only_look=True, layout=layout)
         except BaseException:
             # Also on Ctrl-C: leave nothing behind.
@@ -246,9 +247,12 @@ class UnsafeDockerCluster(DockerCluster):
         self.state_place = "throwaway volumes, which have been removed"
 
     def close(self) -> None:
-        """Remove containers, networks and volumes."""
+        """Remove containers, networks and volumes, unless ``outlives_run`` has been set."""
         super().close()
-        self._let_go(self._layout)
+        if self.outlives_run:
+            self._held.close()
+        else:
+            self._let_go(self._layout)
 
     def _let_go(self, layout: Layout) -> None:
         with self._held, engine.connect() as api:

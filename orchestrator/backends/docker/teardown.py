@@ -96,13 +96,15 @@ def take_down(places: Places, node_counts: Sequence[int], say: Say) -> Belonging
         What was removed, and the volumes that are kept.
 
     Raises:
-        LabError: something could not be removed.
+        LabError: a run uses a cluster, or something could not be removed.
     """
     containers: list[str] = []
     networks: list[str] = []
     volumes: list[str] = []
     with engine.connect() as api:
         layouts, others = _own_layouts(api, places, node_counts)
+        for layout in layouts:
+            need_unlocked(api, layout)
         for layout in layouts:
             # If `down` runs in a `lab` container, it must not remove those containers, because it
             # would kill its own process.
@@ -286,9 +288,6 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
         if in_use(folder):
             raise LabError(f"a run uses {Places.shown(folder)}: {WAIT_FOR_IT}")
     if found.containers or found.networks or found.volumes or found.notes:
-        with engine.connect() as api:
-            for layout in _own_layouts(api, places, node_counts)[0]:
-                need_unlocked(api, layout)
         take_down(places, node_counts, say)
         say(f"removing {len(found.volumes)} volumes")
         with engine.connect() as api:

@@ -121,7 +121,7 @@ class LocalCluster:
         """
         self.own()
         self._choose_ports()
-        if self._unsafe:
+        if self._unsafe and not self._unsafe.reuses_disks:
             for node in self.members:
                 shutil.rmtree(self._folder / node, ignore_errors=True)
         self._format()

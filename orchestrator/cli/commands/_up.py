@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from orchestrator.admin import live_client, live_session
+from orchestrator.admin._current import make_current
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.console.spinner import waiting
 from orchestrator.utils._classes_file import ClassesFile
@@ -84,11 +85,10 @@ def up_local(places: Places, count: int, port_base: int | None, protocol: str) -
     from orchestrator.backends.local.cluster import CONTROL_ABOVE, PORT_BASE
 
     was_up = live_client.daemon_of(places, "local", count) is not None
+    plan = live_client.DaemonPlan("local", count, port_base or PORT_BASE, protocol=protocol)
     with waiting(f"Starting {count} processes ..."):
-        daemon = live_client.ensure_daemon(
-            places,
-            live_client.DaemonPlan("local", count, port_base or PORT_BASE, protocol=protocol),
-        )
+        daemon = live_client.ensure_daemon(places, plan)
+    make_current(places, plan)
     base, seen = daemon.port_base or PORT_BASE, daemon.look()
     orders, running = seen["standing"], _running(seen)
     live_session.tell(
@@ -133,7 +133,8 @@ def up_unsafe(
     )
     with waiting(f"Starting {count} nodes ..."):
         daemon = live_client.ensure_daemon(places, plan)
-    live_session.tell(f"{daemon.state()['why']} Their disks are used for this run only.")
+    make_current(places, replace(plan, port_base=daemon.port_base))
+    live_session.tell(f"{daemon.state()['why']} Their disks are used only until `make down`.")
     seen = daemon.look()
     if "warning" in seen:
         live_session.tell(seen["warning"])

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, Self
 import click
 
 from orchestrator.admin import live_client, live_session
+from orchestrator.admin._current import make_current, need_not_borrowed
 from orchestrator.backends import topology as names
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
@@ -16,6 +17,7 @@ from orchestrator.cli._slot_option import SLOT
 from orchestrator.cli.commands._kept_volumes import describe_kept_volumes
 from orchestrator.cli.commands._up import print_docker_summary, up_local, up_unsafe, variant_flag
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
+from orchestrator.utils._classes_warning import classes_warning
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import REMOVE_ALL, need_host
 from orchestrator.utils._protocol_errors import need_single, other_is_running
@@ -37,7 +39,7 @@ _RECORD_COUNT: Final = 40
 _WHOSE_DISKS: Final = click.option(
     "--protocol",
     type=_PROTOCOLS,
-    help="Single-decree Paxos or Multi-Paxos. Default: the cluster that exists.",
+    help="Single-decree Paxos or Multi-Paxos. Default: the current cluster.",
 )
 _TAKE_OVER: Final = click.option(
     "--take-over",
@@ -117,6 +119,7 @@ def up(
     on_host = ClusterHints("docker", count, protocol).up
     need_host("`up`", "Compose runs on the host", f"run `{on_host}` there")
     places = Places.from_environment()
+    need_not_borrowed(places, world or "docker", count)
     if snapshot := read_classes(classes, protocol=protocol, variant=variant):
         flag = "manual --classes" if manual else "classes"
         up_unsafe(places, world or "docker", count, flag, protocol, snapshot)
@@ -129,12 +132,9 @@ def up(
         up_local(places, count, layout_of(count).settings.port_base, protocol)
         return
     free = live_session.borrowed(places, [("docker", count)], protocol=protocol)
-    if (
-        (daemon := live_client.daemon_of(places, "docker", count))
-        and not daemon.unsafe
-        and daemon.protocol != protocol
-    ):
-        raise other_is_running(daemon.cluster, daemon.protocol, protocol)
+    for owner in live_client.run_owners(places, "docker", count):
+        if owner.is_daemon and not owner.unsafe and owner.protocol != protocol:
+            raise other_is_running(owner.cluster, owner.protocol, protocol)
     with free, _Progress() as progress:
         if take_over:
             teardown.take_over([count])
@@ -147,6 +147,7 @@ def up(
                 places, live_client.DaemonPlan("docker", count, protocol=protocol)
             )
         elapsed_s = progress.elapsed_s
+    make_current(places, live_client.DaemonPlan("docker", count, protocol=protocol))
     print_docker_summary(layout_of(count), roster, elapsed_s)
 
 
@@ -207,6 +208,7 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
     from orchestrator.backends.selection import engine_answers
 
     places = Places.from_environment()
+    need_not_borrowed(places, world, _count(nodes))
     found = live_client.run_owners(places, world, _count(nodes))
     codes = [live_session.end(places, one, stop_nodes=True) for one in found]
     local = [one for one in found if one.world == "local"]
@@ -346,6 +348,8 @@ def status(
     places = Places.from_environment()
     found = find(places, world, _count(nodes), protocol=protocol)
     status = read_status(places, found)
+    if "warning" not in status:
+        _warn_if_edited(found)
     if as_json:
         print(indented(status))
         return
@@ -394,6 +398,7 @@ def state(
 
     places = Places.from_environment()
     found = find(places, world, _count(nodes), protocol=protocol)
+    _warn_if_edited(found)
     if records is not None:
         if instance is not None:
             raise click.UsageError("--records lists all instances and slots; omit --instance")
@@ -421,6 +426,11 @@ def state(
         print(f"{len(known)} instances are known; --last 0 shows all, --instance N shows one.")
     elif not known:
         print("No instance has started yet: every disk is still empty.")
+
+
+def _warn_if_edited(found: "FoundCluster") -> None:
+    if found.plan and found.plan.classes and (warning := classes_warning(found.plan.classes, "")):
+        live_session.tell(warning, aside=True)
 
 
 def _print_records(
@@ -466,6 +476,7 @@ def logs(
 
     places = Places.from_environment()
     found = find(places, world, _count(nodes), protocol=protocol)
+    _warn_if_edited(found)
     if not as_json:
         print(typed(found.why))
     follow(places, found, Printer(make_console(), detail, raw=as_json), last, on=on)

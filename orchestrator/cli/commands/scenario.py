@@ -4,12 +4,15 @@ import contextlib
 import os
 import shlex
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
-from orchestrator.admin.live_session import borrowed
-from orchestrator.backends.base import Unsafe
-from orchestrator.backends.selection import Choice, choose_world
+from orchestrator.admin.live_session import borrowed, tell
+from orchestrator.cli.commands._scenario_cluster import (
+    PlacedSession,
+    Placement,
+    current_with_other_code,
+)
 from orchestrator.console.report import paragraph, show_caught, show_next, show_places
 from orchestrator.harness._classes_preflight import advice, for_classes
 from orchestrator.harness.session import BRIEF, SCREEN, Session, counts_for, show_end
@@ -18,7 +21,8 @@ from orchestrator.results._stopped import StoppedResult
 from orchestrator.scenarios._multi_catalog import broken_multi_names, multi_paths
 from orchestrator.scenarios.catalog import broken_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
-from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils._classes_file import ClassesFile, classes_field
+from orchestrator.utils._classes_warning import classes_warning
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
@@ -57,6 +61,12 @@ def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
                 advice = "run `make demo PROTOCOL=multi`"
             raise LabError(f"{error}; {advice}") from error
     session = Session(Places.from_environment(), detail, is_demo=True)
+    if current := current_with_other_code(session.places):
+        tell(
+            f"Not using the current cluster ({current.description}), because the demo always "
+            "runs the built-in code on local processes.",
+            aside=True,
+        )
     session.say(_MULTI_INTRODUCTION if is_multi else _INTRODUCTION)
     terms = (
         "Each part starts with empty disks."
@@ -94,7 +104,7 @@ def run_scenarios(
 
     ``scenarios`` holds the named scenarios, if the caller has already read them. With ``step``,
     each run waits for Enter at the places that its file marks. With ``classes``, the nodes run a
-    user's role classes.
+    user's role classes. Settings that are not given come from the current cluster.
 
     Raises:
         LabError: a seed was given for real nodes, a scenario is invalid, or its cluster is
@@ -114,31 +124,13 @@ def run_scenarios(
             parts_of(variant, protocol=one.protocol)
             if one.quorums:
                 raise LabError(f"{one.name} has quorum sizes, but {NOT_WITH_VARIANT}")
-    plays = []
-    whys = []
-    left_out: dict[str, LabError] = {}
-    for scenario in found:
-        if scenario.variant == OWN_CLASSES and classes is None:
-            raise LabError(
-                f"{scenario.name} was saved from a run of a user's own classes; "
-                "give their file with --classes FILE"
-            )
-        chosen = _world_for(scenario, world, counts, classes)
-        try:
-            sizes = counts_for(scenario, chosen.counts)
-        except LabError as error:
-            # Skip this scenario, and run the others.
-            left_out[scenario.name] = error
-            continue
-        whys += [chosen.why] if world is None else []
-        whys += [chosen.left_out] if chosen.left_out else []
-        plays += [(scenario, chosen.world, size) for size in sizes]
-    if not plays:
-        raise next(iter(left_out.values()))
-    if classes is not None:
-        plays = [(for_classes(one, classes, size, seed), where, size) for one, where, size in plays]
+    placement = Placement(places, found, world, counts, classes)
+    series = _plan(found, placement, world, seed)
+    plays, classes = series.plays, placement.classes
+    outdated = classes_warning(classes, "") if classes else ""
+    tell(*filter(None, dict.fromkeys([*series.notices, outdated])), aside=True)
     alone = len(plays) == 1
-    session = Session(
+    session = PlacedSession(
         places,
         detail,
         silent=as_json,
@@ -148,21 +140,21 @@ def run_scenarios(
         seed=seed or 0,
         step=step,
         classes=classes,
+        placement=placement,
     )
     session.name_width = _name_width([(one, count) for one, _, count in plays])
     if seed is not None:
         session.say(f"Seed {seed}.")
-    for why in dict.fromkeys(whys):
-        session.say(why)
-    if left_out:
-        session.say(
-            f"Skipped, because they need a different number of nodes: {', '.join(left_out)}."
-        )
-    free = borrowed(places, [(where, size) for one, where, size in plays if not Unsafe.of(one)])
+    for remark in dict.fromkeys(series.remarks):
+        session.say(remark)
+    free = placement.borrow(plays)
     with interruptible(), free, contextlib.closing(session):
         session.run_series(plays)
         again = None if seed is None else _replay(names, counts, variant, seed, classes)
         code = show_end(session, again)
+        if outdated and not as_json:
+            # Repeated, because the verdict is about the earlier text.
+            paragraph(session.console, outdated, "yellow")
     failed = [result for result in session.results if result.exit_code]
     if classes is not None and failed and (text := advice(classes, failed[0])):
         paragraph(session.console, text, "yellow")
@@ -174,6 +166,7 @@ def run_scenarios(
                 "figures": result.figures,
                 "elapsed_s": round(result.elapsed_s, 3),
                 **({} if seed is None else {"seed": seed}),
+                **classes_field(classes),
                 "exit_code": result.exit_code,
                 "timed_out": isinstance(result, StoppedResult) and result.timed_out,
             }
@@ -183,13 +176,62 @@ def run_scenarios(
     return code
 
 
-def _world_for(
-    scenario: Scenario, world: str | None, counts: Sequence[int], classes: ClassesFile | None
-) -> Choice:
-    if classes is None:
-        return choose_world(world, scenario, counts)
-    # The classes get a cluster of their own, so it does not matter which containers are up.
-    return Choice(world or "local", counts, "World: local processes, the default for your classes.")
+@dataclass
+class _Series:
+    """The runs that a command has planned, and what to say before them.
+
+    Attributes:
+        notices: warnings that are printed at every verbosity.
+        remarks: the chosen worlds and the skipped sizes.
+    """
+
+    plays: list[tuple[Scenario, str, int]] = field(default_factory=list)
+    notices: list[str] = field(default_factory=list)
+    remarks: list[str] = field(default_factory=list)
+
+
+def _plan(
+    scenarios: Sequence[Scenario], placement: Placement, world: str | None, seed: int | None
+) -> _Series:
+    """Choose the world and sizes of each scenario, and skip the scenarios that cannot run.
+
+    Raises:
+        LabError: none of them can run.
+    """
+    series, classes = _Series(), placement.classes
+    errors, other_size = [], []
+    for scenario in scenarios:
+        if scenario.variant == OWN_CLASSES and classes is None:
+            raise LabError(
+                f"{scenario.name} was saved from a run of a user's own classes; "
+                "give their file with --classes FILE"
+            )
+        chosen = placement.choose(scenario)
+        try:
+            sizes = counts_for(scenario, chosen.counts)
+        except LabError as error:
+            errors.append(error)
+            other_size.append(scenario.name)
+            continue
+        try:
+            for size in sizes:
+                adapted = for_classes(scenario, classes, size, seed) if classes else scenario
+                series.plays.append((adapted, chosen.world, size))
+        except LabError as error:
+            errors.append(error)
+            series.notices.append(str(error))
+            continue
+        if notice := placement.notice(scenario, chosen.world):
+            series.notices.append(notice)
+        elif world is None:
+            series.remarks.append(chosen.why)
+        series.remarks += [chosen.left_out] if chosen.left_out else []
+    if not series.plays:
+        raise errors[0]
+    if other_size:
+        names = ", ".join(other_size)
+        series.remarks.append(f"Skipped, because they need a different number of nodes: {names}.")
+    return series
 
 
 def _name_width(plays: Sequence[tuple[Scenario, int]]) -> int:

@@ -14,6 +14,7 @@ from typing import Any, Final
 
 import click
 
+from orchestrator.admin._current import borrowed_error, current_cluster, needs_no_daemon
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon, run_owners
 from orchestrator.admin.live_session import tell
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
@@ -377,26 +378,28 @@ def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
 def _connect(
     places: Places, world: str | None, node_count: int | None, verb: Verb, values: dict[str, Any]
 ) -> LiveClient:
-    """Connect to the selected live run. If containers are up without a live run, start the run."""
-    found = run_owners(places, world, node_count)
-    if len(found) > 1:
-        clusters = " and on ".join(one.cluster for one in found)
-        raise LabError(
-            f"there are live runs on {clusters}; select one with --world and --nodes, or end one"
-        )
-    if found:
-        return found[0]
-    from orchestrator.backends.docker._containers import containers_protocol  # noqa: PLC0415
-    from orchestrator.backends.selection import clusters_up  # noqa: PLC0415 - slow to load
-
-    counts = [] if world == "local" else [n for n in clusters_up() if node_count in {None, n}]
-    if not counts:
+    """Connect to the current cluster's live run. If containers have none yet, start it."""
+    current = current_cluster(places, world, node_count)
+    for owner in run_owners(places, world, node_count):
+        # The web UI shows the nodes that it has started itself, so commands go there too.
+        if not owner.is_daemon:
+            if current is not None:
+                tell(
+                    f"Not using the current cluster ({current.description}), because the web UI "
+                    f"has a live run. This command goes to its {owner.cluster}.",
+                    aside=True,
+                )
+            return owner
+    if current is None:
         wanted = ClusterHints(world, node_count, (MULTI if verb.name in OWN_VERBS else SINGLE).name)
         raise LabError(
             f"no {'such ' if world or node_count else ''}cluster is up: {wanted.how_to_start()}"
         )
-    count = DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in counts else counts[0]
-    if protocol := containers_protocol(count):
-        # Refuse now, so that a command for the other protocol does not start a run.
-        _need_protocol(verb, values, ClusterHints("docker", count, protocol))
-    return ensure_daemon(places, DaemonPlan("docker", count))
+    if current.daemon is not None:
+        return current.daemon
+    plan = current.plan
+    if not needs_no_daemon(plan):
+        raise borrowed_error(plan)
+    # Refuse now, so that a command for the other protocol does not start a run.
+    _need_protocol(verb, values, ClusterHints("docker", plan.node_count, plan.protocol))
+    return ensure_daemon(places, DaemonPlan("docker", plan.node_count))

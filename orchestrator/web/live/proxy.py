@@ -7,26 +7,36 @@ import asyncio
 import contextlib
 import os
 from collections.abc import AsyncIterator, Mapping
-from typing import Any
+from typing import Any, Final
 from urllib.parse import urlencode
 
 from starlette.concurrency import run_in_threadpool
 from starlette.requests import Request
 from starlette.responses import Response, StreamingResponse
 
+from orchestrator.admin._current import running_clusters
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon, run_owners
 from orchestrator.admin.live_session import as_seen_here
 from orchestrator.live._choice import check_containers_run, read_choice
 from orchestrator.live.feed import BATCH_BYTES
 from orchestrator.live.terminal_api import SharedWorld
+from orchestrator.utils import json_io
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
+from orchestrator.web.live.sse import message
 from orchestrator.web.security import Refusal, said, sentence
+
+_CHECK_CURRENT_EVERY_S: Final = 1.0
+_NO_LONGER_CURRENT: Final = {
+    "run": None,
+    "is_superseded": True,
+    "sentence": "Another cluster is now the current one.",
+}
 
 
 class Relay:
-    """Forwards live-run requests to a daemon whose cluster matches this server's options."""
+    """Forwards live-run requests to the current cluster's daemon, within this server's options."""
 
     def __init__(self, shared: SharedWorld) -> None:
         self._shared = shared
@@ -38,7 +48,13 @@ class Relay:
         live = self._shared.controller.live
         if live is not None and live.ended is None:
             return None
-        return next((one for one in self._daemons() if self._shared.world.means(one)), None)
+        if not any(map(self._shared.world.means, self._daemons())):
+            return None
+        with contextlib.suppress(LabError):
+            for cluster in running_clusters(self._shared.places, tidies=False):
+                if self._shared.world.means(cluster.plan):
+                    return cluster.daemon
+        return None
 
     keeper = daemon  # The released name.
 
@@ -48,7 +64,7 @@ class Relay:
         Raises:
             Refusal: no daemon could be started, or it exited before it answered a command.
         """
-        daemon, path = self.daemon(), request.url.path
+        daemon, path = await run_in_threadpool(self.daemon), request.url.path
         if daemon is None:
             return await run_in_threadpool(self._begin, data) if path == "/live/begin" else None
         query = dict(request.query_params)
@@ -117,16 +133,34 @@ class Relay:
             if not headers["content-type"].startswith("text/event-stream"):
                 return Response(await reader.read(), status, headers)
             opened.pop_all()
-        return StreamingResponse(self._stream(reader, writer), status, headers)
+        return StreamingResponse(self._stream(daemon, reader, writer), status, headers)
 
     async def _stream(
-        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+        self, daemon: LiveClient, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
     ) -> AsyncIterator[bytes]:
         stopping = asyncio.create_task(self._shared.controller.stopping())
         stopping.add_done_callback(lambda _: writer.close())
+        superseded = asyncio.create_task(self._wait_until_superseded(daemon))
+        superseded.add_done_callback(lambda _: writer.close())
         try:
+            # Pass on only complete messages, so that one of our own can follow them.
+            rest = b""
             with contextlib.suppress(OSError):
                 while data := await reader.read(BATCH_BYTES):
-                    yield data
+                    complete, separator, rest = (rest + data).rpartition(b"\n\n")
+                    yield complete + separator
+            if superseded.done():
+                yield message("ended", json_io.compact(_NO_LONGER_CURRENT))
         finally:
             stopping.cancel()
+            superseded.cancel()
+
+    async def _wait_until_superseded(self, daemon: LiveClient) -> None:
+        """Wait until commands go to another cluster, although this daemon still runs."""
+        while True:
+            await asyncio.sleep(_CHECK_CURRENT_EVERY_S)
+            if await run_in_threadpool(self._is_superseded, daemon):
+                return
+
+    def _is_superseded(self, daemon: LiveClient) -> bool:
+        return self.daemon() != daemon and daemon in self._daemons()

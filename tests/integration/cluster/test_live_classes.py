@@ -40,3 +40,21 @@ def test_scenario_names_the_handler_that_returned_nothing(tmp_path):
     place = place_of("def on_accept(", WITHOUT_RESULT)
     assert f"stopped because of an error in {place} returned None" in printed
     assert "never reached n1 n2 n3 n4 n5" not in printed
+
+
+def test_scenario_runs_the_classes_of_up_on_their_disks(tmp_path):
+    file = tmp_path / "mine.py"
+    file.write_text(RIGHT)
+    with terminal_in(tmp_path) as terminal:
+        terminal.done(f"up --world local --classes {file}")
+        terminal.done("propose n1 fig")
+        file.write_text(MISSPELT)
+        verdict = "This verdict is about your classes in mine.py"
+        assert verdict in terminal.done("scenario partition -q")
+        assert verdict in terminal.done("check")
+        state = terminal.done("state --last 0")
+        assert "'fig'" in state
+        assert "instance 2" in state
+        assert "'fig' is chosen" in terminal.done("propose n2 plum --instance 1")
+        assert verdict in terminal.done("down")
+    assert not (tmp_path / "state/local/5").exists()

@@ -11,12 +11,13 @@ def classes_warning(classes: ClassesFile, errors: str) -> str:
     """Return the warning, or "". ``errors`` describes the errors that have stopped nodes."""
     restart = typed("run `make down`, and repeat your `up` command")
     failed = f"During this run, {errors}. " if errors else ""
-    if _is_edited(classes):
+    if is_edited(classes):
         return f"{failed}The nodes run an earlier version of {classes.name}. To update them, {restart}."
     return failed and f"{failed}Fix the file, {restart}."
 
 
-def _is_edited(classes: ClassesFile) -> bool:
+def is_edited(classes: ClassesFile) -> bool:
+    """Return whether the file has changed since this snapshot was taken."""
     try:
         return read_snapshot(Path(classes.path)).text != classes.text
     except LabError:

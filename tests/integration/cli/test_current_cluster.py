@@ -1,0 +1,250 @@
+"""Which cluster each command uses, for each sequence of ``up`` commands. No node is started."""
+
+import contextlib
+import os
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from node.state.formatting import make_ready
+from orchestrator.admin import discovery
+from orchestrator.admin._current import make_current, mark_borrowed, needs_no_daemon
+from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
+from orchestrator.backends import selection
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.docker import _containers
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.cli.commands import _scenario_cluster, steps
+from orchestrator.cli.main import app
+from orchestrator.harness.session import Session
+from orchestrator.live import backend
+from orchestrator.live.terminal_api import SharedWorld
+from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils.paths import Places
+from orchestrator.web.live.proxy import Relay
+from tests.support.paths import ROOT
+
+SOURCE = (ROOT / "examples" / "acceptor_class.py").read_bytes()
+MINE = ClassesFile.of(Path("mine.py"), SOURCE)
+KINDS = {
+    "plain": {},
+    "three": {"node_count": 3},
+    "classes": {"unsafe": "classes", "classes": MINE},
+    "three-classes": {"node_count": 3, "unsafe": "classes", "classes": MINE},
+    "disk-faults": {"unsafe": "disk-faults"},
+    "manual": {"unsafe": "manual"},
+    "multi": {"protocol": "multi"},
+    "variant": {"protocol": "multi", "unsafe": "disk-faults --variant no-sessions"},
+}
+WORLDS = ("docker", "local")
+PLANS = {
+    f"{world}:{kind}": replace(DaemonPlan(world, 5), **settings)
+    for world in WORLDS
+    for kind, settings in KINDS.items()
+}
+
+
+class Reached(BaseException):
+    """Ends a command at the point where it would use its cluster."""
+
+
+def reach(*facts):
+    raise Reached(*facts)
+
+
+def client_of(name):
+    plan = PLANS[name]
+    cluster = plan.world, plan.node_count, None
+    return LiveClient(name, *cluster, True, os.getpid(), 0, "", plan.unsafe, protocol=plan.protocol)
+
+
+class Lab:
+    """A lab directory with the records and discovery files that ``up`` leaves."""
+
+    def __init__(self, home, stack):
+        self.places, self.stack = Places(home), stack
+        self.containers = {}
+        self.borrowed = None
+
+    def up(self, *names):
+        for name in names:
+            plan = PLANS[name]
+            if needs_no_daemon(plan):
+                self.containers[plan.node_count] = name
+            else:
+                self.stack.enter_context(noted(self.places, client_of(name)))
+            make_current(self.places, plan)
+
+    def run(self, words):
+        with pytest.raises(Reached) as reached:
+            app.main(words.split(), standalone_mode=False)
+        return reached.value.args
+
+    def inspected_by(self, words):
+        found = self.run(words)[1]
+        assert ("mine.py" in found.why) == bool(found.plan.classes)
+        return next(name for name, plan in PLANS.items() if plan == found.plan)
+
+    def commanded_by(self, words):
+        return self.run(words)[0].run
+
+    def shown_on_page(self, world=None):
+        source = backend.LabWorld(self.places, world, None)
+        daemon = Relay(SharedWorld(self.places, source)).daemon()
+        return daemon.run if daemon else self.containers[source.containers_up()]
+
+    def scenario(self, words):
+        """Return a run's world, size, kind of disks and code."""
+        _, world, count, unsafe = self.run(f"scenario {words}")
+        assert unsafe.reuses_disks == (self.borrowed is not None)
+        disks = "of-up" if unsafe.reuses_disks else "new" if unsafe else "ordinary"
+        code = unsafe.snapshot.name if unsafe.snapshot else unsafe.variant or "ours"
+        return f"{world} {count} {disks} {code}"
+
+
+@pytest.fixture
+def lab(tmp_path, monkeypatch):
+    def protocol(count):
+        return PLANS[made.containers[count]].protocol
+
+    def borrowed(_places, _clusters, throwaway):
+        made.borrowed = throwaway
+        return contextlib.nullcontext()
+
+    monkeypatch.chdir(tmp_path)
+    Path("mine.py").write_bytes(SOURCE)
+    Path("other.py").write_bytes(SOURCE + b"\n")
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/none")
+    monkeypatch.delenv("WORLD", raising=False)
+    monkeypatch.setattr(backend, "engine_answers", lambda: True)
+    for module in (selection, backend):
+        monkeypatch.setattr(module, "clusters_up", lambda: sorted(made.containers))
+    for module in (selection, backend, _containers):
+        monkeypatch.setattr(module, "containers_protocol", protocol)
+    monkeypatch.setattr(_scenario_cluster, "borrowed", borrowed)
+    monkeypatch.setattr(
+        steps, "ensure_daemon", lambda _, plan: client_of(made.containers[plan.node_count])
+    )
+    monkeypatch.setattr(LiveClient, "ask", reach)
+    monkeypatch.setattr(Session, "_open", reach)
+    monkeypatch.setattr("orchestrator.admin.state.read_cluster", reach)
+    monkeypatch.setattr("orchestrator.admin.status.read_status", reach)
+    monkeypatch.setattr("orchestrator.admin.logs.follow", lambda *facts, **_: reach(*facts))
+    with contextlib.ExitStack() as stack:
+        made = Lab(tmp_path, stack)
+        yield made
+
+
+@pytest.mark.parametrize(
+    "ups",
+    [
+        *PLANS,
+        "docker:plain docker:classes",
+        "docker:classes docker:plain",
+        "docker:plain docker:classes docker:plain",
+        "docker:plain docker:three",
+        "docker:three docker:plain",
+        "local:classes docker:plain",
+        "docker:plain local:multi",
+        "docker:variant local:three",
+    ],
+)
+def test_commands_and_page_use_the_cluster_that_was_started_last(lab, ups):
+    lab.up(*ups.split())
+    used = [lab.inspected_by(command) for command in ("state", "status", "logs")]
+    used += [lab.commanded_by("kill n1"), lab.shown_on_page()]
+    assert used == [ups.split()[-1]] * 5
+
+
+@pytest.mark.parametrize("world", WORLDS)
+@pytest.mark.parametrize(
+    ("kind", "words", "expected", "is_current"),
+    [
+        ("plain", "partition", "{world} 5 ordinary ours", True),
+        ("classes", "partition", "{world} 5 of-up mine.py", True),
+        ("classes", "partition --classes mine.py --world {world}", "{world} 5 of-up mine.py", True),
+        ("disk-faults", "partition", "{world} 5 of-up ours", True),
+        ("three", "sizes", "{world} 3 ordinary ours", True),
+        ("three", "partition", "local 5 ordinary ours", False),
+        ("three-classes", "partition", "local 5 new mine.py", False),
+        ("manual", "partition", "local 5 ordinary ours", False),
+        ("multi", "partition", "local 5 ordinary ours", False),
+        ("variant", "partition", "local 5 ordinary ours", False),
+        ("variant", "multi-leader-crash", "local 3 new ours", False),
+        ("plain", "partition --classes mine.py", "local 5 new mine.py", False),
+        ("plain", "flexible-quorums", "local 5 new ours", False),
+        ("classes", "flexible-quorums", "local 5 new mine.py", False),
+        ("classes", "partition --classes other.py", "local 5 new other.py", False),
+        ("classes", "partition --variant small-quorum", "local 5 new small-quorum", False),
+        ("classes", "sizes --nodes 3", "local 3 ordinary ours", False),
+    ],
+)
+def test_scenario_uses_the_current_cluster_or_first_says_that_it_does_not(
+    lab, capsys, world, kind, words, expected, is_current
+):
+    lab.up(f"{world}:{kind}")
+    assert lab.scenario(words.format(world=world)) == expected.format(world=world)
+    assert capsys.readouterr().err.startswith("Not using the current cluster") != is_current
+
+
+def test_explicit_options_win(lab):
+    lab.up("docker:three", "local:plain", "docker:classes")
+    for options, name in {"--world local": "local:plain", "--nodes 3": "docker:three"}.items():
+        assert lab.inspected_by(f"state {options}") == name
+        assert lab.commanded_by(f"kill n1 {options}") == name
+    assert lab.shown_on_page("local") == "local:plain"
+    assert lab.scenario("partition --world local") == "local 5 ordinary ours"
+
+
+def test_earlier_cluster_is_current_again_when_the_last_one_stops(lab):
+    lab.up("docker:plain", "docker:classes")
+    lab.stack.close()
+    assert lab.inspected_by("state") == "docker:plain"
+    assert lab.scenario("partition") == "docker 5 ordinary ours"
+
+
+@pytest.mark.parametrize("record", [b"", b"{", b"[1]", b'[{"world": "local"}]'])
+def test_clusters_are_found_without_a_usable_record(lab, record):
+    lab.up("docker:plain", "local:three")
+    (lab.places.state / "current.json").write_bytes(record)
+    assert lab.commanded_by("kill n1") == "local:three"
+
+
+@pytest.mark.parametrize("world", WORLDS)
+def test_cluster_stays_current_during_a_scenario_and_cannot_be_changed(lab, world):
+    name = f"{world}:classes"
+    lab.up("docker:plain", name)
+    lab.stack.close()
+    with mark_borrowed(lab.places, PLANS[name]):
+        assert lab.inspected_by("state") == name
+        assert lab.run("state")[1].unsafe == Unsafe.live("classes")
+        for words in ("kill n1", "down", f"up --world {world}"):
+            assert "another run uses" in str(CliRunner().invoke(app, words).exception)
+
+
+def test_other_classes_cannot_get_containers_while_those_of_up_have_the_names(lab):
+    lab.up("docker:classes")
+    result = CliRunner().invoke(app, "scenario partition --classes other.py --world docker")
+    assert "`make down WORLD=docker NODES=5`" in str(result.exception)
+
+
+@pytest.mark.parametrize("words", ["scenario partition", "state", "logs"])
+def test_edit_after_up_is_reported(lab, capsys, words):
+    lab.up("docker:classes")
+    Path("mine.py").write_text("not Python")
+    lab.run(words)
+    assert "an earlier version of mine.py" in capsys.readouterr().err
+
+
+def test_state_reads_the_disks_of_the_last_cluster_after_it_has_stopped(lab):
+    for count in (3, 5):
+        make_ready(*LocalCluster(lab.places, count).disks)
+    lab.up("local:three")
+    lab.stack.close()
+    assert discovery.find(lab.places, None, None).node_count == 3
+    lab.up("local:classes")
+    lab.stack.close()
+    assert "mine.py have stopped" in discovery.find(lab.places, None, None).why
