@@ -173,6 +173,9 @@ def test_running_cluster_of_a_release_is_taken_over_with_its_values(lab, tmp_pat
     with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
         files.extractall(old)  # noqa: S202 - our own history
     shutil.copytree(PROJECT / "wheelhouse", old / "wheelhouse", dirs_exist_ok=True)
+    # Just after a release, its nodes have the current code, and would get the same image.
+    with (old / "node" / "__init__.py").open("a") as module:
+        module.write("# An earlier release.\n")
     run([sys.executable, "-m", "orchestrator", *UP], old)
     assert propose(lab, "apple") == "apple"
     old_image = lab.inspect(1)["Image"]
