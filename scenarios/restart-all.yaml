@@ -9,14 +9,15 @@ nodes: 5
 instances: [fruit]
 settings: {own_ballots: false}
 steps:
-  - say: n1 gets apple chosen, but its Learn messages are held back.
+  - say: n1 proposes apple, but its Learn messages will be held back.
     hold: {name: news, kinds: learn}
   - propose: {name: apple, at: n1, value: apple}
-  - wait: {event: state_persisted, accepted.value: apple, count: 5, each: node}
-  - say: Every node is killed.
+  # Wait for the replies, so that an acceptor that does not store its vote is restarted too.
+  - wait: {event: accepted_sent, value: apple, count: 5, each: node}
+  - say: apple is chosen. Now every node is killed.
     kill: all
-    look: No node is running, but every disk still has apple as its accepted value.
-  - say: n2 to n5 restart; none of them has learned that apple is chosen.
+    look: No node is running, so the votes for apple survive only if they are on the disks.
+  - say: n2 to n5 are restarting. None of them has learned that apple is chosen.
     start: [n2, n3, n4, n5]
   - say: A client asks n5 to propose pear.
     propose: {name: pear, at: n5, value: pear}
