@@ -16,21 +16,21 @@ settings:
 steps:
   - say: Every Accept is held back, so that two proposers overlap.
     hold: {name: accepts, kinds: accept}
-  - say: n1 proposes apple and gets Promises from a majority.
+  - say: n1 proposes apple, and asks the acceptors for Promises.
     propose: {name: apple, at: n1, value: apple, instance: two, background: true}
   - wait: {event: message_held, node: n1, instance: two, kind: accept, count: 5, each: to}
-  - say: n5 proposes pear with a higher ballot, and the acceptors promise again.
+  - say: n1 has completed phase 1. n5 proposes pear with a higher ballot.
     propose: {name: pear, at: n5, value: pear, instance: two, background: true}
   - wait: {event: message_held, node: n5, instance: two, kind: accept, count: 5, each: to}
-  - say: n1's Accepts arrive first, but their ballot is now too low.
+  - say: n1's Accepts are released first, but their ballot is now too low.
     release: {name: accepts, first: 5}
   - wait: {event: nack_received, node: n1, instance: two, hopeless: true}
-  - say: n5's Accepts arrive.
+  - say: n5's Accepts are released.
     release: {name: accepts, first: 5}
   - await: [apple, pear]
   - learned: {by: all, instance: two, value: pear}
     look: pear is chosen, and no acceptor has accepted apple, although n1 completed phase 1 first.
-  - say: In a second instance, n1, n3 and n5 propose kiwi, lemon and mango.
+  - say: In a second instance, n1, n3 and n5 will propose kiwi, lemon and mango.
     propose: {name: kiwi, at: n1, value: kiwi, instance: three, background: true}
   - wait: {event: message_held, node: n1, instance: three, kind: accept, count: 5, each: to}
   - propose: {name: lemon, at: n3, value: lemon, instance: three, background: true}

@@ -13,16 +13,16 @@ settings:
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: n1 proposes apple, but its Accept reaches only n1.
+  - say: n1 proposes apple, but its Accept will reach only n1.
     hold: {name: apple-accepts, from: n1, to: [n2, n3, n4, n5], kinds: accept}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: accepted_sent, node: n1, value: apple}
-  - say: n2 proposes pear without n1's Promise, and its Accept reaches only n2.
+  - say: n2 proposes pear without asking n1. Its Accept will reach only n2.
     hold: {name: pear-prepare, from: n2, to: n1, kinds: prepare}
   - hold: {name: pear-accepts, from: n2, to: [n1, n3, n4, n5], kinds: accept}
   - propose: {name: pear, at: n2, value: pear, background: true}
   - wait: {event: accepted_sent, node: n2, value: pear}
-  - say: n5 proposes cherry and gets Promises from n1, n2 and n5.
+  - say: n5 proposes cherry, and will get Promises from n1, n2 and n5.
     hold: {name: cherry-prepares, from: n5, to: [n3, n4], kinds: prepare}
   - propose: {name: cherry, at: n5, value: cherry}
   - say: The held messages are released, too late to change the result.

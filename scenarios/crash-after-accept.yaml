@@ -12,7 +12,7 @@ settings:
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: n1's Accepts reach n1, n2 and n3; n3 is killed right after its sync.
+  - say: n1's Accepts will reach n1, n2 and n3. n3 will be killed after its sync.
     hold: {name: accepts, from: n1, to: [n4, n5], kinds: accept}
   - failpoint: {node: n3, point: after_sync, kind: accept, instance: synced}
   - propose: {name: apple, at: n1, value: apple, instance: synced, background: true}
@@ -23,14 +23,14 @@ steps:
   - say: n5 has not seen apple, and proposes pear to n3, n4 and n5.
     hold: {name: prepares, from: n5, to: [n1, n2], kinds: prepare}
   - propose: {name: pear, at: n5, value: pear, instance: synced}
-  - say: In a second instance, n3 is killed between its write and its sync.
+  - say: In a second instance, n3 will be killed between its write and its sync.
     failpoint: {node: n3, point: before_sync, kind: accept, instance: unsynced}
   - propose: {name: kiwi, at: n1, value: kiwi, instance: unsynced, background: true}
   - exits: n3
   - wait: {event: accepted_received, node: n1, instance: unsynced, source: [n1, n2], count: 2, each: source}
   - start: n3
   - propose: {name: lemon, at: n5, value: lemon, instance: unsynced}
-  - say: The held messages are released, and every node learns both values.
+  - say: The held messages are released, so every node can learn both values.
     release: {name: accepts}
   - release: {name: prepares}
   - await: [apple, kiwi]

@@ -12,22 +12,22 @@ settings:
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: n1 proposes apple and completes phase 1, but its Accepts are held back.
+  - say: n1 proposes apple, but its Accepts will be held back.
     hold: {name: accepts, from: n1, kinds: accept}
   - propose: {name: apple, at: n1, value: apple, instance: synced, background: true}
   - wait: {event: message_held, node: n1, instance: synced, kind: accept, count: 5, each: to}
   - wait: {event: promise_sent, node: n3, to: n1, instance: synced}
-  - say: n5 prepares a higher ballot; n3 is killed right after syncing its promise.
+  - say: n5 prepares a higher ballot. n3 will be killed after syncing its promise.
     failpoint: {node: n3, point: after_sync, kind: prepare, instance: synced}
   - propose: {name: pear, at: n5, value: pear, instance: synced, background: true}
   - exits: n3
   - await: pear
   - say: n3 restarts and recovers its state from disk.
     start: n3
-  - say: n1's old Accept now reaches n3.
+  - say: n1's old Accept to n3 is released.
     release: {name: accepts, first: 1, to: n3}
   - wait: {event: nack_sent, node: n3, to: n1, instance: synced}
-  - say: In a second instance, n3 is killed between its write and its sync.
+  - say: In a second instance, n3 will be killed between its write and its sync.
     propose: {name: kiwi, at: n1, value: kiwi, instance: unsynced, background: true}
   - wait: {event: message_held, node: n1, instance: unsynced, kind: accept, count: 5, each: to}
   - wait: {event: promise_sent, node: n3, to: n1, instance: unsynced}
@@ -36,7 +36,7 @@ steps:
   - exits: n3
   - await: lemon
   - start: n3
-  - say: The held messages are released, and every node learns both values.
+  - say: The held messages are released, so every node can learn both values.
     release: {name: accepts}
   - await: [apple, kiwi]
   - learned: {by: all, instance: synced, value: pear}

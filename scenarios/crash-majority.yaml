@@ -12,12 +12,12 @@ steps:
     kill: [n3, n4, n5]
   - say: n1 proposes apple.
     propose: {name: apple, at: n1, value: apple, background: true}
-  - say: n1 gets no quorum, times out, and retries with a higher ballot.
+  - say: Without a quorum, n1 will time out and retry with a higher ballot.
     wait: {event: timeout_fired, node: n1, timer: patience, have: [[n1, n2]], count: 2}
   - say: n3 restarts, and three of five nodes are a majority.
     start: n3
   - await: apple
-  - say: n4 and n5 restart and catch up.
+  - say: n4 and n5 are restarting, and will catch up.
     start: [n4, n5]
   - learned: {by: all, value: apple}
 expectations:

@@ -13,7 +13,7 @@ steps:
     propose: {name: apple, at: n1, value: apple}
   - learned: {by: [n1, n2, n3], value: apple}
     look: apple is on the disks of n1, n2 and n3, while n4 and n5 are down and have nothing of this instance.
-  - say: n4 and n5 restart and catch up.
+  - say: n4 and n5 are restarting, and will catch up.
     start: [n4, n5]
   - learned: {by: all, value: apple}
 expectations:

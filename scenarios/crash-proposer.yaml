@@ -9,14 +9,14 @@ nodes: 5
 instances: [fruit]
 settings: {own_ballots: false}
 steps:
-  - say: n1 proposes apple and is killed between its first and second Accept.
+  - say: n1 proposes apple, and will be killed between its first and second Accept.
     failpoint: {node: n1, point: between_sends, kind: accept}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - exits: n1
   - await: apple
   - say: n1 restarts.
     start: n1
-  - say: n1 is asked for pear, and uses a higher ballot. n1, n2 and n3 promise.
+  - say: n1 is asked for pear, and prepares a higher ballot at n1, n2 and n3.
     hold: {name: prepares, from: n1, to: [n4, n5], kinds: prepare}
   - propose: {name: pear, at: n1, value: pear}
   - release: {name: prepares}

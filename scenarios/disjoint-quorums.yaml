@@ -12,7 +12,7 @@ manual: true
 instances: [fruit]
 settings: {own_ballots: false}
 steps:
-  - say: n1 proposes apple, and n1, n2 and n3 promise.
+  - say: n1 proposes apple, and n1, n2 and n3 will promise.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
@@ -20,12 +20,12 @@ steps:
   - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1}
   - deliver: {kind: promise, from: n3, to: n1, ballot: 1.n1}
-  - say: n1 and n2 accept apple. They are a phase 2 quorum.
+  - say: n1 and n2 will accept apple. They are a phase 2 quorum.
     deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
-  - say: n5 proposes pear. n3, n4 and n5 promise, and none of them has accepted apple.
+  - say: n5 proposes pear to n3, n4 and n5. None of them has accepted apple.
     propose: {name: pear, at: n5, value: pear}
   - deliver: {kind: prepare, from: n5, to: n3, ballot: 1.n5}
   - deliver: {kind: prepare, from: n5, to: n4, ballot: 1.n5}
@@ -33,7 +33,7 @@ steps:
   - deliver: {kind: promise, from: n3, to: n5, ballot: 1.n5, accepted: none}
   - deliver: {kind: promise, from: n4, to: n5, ballot: 1.n5, accepted: none}
   - deliver: {kind: promise, from: n5, to: n5, ballot: 1.n5, accepted: none}
-  - say: n4 and n5 accept pear. They are a phase 2 quorum too.
+  - say: n4 and n5 will accept pear. They are a phase 2 quorum too.
     deliver: {kind: accept, from: n5, to: n4, ballot: 1.n5, value: pear}
   - deliver: {kind: accept, from: n5, to: n5, ballot: 1.n5, value: pear}
   - deliver: {kind: accepted, from: n4, to: n5, ballot: 1.n5, value: pear}

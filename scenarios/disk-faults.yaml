@@ -9,19 +9,19 @@ nodes: 5
 instances: [failing, changed, gone]
 settings: {patience_ms: 60000, own_ballots: false}
 steps:
-  - say: n1 proposes apple, and the next sync on n3 fails.
+  - say: n1 proposes apple, and the next sync on n3 will fail.
     disk_fault: {node: n3, fault: fail_sync}
   - propose: {name: apple, at: n1, value: apple, instance: failing}
   - exits: {node: n3, code: 4}
   - say: n3 restarts, and rewrites its last segment before it serves requests.
     start: n3
   - learned: {by: all, instance: failing, value: apple}
-  - say: In a second instance, n4 is killed and its last record is corrupted.
+  - say: Before a second instance, n4 is killed. Its last record will be corrupted.
     kill: n4
   - disk_fault: {node: n4, fault: corrupt}
   - refuses: n4
   - propose: {name: pear, at: n1, value: pear, instance: changed}
-  - say: In a third instance, n5 is killed and its disk is lost.
+  - say: Before a third instance, n5 is killed. Its disk will be lost.
     kill: n5
   - disk_fault: {node: n5, fault: lose}
   - refuses: n5

@@ -15,7 +15,7 @@ steps:
   - wait: {event: message_held, node: n1, kind: accept, count: 5, each: to}
   - propose: {name: pear, at: n5, value: pear, background: true}
   - wait: {event: message_held, node: n5, kind: accept, count: 5, each: to}
-  - say: Without back-off, the proposers preempt each other ten times.
+  - say: Without back-off, the proposers will preempt each other ten times.
     repeat:
       times: 5
       steps:
@@ -27,16 +27,16 @@ steps:
           new: true
   - say: From now on, a rejected proposer waits for a random, growing time.
     configure: {backoff: true, backoff_base_ms: 400, backoff_most_ms: 4000}
-  - say: n1 is rejected, and backs off before it preempts n5.
+  - say: n1 will be rejected, and will back off before it preempts n5.
     release: {name: slow, first: 5, from: n1}
   - wait: {event: message_held, node: n1, kind: accept, count: 5, each: to}
     new: true
     limit_s: 120
-  - say: n5 is rejected, and backs off too.
+  - say: n5 will be rejected, and will back off too.
     release: {name: slow, first: 5, from: n5}
   - wait: {event: timer_set, node: n5, timer: retry}
     new: true
-  - say: While n5 waits, n1's Accepts arrive.
+  - say: While n5 waits, n1's Accepts are released.
     release: {name: slow}
   - await: [apple, pear]
     limit_s: 120

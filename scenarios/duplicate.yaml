@@ -11,7 +11,7 @@ settings: {patience_ms: 60000, own_ballots: false}
 steps:
   - say: Every message is delivered three times.
     duplicate: {name: echo, copies: 2}
-  - say: n1 proposes apple, but its Accepts reach only n1 and n2.
+  - say: n1 proposes apple, but its Accepts will reach only n1 and n2.
     hold: {name: accepts, from: n1, to: [n3, n4, n5], kinds: accept}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: accepted_received, node: n1, source: n1, count: 3}

@@ -14,7 +14,7 @@ settings:
   backoff_most_ms: 300
   own_ballots: false
 steps:
-  - say: n1 proposes apple and completes phase 1. Its Accepts are held.
+  - say: n1 proposes apple. Its Accepts to the other nodes will be held.
     hold: {name: accepts, from: n1, to: [n2, n3, n4, n5], kinds: accept}
   - propose: {name: apple, at: n1, value: apple, instance: fruit, background: true, timeout_ms: 60000}
   - wait: {event: accepted_received, node: n1, instance: fruit}
@@ -26,13 +26,13 @@ steps:
   - say: n3 restarts, so only two nodes are down.
     start: n3
   - configure: {patience_ms: 400}
-  - say: n2 proposes tea in another instance. Three Promises are one too few.
+  - say: n2 proposes tea in another instance. Three Promises will be one too few.
     propose: {name: tea, at: n2, value: tea, instance: drink, background: true, timeout_ms: 60000}
   - wait: {event: timeout_fired, node: n2, instance: drink, timer: patience, have: [[n1, n2, n3]]}
   - say: n4 restarts, and four nodes are a phase 1 quorum.
     start: n4
   - await: tea
-  - say: n5 restarts and catches up.
+  - say: n5 restarts, and will catch up.
     start: n5
   - learned: {by: all, value: apple, instance: fruit}
   - learned: {by: all, value: tea, instance: drink}

@@ -13,11 +13,11 @@ settings:
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: n1 proposes apple, and n1, n2 and n3 accept it.
+  - say: n1 proposes apple, and n1, n2 and n3 will accept it.
     hold: {name: far, from: n1, to: [n4, n5], kinds: [prepare, accept], instance: late}
   - hold: {name: news, kinds: learn, instance: late}
   - propose: {name: apple, at: n1, value: apple, instance: late}
-  - say: n5 has not learned apple. It proposes pear, and reaches n3, n4 and n5.
+  - say: n5 has not learned apple. It proposes pear to n3, n4 and n5.
     hold: {name: near, from: n5, to: [n1, n2], kinds: [prepare, accept], instance: late}
   - propose: {name: pear, at: n5, value: pear, instance: late}
   - release: {name: news}
@@ -25,17 +25,17 @@ steps:
   - release: {name: near}
   - learned: {by: all, instance: late}
 
-  - say: In instance 2, n1 proposes lemon, but only n1 and n5 accept it.
+  - say: In instance 2, n1 proposes lemon, but only n1 and n5 will accept it.
     hold: {name: lemons, from: n1, to: [n2, n3, n4], kinds: accept, instance: reports}
   - propose: {name: lemon, at: n1, value: lemon, instance: reports, background: true}
   - wait: {event: promise_sent, instance: reports, to: n1, count: 5, each: node}
   - wait: {event: accepted_received, instance: reports, node: n1, count: 2, each: source}
-  - say: n3 proposes cherry in a higher ballot, but only n3 accepts it.
+  - say: n3 proposes cherry in a higher ballot, but only n3 will accept it.
     hold: {name: unasked, from: n3, to: [n1, n5], kinds: prepare, instance: reports}
   - hold: {name: cherries, from: n3, to: [n1, n2, n4, n5], kinds: accept, instance: reports}
   - propose: {name: cherry, at: n3, value: cherry, instance: reports, background: true}
   - wait: {event: accepted_received, instance: reports, node: n3}
-  - say: n5 is asked for kiwi. Two Promises report lemon, and one reports cherry.
+  - say: n5 is asked for kiwi. Two Promises will report lemon, and one cherry.
     hold: {name: slow, from: n5, to: [n2, n4], kinds: prepare, instance: reports}
   - propose: {name: kiwi, at: n5, value: kiwi, instance: reports}
   - await: [lemon, cherry]
@@ -45,7 +45,7 @@ steps:
   - release: {name: cherries}
   - release: {name: slow}
 
-  - say: In instance 3, n1, n2 and n3 accept plum. Then n3 crashes and restarts.
+  - say: In instance 3, n1, n2 and n3 will accept plum. Then n3 will crash and restart.
     hold: {name: plums, from: n1, to: [n4, n5], kinds: accept, instance: crash}
   - hold: {name: result, kinds: learn, instance: crash}
   - propose: {name: plum, at: n1, value: plum, instance: crash}
@@ -56,7 +56,7 @@ steps:
   - release: {name: plums}
   - learned: {by: all, instance: crash}
 
-  - say: In instance 4, a partition separates n1 and n2 from the rest. Both sides propose.
+  - say: A partition cuts off n1 and n2. Both sides will propose in instance 4.
     partition: [[n1, n2], [n3, n4, n5]]
   - propose: {name: fig, at: n1, value: fig, instance: partition, background: true}
   - wait: {event: promise_received, instance: partition, node: n1, count: 2, each: source}
@@ -67,7 +67,7 @@ steps:
   - await: fig
   - learned: {by: all, instance: partition}
 
-  - say: In instance 5, Accepts are slow, and n1 and n5 preempt each other.
+  - say: In instance 5, Accepts are slow, so n1 and n5 will preempt each other.
     hold: {name: accepts, kinds: accept, instance: duel}
   - propose: {name: lime, at: n1, value: lime, instance: duel, background: true}
   - wait: {event: message_held, node: n1, instance: duel, kind: accept, count: 5, each: to}
@@ -85,7 +85,7 @@ steps:
     new: true
   - wait: {event: promise_sent, instance: duel, to: n5, count: 5, each: node}
     new: true
-  - say: With back-off, n1 waits before it retries, and n5 finishes.
+  - say: With back-off, n1 will wait before it retries, so n5 can finish.
     configure: {backoff: true, backoff_base_ms: 2000, backoff_most_ms: 4000}
   # The wait is random. If it is very short, this still keeps n1 from preempting n5.
   - hold: {name: retry, from: n1, kinds: prepare, instance: duel}

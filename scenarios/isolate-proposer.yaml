@@ -13,7 +13,7 @@ steps:
   - say: A client asks n1 to propose apple.
     propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: timeout_fired, node: n1, timer: patience, have: [[n1]]}
-  - say: n2 proposes pear and reaches four of five nodes.
+  - say: n2 proposes pear, and can reach four of five nodes.
     propose: {name: pear, at: n2, value: pear}
   - learned: {by: [n2, n3, n4, n5], value: pear}
   - say: n1's links come back.

@@ -12,7 +12,7 @@ steps:
   - say: Every link drops and delays messages.
     drop: {name: loss, percent: 25}
   - delay: {name: lag, delay_ms: 5, delay_most_ms: 40}
-  - say: n1 proposes apple, and n5 proposes pear.
+  - say: "n1 and n5 will compete: n1 for apple, and n5 for pear."
     propose: {name: apple, at: n1, value: apple, background: true}
   - propose: {name: pear, at: n5, value: pear, background: true}
   - await: [apple, pear]

@@ -12,22 +12,22 @@ settings:
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: n1 proposes apple, but its Accepts reach only n1 and n2.
+  - say: n1 proposes apple, but its Accepts will reach only n1 and n2.
     hold: {name: n1-accepts, from: n1, to: [n3, n4, n5], kinds: accept}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: promise_sent, to: n1, count: 5, each: node}
   - wait: {event: accepted_received, node: n1, count: 2, each: source}
-  - say: n3, n4 and n5 report nothing, so n3 proposes pear. Only n3 accepts it.
+  - say: n3 proposes pear to n3, n4 and n5. Only n3 will accept it.
     hold: {name: n3-prepares, from: n3, to: [n1, n2], kinds: prepare}
   - hold: {name: n3-accepts, from: n3, to: [n1, n2, n4, n5], kinds: accept}
   - propose: {name: pear, at: n3, value: pear, background: true}
   - wait: {event: accepted_received, node: n3}
-  - say: n4 adopts apple from n2's Promise. Only n4 accepts it in this ballot.
+  - say: n4 will adopt apple from n2's Promise, and only n4 will accept this ballot.
     hold: {name: n4-prepares, from: n4, to: [n1, n3], kinds: prepare}
   - hold: {name: n4-accepts, from: n4, to: [n1, n2, n3, n5], kinds: accept}
   - propose: {name: kiwi, at: n4, value: kiwi, background: true}
   - wait: {event: accepted_received, node: n4}
-  - say: n1, n2 and n4 now have apple. n5 gets Promises from n1, n3 and n5.
+  - say: n1, n2 and n4 now have apple. n5 will get Promises from n1, n3 and n5.
     hold: {name: n5-prepares, from: n5, to: [n2, n4], kinds: prepare}
   - propose: {name: cherry, at: n5, value: cherry}
   - wait: {event: accepted_sent, to: n5, count: 5, each: node}

@@ -16,7 +16,7 @@ steps:
   - say: On the majority side, a client asks n1 to propose apple.
     propose: {name: apple, at: n1, value: apple}
   - learned: {by: [n1, n2, n3], value: apple}
-  - say: n1's client has its reply. n5 gets no quorum, retries, and fails again.
+  - say: n1's client has its reply. n5 keeps trying, but cannot reach a majority.
     wait: {event: timeout_fired, node: n5, timer: patience, have: [[n4, n5]], count: 2}
     look: n1, n2 and n3 have accepted apple, while n4 and n5 have only promised n5's ballots.
   - say: The partition heals.

@@ -12,7 +12,7 @@ settings:
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: n1 proposes apple, but its Accepts are held back.
+  - say: n1 proposes apple, but its Accepts will be held back.
     hold: {name: accepts, from: n1, kinds: accept}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: message_held, node: n1, kind: accept, count: 5, each: to}
@@ -26,10 +26,10 @@ steps:
   - learned: {by: [n2, n3, n4, n5], value: pear}
   - say: n1 resumes.
     resume: n1
-  - say: One stale Accept arrives at n2.
+  - say: One stale Accept is released to n2.
     release: {name: accepts, first: 1, to: n2}
   - wait: {event: nack_received, node: n1, source: n2}
-  - say: The other stale Accepts arrive, and then n1's later messages.
+  - say: The other stale Accepts are released. n1's later messages will follow.
     release: {name: accepts}
   - wait: {event: nack_received, node: n1, hopeless: true}
   - release: {name: later}

@@ -9,24 +9,24 @@ nodes: 5
 instances: [killed, unsynced, synced]
 settings: {patience_ms: 60000, own_ballots: false}
 steps:
-  - say: n1 proposes apple. n3 is killed before its sync, but keeps the write.
+  - say: n1 proposes apple. n3 will be killed before its sync, but keep the write.
     failpoint: {node: n3, point: before_sync, kind: accept, instance: killed}
   - propose: {name: apple, at: n1, value: apple, instance: killed}
   - exits: n3
   - start: n3
-  - say: In a second instance, n3 loses power there, and the unsynced write is lost.
+  - say: In a second instance, n3 will lose power there, and so lose the write.
     failpoint: {node: n3, point: before_sync, kind: accept, instance: unsynced, power: true}
   - propose: {name: pear, at: n1, value: pear, instance: unsynced}
   - exits: n3
   - start: n3
-  - say: In a third instance, n3 loses power after its sync, and keeps the write.
+  - say: In a third instance, n3 will lose power after its sync, and keep the write.
     failpoint: {node: n3, point: after_sync, kind: accept, instance: synced, power: true}
   - hold: {name: news, kinds: learn, instance: synced}
   - propose: {name: kiwi, at: n1, value: kiwi, instance: synced}
   - exits: n3
   - wait: {event: accepted_sent, instance: synced, count: 4, each: node}
   - start: n3
-  - say: All nodes lose power; then n5, which has not learned kiwi, proposes lemon.
+  - say: All nodes lose power. n5 has not learned kiwi, and will propose lemon.
     power_loss: all
   - start: all
   - propose: {name: lemon, at: n5, value: lemon, instance: synced}

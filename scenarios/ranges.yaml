@@ -12,7 +12,7 @@ settings:
   patience_ms: 20000
   own_ballots: false
 steps:
-  - say: n1's Accepts are held back, and n5 preempts it from a higher range.
+  - say: n1's Accepts will be held back, and n5 will preempt it from a higher range.
     hold: {name: accepts, from: n1, kinds: accept}
   - propose: {name: apple, at: n1, value: apple, instance: rivals, background: true}
   - wait: {event: message_held, node: n1, instance: rivals, kind: accept, count: 5, each: to}
@@ -20,14 +20,14 @@ steps:
   - release: {name: accepts}
   - await: apple
   - learned: {by: all, instance: rivals, value: pear}
-  - say: In a second instance, n5 completes phase 1 and is killed before phase 2.
+  - say: In a second instance, n5 will complete phase 1 and then be killed.
     hold: {name: last-accepts, from: n5, kinds: accept}
   - propose: {name: kiwi, at: n5, value: kiwi, instance: starved, background: true}
   - wait: {event: message_held, node: n5, instance: starved, kind: accept, count: 5, each: to}
   - wait: {event: promise_sent, instance: starved, node: [n1, n2, n3, n4], to: n5, count: 4, each: node}
   - kill: n5
   - await: kiwi
-  - say: The other four nodes, a majority, propose one after another.
+  - say: The other four nodes, a majority, will propose one after another.
     propose: {name: lemon, at: n1, value: lemon, instance: starved}
   - propose: {name: mango, at: n2, value: mango, instance: starved}
   - propose: {name: olive, at: n3, value: olive, instance: starved}

@@ -12,7 +12,7 @@ settings:
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: n1's Accept overtakes its Prepare. n4 and n5 accept apple, then promise.
+  - say: "n1's Accept will overtake its Prepare: n4 and n5 will accept, then promise."
     reorder: {name: overtaken, from: n1, to: [n4, n5], kinds: [prepare, accept], delay_most_ms: 20000}
   - propose: {name: apple, at: n1, value: apple, instance: own}
   - wait: {event: promise_received, instance: own, node: n1, source: [n4, n5], count: 2, each: source}

@@ -10,7 +10,7 @@ instances: [spare]
 # A long phase timeout, so that one slow sync does not cost a second ballot.
 settings: {patience_ms: 5000, own_ballots: false}
 steps:
-  - say: n1 proposes ten values, one after another, each in its own instance.
+  - say: n1 will propose ten values, one after another, each in its own instance.
     measure: {row: ten values, at: n1, proposals: 10, timeout_ms: 20000}
   - learned: {by: all, row: ten values}
 expectations:

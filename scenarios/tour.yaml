@@ -17,25 +17,25 @@ steps:
   - say: A client asks n2 to propose lemon, with no competition.
     propose: {name: lemon, at: n2, value: lemon, instance: first}
   - learned: {by: all, instance: first, value: lemon}
-  - say: In a second instance, n1 proposes apple, but its Accepts are slow.
+  - say: In a second instance, n1 proposes apple, but its Accepts will be slow.
     hold: {name: accepts, kinds: accept}
   - propose: {name: apple, at: n1, value: apple, instance: fruit, background: true}
   - wait: {event: message_held, node: n1, instance: fruit, kind: accept, count: 5, each: to}
-  - say: n5 proposes pear with a higher ballot, and preempts n1.
+  - say: n5 proposes pear with a higher ballot, which will preempt n1.
     propose: {name: pear, at: n5, value: pear, instance: fruit, background: true}
   - wait: {event: message_held, node: n5, instance: fruit, kind: accept, count: 5, each: to}
   - wait: {event: promise_sent, instance: fruit, to: n5, count: 5, each: node}
-  - say: n1's Accepts are rejected, and it retries with a higher ballot.
+  - say: n1's Accepts will be rejected, and it will retry with a higher ballot.
     release: {name: accepts, first: 5, from: n1}
   - wait: {event: message_held, node: n1, instance: fruit, kind: accept, count: 5, each: to}
     new: true
-  - say: This time n1, n2 and n3 accept apple, but their replies are slow.
+  - say: This time n1, n2 and n3 will accept apple, but their replies will be slow.
     hold: {name: answers, to: n1, kinds: accepted}
   - release: {name: accepts, first: 1, from: n1, to: n1}
   - release: {name: accepts, first: 1, from: n1, to: n2}
   - release: {name: accepts, first: 1, from: n1, to: n3}
   - wait: {event: accepted_sent, instance: fruit, value: apple, to: n1, count: 3, each: node}
-  - say: n5's Accepts are rejected; it retries, and n3, n4 and n5 promise.
+  - say: n5's Accepts will be rejected, and it will retry with n3, n4 and n5.
     hold: {name: prepares, from: n5, to: [n1, n2], kinds: prepare}
   - release: {name: accepts, first: 5, from: n5}
   - wait: {event: message_held, node: n5, instance: fruit, kind: accept, count: 5, each: to}
@@ -44,7 +44,7 @@ steps:
     partition: [[n1, n2], [n3, n4, n5]]
   - say: n3, the only acceptor on its side that accepted apple, is killed.
     kill: n3
-  - say: n5's Accepts reach n4 and n5, but two of five are not a majority.
+  - say: n5's Accepts will reach n4 and n5, but two of five are not a majority.
     release: {name: accepts, first: 1, from: n5, to: n4}
   - release: {name: accepts, first: 1, from: n5, to: n5}
   - wait: {event: accepted_received, node: n5, instance: fruit, source: [n4, n5], count: 2, each: source}
@@ -52,7 +52,7 @@ steps:
     start: n3
   - say: Learn messages to n4 are held back.
     hold: {name: news, kinds: learn, to: n4, instance: fruit}
-  - say: n5's Accept reaches n3.
+  - say: n5's Accept to n3 is released.
     release: {name: accepts, first: 1, from: n5, to: n3}
   - await: pear
   - say: The partition heals, and the held Paxos messages are released.

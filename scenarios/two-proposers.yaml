@@ -13,15 +13,15 @@ settings:
   patience_ms: 60000
   own_ballots: false
 steps:
-  - say: n1 completes phase 1, but the network holds its Accepts back.
+  - say: n1 starts phase 1. The network will hold its Accepts back.
     hold: {name: accepts, kinds: accept}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: message_held, node: n1, kind: accept, count: 5, each: to}
-  - say: n5 completes phase 1 with a higher ballot.
+  - say: n1 has completed phase 1. Now n5 starts it with a higher ballot.
     propose: {name: pear, at: n5, value: pear, background: true}
   - wait: {event: message_held, node: n5, kind: accept, count: 5, each: to}
   - wait: {event: promise_sent, to: n5, count: 5, each: node}
-  - say: n1's Accepts arrive too late. Then n5's arrive.
+  - say: n1's Accepts are released, too late. n5's will follow.
     release: {name: accepts, from: n1, first: 5}
   - wait: {event: nack_received, node: n1, count: 5, each: source}
   - release: {name: accepts}

@@ -11,7 +11,7 @@ predict: >-
 nodes: 5
 manual: true
 steps:
-  - say: n1 becomes the leader. Only n1 and n2 accept apple in slot 1.
+  - say: n1 will become the leader, but only n1 and n2 will accept its apple.
     put: {name: apple, key: fruit, value: apple, at: n1}
   - deliver: {kind: prepare, from: n1, to: n1}
   - deliver: {kind: prepare, from: n1, to: n2}
@@ -21,13 +21,13 @@ steps:
   - deliver: {kind: promise, from: n3, to: n1}
   - deliver: {kind: accept, from: n1, to: n1}
   - deliver: {kind: accept, from: n1, to: n2}
-  - say: n2 starts an election for pear. Three empty Promises are delayed.
+  - say: n2 will start an election for pear. Three empty Promises will be delayed.
     put: {name: pear, key: fruit, value: pear, at: n2}
   - fire: {node: n2, timer: election}
   - deliver: {kind: prepare, from: n2, to: n3}
   - deliver: {kind: prepare, from: n2, to: n4}
   - deliver: {kind: prepare, from: n2, to: n5}
-  - say: The first client retries at n3, which gets apple chosen in slot 1.
+  - say: The first client retries at n3, which will get apple chosen in slot 1.
     retry: {name: again, of: apple, at: n3}
   - fire: {node: n3, timer: election}
   - deliver: {kind: prepare, from: n3, to: n3}
@@ -42,20 +42,20 @@ steps:
   - deliver: {kind: accepted, from: n3, to: n3}
   - deliver: {kind: accepted, from: n4, to: n3}
   - deliver: {kind: accepted, from: n5, to: n3}
-  - say: n1 learns that from n3, and its Commit makes n2 apply apple.
+  - say: n1 will learn that from n3, and its Commit will make n2 apply apple.
     deliver: {kind: accept, from: n1, to: n3}
   - deliver: {kind: entries, from: n3, to: n1}
   - fire: {node: n1, timer: resend}
   - deliver: {kind: commit, from: n1, to: n2}
   - await: apple
-  - say: n1 restarts, and so forgets that it has applied slot 1.
+  - say: n1 is killed, and so forgets that it has applied slot 1.
     kill: n1
   - start: n1
-  - say: The delayed Promises arrive, and n2 proposes pear in slot 1.
+  - say: The delayed Promises will arrive, and n2 will propose pear in slot 1.
     deliver: {kind: promise, from: n3, to: n2}
   - deliver: {kind: promise, from: n4, to: n2}
   - deliver: {kind: promise, from: n5, to: n2}
-  - say: Its Accept also says that slot 1 is chosen, so n1 applies pear.
+  - say: Its Accept also says that slot 1 is chosen, so n1 will apply pear.
     deliver: {kind: accept, from: n2, to: n1}
 expectations:
   - answer: {of: apple}

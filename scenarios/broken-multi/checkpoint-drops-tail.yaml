@@ -11,14 +11,14 @@ predict: >-
 nodes: 3
 settings: {checkpoint_slot_count: 1}
 steps:
-  - say: n1 and n3 lose contact, and n1's separate Commit messages are lost.
+  - say: n1 and n3 lose contact, and n1's separate Commit messages will be lost.
     cut: [n1, n3]
   - cut_one_way: {name: commits, from: n1, kinds: [commit, entries, snapshot]}
   - put: {key: fruit, value: apple, at: n1}
-  - say: Alice takes the lock. The Accept for slot 2 also commits slot 1.
+  - say: Alice asks for the lock. The Accept for slot 2 also commits slot 1.
     cas: {name: alice, key: lock, expected: null, value: alice, at: n1}
   - wait: {event: checkpoint_persisted, node: n2}
-  - say: n1 crashes, and n2 restarts from its checkpoint.
+  - say: n1 and n2 crash. n2 will restart from its checkpoint.
     kill: [n1, n2]
   - start: n2
   - say: Bob asks n2 for the lock.

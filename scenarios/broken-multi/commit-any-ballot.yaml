@@ -10,14 +10,14 @@ predict: >-
   the value. What does n1 apply?
 nodes: 3
 steps:
-  - say: n1 becomes the leader.
+  - say: The first write will make n1 the leader.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
-  - say: Alice asks n1 for the lock, but only n1 accepts that.
+  - say: Alice will ask n1 for the lock, but only n1 will accept that.
     cut_one_way: {name: from-n1, from: n1, to: [n2, n3], kinds: accept}
   - cas: {name: alice, key: lock, expected: null, value: alice, at: n1, background: true}
   - wait: {event: multi_accepted_sent, node: n1, slot: 2}
-  - say: Bob asks n2, which takes over. Only its Commit will reach n1.
+  - say: Bob will ask n2, which will take over. Only its Commit will reach n1.
     cut_one_way: {name: to-n1, from: [n2, n3], to: n1, kinds: [forward, prepare, accept]}
   - cas: {name: bob, key: lock, expected: null, value: bob, at: n2}
   - await: alice

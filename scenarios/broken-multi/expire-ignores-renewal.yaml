@@ -17,7 +17,7 @@ steps:
   - say: n3 stops receiving new slots.
     cut_one_way: {name: loss, from: [n1, n2], to: n3, kinds: [accept, commit, entries]}
   - wait: {event: multi_timer_fired, node: n1, timer: lease, count: 4}
-  - say: After 4 seconds, A renews its lease. n3 goes on counting from the grant.
+  - say: After 4 seconds, A asks to renew. n3 goes on counting from the grant.
     renew: {name: renewal, holder: A, at: n1}
   - wait: {event: slot_opened, commands.0.op: expire}
   - say: B asks for the lock while A's renewed lease should still last.

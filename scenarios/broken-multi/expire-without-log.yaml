@@ -12,12 +12,12 @@ steps:
   - say: A asks for a lease of 5 seconds, to take the lock.
     lock: {key: account, holder: A, ttl_s: 5, at: n1}
   - applied: {}
-  - say: n3 is killed. The lease runs out on the other nodes.
+  - say: n3 is killed. The lease will run out on the other nodes.
     kill: n3
   - wait: {event: leases_timed_out, node: n1}
   - say: B asks for the lock.
     lock: {name: second, key: account, holder: B, ttl_s: 60, at: n1}
-  - say: n3 restarts and applies the same slots. Its timer has only just started.
+  - say: n3 restarts and will apply the same slots, but its timer starts late.
     start: n3
   - applied: {}
   - get: {name: read, key: account, at: n3}

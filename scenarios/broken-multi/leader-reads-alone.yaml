@@ -9,10 +9,10 @@ predict: >-
   n1 answers reads from its own store. What does a client that reads from n1 get?
 nodes: 3
 steps:
-  - say: n1 becomes the leader.
+  - say: The first write will make n1 the leader.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
-  - say: n1 is cut off. A client writes pear at n2, which takes over.
+  - say: n1 is cut off. A client will write pear at n2, which will take over.
     partition: [[n1], [n2, n3]]
   - put: {name: write, key: fruit, value: pear, at: n2}
   - say: After that write has completed, a client reads from n1.

@@ -9,13 +9,13 @@ predict: >-
   restarts on an empty disk. n2 and n3 are a majority. Can Bob get the lock?
 nodes: 3
 steps:
-  - say: While n3 is down, Alice takes the lock at n1.
+  - say: n3 is killed. Then Alice will take the lock at n1.
     kill: n3
   - cas: {name: alice, key: lock, expected: null, value: alice, at: n1}
-  - say: n1 crashes, and n2 gets an empty disk.
+  - say: n1 crashes, and n2 will get an empty disk.
     kill: n1
   - new_disk: n2
-  - say: n3 returns, and Bob asks it for the lock.
+  - say: n3 returns, and Bob will ask it for the lock.
     start: n3
   - cas: {name: bob, key: lock, expected: null, value: bob, at: n3}
 expectations:

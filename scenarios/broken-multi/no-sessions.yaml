@@ -11,7 +11,7 @@ nodes: 3
 steps:
   - say: A client writes apple.
     put: {name: apple, key: fruit, value: apple, at: n1}
-  - say: A second client replaces it with pear.
+  - say: A second client asks to replace it with pear.
     put: {name: pear, key: fruit, value: pear, at: n1}
   - say: The first client retries, as it would if its reply had been lost.
     retry: {name: again, of: apple, at: n1}

@@ -19,13 +19,13 @@ steps:
   - say: n1 has applied the admission. n2 crashes before it hears of that.
     kill: n2
   - await: replacement
-  - say: Alice takes the lock, with the votes of n1 and the new disk of n3.
+  - say: Alice will get the lock with the votes of n1 and the new disk of n3.
     cas: {name: alice, key: lock, expected: null, value: alice, at: n1}
-  - say: n1 and n3 crash. n2 returns, and n3 returns with its old disk.
+  - say: n1 and n3 crash. n2 will return, and so will n3, with its old disk.
     kill: [n1, n3]
   - restore_disk: n3
   - start: [n2, n3]
-  - say: n2's separate Commit messages are lost. Bob asks n2 for the lock.
+  - say: n2's separate Commit messages will be lost. Bob will ask n2 for the lock.
     cut_one_way: {name: commits, from: n2, kinds: [commit, entries, snapshot]}
   - cas: {name: bob, key: lock, expected: null, value: bob, at: n2, timeout_ms: 10000}
 expectations:

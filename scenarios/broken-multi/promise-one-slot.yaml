@@ -10,19 +10,19 @@ predict: >-
   take a lock in that slot. Who gets it?
 nodes: 3
 steps:
-  - say: n1 becomes the leader. Only n1 learns that slot 1 is chosen.
+  - say: n1 will become the leader. Only n1 will learn that slot 1 is chosen.
     cut_one_way: {name: commits, kinds: [commit, entries]}
   - put: {key: fruit, value: apple, at: n1}
   - wait: {event: multi_accepted_sent, slot: 1, count: 3, each: node}
-  - say: n1 and n2 lose contact, and n1's Accept for Alice is delayed.
+  - say: n1 and n2 lose contact, and n1's Accept for Alice will be delayed.
     cut_one_way: {name: n1-to-n2, from: n1, to: n2}
   - cut_one_way: {name: n2-to-n1, from: n2, to: n1}
   - hold: {name: old-accept, from: n1, to: n3, kinds: accept, slot: 2}
   - cas: {name: alice, key: lock, expected: null, value: alice, at: n1, background: true}
   - wait: {event: multi_accepted_sent, node: n1, slot: 2}
-  - say: Bob asks n2 for the lock. n2 takes over with the Promise of n3.
+  - say: Bob asks n2 for the lock. n2 will take over with the Promise of n3.
     cas: {name: bob, key: lock, expected: null, value: bob, at: n2}
-  - say: The old Accept for slot 2 reaches n3, which should reject it.
+  - say: The old Accept for slot 2 is released to n3, which should reject it.
     release: {name: old-accept}
   - wait: {event: multi_accept_received, node: n3, source: n1, slot: 2}
   - heal: commits

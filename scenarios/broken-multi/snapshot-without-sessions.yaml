@@ -16,12 +16,12 @@ steps:
   - put: {name: pear, key: fruit, value: pear, at: n1}
   - applied: {}
   - wait: {event: checkpoint_persisted, node: n1, slot: 2}
-  - say: n1 restarts from its checkpoint.
+  - say: n1 is killed, and will restart from its checkpoint.
     kill: n1
   - start: n1
   - say: The first client retries, as it would if its reply had been lost.
     retry: {name: again, of: apple, at: n1}
-  - say: The key is read at n1 and at n2.
+  - say: The key is read at n1, and will then be read at n2.
     get: {name: at-n1, key: fruit, at: n1}
   - get: {name: at-n2, key: fruit, at: n2}
 expectations:

@@ -11,14 +11,14 @@ predict: >-
 nodes: 3
 settings: {checkpoint_slot_count: 1}
 steps:
-  - say: n1 and n3 lose contact, and n3's requests to catch up are lost.
+  - say: n1 and n3 lose contact, and n3's requests to catch up will be lost.
     cut_one_way: {name: n1-to-n3, from: n1, to: n3}
   - cut_one_way: {name: n3-to-n1, from: n3, to: n1}
   - cut_one_way: {name: catch-up, from: n3, kinds: have}
-  - say: Alice takes the lock at n1. n2 applies slot 1 and compacts it.
+  - say: Alice asks n1 for the lock. n2 will apply slot 1 and compact it.
     cas: {name: alice, key: lock, expected: null, value: alice, at: n1}
   - wait: {event: checkpoint_persisted, node: n2}
-  - say: Bob asks n3 for the lock. n3 starts an election for slot 1.
+  - say: Bob asks n3 for the lock. n3 will start an election for slot 1.
     cas: {name: bob, key: lock, expected: null, value: bob, at: n3}
 expectations:
   - answer: {of: alice, swapped: true}

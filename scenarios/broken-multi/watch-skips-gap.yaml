@@ -14,12 +14,12 @@ steps:
   - say: A client writes apple, which will be at revision 2.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
-  - say: n3 is killed, and fruit becomes pear.
+  - say: n3 is killed, and will miss the change of fruit to pear.
     kill: n3
   - put: {name: pear, key: fruit, value: pear, at: n1}
   # Two clients fill at least 12 slots, so that slot 2 is more than two checkpoints old.
   - workload: {clients: 2, operations: 24, at: n1}
-  - say: n3 restarts and gets a snapshot, which has the keys but not their changes.
+  - say: n3 restarts. It will get a snapshot, with the keys but not their changes.
     start: n3
   - applied: {}
   - put: {key: fruit, value: plum, at: n1}

@@ -11,15 +11,15 @@ nodes: 5
 instances: [fruit]
 settings: {patience_ms: 60000, own_ballots: false}
 steps:
-  - say: n1 proposes apple, but its Accepts are held back.
+  - say: n1 proposes apple, but its Accepts will be held back.
     hold: {name: accepts, from: n1, kinds: accept}
   - hold: {name: news, to: n1, kinds: learn}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: message_held, node: n1, kind: accept, count: 5, each: to}
-  - say: n5 gets pear chosen.
+  - say: n5 proposes pear, and will get it chosen.
     propose: {name: pear, at: n5, value: pear}
   - wait: {event: accepted_sent, value: pear, to: n5, count: 5, each: node}
-  - say: n1's stale Accepts arrive.
+  - say: n1's stale Accepts are released.
     release: {name: accepts}
   - await: apple
   - release: {name: news}

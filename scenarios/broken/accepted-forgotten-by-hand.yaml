@@ -10,7 +10,7 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, and n1 and n2 accept it.
+  - say: n1 proposes apple, and n1 and n2 will accept it.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
@@ -21,10 +21,10 @@ steps:
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - await: apple
-  - say: n2 is killed, and restarts without its accepted proposal.
+  - say: n2 is killed, and will restart without its accepted proposal.
     kill: n2
   - start: n2
-  - say: n3 proposes pear, and n2 reports no accepted value.
+  - say: n3 proposes pear, and n2 will report no accepted value.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}

@@ -10,7 +10,7 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, but its Accept reaches only n1.
+  - say: n1 proposes apple, but its Accept will reach only n1.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
@@ -18,14 +18,14 @@ steps:
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
-  - say: n2 proposes pear, but its Accept reaches only n2.
+  - say: n2 proposes pear, but its Accept will reach only n2.
     propose: {name: pear, at: n2, value: pear}
   - deliver: {kind: prepare, from: n2, to: n2, ballot: 1.n2}
   - deliver: {kind: prepare, from: n2, to: n3, ballot: 1.n2}
   - deliver: {kind: promise, from: n2, to: n2, ballot: 1.n2, accepted: none}
   - deliver: {kind: promise, from: n3, to: n2, ballot: 1.n2, accepted: none}
   - deliver: {kind: accept, from: n2, to: n2, ballot: 1.n2, value: pear}
-  - say: n1 retries, and only n3 accepts. n1 adds up both ballots and learns apple.
+  - say: Only n3 will accept n1's retry, but n1 will add up both ballots.
     fire: {node: n1, timer: patience}
   - fire: {node: n1, timer: retry}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 2.n1}
@@ -35,7 +35,7 @@ steps:
   - deliver: {kind: accept, from: n1, to: n3, ballot: 2.n1, value: apple}
   - deliver: {kind: accepted, from: n3, to: n1, ballot: 2.n1, value: apple}
   - await: apple
-  - say: n2 retries. The highest report is pear, and n1 and n2 accept it.
+  - say: n2 will retry, and the highest report will be pear.
     fire: {node: n2, timer: patience}
   - fire: {node: n2, timer: retry}
   - deliver: {kind: prepare, from: n2, to: n1, ballot: 2.n2}

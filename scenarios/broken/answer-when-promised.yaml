@@ -11,7 +11,7 @@ nodes: 5
 instances: [fruit]
 settings: {patience_ms: 60000, own_ballots: false}
 steps:
-  - say: n1 proposes apple, but its Accepts to the other nodes are held back.
+  - say: n1 proposes apple, but its Accepts to the others will be held back.
     hold: {name: accepts, from: n1, to: [n2, n3, n4, n5], kinds: accept}
   - propose: {name: apple, at: n1, value: apple}
   - say: n1 has already answered its client, and is killed.

@@ -10,7 +10,7 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, and n1 and n2 accept it.
+  - say: n1 proposes apple, and n1 and n2 will accept it.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
@@ -21,11 +21,11 @@ steps:
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - await: apple
-  - say: n2 is killed, loses its disk, and restarts with an empty state.
+  - say: n2 is killed. It will lose its disk, and restart with an empty state.
     kill: n2
   - disk_fault: {node: n2, fault: lose}
   - start: n2
-  - say: n3 proposes pear, and n2 reports no accepted value.
+  - say: n3 proposes pear, and n2 will report no accepted value.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}

@@ -12,7 +12,7 @@ nodes: 4
 instances: [fruit]
 settings: {own_ballots: false}
 steps:
-  - say: n1 treats apple as chosen after only n1 and n2 accept it.
+  - say: n1 proposes apple, and will treat it as chosen with two votes of four.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}

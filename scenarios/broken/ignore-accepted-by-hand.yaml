@@ -10,7 +10,7 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, and n1 and n2 accept it.
+  - say: n1 proposes apple, and n1 and n2 will accept it.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
@@ -20,7 +20,7 @@ steps:
   - deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
-  - say: n2 reports apple to n3, but n3 proposes pear anyway.
+  - say: n3 proposes pear, and will ignore n2's report of apple.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}

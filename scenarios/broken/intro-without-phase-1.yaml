@@ -12,20 +12,20 @@ nodes: 5
 instances: [fruit]
 settings: {own_ballots: false}
 steps:
-  - say: One client asks n1 to propose apple, and another asks n5 to propose pear.
+  - say: One client asks n1 to propose apple. Another will ask n5 for pear.
     propose: {name: apple, at: n1, value: apple}
   - propose: {name: pear, at: n5, value: pear}
-  - say: Only n3 accepts apple, and then it crashes.
+  - say: n3 accepts apple before any other node, and then it crashes.
     deliver: {kind: accept, from: n1, to: n3, ballot: 1.n1, value: apple}
   - kill: n3
-  - say: n3 restarts. n1 and n2 accept apple too, which makes a majority.
+  - say: n3 restarts. n1 and n2 will accept apple too, which makes a majority.
     start: n3
   - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n3, to: n1, ballot: 1.n1, value: apple}
-  - say: n5's Accept for pear reaches n5, n4 and n3.
+  - say: Next, n5's Accept for pear will reach n5, n4 and n3.
     deliver: {kind: accept, from: n5, to: n5, ballot: 1.n5, value: pear}
   - deliver: {kind: accept, from: n5, to: n4, ballot: 1.n5, value: pear}
   - deliver: {kind: accepted, from: n5, to: n5, ballot: 1.n5, value: pear}

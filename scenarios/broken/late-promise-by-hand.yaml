@@ -10,14 +10,14 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, but its Accept reaches only n1.
+  - say: n1 proposes apple, but its Accept will reach only n1.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
   - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
-  - say: n3 proposes pear. The Promise from n1 is delayed, and n2 and n3 accept pear.
+  - say: n3 proposes pear. n1's Promise will arrive only after pear is chosen.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n1, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
@@ -26,7 +26,7 @@ steps:
   - deliver: {kind: promise, from: n3, to: n3, ballot: 1.n3, accepted: none}
   - deliver: {kind: accept, from: n3, to: n2, ballot: 1.n3, value: pear}
   - deliver: {kind: accept, from: n3, to: n3, ballot: 1.n3, value: pear}
-  - say: The late Promise reports apple, and n3 proposes apple in the same ballot.
+  - say: The late Promise will report apple, and n3 will propose it in the same ballot.
     deliver: {kind: promise, from: n1, to: n3, ballot: 1.n3, accepted: 1.n1}
   - deliver: {kind: accept, from: n3, to: n1, ballot: 1.n3, value: apple}
   - deliver: {kind: accept, from: n3, to: n2, ballot: 1.n3, value: apple}

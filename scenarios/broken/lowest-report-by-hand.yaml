@@ -11,14 +11,14 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, but its Accept reaches only n1.
+  - say: n1 proposes apple, but its Accept will reach only n1.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n3, ballot: 1.n1}
   - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: promise, from: n3, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
-  - say: n2 proposes pear, and n2 and n3 accept it.
+  - say: n2 proposes pear, and n2 and n3 will accept it.
     propose: {name: pear, at: n2, value: pear}
   - deliver: {kind: prepare, from: n2, to: n2, ballot: 1.n2}
   - deliver: {kind: prepare, from: n2, to: n3, ballot: 1.n2}
@@ -29,7 +29,7 @@ steps:
   - deliver: {kind: accepted, from: n2, to: n2, ballot: 1.n2, value: pear}
   - deliver: {kind: accepted, from: n3, to: n2, ballot: 1.n2, value: pear}
   - await: pear
-  - say: n3 is asked for kiwi, is told of apple and pear, and proposes apple.
+  - say: n3 is asked for kiwi. It will be told of apple and pear, and pick apple.
     propose: {name: kiwi, at: n3, value: kiwi}
   - deliver: {kind: prepare, from: n3, to: n1, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}

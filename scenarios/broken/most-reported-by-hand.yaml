@@ -11,7 +11,7 @@ predict: >-
 nodes: 5
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, but its Accept reaches only n1 and n2.
+  - say: n1 proposes apple, but its Accept will reach only n1 and n2.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
@@ -21,7 +21,7 @@ steps:
   - deliver: {kind: promise, from: n3, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}
-  - say: n3 proposes pear, and n3, n4 and n5 accept it.
+  - say: n3 proposes pear, and n3, n4 and n5 will accept it.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n4, ballot: 1.n3}
@@ -36,7 +36,7 @@ steps:
   - deliver: {kind: accepted, from: n4, to: n3, ballot: 1.n3, value: pear}
   - deliver: {kind: accepted, from: n5, to: n3, ballot: 1.n3, value: pear}
   - await: pear
-  - say: A client proposes kiwi at n5. Two Promises report apple and one reports pear, so n5 proposes apple.
+  - say: n5 is asked for kiwi. It will pick apple, which has two reports to pear's one.
     propose: {name: kiwi, at: n5, value: kiwi}
   - deliver: {kind: prepare, from: n5, to: n1, ballot: 1.n5}
   - deliver: {kind: prepare, from: n5, to: n2, ballot: 1.n5}

@@ -11,25 +11,25 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, and n2 and n3 promise.
+  - say: n1 proposes apple, and n2 and n3 will promise.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n3, ballot: 1.n1}
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1}
   - deliver: {kind: promise, from: n3, to: n1, ballot: 1.n1}
-  - say: n1 is killed while its Accepts are in flight, and restarts.
+  - say: n1 is killed while its Accepts are in flight. It will restart.
     kill: n1
   - start: n1
-  - say: n1 proposes pear with the same ballot, and the acceptors promise again.
+  - say: n1 proposes pear with the same ballot. n2 and n3 will promise again.
     propose: {name: pear, at: n1, value: pear}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n3, ballot: 1.n1}
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: promise, from: n3, to: n1, ballot: 1.n1, accepted: none}
-  - say: The old Accepts arrive, and apple is chosen.
+  - say: The old Accepts, for apple, will arrive first.
     deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}
   - deliver: {kind: accept, from: n1, to: n3, ballot: 1.n1, value: apple}
-  - say: The new Accepts arrive, and pear is chosen too.
+  - say: apple is chosen. Next, the new Accepts will arrive with pear.
     deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: pear}
   - deliver: {kind: accept, from: n1, to: n3, ballot: 1.n1, value: pear}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: pear}

@@ -11,14 +11,14 @@ nodes: 5
 instances: [fruit]
 settings: {patience_ms: 60000, own_ballots: false}
 steps:
-  - say: n1 proposes apple, but its Accept reaches only n2.
+  - say: n1 proposes apple, but its Accept will reach only n2.
     hold: {name: accepts, from: n1, to: [n1, n3, n4, n5], kinds: accept}
   - propose: {name: apple, at: n1, value: apple, background: true}
   - wait: {event: accepted_sent, node: n2, value: apple}
   - say: n1 is killed, and its held Accepts are lost.
     kill: n1
   - await: apple
-  - say: n1 restarts and proposes pear; n1, n3 and n4 promise.
+  - say: n1 restarts, and will propose pear to n1, n3 and n4.
     start: n1
   - release: {name: accepts}
   - hold: {name: prepares, from: n1, to: [n2, n5], kinds: prepare}

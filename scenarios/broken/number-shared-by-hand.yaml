@@ -10,25 +10,25 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, and n1 and n2 promise ballot 1.n1.
+  - say: n1 proposes apple, and n1 and n2 will promise ballot 1.n1.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
   - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1, accepted: none}
-  - say: n3 proposes pear with the same ballot, and n2 and n3 promise it.
+  - say: n3 proposes pear with the same ballot, and n2 and n3 will promise it.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n1}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n1}
   - deliver: {kind: promise, from: n2, to: n3, ballot: 1.n1, accepted: none}
   - deliver: {kind: promise, from: n3, to: n3, ballot: 1.n1, accepted: none}
-  - say: n1 and n2 accept apple.
+  - say: Next, n1 and n2 will accept apple.
     deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - await: apple
-  - say: n2 and n3 accept pear, because its ballot is not below their promises.
+  - say: n2 and n3 will accept pear, because its ballot is not below their promises.
     deliver: {kind: accept, from: n3, to: n2, ballot: 1.n1, value: pear}
   - deliver: {kind: accept, from: n3, to: n3, ballot: 1.n1, value: pear}
   - deliver: {kind: accepted, from: n2, to: n3, ballot: 1.n1, value: pear}

@@ -10,7 +10,7 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, and n1 and n2 accept it.
+  - say: n1 proposes apple, and n1 and n2 will accept it.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
@@ -21,7 +21,7 @@ steps:
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - await: apple
-  - say: n3 proposes pear, and sends Accept after only its own Promise.
+  - say: n3 proposes pear, and will send Accept after only its own Promise.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}
   - deliver: {kind: promise, from: n3, to: n3, ballot: 1.n3, accepted: none}

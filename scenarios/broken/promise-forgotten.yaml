@@ -11,7 +11,7 @@ nodes: 5
 instances: [fruit]
 settings: {patience_ms: 60000, own_ballots: false}
 steps:
-  - say: n4 proposes apple, then n5 proposes pear; their Accepts are held back.
+  - say: n4 proposes apple, and n5 will propose pear. Their Accepts will be held back.
     hold: {name: accepts, from: [n4, n5], kinds: accept}
   - hold: {name: news, kinds: learn}
   - propose: {name: apple, at: n4, value: apple, background: true}
@@ -19,13 +19,13 @@ steps:
   - propose: {name: pear, at: n5, value: pear, background: true}
   - wait: {event: message_held, node: n5, kind: accept, count: 5, each: to}
   - wait: {event: promise_sent, to: n5, count: 5, each: node}
-  - say: n1, n2 and n3 are killed, and restart.
+  - say: n1, n2 and n3 are killed, and will restart.
     kill: [n1, n2, n3]
   - start: [n1, n2, n3]
-  - say: n4's old Accepts arrive.
+  - say: n4's old Accepts are released.
     release: {name: accepts, first: 5}
   - await: apple
-  - say: n5's Accepts arrive.
+  - say: n5's Accepts are released.
     release: {name: accepts}
   - await: pear
   - release: {name: news}

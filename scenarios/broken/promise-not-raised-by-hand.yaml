@@ -11,13 +11,13 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, but its Accepts are delayed.
+  - say: n1 proposes apple, but its Accepts will be delayed.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
   - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1, accepted: none}
-  - say: n2 gets Promises from n1 and n2. Then n2 and n3 accept pear.
+  - say: n2 proposes pear. n1 and n2 will promise, and n2 and n3 will accept.
     propose: {name: pear, at: n2, value: pear}
   - deliver: {kind: prepare, from: n2, to: n1, ballot: 1.n2}
   - deliver: {kind: prepare, from: n2, to: n2, ballot: 1.n2}
@@ -28,9 +28,9 @@ steps:
   - deliver: {kind: accepted, from: n2, to: n2, ballot: 1.n2, value: pear}
   - deliver: {kind: accepted, from: n3, to: n2, ballot: 1.n2, value: pear}
   - await: pear
-  - say: The old Accept reaches n3, which has promised nothing and overwrites pear.
+  - say: n3 has promised nothing, so the old Accept will overwrite its pear.
     deliver: {kind: accept, from: n1, to: n3, ballot: 1.n1, value: apple}
-  - say: A client proposes kiwi at n3. Only apple is reported, so n3 proposes apple.
+  - say: n3 is asked for kiwi. Only apple will be reported, so n3 will propose apple.
     propose: {name: kiwi, at: n3, value: kiwi}
   - deliver: {kind: prepare, from: n3, to: n1, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}

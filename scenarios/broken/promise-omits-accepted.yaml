@@ -10,7 +10,7 @@ nodes: 5
 instances: [fruit]
 settings: {own_ballots: false}
 steps:
-  - say: n1 gets apple chosen, but Learn messages to n5 are held back.
+  - say: n1 proposes apple. Learn messages to n5 will be held back.
     hold: {name: news, kinds: learn, to: n5}
   - propose: {name: apple, at: n1, value: apple}
   - wait: {event: accepted_sent, value: apple, to: n1, count: 5, each: node}

@@ -11,22 +11,22 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, and n1 and n2 promise.
+  - say: n1 proposes apple, and n1 and n2 will promise.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
   - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1}
   - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
-  - say: n2 loses power right after it sends Accepted.
+  - say: n2 will lose power right after it sends Accepted.
     failpoint: {node: n2, point: after_reply, kind: accept, power: true}
   - deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}
   - exits: n2
-  - say: The reply arrives, and n1 tells its client that apple is chosen.
+  - say: The reply will arrive, and n1 will tell its client that apple is chosen.
     deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - await: apple
-  - say: n2 restarts; n3 proposes pear, and n2 reports no accepted value.
+  - say: n2 restarts. n3 will propose pear, and n2 will report no accepted value.
     start: n2
   - propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}

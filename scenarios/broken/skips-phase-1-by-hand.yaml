@@ -12,7 +12,7 @@ nodes: 3
 instances: [fruit]
 settings: {own_ballots: false}
 steps:
-  - say: n1 skips phase 1 and proposes apple, and n1 and n2 accept it.
+  - say: n1 skips phase 1 and proposes apple. n1 and n2 will accept it.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}

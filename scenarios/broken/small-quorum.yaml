@@ -11,11 +11,11 @@ nodes: 5
 instances: [fruit]
 settings: {patience_ms: 60000, own_ballots: false}
 steps:
-  - say: n1 proposes apple, but its Accepts reach only n1 and n2.
+  - say: n1 proposes apple, but its Accepts will reach only n1 and n2.
     hold: {name: accepts, from: n1, to: [n3, n4, n5], kinds: accept}
   - hold: {name: news, kinds: learn}
   - propose: {name: apple, at: n1, value: apple}
-  - say: n5 proposes pear and gets Promises from n3, n4 and n5.
+  - say: n5 proposes pear, and will get Promises from n3, n4 and n5.
     hold: {name: prepares, from: n5, to: [n1, n2], kinds: prepare}
   - propose: {name: pear, at: n5, value: pear}
   - release: {name: prepares}

@@ -10,11 +10,11 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple. n1 and n2 promise, but their Promises are delayed.
+  - say: n1 proposes apple. The Promises of n1 and n2 will be delayed.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
-  - say: n3 proposes pear, and n2 and n3 accept it.
+  - say: n3 proposes pear, and n2 and n3 will accept it.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}
@@ -25,7 +25,7 @@ steps:
   - deliver: {kind: accepted, from: n2, to: n3, ballot: 1.n3, value: pear}
   - deliver: {kind: accepted, from: n3, to: n3, ballot: 1.n3, value: pear}
   - await: pear
-  - say: n1 retries with ballot 2.n1, and counts the Promises for 1.n1.
+  - say: n1 will retry with ballot 2.n1, and count the Promises for 1.n1.
     fire: {node: n1, timer: patience}
   - fire: {node: n1, timer: retry}
   - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1, accepted: none}

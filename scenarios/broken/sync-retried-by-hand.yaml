@@ -10,23 +10,23 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, and accepts it itself.
+  - say: n1 proposes apple, and will be the first to accept it.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
   - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1, accepted: none}
   - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
-  - say: The sync of n2's acceptance fails, and n2 retries it.
+  - say: The sync of n2's acceptance will fail, and n2 will retry it.
     disk_fault: {node: n2, fault: fail_sync}
   - deliver: {kind: accept, from: n1, to: n2, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - await: apple
-  - say: n2 loses power, and restarts.
+  - say: n2 loses power, and will restart.
     power_loss: n2
   - start: n2
-  - say: n3 proposes pear, and n2 reports no accepted value.
+  - say: n3 proposes pear, and n2 will report no accepted value.
     propose: {name: pear, at: n3, value: pear}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
   - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}

@@ -10,7 +10,7 @@ predict: >-
 nodes: 3
 instances: [fruit]
 steps:
-  - say: n1 proposes apple, and n1 and n2 accept it.
+  - say: n1 proposes apple, and n1 and n2 will accept it.
     propose: {name: apple, at: n1, value: apple}
   - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
   - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
@@ -21,14 +21,14 @@ steps:
   - deliver: {kind: accepted, from: n1, to: n1, ballot: 1.n1, value: apple}
   - deliver: {kind: accepted, from: n2, to: n1, ballot: 1.n1, value: apple}
   - await: apple
-  - say: n3 proposes pear, and n2 loses power while it writes its promise.
+  - say: n3 proposes pear. n2 will lose power while it writes its promise.
     propose: {name: pear, at: n3, value: pear}
   - disk_fault: {node: n2, fault: tear}
   - failpoint: {node: n2, point: before_sync, kind: prepare, power: true}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
   - exits: n2
   - start: n2
-  - say: n3 retries, and n2 reports no accepted value.
+  - say: n3 will retry, and n2 will report no accepted value.
     fire: {node: n3, timer: patience}
   - fire: {node: n3, timer: retry}
   - deliver: {kind: prepare, from: n3, to: n2, ballot: 2.n3}

@@ -6,7 +6,7 @@ nodes: 3
 # The long timeout keeps a slow machine from causing further elections.
 settings: {election_timeout_ms: 120000}
 steps:
-  - say: n1 leads and proposes two slots, but its Accepts for slot 1 are lost.
+  - say: n1 will lead and propose two slots, but its Accepts for slot 1 will be lost.
     cut_one_way: {name: loss, from: n1, to: [n2, n3], kinds: accept, slot: 1}
   - put: {name: color, key: color, value: red, at: n1, background: true, timeout_ms: 60000}
   - wait: {event: multi_accepted_received, node: n1, slot: 1}
@@ -16,7 +16,7 @@ steps:
     kill: n1
   - await: [color, size]
   - heal: all
-  - say: A client reads from n2, which takes over and must complete both slots.
+  - say: A client reads from n2, which must take over and complete both slots.
     get: {name: read, key: size, at: n2}
   - applied: {}
 expectations:

@@ -6,10 +6,10 @@ nodes: 3
 # The long timeout keeps a slow machine from causing further elections.
 settings: {election_timeout_ms: 120000}
 steps:
-  - say: n1 becomes the leader.
+  - say: The first write will make n1 the leader.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
-  - say: n1 is cut off. A client writes to n2, which takes over.
+  - say: n1 is cut off. A client will write to n2, which will take over.
     partition: [[n1], [n2, n3]]
   - put: {name: write, key: fruit, value: pear, at: n2}
   - applied: {by: [n2, n3]}
@@ -17,7 +17,7 @@ steps:
     get: {name: read, key: fruit, at: n1, background: true, timeout_ms: 3000}
   - wait: {event: multi_accepted_received, node: n1, source: n1, slot: 2}
   - await: read
-  - say: The partition heals, and n1 finds out that it was replaced.
+  - say: The partition heals, and n1 will find out that it was replaced.
     heal: all
   - applied: {}
 expectations:

@@ -6,7 +6,7 @@ nodes: 3
 # The long timeout keeps a slow machine from causing a second election.
 settings: {election_timeout_ms: 120000}
 steps:
-  - say: The first request makes n1 run phase 1, for all slots at once.
+  - say: The first request will make n1 run phase 1, for all slots at once.
     put: {name: first, key: fruit, value: apple, at: n1}
   - applied: {}
   - say: Later requests need only phase 2. A follower forwards them to the leader.

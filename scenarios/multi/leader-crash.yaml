@@ -7,10 +7,10 @@ predict: >-
   nodes. Then n1 is killed. What does the next leader put in each slot?
 nodes: 3
 steps:
-  - say: n1 becomes the leader.
+  - say: The first write will make n1 the leader.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
-  - say: n1's Accepts for slot 2 are lost. It will propose slot 3 anyway.
+  - say: n1's Accepts for slot 2 will be lost. It will propose slot 3 anyway.
     cut_one_way: {name: loss, from: n1, to: [n2, n3], kinds: accept, slot: 2}
   - put: {name: color, key: color, value: red, at: n1, background: true}
   - wait: {event: multi_persisted, node: n1, slot: 2, accepted: "*"}
@@ -20,11 +20,11 @@ steps:
     kill: n1
   - await: [color, size]
   - heal: all
-  - say: A client reads from n2, which takes over and must complete both slots.
+  - say: A client reads from n2, which must take over and complete both slots.
     get: {name: read-size, key: size, at: n2}
   - get: {name: read-color, key: color, at: n2}
   - applied: {}
-  - say: n1 restarts and catches up.
+  - say: n1 restarts, and will catch up.
     start: n1
   - applied: {}
 expectations:

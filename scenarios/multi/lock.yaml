@@ -13,7 +13,7 @@ steps:
   - say: A asks for a lease of 5 seconds, to take the lock and read the balance.
     lock: {name: a-locks, key: account, holder: A, ttl_s: 5, at: n1}
   - get: {name: a-reads, key: balance, at: n1}
-  - say: A pauses, so it does not renew its lease. The expiry frees the lock.
+  - say: A pauses, so it does not renew its lease. The expiry will free the lock.
     watch: {key: account, revision: 4, at: n1}
   - say: B asks for a lease, to take the lock and add 50.
     lock: {name: b-locks, key: account, holder: B, ttl_s: 60, at: n1}
@@ -29,7 +29,7 @@ steps:
   - say: A asks for the lock. Its token will be 10, the revision that creates the key.
     lock: {name: a-locks-again, key: account, holder: A, ttl_s: 5, at: n1}
   - get: {name: a-reads-again, key: balance, at: n1}
-  - say: A pauses again, and its lease expires.
+  - say: A pauses again, so its lease will expire.
     watch: {key: account, revision: 11, at: n1}
   - say: B asks for the lock. It will get the token 12, and add 50.
     lock: {name: b-locks-again, key: account, holder: B, ttl_s: 60, at: n1}

@@ -9,7 +9,7 @@ nodes: 3
 # The long timeout keeps a slow machine from causing a second election.
 settings: {election_timeout_ms: 120000}
 steps:
-  - say: The first write makes n1 run phase 1, for all slots at once.
+  - say: The first write will make n1 run phase 1, for all slots at once.
     put: {key: x, value: "1", at: n1}
   - applied: {}
   - say: The second write needs only phase 2.

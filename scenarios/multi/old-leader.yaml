@@ -7,17 +7,17 @@ predict: >-
   n1 still believes that it leads. What does a client that reads from n1 get?
 nodes: 3
 steps:
-  - say: n1 becomes the leader.
+  - say: The first write will make n1 the leader.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
-  - say: n1 is cut off. A client writes to n2, which takes over.
+  - say: n1 is cut off. A client will write to n2, which will take over.
     partition: [[n1], [n2, n3]]
   - put: {name: write, key: fruit, value: pear, at: n2}
   - applied: {by: [n2, n3]}
   - say: A client reads from n1, whose store still holds apple.
     get: {name: read, key: fruit, at: n1, background: true}
   - wait: {event: multi_accepted_received, node: n1, source: n1, slot: 2}
-  - say: The partition heals, and n1 finds out that it was replaced.
+  - say: The partition heals, and n1 will find out that it was replaced.
     heal: all
   - await: read
   - applied: {}

@@ -7,7 +7,7 @@ predict: >-
   majority. Can a client of n1 write?
 nodes: 5
 steps:
-  - say: n1 becomes the leader.
+  - say: The first write will make n1 the leader.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
   - say: Now every node reaches only n3.

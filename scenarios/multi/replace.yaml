@@ -8,7 +8,7 @@ predict: >-
 nodes: 3
 settings: {checkpoint_slot_count: 4}
 steps:
-  - say: n1 becomes the leader.
+  - say: The first write will make n1 the leader.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
   - say: n3 fails, and its disk is out of reach. The other two keep working.
@@ -25,7 +25,7 @@ steps:
     kill: n2
   - put: {name: write, key: fruit, value: pear, at: n1}
   - applied: {}
-  - say: n3's old disk comes back. It is in epoch 0 and knows nothing of pear.
+  - say: n3's old disk will come back. It is in epoch 0 and knows nothing of pear.
     kill: n3
   - restore_disk: n3
   - start: n3

@@ -13,13 +13,13 @@ steps:
   - put: {key: color, value: red, at: n1}
   - put: {key: size, value: large, at: n1}
   - wait: {event: checkpoint_persisted, slot: 3, count: 3, each: node}
-  - say: A fourth write succeeds. Then all nodes lose power.
+  - say: A fourth write will succeed. Then all nodes will lose power.
     cas: {name: swap, key: fruit, expected: apple, value: pear, at: n1}
   - applied: {}
   - power_loss: all
   - say: The nodes restart from their checkpoints.
     start: all
-  - say: A client reads. Phase 1 finds slot 4 among the accepted proposals.
+  - say: A client reads. Phase 1 will find slot 4 among the accepted proposals.
     get: {name: read, key: fruit, at: n1}
   - applied: {}
 expectations:

@@ -8,7 +8,7 @@ predict: >-
   the key have in the end?
 nodes: 3
 steps:
-  - say: A client writes apple. All nodes accept it, but n1 does not hear that.
+  - say: All nodes will accept a write of apple, but n1 will not hear that.
     cut_one_way: {name: loss, from: [n2, n3], to: n1, kinds: accepted}
   - put: {name: apple, key: fruit, value: apple, at: n1, background: true}
   - wait: {event: multi_accepted_sent, slot: 1, count: 3, each: node}
@@ -17,7 +17,7 @@ steps:
     kill: n1
   - await: apple
   - heal: all
-  - say: A second client writes pear at n2, which takes over.
+  - say: A second client writes pear at n2, which will take over.
     put: {name: pear, key: fruit, value: pear, at: n2}
   - applied: {}
   - say: The first client retries at n3, with the same session and number.

@@ -8,7 +8,7 @@ predict: >-
 nodes: 3
 settings: {checkpoint_slot_count: 4}
 steps:
-  - say: n1 becomes the leader.
+  - say: The first write will make n1 the leader.
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
   - say: n3 is killed. The other two are a majority and keep working.
@@ -17,7 +17,7 @@ steps:
   # Two clients fill at least 12 slots, so that slot 2 is more than two checkpoints old.
   - workload: {clients: 2, operations: 24, at: n1}
   - applied: {}
-  - say: n3 restarts and asks for slots that no node has any more.
+  - say: n3 restarts, and will ask for slots that no node has any more.
     start: n3
   - applied: {}
   - say: A client reads from n3.

@@ -9,9 +9,9 @@ nodes: 5
 # The long timeout keeps a slow machine from causing a second election.
 settings: {election_timeout_ms: 120000, window_slot_count: 1}
 steps:
-  - say: The first request makes n1 run phase 1, for all slots at once.
+  - say: The first request will make n1 run phase 1, for all slots at once.
     put: {key: fruit, value: apple, at: n1}
-  - say: The next needs only phase 2. While it is held up, three more arrive.
+  - say: The next needs only phase 2. While it is held up, three more will arrive.
     hold: {name: accepts, from: n1, to: [n2, n3, n4, n5], kinds: accept, slot: 2}
   - put: {name: color, key: color, value: red, at: n1, background: true}
   - wait: {event: message_held, kind: accept, count: 4, each: to}
@@ -21,7 +21,7 @@ steps:
   - wait: {event: commands_received, commands.0.key: size}
   - delete: {name: delete, key: color, at: n1, background: true}
   - wait: {event: commands_received, commands.0.op: delete}
-  - say: Slot 2 completes, and the three waiting requests will share slot 3.
+  - say: Slot 2 can now complete. The three waiting requests will share slot 3.
     release: {name: accepts}
   - await: [color, swap, size, delete]
   - applied: {}

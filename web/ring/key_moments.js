@@ -18,7 +18,6 @@ import { instanceOf } from "../log/reducer.js";
 import { pointsUpTo, stateAt } from "../log/timeline.js";
 import { words } from "../words.js";
 import { withFaultMoments } from "./fault_moments.js";
-import { MAX_OUTCOME_SEARCH, endOfStep, isRequestFromBefore, outcomeAt, statesOutcome } from "./outcomes.js";
 import { FLIGHT_MS, paceOf } from "./pace.js";
 import { proposersOf } from "./proposers.js";
 import { earlierFacts } from "./recovered.js";
@@ -31,7 +30,6 @@ import { waitsOf } from "./waits.js";
  * @property {number} at the event at which it happens; -1 for the start
  * @property {number} rest the event at which playback stops to show it
  * @property {string} say the scenario's text for it, or ""
- * @property {boolean} [isOutcome] whether `say` was moved from its step to the outcome that it states
  * @property {boolean} [yours] for a reply: whether the client's own value was chosen
  * @property {number[]} [more] the events of the same fault at other nodes
  * @property {string} [change] for a fault that is starting or ending: see `changeOf` in log/shown_faults.js
@@ -74,6 +72,8 @@ const OPENS = new Set([
 const JOINS = new Set(["kill", "restart", "pause", "resume"]);
 /** A node without a majority repeats these for as long as the fault lasts. */
 const RETRIES = new Set(["stuck", "prepare"]);
+/** A proposal ends with one of these. */
+const RESULTS = new Set(["all_learned", "answered"]);
 /** Events within this distance belong to the same moment. */
 const NEAR = 12;
 /** How many events to search for the broadcast that follows a turn. */
@@ -112,12 +112,7 @@ export function turnsOf({ timeline, instance }) {
  * @param {Made} last @param {Timeline} timeline
  */
 function settledOf({ timeline: before, turns }, timeline) {
-  // A step's caption depends on the events after it, so the turns of a step settle together.
-  const unsettled = turns.at(-UNSETTLED)?.at ?? -1;
-  const step = before.steps.findLastIndex((at) => at <= unsettled);
-  const start = before.steps[step];
-  const mayMove = step >= 0 && unsettled - start <= MAX_OUTCOME_SEARCH && statesOutcome(before.stepTexts[step]);
-  const settled = turns.slice(0, pointsUpTo(turns, (mayMove ? start : unsettled) - 1));
+  const settled = turns.slice(0, -UNSETTLED);
   const at = endOf(settled.at(-1));
   const isSame =
     timeline.length >= before.length &&
@@ -166,44 +161,7 @@ function found(timeline, instance, after) {
     ...steps.flatMap((at, step) => (at <= after || stepTexts[step] === "" ? [] : [turn(at, "step", stepTexts[step])])),
   ];
   const all = withFaultMoments(timeline, timeline.multi?.turns(turns, after) ?? turns, after);
-  all.sort(inOrder);
-  return all.map((one, place) => (one.kind === "step" ? withOutcome(timeline, all, place) : one)).sort(inOrder);
-}
-
-/** @param {Turn} one @param {Turn} other */
-const inOrder = (one, other) => one.at - other.at || weight(one) - weight(other);
-
-/**
- * Move a step's turn to the outcome that its text states.
- * @param {Timeline} timeline @param {Turn[]} turns @param {number} place the index of the step's turn @returns {Turn}
- */
-function withOutcome(timeline, turns, place) {
-  const turn = turns[place];
-  const step = timeline.steps.indexOf(turn.at);
-  const end = endOfStep(timeline, step);
-  const during = turns.slice(place + 1, pointsUpTo(turns, end));
-  let at = outcomeAt(timeline, step, during);
-  if (at === turn.at) return turn;
-
-  // If the text only names the step's first key moment, the two merge.
-  const passed = during.filter((one) => one.at <= at);
-  const isOneMoment = passed
-    .slice(1)
-    .every((one, index) => JOINS.has(one.kind) && one.kind === passed[index].kind && one.at - passed[index].at < NEAR);
-  if (passed.at(-1)?.at === at && isOneMoment && OPENS.has(passed[0].kind)) return turn;
-  // On real nodes, the key moments of an earlier request may come first.
-  if (passed.at(-1)?.at === at && passed.at(-1)?.kind === "propose") return { ...turn, at, rest: at, isOutcome: true };
-
-  const instance = timeline.current[at];
-  // Leave the other key moments their events and the broadcasts that their captions name.
-  for (const other of during) {
-    if (other.at <= at) at = Math.max(at, other.rest + 1, sending(timeline, other, end + 1) + 1);
-  }
-  at = Math.min(at, end);
-  // The ring follows a restarted node through the instances that it recovers.
-  const next = during.find((one) => one.at > at)?.at ?? end + 1;
-  while (timeline.current[at] !== instance && at + 1 < next) at += 1;
-  return { ...turn, at, rest: at, isOutcome: true };
+  return all.sort((one, other) => one.at - other.at || weight(one) - weight(other));
 }
 
 /** @param {Turn} turn */
@@ -223,12 +181,10 @@ function joined(timeline, settled, found) {
     if (timeline.faults !== null && isRepeated(timeline, turns, turn)) continue;
     const last = turns[turns.length - 1];
     const sameNode = last.at >= 0 && timeline.nodeOf(last.at) === timeline.nodeOf(turn.at);
-    const isOfEarlierStep = turn.kind === "propose" && isRequestFromBefore(timeline, turn.at, last.at);
-    if (announces(timeline, last, turn) && stepsAnnounce && !isOfEarlierStep)
-      turns[turns.length - 1] = { ...turn, say: last.say };
+    if (stepsAnnounce && announces(timeline, last, turn)) turns[turns.length - 1] = { ...turn, say: last.say };
     else if (last.at === turn.at)
-      turns[turns.length - 1] =
-        weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say, isOutcome: last.isOutcome } : last;
+      turns[turns.length - 1] = weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say } : last;
+    else if (isLateEndOfHealing(timeline, last, turn)) turns[turns.length - 1] = { ...last, rest: turn.at };
     // A node replies to its client right after it learns. That is a separate turn only if another
     // client's value was chosen. Otherwise playback stops after the reply, so that the ring shows it.
     else if (
@@ -256,9 +212,26 @@ function joined(timeline, settled, found) {
  * Return whether a turn is a step whose text can serve as the caption of the following turn.
  * @param {Timeline} timeline @param {Turn} turn @param {Turn} following
  */
-function announces({ steps, stepTexts }, turn, following) {
-  if (turn.kind !== "step" || turn.isOutcome || !OPENS.has(following.kind)) return false;
-  return !steps.some((at, step) => at > turn.at && at < following.at && stepTexts[step] !== "");
+function announces(timeline, turn, { kind, at }) {
+  // The text of a stop describes the state before the next action.
+  if (turn.kind !== "step" || !OPENS.has(kind) || timeline.line(turn.at).stop) return false;
+  const { core, faults } = timeline;
+  // A real node may receive a background request only after the next step has begun.
+  const sent = faults !== null && kind === "propose" ? core.tables.lines.columns.cause[at] : -1;
+  return sent < 0 || sent >= turn.at;
+}
+
+/**
+ * Return whether a turn only completes a healing whose result is already shown. Real nodes use the
+ * first links that return, so they can finish before the last link is back.
+ * @param {Timeline} timeline @param {Turn} last the previous turn @param {Turn} turn
+ */
+function isLateEndOfHealing({ faults }, last, { kind, at }) {
+  if (faults === null || !RESULTS.has(last.kind)) return false;
+  if (kind !== "heal") return kind === "delayed";
+  return faults.phases.faults.some(
+    ({ effect, until, end }) => effect === "cut" && faults.cursorOf(until) <= last.at && at <= faults.cursorOf(end),
+  );
 }
 
 /**
@@ -357,9 +330,7 @@ function makeCaption(app, turn) {
   const choice = captionFor(timeline, turn.kind, entry);
   const parts = (/** @type {string | undefined} */ text) => (text === undefined ? [] : filled(text, facts, numbers));
   const label = turn.kind === "step" ? [] : parts(choice?.label);
-  // A scenario's text that was moved here must not hide a key moment such as a rejection or a violation.
-  const keepsText = turn.isOutcome && turn.kind !== "step" && !OPENS.has(turn.kind);
-  const addition = keepsText ? choice?.text : entry?.after_step;
+  const addition = entry?.after_step;
   return {
     kind: turn.kind,
     parts:
@@ -399,7 +370,7 @@ function filled(text, facts, numbers) {
  * Split a scenario's text into parts, and mark the run's values in it.
  * @param {Timeline} timeline @param {string} say @returns {Part[]}
  */
-function scenarioParts(timeline, say) {
+export function scenarioParts(timeline, say) {
   const texts = timeline.core.known.values.filter((value) => typeof value === "string" && /^\w+$/.test(value));
   if (texts.length === 0) return [say];
   return say

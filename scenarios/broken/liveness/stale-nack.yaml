@@ -10,15 +10,15 @@ nodes: 3
 instances: [fruit]
 settings: {own_ballots: false}
 steps:
-  - say: n3 promises its own ballot, but cannot reach the others and gives up.
+  - say: n3 proposes pear, but will not reach the others, and will give up.
     drop: {name: prepares, from: n3, to: [n1, n2], kinds: prepare, percent: 100}
   - propose: {name: pear, at: n3, value: pear, timeout_ms: 100}
-  - say: n1 proposes apple. The Nack from n3 is held back, and the Accepts to n2 and n3 are lost.
+  - say: n1 proposes apple. n3's Nack will be held back, and the Accepts to n2 and n3 lost.
     hold: {name: nacks, from: n3, to: n1, kinds: nack}
   - drop: {name: accepts, from: n1, to: [n2, n3], kinds: accept, percent: 100}
   - propose: {name: apple, at: n1, value: apple, background: true, timeout_ms: 3000}
   - wait: {event: accepted_received, node: n1, ballot: 2.n1}
-  - say: The Nack for 1.n1 arrives during ballot 2.n1, and the network heals.
+  - say: The Nack for 1.n1 is released during ballot 2.n1, and the network heals.
     release: {name: nacks}
   - heal: all
   - await: apple

@@ -16,12 +16,11 @@ const { folder, names } = JSON.parse(readFileSync(0, "utf-8"));
 
 function stopAt(timeline, { kind, say, rest }) {
   const instance = timeline.current[rest];
-  const { acceptors, chosen } = instanceOf(stateAt(timeline, rest, instance), instance);
+  const { chosen } = instanceOf(stateAt(timeline, rest, instance), instance);
   return {
     kind,
     say,
     position: timeline.multi?.positionAt(rest) ?? rest,
-    accepted: Object.fromEntries(Object.entries(acceptors).map(([node, { disk }]) => [node, disk.accepted?.value])),
     chosen: chosen.map(({ value }) => value),
   };
 }

@@ -1,4 +1,4 @@
-"""In every shipped scenario, a caption that states an outcome appears with that outcome."""
+"""In every shipped scenario, a caption appears where its step begins, and is true there."""
 
 import json
 import re
@@ -18,9 +18,9 @@ CLAIMS = {
     rf"{NODES} proposes?\b": {"propose_received", "accept_sent", "slot_opened"},
     rf"{NODES} promises?\b": {"promise_sent"},
     rf"{NODES} reports?\b": {"promise_sent"},
-    rf"Promises from {NODES}": {"promise_sent"},
+    rf"gets Promises from {NODES}": {"promise_sent"},
     rf"{NODES} accepts?\b": {"accepted_sent", "multi_accepted_sent"},
-    rf"Accepts? (?:\w+ )*reach(?:es)? (?:only )?{NODES}": {
+    rf"Accepts? (?:(?!will)\w+ )*reach(?:es)? (?:only )?{NODES}": {
         "accept_received",
         "multi_accept_received",
     },
@@ -31,6 +31,7 @@ CLAIMS = {
         "node_exited",
         "fault_applied",
         "failpoint_hit",
+        "power_lost",
     },
     rf"{NODES} (?:restart|returns)": {"node_started"},
     rf"{NODES}(?:, which)? (?:becomes the leader|takes over)": {"leader_elected"},
@@ -69,7 +70,6 @@ def stating(runs, pattern):
         for start, stop in zip(starts, stops, strict=True):
             so_far = events[start : stop["position"] + 1]
             found += [(match, stop, so_far) for match in re.finditer(pattern, stop["say"])]
-    assert found, pattern
     return found
 
 
@@ -79,10 +79,11 @@ def test_every_caption_is_shown_once_and_in_order(runs):
         assert [stop["say"] for stop in stops] == logged, name
 
 
-@pytest.mark.parametrize("pattern", CLAIMS)
-def test_what_a_caption_says_of_a_node_has_happened(runs, pattern):
+def test_what_a_caption_says_of_a_node_has_happened(runs):
+    claims = [(pattern, *found) for pattern in CLAIMS for found in stating(runs, pattern)]
+    assert claims
     too_early = []
-    for match, stop, events in stating(runs, pattern):
+    for pattern, match, stop, events in claims:
         done = {
             node
             for event in events
@@ -91,17 +92,13 @@ def test_what_a_caption_says_of_a_node_has_happened(runs, pattern):
         }
         if not done.issuperset(re.findall(r"n\d", match["nodes"])):
             too_early.append(stop["say"])
-    assert too_early == []
-
-
-def test_ring_shows_the_value_that_nodes_are_said_to_accept(runs):
-    for match, stop, _ in stating(runs, rf"{NODES} accepts? (?P<value>apple|pear|plum)"):
-        for node in re.findall(r"n\d", match["nodes"]):
-            assert match["value"] in stop["accepted"].get(node, ""), stop
+    assert not too_early, "\n".join(too_early)
 
 
 def test_ring_shows_the_value_that_is_said_to_be_chosen(runs):
-    for match, stop, _ in stating(runs, r"(?:gets|, and) (\w+) (?:is )?chosen"):
+    claims = stating(runs, r"(?:^|gets |, and )(\w+) (?:is )?chosen")
+    assert claims
+    for match, stop, _ in claims:
         assert any(match[1] in value for value in stop["chosen"]), stop
 
 
@@ -110,9 +107,31 @@ def test_caption_of_a_request_does_not_wait_for_the_result(runs):
     assert (request["kind"], request["chosen"]) == ("propose", [])
 
 
-def test_caption_of_a_request_ignores_an_earlier_request_that_arrives_late():
+def real_partition():
     text = (ROOT / "tests" / "data" / "real_runs" / "docker-partition.jsonl").read_text()
-    verdict = check_lines([json.loads(row) for row in text.splitlines()]).as_json()
-    request = {"text": text, "verdict": verdict, "run": {"v": 1, "world": "docker"}}
-    (caption,) = [one for one in ask_node("captions.mjs", request) if "asks n1" in one["text"]]
+    return [json.loads(row) for row in text.splitlines()]
+
+
+def captions_of(events):
+    request = {
+        "text": "".join(f"{json.dumps(one)}\n" for one in events),
+        "verdict": check_lines(events).as_json(),
+        "run": {"v": 1, "world": "docker"},
+    }
+    return ask_node("captions.mjs", request)
+
+
+def test_caption_of_a_request_ignores_an_earlier_request_that_arrives_late():
+    (caption,) = [one for one in captions_of(real_partition()) if "asks n1" in one["text"]]
     assert (caption["kind"], caption["event"]) == ("propose", "n1/1/19")
+
+
+def test_wording_of_a_caption_does_not_move_it():
+    events = real_partition()
+    translated = [one | {"say": "Ein Schritt."} if "say" in one else one for one in events]
+    places = [[one["event"] for one in captions_of(run)] for run in (events, translated)]
+    assert places[0] == places[1]
+
+
+def test_partition_on_real_nodes_ends_on_its_result():
+    assert "apple is chosen" in captions_of(real_partition())[-1]["text"]
