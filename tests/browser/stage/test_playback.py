@@ -64,7 +64,7 @@ def test_details_show_the_same_moment_and_stay_open_after_a_reload(visit: Visit)
     page = visit("#story=late-proposer", **CALM)
     for _ in range(4):
         page.keyboard.press("ArrowRight")
-    expect(say(page)).to_contain_text("nobody knows it yet")
+    expect(say(page)).to_contain_text("Nobody yet knows")
     moment = page.evaluate("location.hash")
     page.keyboard.press("d")
     expect(page.locator(".sentence")).to_contain_text("has written to disk")
@@ -74,7 +74,7 @@ def test_details_show_the_same_moment_and_stay_open_after_a_reload(visit: Visit)
     expect(page.locator(".sentence")).to_be_visible()
     page.keyboard.press("d")
     expect(page.locator(".sentence")).to_have_count(0)
-    expect(say(page)).to_contain_text("nobody knows it yet")
+    expect(say(page)).to_contain_text("Nobody yet knows")
 
 
 def test_the_stage_opens_at_a_violation_and_numbers_its_evidence(visit: Visit) -> None:

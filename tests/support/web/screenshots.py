@@ -28,7 +28,7 @@ def stage(page: Page) -> None:
     """The moment of choice, which no node knows."""
     for _ in range(4):
         page.keyboard.press("ArrowRight")
-    expect(say(page)).to_contain_text("nobody knows it yet")
+    expect(say(page)).to_contain_text("Nobody yet knows")
 
 
 def details(page: Page) -> None:

@@ -73,7 +73,7 @@ _WALK: Final = """async flaws => {
     }
 }"""
 """Goes from sentence to sentence to the end, and counts the disks filled with each one's value."""
-ON_DISK: Final = re.compile(r"(\w+) of \w+ (?:have chosen|accepted) .* in one ballot")
+ON_DISK: Final = re.compile(r"(\w+) of \w+ accepted .* in one ballot")
 
 
 def sizes(*short: str) -> list[str]:

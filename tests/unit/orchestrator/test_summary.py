@@ -86,7 +86,7 @@ def test_summary_reports_both_majorities_once() -> None:
     told = (
         "n1 proposes 'apple'. It sends Prepare(1.n1) to every acceptor.",
         "n1 has Promise(1.n1) from three of five: a majority.",
-        "Three of five have chosen 'apple' in one ballot, and nobody knows it yet.",
+        "Three of five accepted 'apple' in one ballot. Nobody yet knows it is chosen.",
     )
     assert [row for row in rows if row in told] == [*told]
     plain = [re.sub(r"[>' ]", "", row) for row in rows]
