@@ -16,6 +16,7 @@ import { showsOwnRun } from "../state/learn.js";
 import { stateAt } from "../log/timeline.js";
 import { shareMenu } from "../share/index.js";
 import * as change from "../state/app.js";
+import { stopHeadline } from "../live/scenario_view.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { acceptors, choice, meters } from "../details/acceptors.js";
 import { controls } from "../details/controls.js";
@@ -62,7 +63,7 @@ export function page(app, act) {
       ${act.stage(app)}
       ${timeline === null
         ? [waits(app, aside), aside === nothing ? act.challenge(app, nothing) : nothing]
-        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, headline: timeline.multi?.headline.caption(app, acts) ?? null, aside: aside || nothing, challenge: showsOwnRun(app) ? violationCard(app, acts) : act.challenge(app, toolbar), menu: menu === nothing ? nothing : [menu, act.disk.opener(app)], disk: act.disk.view(app), controls: toolbar, hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
+        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, headline: timeline.multi?.headline.caption(app, acts) ?? stopHeadline(app), aside: aside || nothing, challenge: showsOwnRun(app) ? violationCard(app, acts) : act.challenge(app, toolbar), menu: menu === nothing ? nothing : [menu, act.disk.opener(app)], disk: act.disk.view(app), controls: toolbar, hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
     </main>
     <div class="toast-place" role="status">${app.toast === null ? nothing : html`<p class="toast">${app.toast}</p>`}</div>
   `;

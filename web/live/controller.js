@@ -21,12 +21,14 @@ import { nothing } from "../vendor/lit-html/lit-html.js";
 import { askLive, post } from "./api.js";
 import { Feed } from "./feed.js";
 import { otherScenarios, scenarioStatus } from "./scenario_view.js";
-import { hasPlayedToStop, makeScenarioFinder, stopAfter } from "./scenarios.js";
+import { hasReachedStop, isStepping, makeScenarioFinder, stopAfter } from "./scenarios.js";
 import { liveBeside, liveStage } from "./view.js";
 import { scenario as scenarioTexts, live as texts } from "./words.js";
 
 /** The polling interval for a run that the CLI or another tab has started. */
 const LOOK_EVERY_MS = 1500;
+/** The time that playback may take to reach the stop at which a scenario waits. */
+const REACH_STOP_MS = 13_000;
 
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
@@ -52,7 +54,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
     onMessage,
     refused: () => void again(),
   });
-  const finder = makeScenarioFinder(get, set, watch);
+  const finder = makeScenarioFinder(get, set, watch, follow);
 
   /** @param {Line[]} lines */
   function arrived(lines) {
@@ -77,11 +79,22 @@ export function makeLive(acts, catalogue, togglePlayback) {
     set({ stop: lines.reduce(stopAfter, before.live.stop) });
     // The nodes keep retrying during a stop. Playing every retry would leave the picture behind.
     const isSameStop = before.live.stop !== null && before.live.stop === get().live.stop;
-    if (isSameStop && hasPlayedToStop(before)) return goLive();
+    if (isSameStop && hasReachedStop(before) && !isStepping(before)) return goLive();
+    if (!isSameStop && get().live.stop !== null) hurryToStop();
     // A new timeline opens at its end, from where playback starts at the beginning.
     const isNew = get().source !== before.source;
     const hasMore = change.isAtEnd(before) && !change.isAtEnd(get());
     if (!get().playing && (isNew || hasMore)) togglePlayback();
+  }
+
+  /** Set the time by which the picture shows a new stop. The stage speeds up, and any rest is skipped. */
+  function hurryToStop() {
+    const stopDueMs = performance.now() + REACH_STOP_MS;
+    set({ stopDueMs });
+    window.setTimeout(() => {
+      const { live } = get();
+      if (live.stop !== null && live.stopDueMs === stopDueMs && !isStepping(get())) goLive();
+    }, REACH_STOP_MS);
   }
 
   /**
@@ -181,7 +194,6 @@ export function makeLive(acts, catalogue, togglePlayback) {
     forget();
     set({ watched: scenario, following: false, before: null, busy: null });
     feed.open(scenario.id, "live/scenario-events");
-    void ask();
   }
 
   /** Apply the verdict of the saved run. @param {Announced} scenario */
@@ -208,10 +220,15 @@ export function makeLive(acts, catalogue, togglePlayback) {
     set({ busy: null });
     // The next scenario of a series may have started meanwhile.
     if (get().mode !== "live" || get().live.watched?.id !== watched.id) return;
+    follow(info);
+    if (!info.run && info.available && get().live.token) begin();
+  }
+
+  /** Close the scenario, and show the live run if there is one. @param {LiveInfo} info */
+  function follow(info) {
     feed.close();
     forget();
     if (info.run) listen(info);
-    else if (info.available && get().live.token) begin();
   }
 
   /** Fetch `live.json` into the state. */
@@ -237,9 +254,10 @@ export function makeLive(acts, catalogue, togglePlayback) {
     if (get().mode === "live" && info.run) listen(info);
   }
 
-  /** Poll for a run while none is attached. */
+  /** Poll for a run while none is attached. While a scenario is shown, the finder polls instead. */
   async function poll() {
-    const waits = () => get().mode === "live" && !document.hidden && !feed.wanted && get().live.busy === null;
+    const isIdle = () => !feed.wanted && get().live.busy === null && get().live.watched === null;
+    const waits = () => get().mode === "live" && !document.hidden && isIdle();
     // `state` is missing if the server did not respond, and then polling pauses.
     if (waits() && get().live.info?.state !== undefined) {
       const info = await askLive();
@@ -284,7 +302,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
       source: null,
       cursor: -1,
       playing: false,
-      live: { ...now.live, following: true, ended: null, watched: null, stop: null },
+      live: { ...now.live, following: true, ended: null, watched: null, stop: null, hasNewCommand: false },
     }));
   }
 

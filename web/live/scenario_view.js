@@ -1,11 +1,13 @@
-// The views of a scenario that Live cluster watches: its status line, its buttons, and the other scenarios.
+// The views of a scenario that Live cluster watches: its status line, its stop, and the other scenarios.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Announced} from "../state/live.js" */
 
+import { scenarioParts, turnsOf } from "../ring/key_moments.js";
+import { styledParts } from "../ring/parts.js";
 import { isAtEnd } from "../state/app.js";
-import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { hasReachedStop } from "./scenarios.js";
 import { live as liveTexts, scenario as texts } from "./words.js";
 
 /**
@@ -30,19 +32,30 @@ function describe({ scenario, state, result, world, members }) {
   return sentences.join(" ");
 }
 
+/** After one of these key moments, such as a `docker kill` during a stop, the stop's sentence may be out of date. */
+const OUTDATES_STOP = new Set(["kill", "restart", "pause", "resume", "wall", "heal", "violation"]);
+
+/** Render a stop's sentence as the headline, which outlasts the nodes' retries. Return null elsewhere. @param {App} app */
+export function stopHeadline(app) {
+  const { timeline, cursor, live } = app;
+  if (timeline === null || live.stop === null || !hasReachedStop(app)) return null;
+  const since = turnsOf(app).filter(({ at }) => at > (timeline.steps.at(-1) ?? Infinity) && at <= cursor);
+  if (since.some(({ kind }) => OUTDATES_STOP.has(kind))) return null;
+  return html`<span data-stop>${styledParts(timeline, scenarioParts(timeline, live.stop))}</span>`;
+}
+
 /** Render the present state of the watched scenario, whichever moment the stage shows. @param {App} app @param {ScenarioActs} act */
 export function scenarioStatus(app, act) {
-  const { watched, stop, feed, busy, info } = app.live;
+  const { watched, stop, feed, busy, info, hasNewCommand } = app.live;
   if (watched === null) return nothing;
   const { state, result } = watched;
   const isBehind = app.timeline !== null && !isAtEnd(app);
   const waits = state === "running" && stop !== null;
-  const present = waits
-    ? html`${texts.waits(watched.scenario)} <span data-stop>${prose(stop)}</span>`
-    : describe(watched);
+  const present = waits ? texts.waits(watched.scenario) : describe(watched);
   const skip = html`<button data-action="skip-to-now" @click=${act.goLive}>${texts.skip}</button>`;
   const open = html`<button data-action="open-run" @click=${() => act.open(watched.run)}>${liveTexts.open}</button>`;
-  const leave = html`<button class="primary" data-action="leave-scenario" @click=${act.leave}>${texts.leave}</button>`;
+  const leaveLabel = hasNewCommand ? texts.follow : texts.leave;
+  const leave = html`<button class="primary" data-action="leave-scenario" @click=${act.leave}>${leaveLabel}</button>`;
   const buttons = [
     isBehind ? skip : nothing,
     result ? open : nothing,
@@ -53,6 +66,7 @@ export function scenarioStatus(app, act) {
       ${isBehind ? html`<strong data-lag="behind">${texts.behind}</strong>` : nothing}
       ${feed === "lost" ? liveTexts.cutOff : present}
       ${watched.is_truncated ? texts.truncated : nothing}
+      ${hasNewCommand ? html`<strong data-new-command>${texts.newCommand}</strong>` : nothing}
     </p>
     <div class="row">${busy === null ? buttons : html`<span class="muted" role="status">${busy}</span>`}</div>
   </div>`;

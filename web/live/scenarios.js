@@ -3,7 +3,7 @@
 /** @import {Acts} from "../state/actions.js" */
 /** @import {App} from "../state/app.js" */
 /** @import {Line} from "../log/types.d.ts" */
-/** @import {Announced, Live} from "../state/live.js" */
+/** @import {Announced, Live, LiveInfo} from "../state/live.js" */
 
 import { isAtEnd } from "../state/app.js";
 import { askLive, askScenarios } from "./api.js";
@@ -25,19 +25,25 @@ export function stopAfter(stop, line) {
   return AFTER_STOP.has(line.event) && line.mechanism !== "outside" ? null : stop;
 }
 
-/** Return whether playback has reached the stop at which the scenario waits, and is not paused. @param {App} app */
-export function hasPlayedToStop(app) {
-  const { timeline, cursor, playing } = app;
-  if (timeline === null || timeline.multi || !playing) return isAtEnd(app);
-  for (let at = cursor + 1; at < timeline.length; at += 1) if (timeline.eventOf(at) === "step_started") return false;
-  return true;
+/** Return whether the picture has reached the stop at which the scenario waits. @param {App} app */
+export function hasReachedStop(app) {
+  const { mode, live, timeline, cursor } = app;
+  if (mode !== "live" || live.watched?.state !== "running" || live.stop === null || timeline === null) return false;
+  return timeline.multi ? isAtEnd(app) : cursor >= (timeline.steps.at(-1) ?? 0);
 }
+
+/** Return whether playback is paused before the newest event, or only moves to the next key moment. @param {App} app */
+export const isStepping = (app) => app.timeline !== null && !isAtEnd(app) && !(app.playing && app.playTo === Infinity);
+
+/** Identify the live run's latest command, or return null if it has had none. @param {LiveInfo | null} info */
+const latestCommand = (info) => (info?.run && info.command_count ? `${info.run} ${info.command_count}` : null);
 
 /**
  * @param {Acts["get"]} get @param {(part: Partial<Live>) => void} set
  * @param {(scenario: Announced) => void} watch shows a scenario
+ * @param {(info: LiveInfo) => void} follow shows the live run instead of the scenario
  */
-export function makeScenarioFinder(get, set, watch) {
+export function makeScenarioFinder(get, set, watch, follow) {
   /** The IDs of the scenarios that were over when the user came here; null before the first answer. @type {Set<string> | null} */
   let old = null;
   /** The IDs of the scenarios that were shown or passed over. @type {Set<string>} */
@@ -76,10 +82,24 @@ export function makeScenarioFinder(get, set, watch) {
     return Boolean(run) && (scenario.state === "running" || run === source?.name);
   }
 
+  /** Follow a live command that came after the watched scenario, or offer to. @param {LiveInfo} info */
+  function noticeCommand(info) {
+    const { live } = get();
+    if (JSON.stringify(info) === JSON.stringify(live.info)) return;
+    const command = latestCommand(info);
+    const isNew = command !== null && command !== latestCommand(live.info) && live.watched?.state !== "running";
+    set({ info, hasNewCommand: isNew || (live.hasNewCommand && command !== null) });
+    if (isNew && !isStepping(get())) follow(info);
+  }
+
   async function look() {
     // An exported site has no list of scenarios.
     if (document.documentElement.hasAttribute("data-static")) return;
+    // Ask in this order, so that a command just after a scenario does not count as one during it.
+    const shown = get().live.watched;
+    const info = shown === null ? null : await askLive();
     if (!(await refresh())) return;
+    if (info?.state !== undefined && isOpen() && get().live.watched?.id === shown?.id) noticeCommand(info);
     const { scenarios, watched } = get().live;
     const next = scenarios.findLast(({ id, state }) => id !== watched?.id && (state === "running" || !handled.has(id)));
     if (next === undefined) return;

@@ -91,6 +91,8 @@ export const scenario = {
   releasing: "Waiting for the scenario to release the cluster…",
   skip: "Skip to now",
   leave: "Back to live commands",
+  newCommand: "The live cluster has received a command since then.",
+  follow: "Follow the live run",
   watch: "Watch it",
   /** @param {number} count */
   others: (count) => words.counted(count, "other recent scenario"),

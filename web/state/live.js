@@ -27,6 +27,7 @@
  * @property {string | null} [run] the active run
  * @property {string | null} [epoch] identifies the run's event stream
  * @property {string[]} [commands] the commands that this cluster supports
+ * @property {number} [command_count] the number of commands in the run's current part
  * @property {string[]} [down] nodes that are down, as far as the lab knows
  * @property {string[]} [paused]
  * @property {Before} [before]
@@ -63,6 +64,8 @@ export const LIVE_FIRST = {
   /** @type {Announced[]} */ scenarios: [], // those that have run since the user opened this section
   /** @type {Announced | null} */ watched: null, // the scenario that is shown instead of a live run
   /** @type {string | null} */ stop: null, // what to look at, while that scenario waits for Enter
+  stopDueMs: 0, // when playback should reach that stop, on the clock of `performance.now`
+  hasNewCommand: false, // whether the live run has had a command since that scenario ended
   token: false, // whether this tab has the token that commands need
 };
 /** @typedef {typeof LIVE_FIRST} Live */

@@ -6,6 +6,8 @@ import subprocess
 
 from playwright.sync_api import expect
 
+from paxos._exercises.file import assembled
+from tests.support.core.exercise_answers import SOLUTIONS
 from tests.support.terminal import UP, ended, terminal
 from tests.support.web.page import action, visiting
 from tests.support.web.server import lab_web
@@ -67,7 +69,7 @@ def test_page_follows_scenarios_however_they_end(terminal, browser):
         with stepping(terminal, "partition") as run:
             expect(stop).to_be_visible(timeout=LIMIT_MS)
             page.reload()
-            expect(stop).to_be_visible()
+            expect(stop).to_be_visible(timeout=LIMIT_MS)
             run.kill()
         expect(watched).to_have_attribute("data-state", "silent")
         expect(action(page, "leave-scenario")).to_be_visible()
@@ -77,3 +79,39 @@ def test_page_follows_scenarios_however_they_end(terminal, browser):
         page.locator("header .latest").click()
         latest = (terminal.home / "logs/latest").resolve().name
         expect(page.locator("header .title")).to_have_attribute("data-run", latest)
+
+
+def test_page_reaches_a_stop_and_then_follows_live_commands(terminal, browser):
+    mine, short = terminal.home / "mine.py", terminal.home / "short.yaml"
+    mine.write_text(assembled(SOLUTIONS)[0])
+    short.write_text(f"{SHORT}    look: Look at the disks.\n")
+    terminal.done(f"{UP} --classes {mine}")
+    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
+        page = visit(f"#live&token={site.token}", details=False)
+        watched, own_code = page.locator(".watched"), page.locator(".own-code")
+        expect(own_code).to_contain_text("mine.py")
+        # At the lowest speed, playback alone would take more than a minute to reach the stop.
+        for _ in range(2):
+            page.locator(".stage-speed button").first.click()
+
+        with stepping(terminal, f"{short} --classes {mine}") as run:
+            expect(watched).to_contain_text("waits for Enter", timeout=LIMIT_MS)
+            expect(page.locator("#say [data-stop]")).to_contain_text("disks", timeout=40_000)
+            expect(own_code).to_contain_text("mine.py")
+            run.stdin.write("\n")
+            ended(run)
+
+        # The scenario has restarted the live run, which has had no command yet.
+        for _ in range(2):
+            page.wait_for_event("response", lambda response: response.url.endswith("live.json"))
+        expect(watched).to_have_attribute("data-result", "ok")
+
+        page.keyboard.press("Home")
+        terminal.done("propose n1 fig")
+        expect(watched.locator("[data-new-command]")).to_be_visible()
+
+        page.keyboard.press("g")
+        terminal.done("kill n3")
+        expect(page.locator("#tool-kill")).to_be_visible()
+        expect(watched).to_have_count(0)
+        expect(own_code).to_contain_text("mine.py")
