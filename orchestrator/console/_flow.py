@@ -44,6 +44,7 @@ _DISK_EVENTS: Final = frozenset(
     | {"state_recovered", "state_persisted", "accepted_sent"}
 )
 _GROUP_KEY: Final = attrgetter("text", "instance", "hub", "fate")
+_BLANK_DISK: Final[Line] = {"promised": NO_BALLOT, "accepted": None}
 _LOST_DISKS: Final = {"lose": "disk lost", "corrupt": "disk damaged"}
 
 
@@ -84,6 +85,8 @@ class Flow:
         self._runs_own_classes = any(one.get("variant") == OWN_CLASSES for one in events)
         self._state = empty()
         self._lost_disks: dict[str, str] = {}
+        # The learned records on disk, by node and instance. `_state` has only those in memory.
+        self._learned: dict[str, dict[int, Line | None]] = {}
         self._recovered: set[str] = set()
         # Each step and each fault starts a section. Rows are grouped only within a section.
         self._sections: list[list[Row]] = [[]]
@@ -120,11 +123,12 @@ class Flow:
                 yield from sorted(part, key=places.__getitem__)
 
     def disks(self, instance: int) -> dict[str, list[str]]:
-        """Return each final acceptor state of an instance, with the nodes that have it on disk."""
+        """Return each final state of an instance, with the nodes that have it on disk."""
         acceptors = self._state["instances"].get(str(instance), {}).get("acceptors", {})
         found: dict[str, list[str]] = {}
         for node in self.members:
-            disk = acceptors.get(node, {}).get("disk")
+            disk = acceptors.get(node, {}).get("disk") or _BLANK_DISK
+            disk = {**disk, "learned": self._learned.get(node, {}).get(instance)}
             found.setdefault(self._lost_disks.get(node) or disk_text(disk), []).append(node)
         return found
 
@@ -140,6 +144,7 @@ class Flow:
             row.events.add(line_id(event))
         if event["event"] in _DISK_EVENTS:
             self._follow_disks(event)
+        self._follow_learned(event)
 
     def _place(self, event: Line) -> int:
         """Return the section of an event.
@@ -362,6 +367,18 @@ class Flow:
         is_first = self._chosen(instance)[0]["value"] == value
         return f"{show('value', value)} is {'' if is_first else 'ALSO '}chosen"
 
+    def _follow_learned(self, event: Line) -> None:
+        match event["event"]:
+            case "node_started":
+                self._learned.pop(event["node"], None)
+            case "state_recovered":
+                self._learned.setdefault(event["node"], {})[event["instance"]] = event["learned"]
+            case "value_learned":
+                self._learned.setdefault(event["node"], {})[event["instance"]] = event
+            case "disk_read":
+                found = {one["instance"]: one.get("learned") for one in event["instances"]}
+                self._learned.setdefault(event["of"], {}).update(found)
+
     def _follow_disks(self, event: Line) -> None:
         """Track the disks, and add a row when a quorum has accepted a value."""
         known = {instance: len(self._chosen(instance)) for instance in self.instances}
@@ -408,10 +425,11 @@ def _pair_text(pair: Line | None) -> str:
 
 
 def disk_text(disk: Line | None) -> str:
-    """Describe an acceptor's state on disk. ``None`` means that it has no record."""
-    disk = disk or {"promised": NO_BALLOT, "accepted": None}
+    """Describe a node's state on disk. ``None`` means that it has no record."""
+    disk = disk or _BLANK_DISK
     promised = "nothing" if disk["promised"] == NO_BALLOT else disk["promised"]
-    return f"promised {promised}, accepted {_pair_text(disk['accepted']) or 'nothing'}"
+    learned = f", learned {show('value', disk['learned']['value'])}" if disk.get("learned") else ""
+    return f"promised {promised}, accepted {_pair_text(disk['accepted']) or 'nothing'}{learned}"
 
 
 def _adoption_text(sent: Line) -> str:

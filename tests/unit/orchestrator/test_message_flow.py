@@ -57,7 +57,7 @@ def test_one_proposal_shows_both_phases_with_equal_messages_grouped():
         "n1 → client 'apple' is chosen",
         "n1 → n2 n3 n4 n5 Learn(1.n1, 'apple')",
         "On disk at the end",
-        "n1 n2 n3 n4 n5 promised 1.n1, accepted (1.n1, 'apple')",
+        "n1 n2 n3 n4 n5 promised 1.n1, accepted (1.n1, 'apple'), learned 'apple'",
     ]
     # Two Promises and two Accepted replies came after the majority.
     assert transcript_of(*run_of("basic"), PLENTY, 80).hidden_count == 4
@@ -118,7 +118,7 @@ def test_partition_shows_the_minority_waiting_and_the_healing():
         "n5 times out in ballot 2.n5: it needs 3 Promises and has 2",
         "^[^>]*heal",
         "n5 → client 'apple' is chosen; 'pear' is not",
-        "n4 n5 promised 2.n5, accepted nothing",
+        "n4 n5 promised 2.n5, accepted nothing, learned 'apple'",
     )
 
 
@@ -222,3 +222,12 @@ def test_frozen_evidence_of_faults_is_shown_in_plain_words():
     assert "n1 paused: it handles no messages." in rows_of(scenario, events)
     on_docker = paused | {"evidence": "docker pause, Docker shows it paused"}
     assert narrate(on_docker) == "n1 paused: Docker confirms that the container is paused."
+
+
+def test_disk_of_a_killed_node_keeps_its_learned_value():
+    scenario, _ = run_of("restart-all")
+    until_kill = replace(scenario, steps=scenario.steps[:4])
+    assert rows_of(until_kill, events_of(until_kill))[-2:] == [
+        "n1 promised 1.n1, accepted (1.n1, 'apple'), learned 'apple'",
+        "n2 n3 n4 n5 promised 1.n1, accepted (1.n1, 'apple')",
+    ]
