@@ -175,8 +175,14 @@ export function makeLive(acts, catalogue, togglePlayback) {
     });
   }
 
-  /** @param {{run: string | null, next?: string, sentence?: string}} content */
-  async function ended({ run, next, sentence }) {
+  /** @param {{run: string | null, next?: string, sentence?: string, is_superseded?: boolean}} content */
+  async function ended({ run, next, sentence, is_superseded }) {
+    if (is_superseded) {
+      // Another cluster has become the current one, and commands now go there.
+      acts.announce(sentence ?? "");
+      forget();
+      return attach();
+    }
     if (next !== undefined) {
       // Only a part of a long run has ended, so follow the run into the next part.
       acts.announce(texts.continues(next));

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.terminal import UP, terminal
+from tests.support.terminal import UP, terminal, terminal_in
 from tests.support.thorough import THOROUGH
 from tests.support.web.page import action, visiting
 from tests.support.web.server import lab_web
@@ -20,6 +20,21 @@ def test_open_page_finds_the_run(terminal, browser):
         expect(page.locator(".run-bar .now")).to_be_visible()
         terminal.done("down")
         expect(page.locator(".ended")).to_be_visible()
+
+
+def test_open_page_switches_to_the_cluster_that_was_started_last(terminal, browser):
+    terminal.done(UP)
+    with (
+        terminal_in(terminal.home) as on_other_ports,
+        lab_web(terminal.home) as (site, _),
+        visiting(browser, site.url) as visit,
+    ):
+        nodes = visit(f"#live&token={site.token}", **CALM).locator("#ring .node")
+        expect(nodes).to_have_count(3)
+        on_other_ports.done("up --world local --nodes 5")
+        expect(nodes).to_have_count(5)
+        terminal.done(UP)
+        expect(nodes).to_have_count(3)
 
 
 @pytest.mark.parametrize(
