@@ -378,6 +378,8 @@ class Flow:
             case "disk_read":
                 found = {one["instance"]: one.get("learned") for one in event["instances"]}
                 self._learned.setdefault(event["of"], {}).update(found)
+            case _:
+                pass
 
     def _follow_disks(self, event: Line) -> None:
         """Track the disks, and add a row when a quorum has accepted a value."""

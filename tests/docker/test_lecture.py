@@ -31,7 +31,7 @@ def watch_partition(lab, terminal, page):
     watched = page.locator(".watched[data-scenario=partition]")
     with terminal.begin("scenario partition --step", stdin=subprocess.PIPE) as run:
         try:
-            expect(watched.locator("[data-stop]")).to_contain_text("apple", timeout=LIMIT_MS)
+            expect(page.locator("#say [data-stop]")).to_contain_text("apple", timeout=LIMIT_MS)
             page.keyboard.press("g")
             expect(page.locator("#ring .wall")).to_have_count(1)
             expect(page.locator(".node[data-node=n3]")).to_contain_text("apple")

@@ -130,7 +130,7 @@ export const intro = {
   disk: {
     title: "A crash and the disk",
     beats: [
-      "n1, n2 and n3 have chosen plum in instance 3. Other nodes rely on a Promise or an Accepted, so an acceptor sends one only after a *sync*, which forces its state onto the disk.",
+      "n1, n2 and n3 have accepted plum in instance 3. Other nodes rely on a Promise or an Accepted, so an acceptor sends one only after a *sync*, which forces its state onto the disk.",
       "n3 crashes, and only its disk survives. A later proposer might reach only n3, n4 and n5. Of those three, only n3 has accepted plum.",
     ],
     question: {

@@ -102,7 +102,7 @@ export const lessons = {
     title: "Majorities overlap",
     insight: "Any two majorities share an acceptor, so 2F+1 nodes tolerate F crashes.",
     beats: [
-      "Two majorities overlap in n3. n1 and n2 cannot reach n4 and n5, but n3 reaches every node. n1, n2 and n3 have chosen apple, and now a client asks n5 to propose pear.",
+      "Two majorities overlap in n3. n1 and n2 cannot reach n4 and n5, but n3 reaches every node. n1, n2 and n3 accepted apple, so it is chosen. Now a client asks n5 to propose pear.",
       "Three of five acceptors are enough. In this run n4 and n5 crashed first, and the other three chose apple without them. To tolerate F crashes, a cluster needs 2F+1 nodes.",
       "With a bug, two of four acceptors count as a quorum. n1 sends Accept with Promises from n1 and n2 only. n3 and n4 could form a second quorum that shares no acceptor with the first.",
       "The two halves learn different values. n1 learned apple and n4 learns pear, although no majority has chosen either. No acceptor is in both quorums, so no Promise reported apple to n4.",
@@ -263,7 +263,7 @@ export const lessons = {
     beats: [
       "Here, phase 1 needs four acceptors, and phase 2 needs two. n1 has completed phase 1 and accepted apple, and its other Accepts are delayed. Now n3, n4 and n5 crash.",
       "With two nodes down, no new ballot can succeed. n3 is back, and n2 proposes tea in another instance, but it gets three Promises and needs four. That is the price of the small phase 2 quorum.",
-      "Now phase 1 needs only three, and it can miss a chosen value. n1 and n2 have chosen apple. n5's Promises came from n3, n4 and n5, which reported nothing, so it sends Accept for pear.",
+      "Now phase 1 needs only three, and it can miss a chosen value. n1 and n2 accepted apple, so it is chosen. n5's Promises came from n3, n4 and n5, which reported nothing, so it sends Accept for pear.",
       "Two values are chosen, although every node followed the rules. Among N acceptors, sizes P and A guarantee a shared acceptor only if P + A > N. With five, 4 and 2 are safe, but 3 and 2 are not.",
     ],
     question: {

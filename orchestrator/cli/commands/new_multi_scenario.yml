@@ -8,12 +8,12 @@ nodes: 3  # They are called n1 to n3.
 # Each step has one action; `say` adds a heading. Steps wait for events and never sleep.
 # Also try `partition: [[n1], [n2, n3]]`, `retry: write` and `workload: {clients: 2}`.
 steps:
-  - say: A client writes apple, and n1 becomes the leader.
+  - say: A client writes apple, and n1 will become the leader.
     put: {name: write, key: fruit, value: apple, at: n1}  # Waits for the reply.
-  - say: n1 is killed. A client reads from n2, which takes over.
+  - say: n1 is killed. A client will read from n2, which will take over.
     kill: n1
   - get: {name: read, key: fruit, at: n2}
-  - say: n1 restarts and catches up.
+  - say: n1 restarts, and will catch up.
     start: n1
   - applied: {by: all}
 

@@ -9,7 +9,7 @@ nodes: 5  # They are called n1 to n5.
 steps:
   - say: The network splits into a majority and a minority.
     partition: [[n1, n2, n3], [n4, n5]]
-  - say: The majority chooses apple.
+  - say: A client proposes apple to the majority.
     propose: {name: first, at: n1, value: apple}  # Waits for the reply.
   - say: A client proposes pear to the minority.
     propose: {name: second, at: n5, value: pear, background: true}
