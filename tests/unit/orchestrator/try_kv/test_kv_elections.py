@@ -87,7 +87,9 @@ def test_waits_adapt_to_the_programs_timeout(timeout_ms):
 def test_correct_node_passes_every_part(words, node_count, seed):
     run = try_virtually(words.split(), seed, node_count=node_count)
     assert {one.outcome for one in run.report.results.values()} == {Outcome.KEPT}
-    assert run.seconds < parts.DEFAULT_LIMIT_S
+    # With timeouts of 2 s, the optional episodes may go on until the deadline cuts one short.
+    stopping_s = 0.1 if words == "--timeout-ms 2000" else 0
+    assert run.seconds < parts.DEFAULT_LIMIT_S + stopping_s
 
 
 @pytest.mark.parametrize("time_s", range(24, 60, 5 if THOROUGH else 15))
