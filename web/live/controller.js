@@ -306,6 +306,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
       ...now,
       timeline: null,
       source: null,
+      meta: null,
       cursor: -1,
       playing: false,
       live: { ...now.live, following: true, ended: null, watched: null, stop: null, hasNewCommand: false },

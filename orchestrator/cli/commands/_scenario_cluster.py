@@ -15,6 +15,7 @@ from orchestrator.admin.live_client import DaemonPlan
 from orchestrator.admin.live_session import borrowed
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.selection import Choice, choose_world
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.harness.session import Session
 from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils._cluster_hints import ClusterHints
@@ -167,7 +168,11 @@ class PlacedSession(Session):
         current = current_cluster(self.places)
         if current is None:
             return super()._reading(world, node_count, unsafe)
-        hints = ClusterHints() if current == selected else ClusterHints(world, node_count)
+        hints = ClusterHints(world, node_count)
+        if current == selected:
+            hints = ClusterHints()
+        elif node_count == DEFAULT_NODE_COUNT and current_cluster(self.places, world) == selected:
+            hints = ClusterHints(world)
         return f"; `{hints.make('state')}` reads them"
 
 

@@ -50,7 +50,9 @@ def test_scenario_runs_the_classes_of_up_on_their_disks(tmp_path):
         terminal.done("propose n1 fig")
         file.write_text(MISSPELT)
         verdict = "This verdict is about your classes in mine.py"
-        assert verdict in terminal.done("scenario partition -q")
+        printed = terminal.done("scenario partition")
+        assert f"events. {verdict}" in printed
+        assert "`make state` reads them" in printed
         assert verdict in terminal.done("check")
         state = terminal.done("state --last 0")
         assert "'fig'" in state
