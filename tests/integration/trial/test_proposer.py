@@ -93,8 +93,9 @@ def test_faulty_proposer_fails_and_its_run_shows_the_same_rule(tried, name, fits
             ("compares ballots as text", "R4"),
             ("takes the most frequent report", "R4"),
             ("takes the rarest report", "R4"),
-            ("half is a quorum", "R4"),
-            ("two are a quorum", "R4"),
+            # The quorum is too small in both phases, and timing decides which shows first.
+            ("half is a quorum", "R4 R5"),
+            ("two are a quorum", "R4 R5"),
         ),
     ],
 )
