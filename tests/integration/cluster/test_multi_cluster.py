@@ -93,8 +93,9 @@ def test_each_protocol_refuses_the_commands_and_disks_of_the_other(terminal):
     terminal.done("put a b")
     terminal.done("down")
     assert "does not support Multi-Paxos" in terminal.done("whatif latest --at n1/1/1", 2)
-    assert "--protocol multi" in terminal.done("state")
-    assert terminal.json("state --protocol multi")["store"]["key_count"] == 1
+    assert "--protocol multi" in terminal.done("state --world local")
+    for words in ("state", "state --world local --protocol multi"):
+        assert terminal.json(words)["store"]["key_count"] == 1
 
     local = terminal.home / "state/local"
     shutil.rmtree(local / "3-multi")
