@@ -102,7 +102,7 @@ export const lessons = {
     title: "Majorities overlap",
     insight: "Any two majorities share an acceptor, so 2F+1 nodes tolerate F crashes.",
     beats: [
-      "Two majorities overlap in n3. n1 and n2 cannot reach n4 and n5, but n3 reaches every node. n1, n2 and n3 accepted apple, so it is chosen. Now a client asks n5 to propose pear.",
+      "Two majorities overlap in n3. n1 and n2 cannot reach n4 and n5, but n3 reaches every node. n1, n2 and n3 have accepted apple, and now a client asks n5 to propose pear.",
       "Three of five acceptors are enough. In this run n4 and n5 crashed first, and the other three chose apple without them. To tolerate F crashes, a cluster needs 2F+1 nodes.",
       "With a bug, two of four acceptors count as a quorum. n1 sends Accept with Promises from n1 and n2 only. n3 and n4 could form a second quorum that shares no acceptor with the first.",
       "The two halves learn different values. n1 learned apple and n4 learns pear, although no majority has chosen either. No acceptor is in both quorums, so no Promise reported apple to n4.",
