@@ -24,7 +24,7 @@ from tests.support.web.sandbox import engine_started, need_engine
 from tests.support.web.server import serving
 from tests.support.web.tools import write_three_runs
 
-BROWSER_LIMIT_S = 600
+LONG_TEST_LIMIT_S = 600
 
 # A wall-clock deadline would make property tests depend on the machine's load.
 settings.register_profile("local", deadline=None)
@@ -127,11 +127,12 @@ def pytest_runtest_makereport(
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
-    """Set the timeouts of all browser tests, independently of import order."""
+    """Set the timeouts of browser tests and of the full lists, independently of import order."""
     expect.set_options(timeout=LIMIT_MS)
     for item in session.items:
-        if item.get_closest_marker("browser") and item.get_closest_marker("timeout") is None:
-            item.add_marker(pytest.mark.timeout(BROWSER_LIMIT_S))
+        is_long = thorough.THOROUGH or item.get_closest_marker("browser")
+        if is_long and item.get_closest_marker("timeout") is None:
+            item.add_marker(pytest.mark.timeout(LONG_TEST_LIMIT_S))
 
 
 @pytest.fixture(scope="session")
