@@ -29,7 +29,7 @@ def test_field_tables_are_up_to_date() -> None:
 
 def test_full_example_is_the_template_of_new() -> None:
     """``test_new.py`` runs the template."""
-    _, full, _ = EXAMPLES
+    full = EXAMPLES[1]
     assert full == TEMPLATE.read_text("utf-8")
 
 
@@ -41,6 +41,6 @@ def test_minimal_example_runs() -> None:
 
 def test_show_example_matches_an_event_of_the_full_example() -> None:
     """A reader can append it to the template."""
-    scenario = parse("mine", YAML(typ="safe").load(EXAMPLES[1] + EXAMPLES[2]))
+    scenario = parse("mine", YAML(typ="safe").load(EXAMPLES[1] + EXAMPLES[-1]))
     (entry,) = scenario.show
     assert play(scenario, 5, seed=1).record.world.lines().find(entry)
