@@ -177,12 +177,14 @@ def test_library_replicas_serve_the_stored_keys_and_keep_a_new_write(
 @since_0_6
 @pytest.mark.parametrize("name", ["machine-votes", "machine-checkpoint"])
 @pytest.mark.parametrize("storage", ["records", "directories"])
-def test_machines_continue_from_disks_of_format_6(release, name, storage, tmp_path):
+def test_machines_continue_from_their_disks(release, name, storage, tmp_path):
     """One session of these disks has a result that was too large to keep."""
     data, nodes = b"".join(chain(*library.MACHINE_STARTS)), (3, 1)
     records = library.read_records(release, name, nodes)
     unpack_disks(release, f"library-{name}", tmp_path)
-    assert b'"version":6' in b"".join(one.read_bytes() for one in tmp_path.glob("n1/segment-*"))
+    # Since 0.8.0, every new directory has an ID, which needs format 7.
+    tag = b'"version":7' if release in FOLDERS[5:] else b'"version":6'
+    assert tag in b"".join(one.read_bytes() for one in tmp_path.glob("n1/segment-*"))
     for node in nodes:
         with ExitStack() as stack:
             if storage == "records":
