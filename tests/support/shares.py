@@ -21,7 +21,7 @@ import pytest
 from tests.support import pace
 
 ALWAYS: Final = "always"
-NUMBERED: Final = ("1", "2", "3", "4")
+NUMBERED: Final = ("1", "2", "3", "4", "5")
 
 ALWAYS_PATTERNS: Final = (
     "tests/*/test_released_*.py",
