@@ -115,3 +115,22 @@ def test_page_reaches_a_stop_and_then_follows_live_commands(terminal, browser):
         expect(page.locator("#tool-kill")).to_be_visible()
         expect(watched).to_have_count(0)
         expect(own_code).to_contain_text("mine.py")
+
+
+def test_start_card_does_not_name_the_classes_of_the_previous_run(terminal, browser):
+    mine, short = terminal.home / "mine.py", terminal.home / "short.yaml"
+    mine.write_text(assembled(SOLUTIONS)[0])
+    short.write_text(f"{SHORT}    look: Look at the disks.\n")
+    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
+        # Without the token, leaving the scenario starts no live run, so the start card stays.
+        page = visit("#live", **CALM)
+        own_code = page.locator(".own-code")
+        with stepping(terminal, f"{short} --classes {mine}") as run:
+            expect(own_code).to_contain_text("mine.py", timeout=LIMIT_MS)
+            run.stdin.write("\n")
+            ended(run)
+        expect(page.locator(".watched")).to_have_attribute("data-result", "ok")
+        action(page, "leave-scenario").click()
+        expect(page.locator(".watched")).to_have_count(0)
+        expect(page.locator(".card.start")).to_be_visible()
+        expect(own_code).to_have_count(0)
