@@ -12,8 +12,12 @@ from orchestrator.utils.errors import LabError
 _POLL_EVERY_S: Final = 1.0
 
 
-def end_with_progress(run_owner: LiveClient, *, stop_nodes: bool = False) -> dict[str, Any]:
+def end_with_progress(
+    run_owner: LiveClient, *, stop_nodes: bool = False, is_quiet: bool = False
+) -> dict[str, Any]:
     """End the run, however long its check takes, and return the reply.
+
+    With ``is_quiet``, progress appears only on a terminal, where it is erased afterwards.
 
     Raises:
         LabError: the process that controls the run is unresponsive or has exited.
@@ -30,7 +34,8 @@ def end_with_progress(run_owner: LiveClient, *, stop_nodes: bool = False) -> dic
                     if progress and progress != shown and not ended.is_set():
                         show(shown := progress)
 
-    with _display(f"Ending the live run on {run_owner.cluster} and checking its log ...") as show:
+    first = f"Ending the live run on {run_owner.cluster} and checking its log ..."
+    with _display(first, is_quiet=is_quiet) as show:
         threading.Thread(target=follow, args=(show,), name="progress", daemon=True).start()
         try:
             return run_owner.ask("/live/end", {"stop_nodes": stop_nodes})
@@ -40,7 +45,7 @@ def end_with_progress(run_owner: LiveClient, *, stop_nodes: bool = False) -> dic
 
 
 @contextlib.contextmanager
-def _display(first: str) -> Iterator[Callable[[str], None]]:
+def _display(first: str, *, is_quiet: bool) -> Iterator[Callable[[str], None]]:
     """Show messages on standard error: beside a spinner on a terminal, or else one per line."""
     if sys.stderr.isatty():
         from orchestrator.console.narrator import make_console  # noqa: PLC0415 - slow to import
@@ -50,7 +55,8 @@ def _display(first: str) -> Iterator[Callable[[str], None]]:
         return
 
     def show(message: str) -> None:
-        print(message, file=sys.stderr, flush=True)
+        if not is_quiet:
+            print(message, file=sys.stderr, flush=True)
 
     show(first)
     yield show

@@ -48,6 +48,13 @@ def end(
         LabError: the run is still going.
     """
     ended = end_with_progress(run_owner, stop_nodes=stop_nodes)
+    return _report_end(places, run_owner, ended, aside=aside)
+
+
+def _report_end(
+    places: Places, run_owner: LiveClient, ended: Mapping[str, Any], *, aside: bool
+) -> int:
+    """Print the reply to ``live/end``, and return or raise as :func:`end` does."""
     if not ended["ok"] and "run" in ended:
         # A refusal has the key "run" only if the run is still going.
         raise LabError(
@@ -79,6 +86,17 @@ def end(
     return 0 if code == 3 and "log_failure" not in ended else code
 
 
+def _is_uneventful(ended: Mapping[str, Any]) -> bool:
+    """Return whether a run has ended without an error, and each part passed or was empty."""
+    if not ended["ok"] or "warning" in ended or not ended.get("is_undone", True):
+        return False
+    # An empty part has the verdict `unknown`, and so exit code 3.
+    return all(
+        part["exit_code"] == (3 if part.get("is_empty") else 0) and "note" not in part
+        for part in ended["parts"]
+    )
+
+
 def _result_of(part: Mapping[str, Any]) -> str:
     """Return a part's verdict, or ``failed`` if safety held but another check did not pass."""
     return "failed" if part["exit_code"] == 1 and part["verdict"] != "violated" else part["verdict"]
@@ -103,6 +121,8 @@ def borrowed(
     """End the live runs on these clusters for the block, and restart them afterwards.
 
     The ordinary containers keep running without a live run, so theirs is not restarted.
+    A live run's result is printed only if it has a problem, so that it does not distract from
+    the result of the block.
 
     Args:
         clusters: the world and size of each cluster.
@@ -139,7 +159,9 @@ def borrowed(
             if restarts:
                 afterwards.enter_context(mark_borrowed(places, plan))
             tell(f"Ending the live run on {daemon.cluster} to free the cluster.", aside=True)
-            end(places, daemon, aside=True)
+            ended = end_with_progress(daemon, is_quiet=True)
+            if not _is_uneventful(ended):
+                _report_end(places, daemon, ended, aside=True)
             if restarts:
                 afterwards.callback(_restart_daemon, places, plan)
         yield

@@ -52,6 +52,9 @@ def test_scenario_runs_the_classes_of_up_on_their_disks(tmp_path):
         verdict = "This verdict is about your classes in mine.py"
         printed = terminal.done("scenario partition")
         assert f"events. {verdict}" in printed
+        # The live run had no problem, so one line is about it, and the verdict is the scenario's.
+        assert (printed.count("Ending the live run"), printed.count(verdict)) == (1, 1)
+        assert "The run has ended" not in printed
         assert "`make state` reads them" in printed
         assert verdict in terminal.done("check")
         state = terminal.done("state --last 0")

@@ -2,6 +2,7 @@
 
 import json
 import threading
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -14,7 +15,7 @@ from orchestrator.backends.docker import _containers
 from orchestrator.cli.commands import steps
 from orchestrator.harness.log_watcher import Start
 from orchestrator.live._recording import closer
-from orchestrator.live._recording.outcomes import outcome_of, summary
+from orchestrator.live._recording.outcomes import outcome_of, summary, unwritten
 from orchestrator.live._recording.watch import LiveWatch
 from orchestrator.results.store import kept_runs
 from orchestrator.utils.errors import LabError
@@ -63,6 +64,37 @@ def test_operations_without_a_clock_are_not_called_checked(monkeypatch, capsys):
     said = down([outcome], monkeypatch, capsys)[1]
     assert "checked for linearizability" not in said
     assert f"Not checked (linearizable): {reason}." in said
+
+
+PASSED = {"run": "run", "verdict": "ok", "exit_code": 0}
+EMPTY = {"run": "run", "verdict": "unknown", "exit_code": 3, "is_empty": True}
+
+
+@pytest.mark.parametrize(
+    ("outcomes", "extras", "problem"),
+    [
+        ([EMPTY], {}, ""),
+        ([PASSED], {}, ""),
+        ([PASSED, EMPTY], {}, ""),
+        ([PASSED | {"verdict": "violated", "exit_code": 1}, EMPTY], {}, "Safety was violated"),
+        ([EMPTY | {"is_empty": False}], {}, "could not be fully checked"),
+        ([EMPTY | {"exit_code": 1}], {}, "paxos-lab check"),
+        ([unwritten("run", "the disk is full")], {}, "the disk is full"),
+        ([PASSED | {"note": "the disk is full"}], {}, "the disk is full"),
+        ([PASSED], {"warning": "n1 stopped.", "exit_code": 1}, "n1 stopped"),
+        ([PASSED], {"is_undone": False, "sentence": "n3 stays down."}, "n3 stays down"),
+    ],
+)
+def test_borrowing_a_cluster_prints_one_line_unless_its_run_had_a_problem(
+    tmp_path, monkeypatch, capsys, outcomes, extras, problem
+):
+    ended = {"ok": True, **summary(Path("run"), outcomes), **extras}
+    monkeypatch.setattr(LiveClient, "ask", lambda *_: ended)
+    monkeypatch.setattr(live_session, "run_owners", lambda *_: [replace(CLIENT, world="docker")])
+    with live_session.borrowed(Places(tmp_path), [("docker", 3)]):
+        first, *rest = capsys.readouterr().err.splitlines()
+    assert first.startswith("Ending the live run")
+    assert problem in " ".join(rest) if problem else rest == []
 
 
 def test_command_for_the_other_protocol_starts_no_run(tmp_path, monkeypatch):
