@@ -46,7 +46,6 @@ class Unsafe:
         limits: the lowered Multi-Paxos limits, as for ``--unsafe-limits``.
         quorums: the quorum sizes, as for ``--unsafe-quorums``, or empty for majorities.
         snapshot: the file of ``--classes``; see :meth:`with_classes`.
-        reuses_disks: continue with the throwaway disks and containers that ``up`` has created.
     """
 
     variant: str = ""
@@ -58,7 +57,6 @@ class Unsafe:
     limits: str = field(default="", kw_only=True)
     quorums: str = field(default="", kw_only=True)
     snapshot: ClassesFile | None = field(default=None, kw_only=True)
-    reuses_disks: bool = field(default=False, kw_only=True)
 
     @classmethod
     def of(cls, scenario: "Scenario") -> "Unsafe":

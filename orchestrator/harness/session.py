@@ -8,6 +8,7 @@ from typing import Final
 from rich.status import Status
 from rich.text import Text
 
+from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends.base import Cluster, Sink, Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.readiness import make_whole
@@ -248,7 +249,7 @@ class Session(RenamedMethods):
                 self._print_flow(record, result)
             self.say(f"Interrupted. The run so far is saved in {Places.shown(result.folder)}.")
             raise KeyboardInterrupt(UNDONE)
-        if self.alone or not unsafe or unsafe.reuses_disks:
+        if self.alone or not unsafe or isinstance(unsafe, ReusedDisks):
             # In a series, an unsafe run has its own disks, which no command reads.
             self.state_places.append(cluster.state_place + self._reading(world, node_count, unsafe))
         return result, record
@@ -370,7 +371,7 @@ class Session(RenamedMethods):
             announcement.add_events(lines)
             self._on_events(lines)
 
-        if unsafe and not unsafe.reuses_disks:
+        if unsafe and not isinstance(unsafe, ReusedDisks):
             # The run has a cluster of its own, which `logs` does not follow.
             yield show
             return
@@ -437,7 +438,7 @@ class Session(RenamedMethods):
         from orchestrator.backends.docker import _tracked_cluster as tracked  # noqa: PLC0415
 
         cluster: tracked.TrackedCluster
-        if unsafe.reuses_disks:
+        if isinstance(unsafe, ReusedDisks):
             layout = engine.unsafe_layout_of(node_count, unsafe)
             cluster = tracked.TrackedCluster(self.places, node_count, layout=layout)
         elif unsafe:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from orchestrator.admin._current import container_sizes, is_borrowed
 from orchestrator.admin.live_client import DaemonPlan, LiveClient
+from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends.base import SAFE, Cluster, Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.selection import clusters_up, engine_answers
@@ -70,11 +71,10 @@ class LabWorld:
         is_made = disk_faults or (world != "docker" and port_base is None)
         # This applies only to nodes that a run creates, never to the containers of `make up`.
         flag = unsafe or ("disk-faults" if is_made else "")
-        self._unsafe = Unsafe.live(flag, protocol=protocol).with_classes(classes)
-        if unsafe and world and node_count:
-            # A scenario that has borrowed the cluster starts its next daemon.
-            reuses_disks = is_borrowed(places, DaemonPlan(world, node_count, unsafe=unsafe))
-            self._unsafe = replace(self._unsafe, reuses_disks=reuses_disks)
+        plan = DaemonPlan(world, node_count, unsafe=unsafe) if world and node_count else None
+        # The daemon that a scenario starts after borrowing a cluster continues on the same disks.
+        kind = ReusedDisks if unsafe and plan and is_borrowed(places, plan) else Unsafe
+        self._unsafe = kind.live(flag, protocol=protocol).with_classes(classes)
         self._protocol = protocol
         self._is_strict = is_strict
         self.disks: Disks | None = None

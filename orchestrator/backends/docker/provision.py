@@ -8,6 +8,7 @@ from typing import Final
 import docker
 
 from node.state.inspection import Health, Survey
+from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import engine, teardown
@@ -232,7 +233,7 @@ class UnsafeDockerCluster(DockerCluster):
         self._places = places
         self._held = own_for_start(places, layout, say)
         try:
-            if not unsafe.reuses_disks:
+            if not isinstance(unsafe, ReusedDisks):
                 with engine.connect() as api:
                     _need_supported_engine(api)
                     build_images(PROJECT, say, [layout.target])

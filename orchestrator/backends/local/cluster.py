@@ -17,6 +17,7 @@ from node.state.files import OTHER_DISK, NoLock
 from node.state.formatting import DiskLost, make_ready
 from orchestrator.backends import base
 from orchestrator.backends._multi.directory_swapper import DirectorySwapper
+from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.local.fork_server import TETHER, Process
 from orchestrator.backends.log_files import FileFollower
@@ -121,7 +122,7 @@ class LocalCluster:
         """
         self.own()
         self._choose_ports()
-        if self._unsafe and not self._unsafe.reuses_disks:
+        if self._unsafe and not isinstance(self._unsafe, ReusedDisks):
             for node in self.members:
                 shutil.rmtree(self._folder / node, ignore_errors=True)
         self._format()

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from contextlib import AbstractContextManager
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from orchestrator.admin._current import (
     RunningCluster,
@@ -13,6 +13,7 @@ from orchestrator.admin._current import (
 )
 from orchestrator.admin.live_client import DaemonPlan
 from orchestrator.admin.live_session import borrowed
+from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.selection import Choice, choose_world
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
@@ -156,10 +157,10 @@ class PlacedSession(Session):
         plan = self.placement.throwaway_cluster(scenario, node_count)
         if plan is None:
             return super()._unsafe_for(scenario, node_count)
-        return replace(Unsafe.live(plan.unsafe).with_classes(plan.classes), reuses_disks=True)
+        return ReusedDisks.live(plan.unsafe).with_classes(plan.classes)
 
     def _reading(self, world: str, node_count: int, unsafe: Unsafe) -> str:
-        if unsafe and not unsafe.reuses_disks:
+        if unsafe and not isinstance(unsafe, ReusedDisks):
             return ""
         selected = current_cluster(self.places, world, node_count)
         if selected and bool(selected.plan.unsafe) != bool(unsafe):

@@ -13,6 +13,7 @@ from orchestrator.admin import discovery
 from orchestrator.admin._current import make_current, mark_borrowed, needs_no_daemon
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
 from orchestrator.backends import selection
+from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import _containers
 from orchestrator.backends.local.cluster import LocalCluster
@@ -98,8 +99,8 @@ class Lab:
     def scenario(self, words):
         """Return a run's world, size, kind of disks and code."""
         _, world, count, unsafe = self.run(f"scenario {words}")
-        assert unsafe.reuses_disks == (self.borrowed is not None)
-        disks = "of-up" if unsafe.reuses_disks else "new" if unsafe else "ordinary"
+        assert isinstance(unsafe, ReusedDisks) == (self.borrowed is not None)
+        disks = "of-up" if isinstance(unsafe, ReusedDisks) else "new" if unsafe else "ordinary"
         code = unsafe.snapshot.name if unsafe.snapshot else unsafe.variant or "ours"
         return f"{world} {count} {disks} {code}"
 
