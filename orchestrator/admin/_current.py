@@ -1,6 +1,6 @@
 """The lab directory's current cluster: of those that are running, the one that ``up`` started last.
 
-Every command that may be given no cluster asks this module. ``state/current.json`` records only
+Commands use this module to choose their default cluster. ``state/current.json`` records only
 the order and the settings of the ``up`` commands. Whether a cluster still runs is checked each
 time, so an outdated record does no harm.
 """

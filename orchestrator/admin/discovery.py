@@ -138,8 +138,8 @@ def _of_stopped(places: Places, found: list[_Candidate], *, is_default: bool) ->
         return _first(sorted(found, key=lambda one: one != preferred))
     other = _first(found)
     notice = (
-        f"The {RunningCluster(last).description} have stopped, and their disks were only for that "
-        "run. This shows another cluster, which ran the built-in code."
+        f"The {RunningCluster(last).description} have stopped, and their throwaway disks are no "
+        "longer used. The following is another cluster, which ran the built-in code."
     )
     return replace(other, why="\n".join([*wrapped(notice, text_width()), other.why]))
 

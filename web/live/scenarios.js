@@ -32,7 +32,11 @@ export function hasReachedStop(app) {
   return timeline.multi ? isAtEnd(app) : cursor >= (timeline.steps.at(-1) ?? 0);
 }
 
-/** Return whether playback is paused before the newest event, or only moves to the next key moment. @param {App} app */
+/**
+ * Return whether playback is paused before the newest event, or only moves to the next key moment.
+ * An automatic pause at a violation counts too, so that nothing takes the viewer away from it.
+ * @param {App} app
+ */
 export const isStepping = (app) => app.timeline !== null && !isAtEnd(app) && !(app.playing && app.playTo === Infinity);
 
 /** Identify the live run's latest command, or return null if it has had none. @param {LiveInfo | null} info */

@@ -120,9 +120,9 @@ class Placement:
         if not _can_run_classes(scenario):
             return "the scenario runs a broken variant"
         if self.classes != plan.classes:
-            return "its nodes run other code than --classes gives"
+            return "its nodes do not run the code of --classes"
         if running.variant and not plan.classes:
-            return "the file of its classes is not recorded"
+            return "state/current.json has no record of its classes"
         if needed.manual:
             return "the scenario needs new nodes with manual delivery"
         if running.manual:
