@@ -16,6 +16,7 @@ from paxos.multi._rejoin import replacement_name
 from paxos.protocol import AcceptorRecord, RoundRecord
 from paxos.storage import Damaged, NotFormatted, StorageError, open_storage
 from paxos.storage._checkpoints import CheckpointRecord
+from paxos.storage._segment_names import segment_indexes
 from paxos.storage.formatting import first_line
 from paxos.storage.recovery import located
 from paxos.storage.segments import TEMPORARY, make_segment, segment_name
@@ -31,7 +32,7 @@ def check_create_or_rejoin(*, create: bool, rejoin: bool) -> None:
     if create and rejoin:
         raise ValueError(
             "create and rejoin exclude each other: pass create=True for the first start of a new "
-            "cluster, and rejoin=True for every later start"
+            "cluster, rejoin=True to replace a lost disk, and neither for any other start"
         )
 
 
@@ -43,7 +44,8 @@ class Disk:
         create: whether to format the directory if it is missing or empty. Set it only for a new
             cluster: a node that takes a lost disk for a new one has forgotten its promises.
         rejoin: whether a missing or empty directory replaces a lost disk. The replica then has no
-            vote until a majority has admitted it. It changes nothing for an existing directory.
+            vote until a majority has admitted it. Set it only if the disk is known to be lost: one
+            that was merely not mounted loses its vote. It changes nothing for an existing directory.
 
     Attributes:
         records: the records that the directory held when it was opened, for the replica.
@@ -80,8 +82,8 @@ class Disk:
             raise
         if create and not is_empty:
             _log.warning(
-                "%s already exists, so pass rejoin=True instead of create=True. If this disk is "
-                "ever lost, create=True can lose acknowledged writes",
+                "%s already exists, so leave out create=True. If this disk is ever lost or not "
+                "mounted, create=True can lose acknowledged writes",
                 folder,
             )
         owner = self._owner = on_disk(owner, found.disk, found.directory_id)
@@ -98,7 +100,8 @@ class Disk:
 
         Raises:
             ValueError: the disk is closed, or the write does not follow its records.
-            paxos.storage.StorageFailed: the write failed. Discard the replica and close the disk.
+            paxos.storage.StorageFailed: the write failed, or the path now names another directory.
+                Discard the replica and close the disk.
         """
         if not self._is_open:
             raise ValueError(f"{self._files}: this Disk is closed; open a new one")
@@ -113,6 +116,9 @@ class Disk:
             self._storage.append(rest)
             self._storage.sync()
         self._record_count += len(records)
+        # This comes last, so that no reply relies on records that a restart would not find.
+        with located(self._files):
+            self._files.check_path()
 
     def close(self) -> None:
         """Unlock the directory. The end of a ``with`` block or of the process does that too."""
@@ -132,12 +138,19 @@ class Disk:
                 self._files.create()
             if folder.exists():
                 self._files.lock()
-                if set(self._files.names()) - {TEMPORARY}:
+                names = set(self._files.names()) - {TEMPORARY}
+                if segment_indexes(names):
                     return False
+                if names:
+                    raise NotFormatted(
+                        f"it holds {min(names)}, but no records. Check the path, and that its volume "
+                        "is mounted. A new disk needs a directory of its own"
+                    )
             if not create:
                 raise NotFormatted(
-                    "it is missing or empty. For a new cluster, pass create=True. If this node has "
-                    "run before, it has lost its promises, so pass rejoin=True"
+                    "it is missing or empty. Check the path, and that its volume is mounted. If this "
+                    "node's disk is lost for good, start it once with rejoin=True. Only for the "
+                    "first start of a new cluster, pass create=True"
                 )
             return True
 

@@ -28,6 +28,7 @@ from paxos.multi._outputs import Output, UnencodedWrite, Write
 from paxos.multi._packs import encode_submit
 from paxos.multi._records import encode_record, on_disk, read_records
 from paxos.multi._rejoin import Rejoin
+from paxos.multi._step_guard import StepGuard
 from paxos.storage.records import FormatRecord, IncarnationRecord
 
 
@@ -86,7 +87,8 @@ class ReplicaDriver:
             has_machine=machine is not None,
             may_pack=may_pack,
         )
-        self._rejoin = Rejoin(self._core.learner, is_first_start=self._incarnation == 1)
+        self._rejoin = Rejoin(self._core.learner, self._incarnation)
+        self._guard = StepGuard(node)
         self._chance = Chance(seed * node_count + node)
         self._now_ms: float = 0
         self._first_input_ms: float | None = None
@@ -127,35 +129,35 @@ class ReplicaDriver:
 
     def start_requests(self) -> None:
         """Pass the queued requests to the core, unless the disk still waits for its admission."""
-        while self._can_start_requests():
-            if not self.votes:
-                self._requests.refuse_queued_writes(self.why_no_vote())
-            if commands := self._requests.start_queued():
-                self._step(effects.Requested(commands))
+        with self._guard:
+            self._start_requests()
 
     def receive(self, now_ms: float, message: bytes) -> None:
         """Handle a message from a peer's :class:`Output`."""
         received = decode_message(self._address, message)
         self._set_clock(now_ms)
-        self._step(received)
+        with self._guard:
+            self._step(received)
 
     def on_link_up(self, now_ms: float, peer: int) -> None:
         """Handle a new connection to a peer, which may have missed the earlier messages."""
         self._set_clock(now_ms)
-        self._step(effects.LinkChanged(peer, is_up=True))
+        with self._guard:
+            self._step(effects.LinkChanged(peer, is_up=True))
 
     def tick(self, now_ms: float) -> None:
         """Start the queued requests, and handle the timers and request timeouts that are due."""
         self._set_clock(now_ms)
-        while self._synced_votes:
-            self._step(effects.Received(self._owner.node_id, self._synced_votes.popleft()))
-        self.start_requests()
-        for name in self._requests.expire(now_ms, self.why_no_vote()):
-            self._step(effects.Abandoned(name))
-        for timer in effects.Timer:
-            if timer in self._timers and self._timers[timer] <= now_ms:
-                del self._timers[timer]
-                self._step(effects.TimerFired(timer, self._core.context.peers))
+        with self._guard:
+            while self._synced_votes:
+                self._step(effects.Received(self._owner.node_id, self._synced_votes.popleft()))
+            self._start_requests()
+            for name in self._requests.expire(now_ms, self.why_no_vote()):
+                self._step(effects.Abandoned(name))
+            for timer in effects.Timer:
+                if timer in self._timers and self._timers[timer] <= now_ms:
+                    del self._timers[timer]
+                    self._step(effects.TimerFired(timer, self._core.context.peers))
 
     # --- outputs ----------------------------------------------------------------------
 
@@ -195,7 +197,7 @@ class ReplicaDriver:
 
     def to_sync(self, *, encode: bool = False) -> Write:
         """Return the records of the inputs so far, as bytes if ``encode`` is set."""
-        self._check_machine()
+        self._check_running()
         if self._syncing is not None:
             raise ValueError("the previous write is still open: sync it, then call synced(write)")
         records = tuple(self._records)
@@ -206,30 +208,33 @@ class ReplicaDriver:
                 for number, record in enumerate(records, self._record_count + 1)
             )
             write = Write(lines, write.replaces_earlier)
-        self._record_count += len(records)
-        output = Output(tuple(self._messages), self._requests.take_replies())
-        self._syncing = write, output, self._unsynced_votes
-        self._records, self._messages, self._unsynced_votes = [], [], []
+        with self._guard:
+            self._record_count += len(records)
+            output = Output(tuple(self._messages), self._requests.take_replies())
+            self._syncing = write, output, self._unsynced_votes
+            self._records, self._messages, self._unsynced_votes = [], [], []
         return write
 
     def synced(self, write: Write) -> Output:
         """Confirm that a write is durable, and return the output that was waiting for it."""
-        self._check_machine()
+        self._check_running()
         if self._syncing is None or self._syncing[0] is not write:
             raise ValueError("synced() takes the write of this replica's last to_sync(), once")
         _, output, votes = self._syncing
-        self._syncing = None
-        self._synced_votes += votes
+        with self._guard:
+            self._syncing = None
+            self._synced_votes += votes
         return output
 
     # --- driving the core -------------------------------------------------------------
 
-    def _check_machine(self) -> None:
+    def _check_running(self) -> None:
         if self._machine:
             self._machine.check()
+        self._guard.check()
 
     def _set_clock(self, now_ms: float) -> None:
-        self._check_machine()
+        self._check_running()
         check_time("now_ms", now_ms)
         if now_ms < self._now_ms:
             raise ValueError(
@@ -242,7 +247,15 @@ class ReplicaDriver:
     def _queue(self, now_ms: float, content: Command | str, timeout_ms: float) -> int:
         check_time("timeout_ms", timeout_ms)
         self._set_clock(now_ms)
-        return self._requests.add(content, now_ms + timeout_ms)
+        with self._guard:
+            return self._requests.add(content, now_ms + timeout_ms)
+
+    def _start_requests(self) -> None:
+        while self._can_start_requests():
+            if not self.votes:
+                self._requests.refuse_queued_writes(self.why_no_vote())
+            if commands := self._requests.start_queued():
+                self._step(effects.Requested(commands))
 
     def _can_start_requests(self) -> bool:
         return not self._rejoin.is_waiting and self._requests.can_start
@@ -252,7 +265,8 @@ class ReplicaDriver:
         while inputs:
             caused = self._core.step(inputs.popleft())
             if self._rejoin.is_waiting:
-                inputs.extend(self._rejoin.next_inputs(self._now_ms - (self._first_input_ms or 0)))
+                uptime_ms = self._now_ms - (self._first_input_ms or 0)
+                inputs.extend(self._rejoin.next_inputs(caused, uptime_ms))
             for effect in caused:
                 if not isinstance(effect, effects.Send) or effect.to != self._owner.node_id:
                     self._collect(effect)

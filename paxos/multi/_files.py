@@ -6,6 +6,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from paxos.storage import StorageError
+from paxos.storage._directory import check_same_directory
 from paxos.storage._fsync import sync_content, sync_names
 
 # Only `Disk` needs this module. The rest of the package also runs where it is missing.
@@ -14,7 +15,11 @@ with suppress(ImportError):
 
 
 class LockedFiles:
-    """Implements :class:`paxos.storage.Files`, and holds a lock until :meth:`close`."""
+    """Implements :class:`paxos.storage.Files` between :meth:`lock` and :meth:`close`.
+
+    Files are reached through the locked directory's descriptor, never through its path. The path
+    can come to name another directory, for example when a volume is mounted there.
+    """
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -25,10 +30,15 @@ class LockedFiles:
 
     def create(self) -> None:
         """Create the directory and its parents if they are missing, and make their names durable."""
-        missing = [parent for parent in self._folder.parents if not parent.exists()]
+        missing = [one for one in (self._folder, *self._folder.parents) if not one.exists()]
         self._folder.mkdir(parents=True, exist_ok=True)
-        for folder in (self._folder, *missing):
+        for folder in missing:
             _sync(folder.parent, sync_names)
+        if not missing:
+            # An earlier start may have crashed before its sync. But a parent that this process
+            # cannot read is an administrator's, who has then created the directory.
+            with suppress(PermissionError):
+                _sync(self._folder.parent, sync_names)
 
     def lock(self) -> None:
         """Lock the directory, because two writers would overwrite each other's promises."""
@@ -48,17 +58,23 @@ class LockedFiles:
             os.close(self._lock)
             self._lock = None
 
+    def check_path(self) -> None:
+        """Raise ``OSError`` if a restart would not find the locked directory at its path."""
+        check_same_directory(self._directory, self._folder)
+
     def names(self) -> list[str]:
-        # The root of a new ext4 volume already holds lost+found.
-        return [path.name for path in self._folder.iterdir() if path.name != "lost+found"]
+        # A new ext4 volume already holds lost+found, and tools leave files such as .keep.
+        names = os.listdir(self._directory)  # noqa: PTH208 - a Path cannot hold a descriptor
+        return [name for name in names if name != "lost+found" and not name.startswith(".")]
 
     def read(self, name: str) -> bytes:
-        return (self._folder / name).read_bytes()
+        with os.fdopen(os.open(name, os.O_RDONLY, dir_fd=self._directory), "rb") as file:
+            return file.read()
 
     def write(self, name: str, offset: int, data: bytes) -> None:
-        # An append must fail if another program has deleted the file with the earlier records.
+        # Each write and sync opens its file by name, so that it fails if the file was deleted.
         flags = os.O_WRONLY if offset else os.O_WRONLY | os.O_CREAT
-        descriptor = os.open(self._path(name), flags, 0o644)
+        descriptor = os.open(name, flags, 0o644, dir_fd=self._directory)
         try:
             while data:
                 count = os.pwrite(descriptor, data, offset)
@@ -67,25 +83,25 @@ class LockedFiles:
             os.close(descriptor)
 
     def rename(self, old: str, new: str) -> None:
-        (self._folder / old).replace(self._folder / new)
+        os.replace(old, new, src_dir_fd=self._directory, dst_dir_fd=self._directory)
 
     def remove(self, name: str) -> None:
-        (self._folder / name).unlink()
+        os.unlink(name, dir_fd=self._directory)
 
     def sync(self, name: str) -> None:
-        _sync(self._path(name), sync_content)
+        _sync(name, sync_content, self._directory)
 
     def sync_directory(self) -> None:
-        _sync(self._folder, sync_names)
+        sync_names(self._directory)
 
-    def _path(self, name: str) -> str:
-        # Each write and sync opens its file by name, so that it fails if the file was deleted.
-        # Building a Path would take longer than opening the file.
-        return f"{self._folder}/{name}"
+    @property
+    def _directory(self) -> int:
+        assert self._lock is not None, "the directory must be locked first"
+        return self._lock
 
 
-def _sync(path: Path | str, sync: Callable[[int], None]) -> None:
-    descriptor = os.open(path, os.O_RDONLY)
+def _sync(path: Path | str, sync: Callable[[int], None], directory: int | None = None) -> None:
+    descriptor = os.open(path, os.O_RDONLY, dir_fd=directory)
     try:
         sync(descriptor)
     finally:

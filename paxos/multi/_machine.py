@@ -22,6 +22,7 @@ MAX_KEPT_RESULT_BYTES: Final = 1024
 """The largest result that a session keeps, for a node that skips the command by a snapshot."""
 MAX_SNAPSHOT_BYTES: Final = MAX_STORE_BYTES
 _FIX_THE_CODE: Final = "fix the machine's code on all nodes, and restart them from their records"
+_RESTART: Final = "restart it from them. If the machine exits or calls its replica, fix that first"
 
 
 class StateMachine(Protocol):
@@ -68,7 +69,7 @@ class GuardedMachine:
     def call(self, method: str, *data: bytes) -> bytes:
         """Call one of the three methods, and check what it returns."""
         # Set first, so that it also covers a KeyboardInterrupt and a call back into the replica.
-        self._failure = method, data, "was interrupted, or called its replica", _FIX_THE_CODE
+        self._failure = method, data, "was interrupted, or called its replica", _RESTART
         try:
             returned = getattr(self._machine, method)(*data)
         except Exception as error:

@@ -19,6 +19,7 @@ from paxos.multi._driver import ReplicaDriver
 from paxos.multi._machine import StateMachine, check_machine
 from paxos.multi._outputs import Output
 from paxos.multi._requests import TIMEOUT_MS, Reply, command_of
+from paxos.multi._step_guard import interruption_error
 from paxos.multi._tcp import Network
 
 _log: Final = logging.getLogger("paxos.multi")
@@ -29,8 +30,9 @@ class Node:
 
     Call it on the event loop of that block. Other threads use ``asyncio.run_coroutine_threadsafe``.
 
-    If a sync or the machine fails, the node stops and logs the error. Every waiting or later call
-    raises that error. If no call has raised it, leaving the block normally raises it.
+    If a sync or the machine fails, or an exception such as ``KeyboardInterrupt`` interrupts its
+    work, the node stops and logs an error. Every waiting or later call raises that error. If no call
+    has raised it, leaving the block normally raises it.
 
     Args:
         node: this node's place in ``addresses``, from 1.
@@ -41,7 +43,7 @@ class Node:
         machine: your own state machine, in its initial state, to replicate instead of the store.
         create: whether to format the directory if it is missing or empty, as for :class:`Disk`.
         rejoin: whether a missing or empty directory replaces a lost disk, as for :class:`Disk`.
-            Pass ``create=True`` at a new cluster's first start, and this at every later start.
+            Pass it only if the disk is known to be lost. An ordinary start needs neither option.
         listen: the ``host:port`` to listen on, if that is not this node's entry in ``addresses``,
             as behind a port mapping. The host may be ``0.0.0.0``.
         settings: ``checkpoint_slot_count``, ``election_timeout_ms``, ``resend_interval_ms`` and
@@ -105,10 +107,12 @@ class Node:
                 may_send_early=True,
                 **self._settings,
             )
-            await self._network.start(self._replica.max_message_bytes)
+            dialers = await self._network.start(self._replica.max_message_bytes)
             undo.pop_all()
         self._report_vote(self._replica.why_no_vote())
         self._runner = asyncio.create_task(self._run())
+        for task in (self._runner, *dialers):
+            task.add_done_callback(self._on_task_done)
         self._has_input.set()
         return self
 
@@ -137,6 +141,7 @@ class Node:
     async def submit(self, command: bytes, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
         """Have the machine apply a command, at most once. If cancelled, it may still be applied."""
         self._check_running()
+        self._has_input.set()
         return await self._reply(self._replica.submit(self._now_ms(), command, timeout_ms))
 
     async def put(self, key: str, value: str, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
@@ -166,11 +171,11 @@ class Node:
 
     async def _request(self, command: Command, timeout_ms: float) -> Reply:
         self._check_running()
+        self._has_input.set()
         return await self._reply(self._replica.request(self._now_ms(), command, timeout_ms))
 
     async def _reply(self, number: int) -> Reply:
         """Wait for the reply to a queued request, and add what the node knows about a failure."""
-        self._has_input.set()
         self._calls[number] = self._loop.create_future()
         reply = await self._calls[number]
         if reply.status == "unknown" and self._why_no_vote:
@@ -212,12 +217,16 @@ class Node:
         try:
             self._replica.receive(self._now_ms(), message)
         except ValueError:
-            raise  # The message was rejected, and has changed nothing.
+            raise  # The message was rejected. If it has changed anything, the next tick fails.
         except Exception as error:
             self._stop(error)
 
     async def _run(self) -> None:
-        """Sync the records of all inputs so far, and then send what has waited for them."""
+        """Sync the records of all inputs so far, and then send what has waited for them.
+
+        Each input wakes this task before the replica handles it. So if that step is interrupted,
+        the next tick fails, and the node stops.
+        """
         loop, replica = self._loop, self._replica
         try:
             while await self._has_input.wait():
@@ -226,7 +235,9 @@ class Node:
                 self._send_messages(replica.take_early_messages())
                 write, self._unsynced_bytes = replica.to_sync(), 0
                 why_no_vote = replica.why_no_vote()
-                if write.records:
+                # A disk without a vote stores nothing, but must notice a volume that is mounted
+                # over it before it asks for admission. An empty sync checks that.
+                if write.records or why_no_vote:
                     await loop.run_in_executor(self._syncer, self._disk.sync, write)
                 self._send(replica.synced(write))
                 self._set_timer()
@@ -234,6 +245,13 @@ class Node:
                 self._report_vote(why_no_vote)
         except Exception as error:
             self._stop(error)
+
+    def _on_task_done(self, task: asyncio.Task[None]) -> None:
+        """Stop the node if one of its tasks was cancelled or interrupted. None ends by itself."""
+        failure = None
+        if not task.cancelled():
+            failure = interruption_error(self._owner.node_id, task.exception())
+        self._stop(failure)
 
     def _send_messages(self, messages: Sequence[tuple[int, bytes]]) -> None:
         by_peer = defaultdict(list)
@@ -245,8 +263,10 @@ class Node:
     def _send(self, output: Output) -> None:
         self._send_messages(output.messages)
         for reply in output.replies:
-            if not (call := self._calls.pop(reply.request)).cancelled():
+            # A call is removed only once it has its reply, so that `_stop` can still end it.
+            if (call := self._calls.get(reply.request)) and not call.done():
                 call.set_result(reply)
+            self._calls.pop(reply.request, None)
 
     def _set_timer(self) -> None:
         """Wake up for the next tick. A timer that fires too early does no harm, so it stays."""
@@ -297,7 +317,7 @@ class Node:
             if pending:
                 pending.cancel()
         for number, call in self._calls.items():
-            if call.cancelled():
+            if call.done():
                 continue
             if failure:
                 call.set_exception(failure)

@@ -31,8 +31,8 @@ _FRESH_NAME: Final = (
 )
 _REJOIN: Final = (
     "Do not repair or restore the records: an acceptor that forgets a promise can let two values "
-    "be chosen. Start this node on an empty directory with rejoin=True. If the other nodes are no "
-    "majority, copy your data to a new cluster"
+    "be chosen. Keep them, and start this node once on a new, empty directory with rejoin=True. If "
+    "the other nodes are no majority, copy your data to a new cluster"
 )
 
 

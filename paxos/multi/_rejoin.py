@@ -1,21 +1,29 @@
 """How a disk that replaces a lost one gets its vote: it sends the core's ``admit`` for itself.
 
-The core keeps that safe, because a disk votes only in the slots after its admission. This module
-decides when a disk may ask, so that an old disk that returns leaves its successor in place:
+The core keeps that safe, because a disk votes only in the slots after its admission. But an
+``admit`` cannot be taken back, and it takes the vote from the node's previous disk. So this module
+decides when a disk may send one:
 
-1. A disk stores no slot while it asks, and never asks once it has stored one. So a disk that has
+1. At each start, a disk first sends a *probe*, a command that changes nothing. It sends ``admit``
+   only after it has applied that probe, which shows that the other nodes had a majority without it.
+   Otherwise the ``admit`` could wait at a leader until the previous disk returns and votes for it.
+2. A disk stores no slot while it asks, and never asks once it has stored one. So a disk that has
    voted is never admitted again, which ``Store`` requires.
-2. Any other disk gives way to a disk that was formatted later. A disk that never reached its peers
+3. Any other disk gives way to a disk that was formatted later. A disk that never reached its peers
    has left no trace in the log, so only the time in its name can show that. A wrong clock can make
    the wrong disk give way, but cannot affect safety.
+
+docs/internals/design/storage.md has the argument for the first rule, and what it cannot prevent.
 """
 
 import re
+from collections.abc import Iterable
 from typing import Final
 
 from paxos._multi import effects
 from paxos._multi.commands import Command
 from paxos._multi.learner import Learner
+from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import node_name
 from paxos.storage._version_tags import REJOIN_SESSION
 
@@ -40,29 +48,45 @@ class Rejoin:
         is_waiting: whether the disk still asks. Once this is false, it stays false.
     """
 
-    def __init__(self, learner: Learner, *, is_first_start: bool) -> None:
+    def __init__(self, learner: Learner, incarnation: int) -> None:
         self.is_waiting = learner.applied == 0 and not learner.votes
         self._learner = learner
         self._node, self._disk = node_name(learner.context.node_id), learner.context.disk
-        self._is_first_start = is_first_start
-        self._admit: Command | None = None
+        self._is_first_start = incarnation == 1
+        # The store never admits the original disk, and keeps no session for an `admit`. The number
+        # tells this probe from those of earlier starts, for which the previous disk may have voted.
+        session = f"{self._node}/{self._disk}/probe/{REJOIN_SESSION}"
+        self._probe = Command(session, incarnation, "admit", self._node, ORIGINAL_DISK, expected=0)
+        self._is_probe_applied = False
+        self._requested: Command | None = None
 
-    def next_inputs(self, uptime_ms: float) -> list[effects.Input]:
-        """Return the core's inputs that ask for admission in the current epoch, or stop asking.
+    def next_inputs(
+        self, caused: Iterable[effects.Effect], uptime_ms: float
+    ) -> list[effects.Input]:
+        """Return the core's inputs that replace the previous command with the one that is due.
 
-        Call this after each step of the core while ``is_waiting`` holds. The core repeats the
-        command until it is applied, as it does a client's.
+        Call this with the effects of each step of the core while ``is_waiting`` holds. The core
+        repeats a command until it is applied, as it does a client's.
         """
-        epoch = self._learner.store.epoch
-        if self._admit and self._admit.expected == epoch:
-            return []
-        inputs: list[effects.Input] = [effects.Abandoned(self._admit.name)] if self._admit else []
+        for effect in caused:
+            if isinstance(effect, effects.Answer) and self._probe.name in dict(effect.results):
+                self._is_probe_applied = True
+        previous, due = self._requested, self._due_command(uptime_ms)
+        self._requested, self.is_waiting = due, due is not None
+        inputs: list[effects.Input] = []
+        if previous and previous != due:
+            inputs.append(effects.Abandoned(previous.name))
+        if due and previous != due:
+            inputs.append(effects.Requested((due,)))
+        return inputs
+
+    def _due_command(self, uptime_ms: float) -> Command | None:
         if self._learner.votes or self._has_successor(uptime_ms):
-            self.is_waiting = False
-            return inputs
-        session = f"{self._node}/{self._disk}/{REJOIN_SESSION}"
-        self._admit = Command(session, epoch, "admit", self._node, self._disk, expected=epoch)
-        return [*inputs, effects.Requested((self._admit,))]
+            return None
+        if not self._is_probe_applied:
+            return self._probe
+        session, epoch = f"{self._node}/{self._disk}/{REJOIN_SESSION}", self._learner.store.epoch
+        return Command(session, epoch, "admit", self._node, self._disk, expected=epoch)
 
     def _has_successor(self, uptime_ms: float) -> bool:
         voting_disk = self._learner.store.voting_disk(self._node)
@@ -78,8 +102,10 @@ class Rejoin:
             return ""
         if not self.is_waiting:
             return (
-                f"{self._node} does not vote, because another disk has replaced this one. Start it "
-                "on that disk, or on an empty directory with rejoin=True"
+                f"{self._node} does not vote, because another disk has replaced this one. Keep this "
+                "directory. If the other nodes serve requests, start this node once on a new, empty "
+                "directory with rejoin=True. If they do not, it must run on the newer disk, which "
+                "may be hidden below this one's mount point"
             )
         context = self._learner.context
         if len(context.peers) < context.quorum:
@@ -87,6 +113,7 @@ class Rejoin:
         else:
             problem = f"waits until {context.quorum} other nodes with voting disks admit it"
         return (
-            f"{self._node} does not vote, because its disk is new, and {problem}. Only if the whole "
-            "cluster is new, empty its directories and start each node once with create=True"
+            f"{self._node} does not vote, because its disk is new, and {problem}. If its old disk "
+            "still exists, stop the node, and start it on that disk. Only if no node of this "
+            "cluster has ever voted, start each once on a new directory with create=True"
         )

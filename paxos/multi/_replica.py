@@ -50,6 +50,8 @@ class Replica:
         paxos.storage.StorageError: the records are damaged, or are those of another node, or
             are a store's although there is a machine, or the reverse.
         MachineError: the machine failed. Any input can raise this, and all later calls then do.
+        RuntimeError: an exception, such as ``KeyboardInterrupt``, interrupted an earlier call.
+            Discard the replica, and start a new one from its durable records.
     """
 
     def __init__(

@@ -78,8 +78,8 @@ class Network:
             text = f"n{self._node} cannot listen on {address}: {_reason(error)}. {advice}"
             raise type(error)(error.errno or errno.EADDRNOTAVAIL, text) from None
 
-    async def start(self, limit_bytes: int) -> None:
-        """Accept connections, and keep connecting to the peers.
+    async def start(self, limit_bytes: int) -> Sequence[asyncio.Task[None]]:
+        """Accept connections, and return the tasks that keep connecting to the peers.
 
         Args:
             limit_bytes: the size of the largest message, and of the queue for each peer.
@@ -88,6 +88,7 @@ class Network:
         self._limit_bytes, loop = limit_bytes, asyncio.get_running_loop()
         await self._server.start_serving()
         self._dialers = [loop.create_task(self._dial(peer)) for peer in self._peers.values()]
+        return self._dialers
 
     def close(self) -> None:
         """Release the port, and end all connections."""

@@ -14,13 +14,15 @@ import pytest
 
 from paxos._multi.learner import Learner
 from paxos._multi.limits import MAX_OPEN_CALL_COUNT
-from paxos._multi.messages import Accept, Accepted, Prepare, Promise, Snapshot
+from paxos._multi.messages import Accept, Accepted, Forward, Prepare, Promise, Snapshot
+from paxos._multi.records import ORIGINAL_DISK
 from paxos.multi._machine import MAX_SNAPSHOT_BYTES
 from paxos.multi._messages import decode_message
 from paxos.storage import StorageFailed
 from tests.support.multi.node_simulation.checker import Call, Checker
 from tests.support.multi.node_simulation.disks import mirrored_files
 from tests.support.multi.node_simulation.host import Host
+from tests.support.multi.node_simulation.interrupts import Interrupts
 from tests.support.multi.node_simulation.network import Endpoint, Network
 from tests.support.virtual_loop import VirtualLoop
 
@@ -49,7 +51,7 @@ class Cluster:
         self.checker, self.network = Checker(), Network(self.chance, self._on_send)
         self.directories, self.has_power_cuts = {}, False
         self.hosts = [Host(self, number) for number in range(1, size + 1)]
-        self.traffic_checksum = 0
+        self.interrupts, self.traffic_checksum = Interrupts(self), 0
         self._open_counts, self._hosts_with_clients = Counter(), set()
 
     def replace_environment(self, patch):
@@ -59,9 +61,12 @@ class Cluster:
 
         real_apply = Learner.apply
         patch.setattr(Learner, "apply", apply)
+        self.interrupts.install(patch)
         for name, replacement in {
             "_node.Network": partial(Endpoint, self.network),
-            "_disk.LockedFiles": lambda path: mirrored_files(self.directories[path]),
+            "_disk.LockedFiles": lambda path: mirrored_files(
+                path, self.directories[path.readlink()]
+            ),
             "_disk.time": SimpleNamespace(time_ns=lambda: int(self.loop.time() * 1e9)),
             "_disk.secrets": SimpleNamespace(token_hex=lambda n: self.chance.randbytes(n).hex()),
             "_disk._SEGMENT_ROOM_BYTES": 1,  # Small segments fill up, and are quick to read.
@@ -87,11 +92,22 @@ class Cluster:
         for task in done:
             task.result()
 
-    async def wait_until(self, condition, what):
-        end_s = self.loop.time() + 120
+    async def wait_until(self, condition, what, *, limit_s=120, interval_s=0.05):
+        end_s = self.loop.time() + limit_s
         while not condition():
             self.checker.require(self.loop.time() < end_s, "the cluster converges", what)
-            await asyncio.sleep(0.05)
+            await asyncio.sleep(interval_s)
+
+    async def wait_until_served(self, host, what):
+        """Submit commands through a host until one succeeds."""
+        calls = []
+
+        def is_served():
+            if not calls or (calls[-1].task.done() and calls[-1].status != "ok"):
+                calls.append(self.submit(host))
+            return calls[-1].status == "ok"
+
+        await self.wait_until(is_served, what)
 
     def submit(self, host, *, command_bytes=0, result_bytes=20, timeout_ms=30_000):
         """Start a submit of a new command, and return its ``Call``."""
@@ -122,7 +138,9 @@ class Cluster:
             self.loop.call_at(limit_s, self._open_counts.subtract, [node])
         except Exception as error:
             call.status = "error"
-            is_expected = directory.is_deleted and isinstance(error, StorageFailed)
+            has_lost_path = directory.is_deleted or directory.is_hidden
+            is_expected = has_lost_path and isinstance(error, StorageFailed)
+            is_expected |= node in self.interrupts.victims and isinstance(error, RuntimeError)
             checker.require(is_expected, "no call raises an error", error)
         else:
             call.status = reply.status
@@ -145,6 +163,9 @@ class Cluster:
             limit_bytes = share_bytes * max(1, len(self._hosts_with_clients))
             self.checker.seen["snapshot sent"] += 1
         self.checker.require(len(data) <= limit_bytes, "a message fits the limit", len(data))
+        if isinstance(message, Forward) and not host.node.votes:
+            admits = [one for one in message.commands if one.op == "admit"]
+            host.directory.has_sent_admit |= any(one.value != ORIGINAL_DISK for one in admits)
         if isinstance(message, Prepare | Promise | Accept | Accepted):
             sent = type(message), message.slot, message.ballot
             host.directory.sent.add(sent)
@@ -155,6 +176,7 @@ class Cluster:
         checker, hosts = self.checker, self.hosts
         self.has_power_cuts, self.network.fault_rate = False, 0
         self.network.partition()
+        self.interrupts.plan(None, 0)
         await asyncio.wait([call.task for call in checker.calls.values()])
         await asyncio.sleep(self.longest_sync_s)  # A power cut may still be planned.
         for is_last in (False, True):

@@ -18,7 +18,10 @@ class Directory:
 
     def __init__(self, path):
         self.path, self.model = path, VirtualFiles()
+        path.mkdir()
         self.is_deleted = False
+        self.is_hidden = False  # Whether a volume was mounted over it while a node ran on it.
+        self.has_sent_admit = False
         self.sent = set()  # The messages that rely on this directory's records.
         self._stored, self._stored_at = recover(None, {}), 0
 
@@ -32,6 +35,11 @@ class Directory:
 
     def is_formatted(self):
         return any(name.endswith(".jsonl") for name in self.model.names())
+
+    def matches_model(self):
+        """Return whether only the nodes that had locked this directory have changed it."""
+        files = {file.name: file.read_bytes() for file in self.path.iterdir()}
+        return files == {name: self.model.read(name) for name in self.model.names()}
 
     def interrupt_within(self, operation_count, chance):
         """Kill the process in one of its next file operations, which may be half done."""
@@ -55,7 +63,7 @@ class Directory:
         self.is_deleted = True
 
 
-def mirrored_files(directory):
+def mirrored_files(mount_point, directory):
     """Return the library's real files, which repeat each change in the directory's model."""
 
     def mirror(name, real, *given):
@@ -63,7 +71,7 @@ def mirrored_files(directory):
         if not directory.is_deleted:
             getattr(directory.model, name)(*given)
 
-    files = LockedFiles(directory.path)
+    files = LockedFiles(mount_point)
     for name in ("write", "sync", "rename", "remove", "sync_directory"):
         setattr(files, name, partial(mirror, name, getattr(files, name)))
     return files

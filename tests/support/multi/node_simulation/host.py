@@ -18,12 +18,15 @@ class Host:
         node: the running node, or ``None``.
         directories: all disks that the host has had, oldest first.
         next_directory: the disk for the next start.
+        node_number: the number with which the next start runs, which may be wrong.
+        mount_point: the node's path. It is a link to a disk, so that a change acts like a mount.
     """
 
     def __init__(self, cluster, number):
         self.cluster, self.number = cluster, number
         self.chance, self.checker = cluster.chance, cluster.checker
-        self.node, self.directories = None, []
+        self.node, self.directories, self.node_number = None, [], number
+        self.mount_point = cluster.root / f"n{number}"
         self.add_directory()
 
     @property
@@ -31,9 +34,13 @@ class Host:
         return bool(self.node) and self.node.votes and self.directory is self.directories[-1]
 
     def add_directory(self):
-        path = self.cluster.root / f"n{self.number}-{len(self.directories)}"
+        path = self.cluster.root / f"disk{len(self.cluster.directories)}-of-n{self.number}"
         self.next_directory = self.cluster.directories[path] = Directory(path)
         self.directories.append(self.next_directory)
+
+    def mount(self, directory):
+        self.mount_point.unlink(missing_ok=True)
+        self.mount_point.symlink_to(directory.path)
 
     async def supervise(self):
         await self._run_node(create=True)
@@ -45,15 +52,19 @@ class Host:
 
     async def _run_node(self, **options):
         self.directory, self.machine = self.next_directory, Machine(self.checker)
+        is_intact = self.directory.matches_model()
+        self.checker.require(is_intact, "a node writes only to its locked directory", self.number)
+        self.mount(self.directory)
         node = multi.Node(
-            self.number,
+            self.node_number,
             [f"127.0.0.1:{host.number}" for host in self.cluster.hosts],
-            self.directory.path,
+            self.mount_point,
             cluster="simulated",
             machine=self.machine,
             checkpoint_slot_count=self.cluster.checkpoint_slot_count,
             **options,
         )
+        node._network.host = self.number
         node._syncer = self._thread = SyncThread(self._on_sync)
         try:
             async with node:
@@ -68,9 +79,13 @@ class Host:
             self.checker.seen["power cut during start"] += 1
             self._lose_unsynced_data()
         except StorageFailed:
-            if not self.directory.is_deleted:
+            if not (self.directory.is_deleted or self.directory.is_hidden):
                 raise
-            self.checker.seen["stopped by a deleted directory"] += 1
+            cause = "a deleted directory" if self.directory.is_deleted else "a late mount"
+            self.checker.seen[f"stopped by {cause}"] += 1
+        except RuntimeError:
+            if node not in self.cluster.interrupts.victims:
+                raise
 
     def stop(self):
         """Stop the node as the end of its block does. A sync in progress goes on."""

@@ -1,10 +1,15 @@
 """A network that delays, loses, duplicates and reorders messages, in place of TCP."""
 
 import asyncio
+from contextlib import suppress
 from itertools import permutations
+
+from tests.support.multi.node_simulation.interrupts import Interrupt
 
 
 class Network:
+    """The links between hosts. A node with another host's number can send, but gets nothing."""
+
     def __init__(self, chance, on_send):
         self.chance, self.on_send = chance, on_send
         self.endpoints, self.fault_rate = {}, 0
@@ -21,6 +26,7 @@ class Network:
             (one, other)
             for one, other in permutations(self.endpoints, 2)
             if (one in self._isolated) == (other in self._isolated)
+            and self.endpoints[one].node != other == self.endpoints[other].node
         }
         for link in sorted(self.links - before):
             asyncio.get_running_loop().call_later(0.001, self._report_link, *link)
@@ -39,18 +45,21 @@ class Network:
 
     def _report_link(self, source, to):
         if (source, to) in self.links:
-            self.endpoints[source].on_link_up(to)
+            with suppress(Interrupt):
+                self.endpoints[source].on_link_up(to)
 
     def _deliver(self, to, message):
-        if to in self.endpoints:
-            self.endpoints[to].receive(message)
+        if to in self.endpoints and self.endpoints[to].node == to:
+            # The program catches an interrupt around its event loop, and continues.
+            with suppress(Interrupt):
+                self.endpoints[to].receive(message)
 
 
 class Endpoint:
     """Replaces one node's ``paxos.multi._tcp.Network``."""
 
     def __init__(self, network, node, _addresses, _cluster, receive, on_link_up):
-        self._network, self._node = network, node
+        self._network, self.node, self.host = network, node, node
         self.receive, self.on_link_up = receive, on_link_up
 
     async def bind(self, _listen):
@@ -58,11 +67,12 @@ class Endpoint:
 
     async def start(self, limit_bytes):
         self.limit_bytes = limit_bytes
-        self._network.endpoints[self._node] = self
+        self._network.endpoints[self.host] = self
         self._network.update_links()
+        return []
 
     def close(self):
-        self._network.endpoints.pop(self._node, None)
+        self._network.endpoints.pop(self.host, None)
         self._network.update_links()
 
     def missing_peers(self):
@@ -70,4 +80,4 @@ class Endpoint:
 
     def send(self, peer, messages):
         for message in messages:
-            self._network.send(self._node, peer, message)
+            self._network.send(self.host, peer, message)

@@ -2,6 +2,7 @@
 
 import asyncio
 
+from tests.support.multi.node_simulation import mistakes
 from tests.support.multi.node_simulation.cluster import simulate
 
 MAX_COMMAND_BYTES = 24 * 1024
@@ -21,6 +22,7 @@ async def _scenario(cluster):
     chance, cluster.has_power_cuts = cluster.chance, True
     clients = asyncio.create_task(_send_bursts(cluster))
     faults = [_partition, _partition, _cut_power, _restart, _wipe, _wipe, _delete, _return_disk]
+    faults += [_start_without_volume, mistakes.start_with_wrong_number, mistakes.interrupt_steps]
     for fault in chance.sample(faults, len(faults)):
         cluster.network.fault_rate = chance.choice([0, 0.02, 0.15])
         await _pause(cluster)
@@ -90,6 +92,13 @@ async def _delete(cluster):
     host.add_directory()
     await _pause(cluster)
     host.stop()
+
+
+async def _start_without_volume(cluster):
+    is_needed, is_mounted_late = cluster.chance.choices([True, False], k=2)
+    await mistakes.start_without_volume(
+        cluster, is_needed=is_needed, is_mounted_late=is_mounted_late
+    )
 
 
 async def _return_disk(cluster):

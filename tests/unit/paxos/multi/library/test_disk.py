@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import os
 import runpy
 import subprocess
 import sys
@@ -9,7 +10,7 @@ import sys
 import pytest
 
 from paxos import multi
-from paxos.storage import ForeignDirectory, NotFormatted, StorageError
+from paxos.storage import ForeignDirectory, NotFormatted, StorageError, StorageFailed
 from tests.support.paths import ROOT
 
 
@@ -106,3 +107,56 @@ def test_error_of_a_damaged_disk_asks_for_a_fresh_cluster_name(tmp_path):
     with pytest.raises(StorageError, match="fresh name") as caught:
         multi.Disk(tmp_path, 1, 3)
     assert "format all" not in str(caught.value)
+
+
+def contents(folder):
+    return {file.name: file.read_bytes() for file in folder.iterdir()}
+
+
+@pytest.mark.parametrize("write_count", [0, 1, 5], ids=["nothing", "append", "checkpoint"])
+def test_volume_that_is_mounted_late_fails_the_sync_and_stays_untouched(tmp_path, write_count):
+    path, volume = tmp_path / "n1", tmp_path / "volume"
+    multi.Disk(volume, 1, 1, create=True).close()
+    before = contents(volume)
+    with multi.Disk(path, 1, 1, create=True) as disk:
+        replica = multi.Replica(1, 1, disk.records, checkpoint_slot_count=3)
+        replies(replica, disk)
+        path.rename(tmp_path / "hidden")
+        volume.rename(path)
+        for _ in range(write_count):
+            replica.put(0, "k", "v")
+        with pytest.raises(StorageFailed, match="no longer names the directory"):
+            replies(replica, disk)
+    assert contents(path) == before
+
+
+def test_directory_whose_parent_cannot_be_read_is_formatted_and_opened(tmp_path, monkeypatch):
+    """This imitates a parent with mode 711, because root may read any directory."""
+
+    def open_without_reading_parent(path, *given, **options):
+        if path == tmp_path:
+            raise PermissionError(13, "Permission denied")
+        return real_open(path, *given, **options)
+
+    real_open = os.open
+    monkeypatch.setattr(os, "open", open_without_reading_parent)
+    (tmp_path / "n1").mkdir()
+    for _ in range(2):
+        multi.Disk(tmp_path / "n1", 1, 3, rejoin=True).close()
+    with pytest.raises(StorageFailed, match="Permission denied"):
+        multi.Disk(tmp_path / "n2", 2, 3, rejoin=True)
+
+
+def test_directory_with_only_hidden_files_counts_as_empty(tmp_path):
+    (tmp_path / ".keep").touch()
+    with pytest.raises(NotFormatted, match="missing or empty"):
+        multi.Disk(tmp_path, 1, 3)
+    with multi.Disk(tmp_path, 1, 3, rejoin=True) as disk:
+        assert not multi.Replica(1, 3, disk.records).votes
+
+
+def test_parent_of_a_directory_is_not_taken_for_a_lost_disk(tmp_path):
+    multi.Disk(tmp_path / "data", 1, 3, create=True).close()
+    with pytest.raises(NotFormatted, match=r"holds data, but no records\. Check the path"):
+        multi.Disk(tmp_path, 1, 3, rejoin=True)
+    assert [one.name for one in tmp_path.iterdir()] == ["data"]

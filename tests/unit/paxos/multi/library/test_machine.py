@@ -7,10 +7,10 @@ from collections import Counter
 
 import pytest
 
+from node.state.files import RealFiles
 from paxos import multi
 from paxos._multi.data import to_json
 from paxos._multi.store import Store
-from paxos.multi._files import LockedFiles
 from paxos.storage import ForeignDirectory, Unsupported, format_directory
 from tests.support.paths import ROOT
 from tests.support.thorough import THOROUGH
@@ -262,7 +262,7 @@ def test_machine_and_store_refuse_each_others_requests_records_and_messages():
 
 def test_disk_keeps_a_machine_in_a_version_that_earlier_releases_refuse(tmp_path, monkeypatch):
     # A directory that `Disk` formats has version 7 from the start.
-    format_directory(LockedFiles(tmp_path), "paxos", 1, [1], protocol="multi")
+    format_directory(RealFiles(tmp_path), "paxos", 1, [1], protocol="multi")
     for start in range(5):
         with multi.Disk(tmp_path, 1, 1) as disk:
             replica = multi.Replica(1, 1, disk.records, machine=Journal(), checkpoint_slot_count=3)

@@ -4,7 +4,7 @@ import asyncio
 import os
 from collections import Counter
 from contextlib import ExitStack
-from functools import cache
+from functools import cache, partial
 
 import pytest
 
@@ -13,9 +13,13 @@ from paxos._multi.effects import Received
 from paxos.multi._driver import ReplicaDriver
 from paxos.multi._files import LockedFiles
 from paxos.multi._machine import machine_reply
+from paxos.multi._rejoin import Rejoin
+from paxos.multi._step_guard import StepGuard
 from paxos.storage import Storage
+from tests.support.multi.node_simulation import mistakes
 from tests.support.multi.node_simulation.checker import Violation
 from tests.support.multi.node_simulation.cluster import simulate
+from tests.support.multi.node_simulation.interrupts import POINTS
 from tests.support.multi.node_simulation.random_run import run_seed
 from tests.support.thorough import THOROUGH
 
@@ -23,7 +27,9 @@ SITUATIONS = {
     *("ok", "failed", "unknown", "cancelled", "applied after unknown", "applied after cancelled"),
     *(f"power cut during {x}" for x in ("start", "sync", "checkpoint", "snapshot", "admission")),
     *("torn record", "snapshot sent", "wipe", "wipe during a rejoin"),
-    *("refused by a replaced disk", "stopped by a deleted directory"),
+    *("refused by a replaced disk", "stopped by a deleted directory", "stopped by a late mount"),
+    *("start abandoned before its admit", "start abandoned after its admit"),
+    *("volume needed", "wrong number", *(f"interrupt {point}" for point in POINTS)),
 }
 
 
@@ -187,6 +193,67 @@ def test_snapshot_with_many_kept_results_fits_in_a_message():
     simulate(many_kept_results, checkpoint_slot_count=500)
 
 
+# --- an operator's mistakes ------------------------------------------------------------
+
+MISTAKES = {
+    "volume needed": partial(mistakes.start_without_volume, is_needed=True, is_mounted_late=False),
+    "late mount": partial(mistakes.start_without_volume, is_needed=False, is_mounted_late=True),
+    "wrong number": mistakes.start_with_wrong_number,
+    "interrupt": mistakes.interrupt_steps,
+}
+
+
+def simulate_mistake(name):
+    async def keep_writing(cluster):
+        while True:
+            for host in cluster.hosts:
+                cluster.submit(host, timeout_ms=2000)
+            await asyncio.sleep(0.15)
+
+    async def scenario(cluster):
+        await write(cluster, cluster.hosts[0])
+        clients = asyncio.create_task(keep_writing(cluster))
+        await MISTAKES[name](cluster)
+        clients.cancel()
+
+    for seed in range(20 if THOROUGH else 4):
+        simulate(scenario, seed, size=5 if seed % 4 == 3 else 3)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", MISTAKES)
+def test_mistake_of_an_operator_breaks_no_rule(name):
+    simulate_mistake(name)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["volume needed", "wrong number"])
+def test_admit_without_a_probe_is_caught(monkeypatch, name):
+    skipped = property(lambda _: True, lambda *_: None)
+    monkeypatch.setattr(Rejoin, "_is_probe_applied", skipped, raising=False)
+    with pytest.raises(Violation, match=r"keeps its vote|another disk has replaced"):
+        simulate_mistake(name)
+
+
+@pytest.mark.slow
+def test_node_that_follows_its_path_to_another_directory_is_caught(monkeypatch):
+    def directory_at_path(files):
+        descriptor = os.open(files._folder, os.O_RDONLY)
+        os.dup2(descriptor, files._lock)
+        os.close(descriptor)
+        return files._lock
+
+    monkeypatch.setattr(LockedFiles, "_directory", property(directory_at_path))
+    with pytest.raises(Violation, match=r"hidden node|locked directory"):
+        simulate_mistake("late mount")
+
+
+def test_node_that_continues_after_an_interrupt_is_caught(monkeypatch):
+    monkeypatch.setattr(StepGuard, "check", lambda _: None)
+    with pytest.raises(Violation, match=r"an interrupted node stops|apply one sequence"):
+        simulate_mistake("interrupt")
+
+
 # --- planted mistakes ------------------------------------------------------------------
 
 
@@ -242,7 +309,8 @@ def test_segment_that_stays_open_in_a_deleted_directory_is_caught(monkeypatch):
 
     real_write = LockedFiles.write
     monkeypatch.setattr(LockedFiles, "write", write_to_open_file)
-    monkeypatch.setattr(LockedFiles, "sync", lambda *_: None)
+    for method in ("sync", "check_path"):
+        monkeypatch.setattr(LockedFiles, method, lambda *_: None)
     with ExitStack() as stack, pytest.raises(Violation, match="a majority stored"):
         simulate(deleted_directory)
 

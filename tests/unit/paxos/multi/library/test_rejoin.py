@@ -6,6 +6,7 @@ from itertools import count
 
 import pytest
 
+from node.state.files import RealFiles
 from paxos import multi
 from paxos._multi.limits import MAX_OPEN_CALL_COUNT
 from paxos.multi._files import LockedFiles
@@ -31,7 +32,7 @@ def new_cluster(tmp_path, monkeypatch):
 
 
 def stored(cluster, node):
-    return json.loads(read_storage(LockedFiles(cluster.paths[node])).checkpoint.store)
+    return json.loads(read_storage(RealFiles(cluster.paths[node])).checkpoint.store)
 
 
 @both_kinds
@@ -131,6 +132,39 @@ def test_disk_replaced_at_any_step_never_displaces_its_successor(new_cluster, ha
         cluster.check()
 
 
+@both_kinds
+def test_start_that_reaches_no_majority_leaves_the_old_disk_its_vote(new_cluster, has_machine):
+    """The second boot also finds the probe of the first, for which the old disk has voted."""
+    cluster = new_cluster(has_machine=has_machine)
+    cluster.write(1)
+    cluster.kill(3)
+    volume, mount_point = cluster.paths[2], cluster.root / "empty"
+    for _ in range(2):
+        cluster.start(2, mount_point)
+        cluster.run(3000)
+        cluster.start(2, volume)
+        cluster.run(3000)
+        assert cluster.write(2).status == "ok"
+    cluster.check()
+
+
+def test_abandoned_start_takes_the_vote_only_after_its_probe(new_cluster):
+    """This is the fault that remains. The cluster serves again once n2 is back."""
+    outcomes = []
+    for cluster in interrupted_admissions(new_cluster):
+        has_applied_probe = cluster.replicas[3]._driver._rejoin._is_probe_applied
+        cluster.kill(2)
+        cluster.start(3, cluster.root / "n3")
+        cluster.run(3000)
+        outcomes.append((has_applied_probe, cluster.write(3).status == "ok"))
+        cluster.start(2)
+        assert cluster.write(2).status == "ok"
+        cluster.kill(3)
+        cluster.check()
+    assert (False, False) not in outcomes
+    assert {(False, True), (True, False)} <= set(outcomes)
+
+
 def test_new_disk_that_was_only_cut_off_gives_way_to_its_successor(new_cluster, monkeypatch):
     cluster = new_cluster()
     monkeypatch.setattr(time, "time_ns", lambda: cluster.now_ms * 10**6)
@@ -184,7 +218,7 @@ def test_kill_at_every_step_of_formatting_leaves_no_vote(tmp_path, monkeypatch):
     assert call_count >= 8
 
 
-def test_errors_and_the_warning_about_create_name_rejoin(tmp_path, caplog):
+def test_errors_and_the_warning_about_create_name_the_right_option(tmp_path, caplog):
     with pytest.raises(ValueError, match="create and rejoin"):
         multi.Disk(tmp_path, 1, 3, create=True, rejoin=True)
     with pytest.raises(NotFormatted, match="rejoin=True"):
@@ -192,7 +226,7 @@ def test_errors_and_the_warning_about_create_name_rejoin(tmp_path, caplog):
     for option, warning_count in (("create", 0), ("rejoin", 0), ("create", 1)):
         with multi.Disk(tmp_path, 1, 3, **{option: True}) as disk:
             assert multi.Replica(1, 3, disk.records).votes
-        assert caplog.text.count("rejoin=True") == warning_count
+        assert caplog.text.count("leave out create=True") == warning_count
     (tmp_path / "segment-000001.jsonl").write_bytes(b"")
     with pytest.raises(Damaged, match="empty directory with rejoin=True"):
         multi.Disk(tmp_path, 1, 3, rejoin=True)
