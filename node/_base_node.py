@@ -20,6 +20,7 @@ from node.rpc.rejections import Refusals
 from node.runtime._signals import STOP_SIGNALS, allow_stop_signals
 from node.runtime.failpoints import Failpoints
 from node.runtime.shutdown import Tasks
+from node.state._directory import directory_of
 from node.state.files import RealFiles
 from node.state.formatting import names_of
 from node.state.io_thread import DiskThread
@@ -54,7 +55,7 @@ class BaseNode(ABC):
         self._tasks = Tasks(self._log)
         loop.set_exception_handler(self._tasks.on_loop_error)
         self._gate = PollingGate(
-            self._log.write, self._chance, config.held_limit_count, Path(config.state_dir)
+            self._log.write, self._chance, config.held_limit_count, directory_of(files)
         )
         self._files = files
         self._failpoints = Failpoints(self._log.write, self._log.write_last, files)

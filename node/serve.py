@@ -34,6 +34,7 @@ from node.rpc.peers_service import PeersService
 from node.runtime.driver import Driver
 from node.runtime.memory_limit import Room
 from node.runtime.shutdown import EXIT_STOPPED
+from node.state._directory import directory_of
 from node.state.files import RealFiles
 from node.state.io_thread import DiskThread
 from node.unsafe import CORRECT, NodeParts
@@ -109,7 +110,7 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
         storage, recovered = _open(files, config, played.keeping)
     except StorageError:
         # The rules were meant for this start only.
-        discard_pending_rules(Path(config.state_dir))
+        discard_pending_rules(directory_of(files))
         raise
     node = (
         MultiNode(peer_config, replica_class, files, storage, recovered)

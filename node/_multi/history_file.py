@@ -10,9 +10,9 @@ the checkpoint's store. A file that is torn or belongs to another checkpoint is 
 import contextlib
 import hashlib
 import json
-from pathlib import Path
 from typing import Any, Final
 
+from node.state._directory import Directory
 from paxos._multi.commands import Entry
 from paxos._multi.data import to_json, unpacked
 from paxos._multi.history import Change, History
@@ -24,7 +24,7 @@ MAX_SAVED_BYTES: Final = 4 * 1024 * 1024
 """The limit on the changes, which keeps a stop short. As JSON they take less than twice as much."""
 
 
-def save_history(folder: Path, history: History, checkpoint_store: str) -> None:
+def save_history(directory: Directory, history: History, checkpoint_store: str) -> None:
     """Write the latest revisions, if the node has a checkpoint and the disk allows it."""
     saved, size_bytes = [], 0
     for revision, changes in reversed(history.changes.items()):
@@ -35,13 +35,13 @@ def save_history(folder: Path, history: History, checkpoint_store: str) -> None:
     if saved and checkpoint_store:
         body = to_json(saved[::-1]).encode()
         with contextlib.suppress(OSError):
-            (folder / NAME).write_bytes(_digest(body, checkpoint_store) + b"\n" + body)
+            directory.write(NAME, _digest(body, checkpoint_store) + b"\n" + body)
 
 
-def restore_history(folder: Path, keys: Keys, checkpoint_store: str) -> None:
+def restore_history(directory: Directory, keys: Keys, checkpoint_store: str) -> None:
     """Give a store that was just loaded from its checkpoint the saved changes."""
     try:
-        with (folder / NAME).open("rb") as file:
+        with directory.file(NAME, "rb") as file:
             digest, _, body = file.read(2 * MAX_SAVED_BYTES).partition(b"\n")
     except OSError:
         return

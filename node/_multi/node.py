@@ -8,7 +8,6 @@ and ``streams``. A peer's message arrives through ``streams``, ``network`` and `
 import asyncio
 from collections.abc import Iterable
 from dataclasses import asdict, fields
-from pathlib import Path
 from typing import Final
 
 import grpc
@@ -30,6 +29,7 @@ from node._multi.services import MultiControl, paxos_behaviours
 from node.config import Config
 from node.rpc.control_service import CONTROL
 from node.rpc.paxos_service import PAXOS, handlers
+from node.state._directory import directory_of
 from node.state.files import RealFiles
 from node.state.io_thread import DiskThread
 from paxos._multi.context import Context, Settings
@@ -87,7 +87,7 @@ class MultiNode(BaseNode):
             self._chance,
             self._manual or self._network,
         )
-        restore_history(Path(config.state_dir), self._driver.replica.learner.store, stored.store)
+        restore_history(directory_of(files), self._driver.replica.learner.store, stored.store)
         self._network.serve(self._driver)
         if self._manual is not None:
             self._manual.serve(self._driver)
@@ -118,7 +118,7 @@ class MultiNode(BaseNode):
         asyncio.get_running_loop().call_later(min(_GOAWAY_S, grace_s / 2), self._pulse.end_streams)
         await super()._stop_serving(servers, grace_s)
         history = self._driver.replica.learner.store.history
-        save_history(Path(self._config.state_dir), history, self._driver.durable_store)
+        save_history(directory_of(self._files), history, self._driver.durable_store)
 
     def _recover(self) -> None:
         config, log, replica = self._config, self._log, self._driver.replica

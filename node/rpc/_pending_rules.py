@@ -9,13 +9,13 @@ import contextlib
 import logging
 import time
 from collections.abc import Callable, Sequence
-from pathlib import Path
 from typing import Final
 
 from google.protobuf.message import DecodeError
 
 from node.codec import WireError
 from node.rpc.message_filter import Gate
+from node.state._directory import Directory
 from node.state._file_names import PENDING_RULES
 from node.wire.control_pb2 import SetGateRequest
 from paxos.chance import Chance
@@ -32,10 +32,10 @@ _MAX_BYTES: Final = 4 * 1024 * 1024
 RuleParser = Callable[[SetGateRequest], Sequence[Rule]]
 
 
-def discard_pending_rules(state_dir: Path) -> None:
+def discard_pending_rules(directory: Directory) -> None:
     """Delete the file, if there is one."""
     with contextlib.suppress(OSError):
-        (state_dir / PENDING_RULES).unlink()
+        directory.unlink(PENDING_RULES)
 
 
 class PollingGate(Gate):
@@ -46,10 +46,10 @@ class PollingGate(Gate):
         write: Callable[[Line], object],
         chance: Chance,
         held_limit_count: int,
-        state_dir: Path,
+        directory: Directory,
     ) -> None:
         super().__init__(write, chance, held_limit_count)
-        self._path = state_dir / PENDING_RULES
+        self._directory = directory
         self._parse: RuleParser | None = None
         self._next_poll_s = 0.0
 
@@ -65,7 +65,7 @@ class PollingGate(Gate):
 
     def set_rules(self, rules: Sequence[Rule], identity: str = "") -> None:
         # The file is older than these rules, and must not replace them later.
-        discard_pending_rules(self._path.parent)
+        discard_pending_rules(self._directory)
         super().set_rules(rules, identity)
 
     def unplugged(self, one: NodeId, other: NodeId) -> str | None:
@@ -82,15 +82,18 @@ class PollingGate(Gate):
             return
         self._next_poll_s = now_s + _POLL_INTERVAL_S
         try:
-            if time.time() - self._path.stat().st_mtime < _MAX_AGE_S:
-                with self._path.open("rb") as file:
+            if (found := self._directory.stat(PENDING_RULES)) is None:
+                return
+            if time.time() - found.st_mtime < _MAX_AGE_S:
+                with self._directory.file(PENDING_RULES, "rb") as file:
                     rules = self._parse(SetGateRequest.FromString(file.read(_MAX_BYTES)))
                 if rules or self._rules:
                     self.set_rules(rules)
         except FileNotFoundError:
             return
         except (OSError, DecodeError, WireError) as error:
-            logging.getLogger(__name__).warning("ignoring %s: %s", self._path, error)
+            path = self._directory.path / PENDING_RULES
+            logging.getLogger(__name__).warning("ignoring %s: %s", path, error)
             # The file may be impossible to delete, so do not report it at every message.
             self._next_poll_s = now_s + _MAX_AGE_S
-        discard_pending_rules(self._path.parent)
+        discard_pending_rules(self._directory)

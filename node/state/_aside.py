@@ -1,10 +1,12 @@
 """The crash-safe steps that set a disk aside. :mod:`node.state.recovery` describes them."""
 
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from itertools import count
-from pathlib import Path
 from typing import Final
 
-from node.state.files import RealFiles, sync_folder
+from node.state._directory import Directory, directory_of
+from node.state.files import RealFiles
 from node.state.inspection import Health, Survey
 from paxos.protocol import NodeId, node_name
 from paxos.storage.formatting import first_line
@@ -28,51 +30,64 @@ def why_not_replaceable(found: Survey, node_id: NodeId) -> str | None:
     return None
 
 
-def swap_disk(folder: Path, files: RealFiles, record: FormatRecord) -> str:
+def swap_disk(files: RealFiles, record: FormatRecord) -> str:
     """Carry out the three steps. Return the subdirectory with the old disk, or "" if none."""
     make_segment(files, RECOVERING, first_line(record))
-    return finish_swap(folder, files)
+    return finish_swap(files)
 
 
-def finish_swap(folder: Path, files: RealFiles) -> str:
+def finish_swap(files: RealFiles) -> str:
     """Carry out the steps after the first, or what an interruption left of them."""
-    aside = move_aside(folder, files)
+    aside = move_aside(files)
     files.rename(RECOVERING, segment_name(1))
     files.sync_directory()
     return aside
 
 
-def move_aside(folder: Path, files: RealFiles) -> str:
+def move_aside(files: RealFiles) -> str:
     """Move a disk into a new subdirectory. Return its name, or "" if nothing was left to move."""
-    filling = folder / f"{ASIDE}.new"
+    directory, filling = directory_of(files), f"{ASIDE}.new"
     for name in files.names():
         # Subdirectories are not state: they hold older disks or belong to the file system.
-        if name != RECOVERING and (name.startswith("segment") or not (folder / name).is_dir()):
-            if not filling.is_dir():
-                filling.mkdir()
+        if name != RECOVERING and (name.startswith("segment") or not directory.is_dir(name)):
+            if not directory.is_dir(filling):
+                directory.mkdir(filling)
                 files.sync_directory()
-            (folder / name).rename(_free(filling / name))
-    if not filling.is_dir():
+            directory.rename(name, _free(directory, f"{filling}/{name}"))
+    if not directory.is_dir(filling):
         return ""
-    sync_folder(filling)
-    kept = filling.rename(folder / f"{ASIDE}-{last_aside(folder) + 1}")
+    with subdirectory(files, filling) as moved:
+        moved.sync_directory()
+    kept = f"{ASIDE}-{last_aside(files) + 1}"
+    directory.rename(filling, kept)
     files.sync_directory()
-    return kept.name
+    return kept
 
 
-def last_aside(folder: Path) -> int:
+def last_aside(files: RealFiles) -> int:
     """Return the number of the disk that was set aside last, or 0."""
-    suffixes = (path.name.removeprefix(f"{ASIDE}-") for path in folder.glob(f"{ASIDE}-*"))
-    return max((int(suffix) for suffix in suffixes if suffix.isdecimal()), default=0)
+    parts = (name.partition("-") for name in files.names())
+    return max(
+        (int(end) for start, _, end in parts if start == ASIDE and end.isdecimal()), default=0
+    )
 
 
-def _free(path: Path) -> Path:
-    """Return ``path``, or a numbered variant if it exists.
+@contextmanager
+def subdirectory(files: RealFiles, name: str) -> Iterator[RealFiles]:
+    """Open a subdirectory of the directory that ``files`` has locked."""
+    parent = directory_of(files)
+    with closing(RealFiles(parent.path / name)) as inner:
+        directory_of(inner).pin(parent)
+        yield inner
 
-    ``path`` can exist if an interrupted replacement moved the file aside, and someone then restored
+
+def _free(directory: Directory, name: str) -> str:
+    """Return ``name``, or a numbered variant if it exists.
+
+    ``name`` can exist if an interrupted replacement moved the file aside, and someone then restored
     a copy to the state directory.
     """
-    if not path.exists():
-        return path
-    names = (path.with_name(f"{path.name}-{number}") for number in count(1))
-    return next(name for name in names if not name.exists())
+    if not directory.stat(name):
+        return name
+    variants = (f"{name}-{number}" for number in count(1))
+    return next(variant for variant in variants if not directory.stat(variant))

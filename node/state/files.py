@@ -18,6 +18,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
+from node.state._directory import InDirectory
 from node.state._file_names import PENDING_RULES
 from node.state.fsync import sync_content, sync_names
 from paxos.storage import StorageError
@@ -108,11 +109,11 @@ class Loss:
     name_count: int
 
 
-class Unsynced:
+class Unsynced(InDirectory):
     """Undo log of the unsynced changes that this process has made to its directory."""
 
     def __init__(self, folder: Path) -> None:
-        self._folder = folder
+        super().__init__(folder)
         self._files: dict[str, _File] = {}
         self._changes: list[_Change] = []
 
@@ -128,8 +129,8 @@ class Unsynced:
 
     def renamed(self, old: str, new: str) -> None:
         """Record a rename that is about to happen, and any file that it replaces."""
-        place = self._folder / new
-        replaced = (self._file(new), place.read_bytes()) if place.exists() else None
+        directory = self._directory
+        replaced = (self._file(new), directory.read(new)) if directory.stat(new) else None
         self._changes.append(_Named(old, new, replaced))
         self._files[new] = self._file(old)
         del self._files[old]
@@ -154,7 +155,7 @@ class Unsynced:
         """Adjust a lost write so that undoing it preserves a later durable write."""
         if not isinstance(one, _Written) or one.file is not durable.file:
             return one
-        with (self._folder / name).open("rb") as file:
+        with self._directory.file(name, "rb") as file:
             file.seek(durable.offset)
             return one.below(durable.offset, file.read(durable.byte_count))
 
@@ -194,56 +195,59 @@ class Unsynced:
                 self._unwrite(change)
             elif isinstance(change, _Removed):
                 self._files[change.name] = change.file
-                (self._folder / change.name).write_bytes(change.content)
+                self._directory.write(change.name, change.content)
             else:
                 self._unname(change)
 
         if torn is not None and byte and torn.file in self._files.values():
-            with self._place_of(torn).open("r+b") as file:
+            with self._directory.file(self._name_of(torn), "r+b") as file:
                 file.seek(torn.offset)
                 file.write(byte)
 
-    def _place_of(self, change: _Written) -> Path:
-        return self._folder / next(
-            name for name, file in self._files.items() if file is change.file
-        )
+    def _name_of(self, change: _Written) -> str:
+        return next(name for name, file in self._files.items() if file is change.file)
 
     def _byte_of(self, change: _Written) -> bytes:
-        with self._place_of(change).open("rb") as file:
+        with self._directory.file(self._name_of(change), "rb") as file:
             file.seek(change.offset)
             return file.read(1)
 
     def _unwrite(self, change: _Written) -> None:
-        with self._place_of(change).open("r+b") as file:
+        with self._directory.file(self._name_of(change), "r+b") as file:
             file.seek(change.offset)
             file.write(change.old)
             file.truncate(change.old_byte_count)
 
     def _unname(self, change: _Named) -> None:
-        place = self._folder / change.new
         file = self._file(change.new)
         del self._files[change.new]
         if change.old is None:
-            place.unlink()
+            self._directory.unlink(change.new)
         else:
-            place.rename(self._folder / change.old)
+            self._directory.rename(change.new, change.old)
             self._files[change.old] = file
         if change.replaced is not None:
             self._files[change.new], content = change.replaced
-            place.write_bytes(content)
+            self._directory.write(change.new, content)
 
     def _file(self, name: str) -> _File:
         return self._files.setdefault(name, _File())
 
 
-class RealFiles:
-    """A flat directory on a real disk. Implements :class:`paxos.storage.Files`."""
+class RealFiles(InDirectory):
+    """A flat directory on a real disk. Implements :class:`paxos.storage.Files`.
+
+    After :meth:`lock`, it uses only the directory that it locked. Every sync fails if the path no
+    longer names that directory, because a restart would not find the data.
+    """
 
     def __init__(self, folder: Path) -> None:
+        super().__init__(folder)
         self._folder = folder
         self._open: OrderedDict[str, int] = OrderedDict()
         self._locks: list[int] = []
         self._unsynced = Unsynced(folder)
+        self._unsynced._directory = self._directory
         self._sync_fails = False
         self._tears = False
         # A simulated power loss may run on a different thread from the disk writes, and must
@@ -271,10 +275,11 @@ class RealFiles:
             OSError: the directory is missing or not writable.
         """
         try:
+            self._directory.pin()
             # Lock the directory, because a user may delete a lock file that looks stale.
             # Lock the file too, because release 0.1.0 checks only that.
-            self._hold(os.open(self._folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC))
-            self._hold(os.open(self._folder / LOCK, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644))
+            self._hold(self._directory.open(".", os.O_RDONLY))
+            self._hold(self._directory.open(LOCK, os.O_RDWR | os.O_CREAT))
         except (OSError, StorageError):
             self.close()
             raise
@@ -301,15 +306,16 @@ class RealFiles:
         self._open.clear()
         while self._locks:
             os.close(self._locks.pop())
+        self._directory.close()
 
     def names(self) -> list[str]:
         """Return the names of all directory entries except those that are not state."""
         others = {LOCK, PENDING_RULES, "lost+found"}
-        return [name for name in os.listdir(self._folder) if name not in others]  # noqa: PTH208 - faster
+        return [name for name in self._directory.names() if name not in others]
 
     def read(self, name: str) -> bytes:
         """Return the content of a file."""
-        return (self._folder / name).read_bytes()
+        return self._directory.read(name)
 
     def write(self, name: str, offset: int, data: bytes) -> None:
         """Write all of ``data`` at a byte offset, creating the file if necessary."""
@@ -338,8 +344,10 @@ class RealFiles:
             raise OSError(errno.EIO, os.strerror(errno.EIO))
         descriptor = self._descriptor(name)
         sync_content(descriptor)
+        self._directory.check_path()
         # A sync also succeeds on a file that has lost its name, which no restart would read.
-        if not _is_file_at(descriptor, self._folder / name):
+        named = self._directory.stat(name)
+        if named is None or not os.path.samestat(named, os.fstat(descriptor)):
             raise OSError(
                 f"another program replaced, moved or deleted {name} while the node was using it"
             )
@@ -348,7 +356,7 @@ class RealFiles:
         """Rename a file atomically, replacing any file with the new name."""
         with self._busy:
             self._unsynced.renamed(old, new)
-            (self._folder / old).rename(self._folder / new)
+            self._directory.rename(old, new)
             # Descriptors follow the file, not the name.
             if (gone := self._open.pop(new, None)) is not None:
                 os.close(gone)
@@ -359,7 +367,7 @@ class RealFiles:
         """Remove a file. A simulated power loss restores it until the directory is synced."""
         with self._busy:
             content = self.read(name)
-            (self._folder / name).unlink()
+            self._directory.unlink(name)
             self._unsynced._removed(name, content)
             # The file's blocks are freed only when its last descriptor is closed.
             if (gone := self._open.pop(name, None)) is not None:
@@ -368,8 +376,9 @@ class RealFiles:
     def sync_directory(self) -> None:
         """Make all file names durable."""
         with self._busy:
-            sync_folder(self._folder)
+            _sync_and_close(self._directory.open(".", os.O_RDONLY))
             self._unsynced.synced_directory()
+            self._directory.check_path()
 
     def fail_sync(self) -> None:
         """Make the next file sync fail and lose its data, as a real disk can."""
@@ -396,26 +405,21 @@ class RealFiles:
             if len(self._open) >= OPEN_LIMIT_COUNT:
                 os.close(self._open.popitem(last=False)[1])
             try:
-                descriptor = os.open(self._folder / name, os.O_RDWR | os.O_CLOEXEC)
+                descriptor = self._directory.open(name, os.O_RDWR)
             except FileNotFoundError:
-                flags = os.O_RDWR | os.O_CREAT | os.O_CLOEXEC
-                descriptor = os.open(self._folder / name, flags, 0o644)
+                descriptor = self._directory.open(name, os.O_RDWR | os.O_CREAT)
                 self._unsynced.created(name)
             self._open[name] = descriptor
         self._open.move_to_end(name)
         return descriptor
 
 
-def _is_file_at(descriptor: int, path: Path) -> bool:
-    try:
-        return os.path.samestat(os.fstat(descriptor), path.stat())
-    except FileNotFoundError:
-        return False
-
-
 def sync_folder(folder: Path) -> None:
     """Make the file names in a directory durable."""
-    descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    _sync_and_close(os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC))
+
+
+def _sync_and_close(descriptor: int) -> None:
     try:
         sync_names(descriptor)
     finally:

@@ -43,7 +43,7 @@ def owned(folder: Path) -> Iterator[RealFiles]:
             yield files
         except OSError as error:
             raise StorageFailed(
-                f"{folder} cannot be created: {error.strerror}. Fix the disk and try again"
+                f"{folder} cannot be created: {error.strerror or error}. Fix the disk and try again"
             ) from error
 
 

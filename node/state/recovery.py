@@ -72,7 +72,7 @@ def replace_disk(
         need_replacement(found, node_id)
         starts = max(above, starts_of(files))
         record = FormatRecord(cluster, node_id, members, found.identity, votes=False, starts=starts)
-        aside = swap_disk(folder, files, record)
+        aside = swap_disk(files, record)
     return Replacement(starts + 1, aside, tuple(found.voters))
 
 

@@ -86,9 +86,9 @@ def _work_until(step, fault, durable, work):
     steps, write = count(), os.pwrite
 
     def failing(call):
-        def made(*arguments):
+        def made(*arguments, **more):
             if next(steps) < step:
-                return call(*arguments)
+                return call(*arguments, **more)
             if call is write:
                 write(arguments[0], arguments[1][:50], arguments[2])
             raise OSError(errno.ENOSPC, "No space left") if fault == "full disk" else _Killed

@@ -9,7 +9,15 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from node.state._aside import finish_swap, last_aside, move_aside, swap_disk, why_not_replaceable
+from node.state._aside import (
+    finish_swap,
+    last_aside,
+    move_aside,
+    subdirectory,
+    swap_disk,
+    why_not_replaceable,
+)
+from node.state._directory import directory_of
 from node.state.files import LOCK, RealFiles
 from node.state.formatting import names_of, owned
 from node.state.inspection import Health, Survey, survey
@@ -76,7 +84,7 @@ def new_disk(
     with owned(folder) as files:
         # During a restore, the files in the state directory are only a part of a disk.
         if note := _RESTORE_NOTE.match(_unfinished(files)):
-            _finish_restore(folder, files, int(note[1]))
+            _finish_restore(files, int(note[1]))
         record = FormatRecord(
             cluster,
             node_id,
@@ -88,7 +96,7 @@ def new_disk(
             disk=disk,
             epoch=epoch,
         )
-        return swap_disk(folder, files, record)
+        return swap_disk(files, record)
 
 
 def _need_known_identity(found: Survey, node_id: NodeId) -> None:
@@ -120,24 +128,24 @@ def restore_disk(folder: Path, *, above: int) -> str:
     with owned(folder) as files:
         unfinished = _unfinished(files)
         if note := _RESTORE_NOTE.match(unfinished):
-            return _finish_restore(folder, files, int(note[1]))
+            return _finish_restore(files, int(note[1]))
         if unfinished.startswith(b"{"):
             # An interrupted replacement may have set aside only a part of the disk to restore.
-            finish_swap(folder, files)
+            finish_swap(files)
         elif unfinished:
             raise NotReplaced(
                 f"{folder / RECOVERING} does not say which disks were being exchanged; "
                 f"`paxos-lab replace {folder.name}` gives the node a new disk"
             )
-        number = last_aside(folder)
-        previous = folder / f"{ASIDE}-{number}"
-        if not previous.is_dir():
+        number = last_aside(files)
+        previous = f"{ASIDE}-{number}"
+        if not directory_of(files).is_dir(previous):
             raise NotReplaced(f"{folder.name} has no old disk to restore: none was set aside")
         # This comes first, so that no node can start from the restored disk with its old count.
-        _skip_starts(previous, max(above, starts_of(files)))
+        _skip_starts(files, previous, max(above, starts_of(files)))
         # A node refuses to start while this file exists, so it never sees a half-moved disk.
         make_segment(files, RECOVERING, b"restore %d\n" % number)
-        return _finish_restore(folder, files, number)
+        return _finish_restore(files, number)
 
 
 def _unfinished(files: RealFiles) -> bytes:
@@ -145,35 +153,39 @@ def _unfinished(files: RealFiles) -> bytes:
     return files.read(RECOVERING) if RECOVERING in files.names() else b""
 
 
-def _finish_restore(folder: Path, files: RealFiles, number: int) -> str:
+def _finish_restore(files: RealFiles, number: int) -> str:
     """Exchange the disk with old disk ``number``. The directories show which steps are done."""
-    previous, returning = folder / f"{ASIDE}-{number}", folder / _RETURNING
-    taken_out = folder / f"{ASIDE}-{number + 1}"
-    if previous.is_dir():
-        if not taken_out.is_dir():
-            move_aside(folder, files)
-        previous.rename(returning)
+    directory = directory_of(files)
+    previous, taken_out = f"{ASIDE}-{number}", f"{ASIDE}-{number + 1}"
+    if directory.is_dir(previous):
+        if not directory.is_dir(taken_out):
+            move_aside(files)
+        directory.rename(previous, _RETURNING)
     files.sync_directory()
-    if returning.is_dir():
+    if directory.is_dir(_RETURNING):
         # The state directory keeps its own lock file, which this process holds.
-        (returning / LOCK).unlink(missing_ok=True)
-        for path in sorted(returning.iterdir()):
-            path.rename(folder / path.name)
+        with suppress(FileNotFoundError):
+            directory.unlink(f"{_RETURNING}/{LOCK}")
+        with subdirectory(files, _RETURNING) as returning:
+            names = directory_of(returning).names()
+        for name in sorted(names):
+            directory.rename(f"{_RETURNING}/{name}", name)
         files.sync_directory()
-        returning.rmdir()
+        directory.rmdir(_RETURNING)
         files.sync_directory()
     files.remove(RECOVERING)
     files.sync_directory()
-    return taken_out.name if taken_out.is_dir() else ""
+    return taken_out if directory.is_dir(taken_out) else ""
 
 
-def _skip_starts(folder: Path, starts: int) -> None:
+def _skip_starts(parent: RealFiles, name: str, starts: int) -> None:
     """Raise the restored disk's incarnation to ``starts``, so that no event ID is used twice.
 
     Each opening of the storage adds one incarnation, up to ``_MAX_SKIPPED_START_COUNT`` in all.
     """
     # A damaged disk needs no count, because no node starts from it.
-    with suppress(StorageError), owned(folder) as files:
-        found = read_storage(RealFiles(folder))
+    with suppress(StorageError, OSError), subdirectory(parent, name) as files:
+        files.lock()
+        found = read_storage(files)
         for _ in range(min(starts - found.incarnation, _MAX_SKIPPED_START_COUNT)):
             open_storage(files, found.cluster, found.node_id, found.members, protocol="multi")

@@ -4,6 +4,7 @@ import pytest
 
 from node._multi import history_file
 from node._multi.history_file import NAME, restore_history, save_history
+from node.state._directory import Directory
 from paxos._multi.context import Context, Settings
 from paxos._multi.learner import Learner
 from paxos._multi.messages import Snapshot
@@ -21,13 +22,13 @@ def stopped(folder):
     run(store, "revoke", lease="7")
     checkpoint = store.dump()
     run(store, "put", "later", "1")
-    save_history(folder, store.history, checkpoint)
+    save_history(Directory(folder), store.history, checkpoint)
     return store, checkpoint
 
 
 def restored(folder, checkpoint):
     store = Store.load(checkpoint)
-    restore_history(folder, store, checkpoint)
+    restore_history(Directory(folder), store, checkpoint)
     assert store.history.first + len(store.history.changes) == store.revision + 1
     return store.history.changes
 
@@ -46,9 +47,9 @@ def test_snapshot_discards_the_history_only_if_it_skips_unknown_changes(
 ):
     peer, checkpoint = stopped(tmp_path)
     run(peer, "put", "later", "2")
-    save_history(tmp_path, peer.history, checkpoint)
+    save_history(Directory(tmp_path), peer.history, checkpoint)
     learner = Learner(Context(1, (1, 2, 3), Settings()), Checkpoint(slot=4, store=checkpoint))
-    restore_history(tmp_path, learner.store, checkpoint)
+    restore_history(Directory(tmp_path), learner.store, checkpoint)
     for _ in range(applied_count):
         run(learner.store, "put", "later", "1")
     for _ in range(missed_count):

@@ -7,6 +7,7 @@ import pytest
 from node.codec import WireError
 from node.rpc import _pending_rules
 from node.rpc._pending_rules import PollingGate
+from node.state._directory import Directory
 from node.state._file_names import PENDING_RULES
 from node.wire.control_pb2 import GateRule, SetGateRequest
 from paxos.chance import Chance
@@ -24,7 +25,7 @@ def parse(request):
 @pytest.fixture
 def gate(tmp_path, monkeypatch):
     monkeypatch.setattr(_pending_rules, "_POLL_INTERVAL_S", 0)
-    gate = PollingGate(lambda _event: None, Chance(1), 10, tmp_path)
+    gate = PollingGate(lambda _event: None, Chance(1), 10, Directory(tmp_path))
     gate.start_polling(parse)
     yield gate
     assert not list(tmp_path.iterdir())
