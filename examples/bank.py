@@ -84,7 +84,8 @@ def main(folder):
     def start(node, *, is_new):
         pipes[node], far_end = multiprocessing.Pipe()
         arguments = far_end, node, addresses, f"{folder}/n{node}"
-        options = {"cluster": cluster, "create": is_new, "rejoin": not is_new}
+        # Only the first start may format. Later, an empty directory must be an error.
+        options = {"cluster": cluster, "create": is_new}
         processes[node] = multiprocessing.Process(
             target=run_node, args=arguments, kwargs=options, daemon=True
         )

@@ -8,6 +8,7 @@ import asyncio
 import json
 import logging
 from contextlib import suppress
+from functools import partial
 
 import uvicorn
 from starlette.applications import Starlette
@@ -15,9 +16,17 @@ from starlette.responses import PlainTextResponse
 from starlette.routing import Route
 
 from paxos import multi
+from paxos.storage import StorageError
 
 # Together these keep a snapshot below the default limit of 8 MiB.
 MAX_NAME_BYTES, MAX_TICKET_COUNT = 64, 20_000
+
+ACTIONS = """actions:
+  create  format a node's directory for a new cluster, once
+  run     run the node; a missing or empty directory is an error
+  rejoin  format a new directory for a node whose disk is known to be lost, once
+  serve   rejoin if the directory is missing or empty, then run; not recommended
+"""
 
 
 class Tickets:
@@ -43,7 +52,10 @@ def web_app(node):
         name = request.path_params["name"].encode()
         if len(name) > MAX_NAME_BYTES:
             return PlainTextResponse(f"a name has at most {MAX_NAME_BYTES} bytes\n", 400)
-        reply = await node.submit(name)
+        try:
+            reply = await node.submit(name)
+        except StorageError:  # The process is about to exit with this error.
+            return PlainTextResponse("unknown: this node's disk has failed\n", 503)
         if reply.status != "ok":
             return PlainTextResponse(f"{reply.status}: {reply.reason}\n", 503)
         return PlainTextResponse(reply.result + b"\n", 200 if reply.result.isdigit() else 409)
@@ -51,8 +63,18 @@ def web_app(node):
     async def status(_request):
         return PlainTextResponse(json.dumps({"votes": node.votes, "leader": node.leader}) + "\n")
 
+    async def health(_request):
+        # A node without a vote stays up, so its supervisor cannot see that a voter is missing.
+        if not node.votes:
+            return PlainTextResponse("this node does not vote; its log says why\n", 503)
+        return PlainTextResponse("ok\n")
+
     return Starlette(
-        routes=[Route("/tickets/{name}", ticket, methods=["PUT"]), Route("/status", status)]
+        routes=[
+            Route("/tickets/{name}", ticket, methods=["PUT"]),
+            Route("/status", status),
+            Route("/health", health),
+        ]
     )
 
 
@@ -63,7 +85,8 @@ async def serve(given):
         given.data,
         cluster=given.cluster,
         machine=Tickets(),
-        rejoin=True,
+        # Leave this out of your own service: an empty directory may be an unmounted volume.
+        rejoin=given.action == "serve",
         listen=given.listen,
     ) as node:
         config = uvicorn.Config(
@@ -74,9 +97,34 @@ async def serve(given):
         await next(asyncio.as_completed(tasks))
 
 
+def format_directory(given):
+    disk = partial(multi.Disk, given.data, given.node, len(given.addresses), cluster=given.cluster)
+    if given.action == "create":
+        disk(create=True).close()
+        return
+    try:
+        disk().close()
+    except StorageError:
+        disk(rejoin=True).close()  # This fails too, unless the directory is missing or empty.
+    else:
+        raise SystemExit(f"error: {given.data} already holds this node's disk: use the action run")
+
+
+def explained(error):
+    """Return a storage error's message, with the actions for the library options that it names."""
+    text = f"error: {error}"
+    for action in ("create", "rejoin"):
+        text = text.replace(f"{action}=True", f"the action `{action}`")
+    return text.replace("pass the action", "use the action")
+
+
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("action", choices=["create", "serve"], help="create only a new cluster")
+    parser = argparse.ArgumentParser(
+        description=__doc__.splitlines()[0],
+        epilog=ACTIONS,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("action", choices=["create", "run", "rejoin", "serve"], help="see below")
     parser.add_argument("node", type=int, help="this node's place in --addresses, from 1")
     parser.add_argument("--cluster", required=True, help="a name that no earlier cluster had")
     parser.add_argument("--data", required=True, help="this node's directory")
@@ -92,12 +140,14 @@ def main():
     given = parser.parse_args()
     given.http_port = given.http_port or 8000 + given.node
     logging.basicConfig(level=logging.INFO, format="%(levelname)s %(message)s")
-    if given.action == "create":
-        count = len(given.addresses)
-        multi.Disk(given.data, given.node, count, cluster=given.cluster, create=True).close()
-    else:
-        with suppress(KeyboardInterrupt):
-            asyncio.run(serve(given))
+    try:
+        if given.action in {"create", "rejoin"}:
+            format_directory(given)
+        else:
+            with suppress(KeyboardInterrupt):
+                asyncio.run(serve(given))
+    except StorageError as error:
+        raise SystemExit(explained(error)) from None
 
 
 if __name__ == "__main__":

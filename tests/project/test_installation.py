@@ -290,3 +290,23 @@ def test_command_hints_in_a_clone_name_the_venv_script() -> None:
             check=True,
         )
         assert words in dry.stdout
+
+
+def test_library_and_its_examples_need_no_dependencies(python: Path, tmp_path: Path) -> None:
+    """The service guides install with ``--no-deps``, and copy the example from this place."""
+    (place,) = python.parents[1].glob("lib/python*/site-packages")
+    examples = place / "orchestrator/carried/examples"
+    for name in ("replicate-a-service.md", "deploy-a-service.md"):
+        guide = (CODE / "docs/how-to" / name).read_text("utf-8")
+        assert (place / re.findall(r"site-packages/(\S+)", guide)[0]).is_file()
+    # Without the site module, only the standard library and the wheel can be imported.
+    done = subprocess.run(
+        [python, "-S", examples / "bank.py"],
+        cwd=tmp_path,
+        env={"PYTHONPATH": str(place), "TMPDIR": str(tmp_path)},
+        capture_output=True,
+        text=True,
+        timeout=LIMIT_S,
+        check=False,
+    )
+    assert "Every balance matches" in done.stdout, done.stderr

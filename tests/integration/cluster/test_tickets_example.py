@@ -1,4 +1,4 @@
-"""``examples/tickets.py`` on real processes, driven by the commands of its guide."""
+"""``examples/tickets.py`` on real processes, driven by the commands of its guides."""
 
 import os
 import re
@@ -12,35 +12,46 @@ import pytest
 
 from tests.support.multi.library_nodes import reserved_addresses
 
-pytestmark = pytest.mark.needs("curl")
-
-# The next sync fails, which must end the process.
-BREAK_DISK = """
+# `serve` replaces a missing disk by itself. Then a sync fails, which must end the process.
+AFTER_THE_GUIDE = """
+crash 1
+mv $data/n1 $data/n1.old
+serve 1
+ticket 1 alice
+curl --silent 127.0.0.1:${ports[1]}/status | grep -o '"votes": true, "leader": '
 rm -r $data/n3
 curl --silent --fail -X PUT 127.0.0.1:${ports[3]}/tickets/erin > /dev/null
 ticket 1 erin
 wait $(cat $data/n3.pid)
 echo "exit $?"
-grep -o -m 1 StorageFailed $data/n3.log
+grep -c '^error: ' $data/n3.log
 """
 
 
+@pytest.mark.needs("curl")
 def test_guide_prints_its_output_and_a_failed_node_ends_its_process(root, tmp_path):
+    """``tests/project/test_installation.py`` covers the guide's installation."""
     guide = (root / "docs/how-to/replicate-a-service.md").read_text(encoding="utf-8")
-    _setup, *steps, clean_up = re.findall(r"(?s)```sh\n(.*?)```", guide)
+    _install, *steps, stop = re.findall(r"(?s)```sh\n(.*?)```", guide)
     expected = "".join(re.findall(r"(?s)```text\n(.*?)```", guide))
+    start = re.search(r"(?s)start\(\) \{.*?\n\}\n", guide)[0]
+    serve = start.replace("start()", "serve()").replace(" run ", " serve ")
+    program = shlex.join([sys.executable, str(root / "examples/tickets.py")])
     with reserved_addresses(6) as addresses:
         peers, ports = " ".join(addresses[:3]), [one.split(":")[1] for one in addresses[3:]]
-        script = (
-            "".join([f"ports=(none {' '.join(ports)})\n", *steps, BREAK_DISK, clean_up])
-            .replace("python ", f"{shlex.quote(sys.executable)} ")
-            .replace("serve $1", f"serve $1 --addresses {peers} --http-port 800$1")
-            .replace("800$1", "${ports[$1]}")
+        script = "".join(
+            [f"ports=(none {' '.join(ports)})\n", *steps, serve, AFTER_THE_GUIDE, stop]
         )
+        script = re.sub(
+            r"\.py (run|serve) (\S+)",
+            rf"\g<0> --addresses {peers} --http-port ${{ports[\2]}}",
+            script,
+        )
+        script = script.replace("800$1", "${ports[$1]}")
         with subprocess.Popen(
-            ["bash", "-c", script],
-            cwd=root,
-            env={"PATH": os.environ["PATH"], "TMPDIR": str(tmp_path)},
+            ["bash", "-c", script.replace("python tickets.py", program)],
+            cwd=tmp_path,
+            env={"PATH": os.environ["PATH"]},
             stdout=subprocess.PIPE,
             text=True,
             start_new_session=True,
@@ -50,4 +61,22 @@ def test_guide_prints_its_output_and_a_failed_node_ends_its_process(root, tmp_pa
             finally:
                 with suppress(ProcessLookupError):
                     os.killpg(shell.pid, signal.SIGKILL)
-    assert output == expected + "5\nexit 1\nStorageFailed\n"
+    assert output == expected + '1\n"votes": true, "leader": \n5\nexit 1\n1\n'
+
+
+def test_refused_action_prints_one_line_that_names_the_right_action(root, tmp_path):
+    data = tmp_path / "n1"
+
+    def tickets(action, node="1"):
+        command = [sys.executable, root / "examples/tickets.py", action, node, "--cluster", "c"]
+        command += ["--data", data, "--addresses", *addresses]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+        assert len(done.stderr.splitlines()) == done.returncode, done.stderr
+        return done.stderr
+
+    with reserved_addresses(3) as addresses:
+        assert "the action `rejoin`" in tickets("run")
+        assert not data.exists()
+        assert tickets("create") == ""
+        assert "use the action run" in tickets("rejoin")
+        assert tickets("rejoin", node="2").startswith(f"error: {data}: ")
