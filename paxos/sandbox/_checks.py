@@ -54,6 +54,7 @@ class Subject:
         is_exercise: whether to use the counterexamples and models only to find a run in which a
             mistake does harm, and to leave out the variants' own seeds, which take long.
         role: the only role that the rule check needs to cover, if the others have passed before.
+        shows_harm: whether to look for a run that shows the consequence of a failed call.
     """
 
     parts: Parts
@@ -62,6 +63,7 @@ class Subject:
     state_limit: int
     is_exercise: bool = False
     role: str | None = None
+    shows_harm: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +137,7 @@ def run_checks(
             break
     if check.failure and reports["tests"] is None:
         check = replace(check, call=first_failure(subject.parts.roles))
-    elif check.call and check.call.clause and subject.is_exercise:
+    elif check.call and check.call.clause and subject.is_exercise and subject.shows_harm:
         check = replace(check, run=_run_with_violation(subject))
     return reports, check
 

@@ -69,12 +69,16 @@ def check_roles(
     exercise: Exercise | None,
     stories: Stories,
     on_check: Callable[[str], object] | None,
+    *,
+    shows_harm: bool = True,
 ) -> Check:
     """Run the checks of one exercise, or of all. ``paxos-lab try FILE.py`` runs them too."""
     parts = Parts(roles, name=OWN_CLASSES)
     unnarrated = {story: _unnarrated(data) for story, data in stories.items()}
     variant, role = load((exercise or EXERCISES[0]).variant), exercise.role if exercise else None
-    subject = Subject(parts, variant, unnarrated, QUICK_STATES, is_exercise=True, role=role)
+    subject = Subject(
+        parts, variant, unnarrated, QUICK_STATES, is_exercise=True, role=role, shows_harm=shows_harm
+    )
     with rare_collections():
         return run_checks(subject, on_check)[1]
 
