@@ -92,8 +92,8 @@ def _is_uneventful(ended: Mapping[str, Any]) -> bool:
         return False
     # An empty part has the verdict `unknown`, and so exit code 3.
     return all(
-        part["exit_code"] == (3 if part.get("is_empty") else 0) and "note" not in part
-        for part in ended["parts"]
+        part.get("exit_code") == (3 if part.get("is_empty") else 0) and "note" not in part
+        for part in ended.get("parts") or [ended]
     )
 
 
