@@ -8,7 +8,6 @@ import asyncio
 import json
 import logging
 from contextlib import suppress
-from functools import partial
 
 import uvicorn
 from starlette.applications import Starlette
@@ -24,7 +23,7 @@ MAX_NAME_BYTES, MAX_TICKET_COUNT = 64, 20_000
 ACTIONS = """actions:
   create  format a node's directory for a new cluster, once
   run     run the node; a missing or empty directory is an error
-  rejoin  format a new directory for a node whose disk is known to be lost, once
+  rejoin  replace a disk that is known to be lost, and wait until the new one votes
   serve   rejoin if the directory is missing or empty, then run; not recommended
 """
 
@@ -78,17 +77,21 @@ def web_app(node):
     )
 
 
-async def serve(given):
-    async with multi.Node(
+def node_of(given):
+    return multi.Node(
         given.node,
         given.addresses,
         given.data,
         cluster=given.cluster,
         machine=Tickets(),
-        # Leave this out of your own service: an empty directory may be an unmounted volume.
-        rejoin=given.action == "serve",
+        # Never at an ordinary start: an empty directory may be a volume that is not mounted.
+        rejoin=given.action in {"rejoin", "serve"},
         listen=given.listen,
-    ) as node:
+    )
+
+
+async def serve(given):
+    async with node_of(given) as node:
         config = uvicorn.Config(
             web_app(node), port=given.http_port, lifespan="off", log_level="warning"
         )
@@ -97,17 +100,13 @@ async def serve(given):
         await next(asyncio.as_completed(tasks))
 
 
-def format_directory(given):
-    disk = partial(multi.Disk, given.data, given.node, len(given.addresses), cluster=given.cluster)
-    if given.action == "create":
-        disk(create=True).close()
-        return
-    try:
-        disk().close()
-    except StorageError:
-        disk(rejoin=True).close()  # This fails too, unless the directory is missing or empty.
-    else:
-        raise SystemExit(f"error: {given.data} already holds this node's disk: use the action run")
+async def rejoin(given):
+    async with node_of(given) as node:
+        if node.votes:
+            raise SystemExit(f"error: {given.data} already holds a disk: use the action run")
+        while not node.votes:
+            with suppress(TimeoutError):
+                await asyncio.wait_for(node.serve_forever(), 0.1)
 
 
 def explained(error):
@@ -141,8 +140,11 @@ def main():
     given.http_port = given.http_port or 8000 + given.node
     logging.basicConfig(level=logging.INFO, format="%(levelname)s %(message)s")
     try:
-        if given.action in {"create", "rejoin"}:
-            format_directory(given)
+        if given.action == "create":
+            count = len(given.addresses)
+            multi.Disk(given.data, given.node, count, cluster=given.cluster, create=True).close()
+        elif given.action == "rejoin":
+            asyncio.run(rejoin(given))
         else:
             with suppress(KeyboardInterrupt):
                 asyncio.run(serve(given))

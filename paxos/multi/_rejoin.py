@@ -103,9 +103,9 @@ class Rejoin:
         if not self.is_waiting:
             return (
                 f"{self._node} does not vote, because another disk has replaced this one. Keep this "
-                "directory. If the other nodes serve requests, start this node once on a new, empty "
-                "directory with rejoin=True. If they do not, it must run on the newer disk, which "
-                "may be hidden below this one's mount point"
+                "directory, and start the node on the newer disk, which may be hidden below this "
+                "one's mount point. If that disk is lost and the other nodes serve requests, start "
+                "this node once on a new, empty directory with rejoin=True"
             )
         context = self._learner.context
         if len(context.peers) < context.quorum:

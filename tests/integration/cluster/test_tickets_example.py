@@ -43,7 +43,7 @@ def test_guide_prints_its_output_and_a_failed_node_ends_its_process(root, tmp_pa
             [f"ports=(none {' '.join(ports)})\n", *steps, serve, AFTER_THE_GUIDE, stop]
         )
         script = re.sub(
-            r"\.py (run|serve) (\S+)",
+            r"\.py (run|rejoin|serve) (\S+)",
             rf"\g<0> --addresses {peers} --http-port ${{ports[\2]}}",
             script,
         )
