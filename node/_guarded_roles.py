@@ -10,13 +10,15 @@ from paxos._handler_errors import content_error, shape_error
 from paxos.protocol import ROLES
 
 
-def load_guarded(path: Path) -> dict[str, Any]:
+def load_guarded(
+    path: Path, prepare: Callable[[str, list[type]], None] | None = None
+) -> dict[str, Any]:
     """Load a file's classes. A handler that raises or returns a wrong type raises ``BadClass``.
 
     Raises:
         BadClass: the file cannot be loaded.
     """
-    classes = custom_roles.load(path)
+    classes = custom_roles.load(path, prepare)
     for role, own in classes.items():
         for name in dir(getattr(ROLES, role)):
             if name.startswith("on_") or name == "begin":

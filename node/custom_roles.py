@@ -4,14 +4,14 @@ Loading a file executes it. Its path must therefore come from the command line o
 node's settings, never from a scenario, log, recipe or link, which contain only names.
 """
 
-import ast
 import difflib
 import inspect
+import linecache
 import os
 import re
 import sys
 import traceback
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
@@ -19,6 +19,8 @@ from typing import Any, Final
 from paxos import protocol
 from paxos._exercises.clashes import file_clashes
 from paxos._exercises.loops import EndlessLoop, compile_limited
+from paxos._exercises.source import decoded, parsed, rename_advice, take_future_flags
+from paxos._exercises.texts import EXERCISES, method_hint
 from paxos._handler_errors import attribute_hint
 
 IN_PLACE: Final = "changes a state in place. Return a new one: dataclasses.replace(self, ...)"
@@ -31,23 +33,29 @@ _BASES: Final = {
 _MODULE: Final = "_paxos_own_classes"
 """Module name for the loaded file. Under its own name, ``node.py`` would hide the package node."""
 _MESSAGE_LIMIT_COUNT: Final = 300
-_SERVER: Final = re.compile(rb"PAXOS_LISTEN|(import|from) grpc")
-_SUBCLASS: Final = re.compile(rb"class .*\(.*\b(Acceptor|Proposer|Learner)\b")
+_SERVER: Final = re.compile(r"PAXOS_LISTEN|(import|from) grpc")
+_SUBCLASS: Final = re.compile(r"class .*\(.*\b(Acceptor|Proposer|Learner)\b")
 
 
 class BadClass(Exception):
     """A file or class that cannot be used. The message gives the file and line."""
 
 
-def load(path: Path) -> dict[str, Any]:
+def load(path: Path, prepare: Callable[[str, list[type]], None] | None = None) -> dict[str, Any]:
     """Return the role classes that a file defines or imports, keyed by ``Roles`` field.
 
     A class that is a base of another class in the file is ignored.
 
+    Args:
+        prepare: called with the file's text and all its classes, before they are checked.
+
     Raises:
         BadClass: the file fails to run, has no role class, or has several for one role.
     """
-    things = [one for one in vars(_run(path)).values() if isinstance(one, type)]
+    text = _read(path)
+    things = [one for one in vars(_run(path, text)).values() if isinstance(one, type)]
+    if prepare:
+        prepare(text, things)
     own = [one for one in dict.fromkeys(things) if not one.__module__.startswith("paxos.protocol")]
     bases = {base for one in own for base in one.__mro__[1:]}
     found = {}
@@ -62,7 +70,7 @@ def load(path: Path) -> dict[str, Any]:
                 names = " and ".join(f"{one.__name__} ({place_of(path, one)})" for one in several)
                 raise BadClass(f"There are several {role}s: {names}. Keep one in the file.")
     if not found:
-        raise _no_class(path)
+        raise _no_class(path, text)
     return found
 
 
@@ -111,8 +119,11 @@ def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadCla
     """
     stack = traceback.extract_tb(error.__traceback__)
     frames = [(frame.filename, frame.lineno) for frame in stack]
+    # The answer to an exercise may have been called by a handler that the student has not written.
+    answers = [one.name for one in stack if any(one.name == x.name for x in EXERCISES)]
+    who = answers[-1] if answers and who.startswith("on_") else who
     did = f"raised {type(error).__name__}: {str(error)[:_MESSAGE_LIMIT_COUNT]}".rstrip(": .")
-    did += attribute_hint(error)
+    did += attribute_hint(error) + method_hint(error)
     if isinstance(error, SyntaxError):
         frames.append((error.filename or "", error.lineno))
         did = f"has a syntax error: {error.msg}"
@@ -131,23 +142,35 @@ def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadCla
     return BadClass(f"{place(path, frames) or otherwise}: {who} {did}.")
 
 
-def _run(path: Path) -> ModuleType:
+def _read(path: Path) -> str:
     try:
-        source = path.read_bytes()
+        return decoded(path.read_bytes())
     except OSError as error:
-        raise BadClass(f"{path} cannot be read: {error.strerror}.") from error
+        problem = f"{path} cannot be read: {error.strerror}."
+        raise BadClass(f"{problem} {rename_advice(path)}".rstrip()) from error
+
+
+def _run(path: Path, source: str) -> ModuleType:
     # Do not execute a server script: it would never return.
     if _SERVER.search(source) and not _SUBCLASS.search(source):
-        raise _no_class(path)
+        raise _no_class(path, source)
+    # Let ``inspect`` find a handler's line in any encoding, and after the file has been deleted.
+    linecache.cache[str(path)] = (
+        len(source),
+        None,
+        [f"{x}\n" for x in source.split("\n")],
+        str(path),
+    )
     module = sys.modules[_MODULE] = ModuleType(_MODULE)
     module.__file__, module.__package__ = str(path), ""
     # Append, so that the user's files cannot shadow Paxos Lab's modules.
     sys.path.append(str(path.parent))
     sys.dont_write_bytecode = True
     try:
-        tree = ast.parse(source, path)
+        tree = parsed(source, str(path))
+        flags = take_future_flags(tree)
         if (clash := next(file_clashes(tree), None)) is None:
-            code = compile_limited(tree, str(path), vars(module))
+            code = compile_limited(tree, str(path), vars(module), flags)
             exec(code, vars(module))  # noqa: S102 - running it is the purpose
     except BaseException as error:  # User code may raise anything, even SystemExit.
         raise raised(path, error, "the file", path.name) from error
@@ -156,8 +179,8 @@ def _run(path: Path) -> ModuleType:
     return module
 
 
-def _no_class(path: Path) -> BadClass:
+def _no_class(path: Path, source: str) -> BadClass:
     advice = "See docs/how-to/use-the-library.md for an example."
-    if _SERVER.search(path.read_bytes()):
+    if _SERVER.search(source):
         advice = f"It looks like a server: paxos-lab try -- python {os.path.relpath(path)}"
     return BadClass(f"{path.name} has no subclass of paxos.Acceptor, Proposer or Learner. {advice}")

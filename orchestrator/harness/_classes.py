@@ -4,7 +4,6 @@ An error names the user's file and line, as it does in a node. What the code pri
 that it cannot corrupt the output of ``--json``.
 """
 
-import linecache
 import sys
 import tempfile
 import textwrap
@@ -20,8 +19,7 @@ from orchestrator.harness.variants import parts_of
 from orchestrator.utils._call_output import CallOutput
 from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
-from paxos._exercises.file import empty_exercises
-from paxos._exercises.texts import label
+from paxos._exercises.missing import missing_exercises, missing_text
 from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import ROLES, Instance, Roles, Settings
 from paxos.simulator.parts import Parts
@@ -37,7 +35,7 @@ class LoadedClasses:
     """The executed snapshot of a file.
 
     Raises:
-        ClassesError: the file fails to run, has no usable class, or has an empty exercise.
+        ClassesError: the file fails to run, has no usable class, or lacks an exercise.
     """
 
     def __init__(self, classes: ClassesFile) -> None:
@@ -48,16 +46,10 @@ class LoadedClasses:
         with tempfile.TemporaryDirectory() as folder:
             self._path = Path(folder, classes.name)
             self._path.write_bytes(classes.source())
-            # Let ``inspect`` find a handler's line after the file has been deleted.
-            lines = classes.text.splitlines(keepends=True)
-            linecache.cache[str(self._path)] = len(classes.text), None, lines, str(self._path)
             with self._locating_errors("creating a role"), self._output:
-                found = load_guarded(self._path)
+                found = load_guarded(self._path, self._require_exercises)
                 self._parts = Parts(Roles(**found), name=OWN_CLASSES)
                 Instance.new(1, 1, (1, 2, 3), Settings(), self._parts.roles)
-        if empty := empty_exercises(classes.text):
-            names = ", ".join(map(label, empty))
-            raise ClassesError(f"Still empty in {classes.name}: {names}. Finish the file first.")
         for role, own in found.items():
             for name in dir(getattr(ROLES, role)):
                 if name.startswith("on_") or name == "begin":
@@ -80,6 +72,10 @@ class LoadedClasses:
                 yield self._parts
         finally:
             self._printable_chars = 0
+
+    def _require_exercises(self, text: str, classes: list[type]) -> None:
+        if missing := missing_exercises(text, classes):
+            raise ClassesError(f"{missing_text(missing, self._path.name)} Finish the file first.")
 
     def _capturing(self, handler: Callable[..., Any]) -> Callable[..., Any]:
         def capture(*given: object, **named: object) -> Any:

@@ -78,6 +78,14 @@ def advice(classes: ClassesFile, result: Result) -> str:
     )
 
 
+def pass_caveat(classes: ClassesFile) -> str:
+    """Say that a scenario which passed is weak evidence, and how to get more."""
+    return (
+        "One run proves little: unsafe code often passes a scenario. To check your code "
+        f"against each rule, run {_try_command(classes)}."
+    )
+
+
 def _check_kind(scenario: do.Scenario) -> None:
     if scenario.protocol == "multi":
         problem = "runs Multi-Paxos, but --classes applies only to single-decree Paxos"

@@ -76,9 +76,17 @@ class Result:
     output_file: Path | None = None
     call: FailedCall | None = field(default=None, kw_only=True)
 
+    @property
+    def _label(self) -> str:
+        return _LABELS[self.outcome]
+
+    @property
+    def _junit_type(self) -> str:
+        return self.rule or self.outcome.value
+
     def row(self, name: str, width: int) -> str:
         """Format the part's row in the table of parts."""
-        head = f" {name:<20} {_LABELS[self.outcome]:<13}"
+        head = f" {name:<20} {self._label:<13}"
         return "\n".join(wrapped(_reason(self), width, head, " " * len(head))) or head.rstrip()
 
     def told(self, width: int) -> list[str]:
@@ -155,7 +163,7 @@ class Report:
         if self.judged_as == "nothing" and alike and not alike[0].output:
             return f"Error: {alike[0].sentence}"
         rows = self._several_failures(width) or next(
-            filter(None, (result.told(width) for result in alike)), []
+            filter(None, (self._explanation(result, width) for result in alike)), []
         )
         if self.judged_as == "class" and not rows:
             rows = [row for one in self.results.values() if one.run for row in _run_rows(one.run)]
@@ -181,13 +189,16 @@ class Report:
         parts: dict[tuple[str, ...], list[str]] = {}
         for name, result in self.results.items():
             if self._is_explained(result):
-                parts.setdefault(tuple(result.told(width)), []).append(name)
+                parts.setdefault(tuple(self._explanation(result, width)), []).append(name)
         rows = [
             row
             for lines, names in parts.items()
             for row in ("", *wrapped(f"{', '.join(names)}:", width), *lines)
         ]
         return rows[1:] if len(parts) > 1 else []
+
+    def _explanation(self, result: Result, width: int) -> list[str]:
+        return result.told(width)
 
     def _is_explained(self, result: Result) -> bool:
         """Return whether a part's explanation is printed even beside that of another part."""
@@ -239,10 +250,8 @@ class Report:
         suite = ET.Element("testsuite", name="paxos-lab try", tests=str(len(self.results)))
         suite.set("time", f"{sum(self.times_s.values()):.3f}")
         about = ET.SubElement(suite, "properties")
-        ET.SubElement(about, "property", name="judged_as", value=self.judged_as)
-        ET.SubElement(about, "property", name="restarts", value=str(self.restarts).lower())
-        if self.seed is not None:
-            ET.SubElement(about, "property", name="seed", value=str(self.seed))
+        for name, value in self._junit_properties().items():
+            ET.SubElement(about, "property", name=name, value=printable(value))
         tags = {Outcome.BROKEN: "failure", Outcome.NOT_JUDGED: "skipped"}
         for name, result in self.results.items():
             case = ET.SubElement(suite, "testcase", classname=name.partition(".")[0], name=name)
@@ -253,8 +262,8 @@ class Report:
                 if tag == "skipped" and self.exit_code:
                     tag = "error"
                 why = ET.SubElement(case, tag)
-                why.set("type", result.rule or result.outcome.value)
-                heading = ": ".join(filter(None, (_LABELS[result.outcome], _reason(result))))
+                why.set("type", result._junit_type)
+                heading = ": ".join(filter(None, (result._label, _reason(result))))
                 why.set("message", printable(result.sentence or result.detail or heading))
                 # GitLab shows only the element's text, so the text must name the rule too.
                 why.text = printable("\n".join([heading, *result.told(width)]))
@@ -268,6 +277,10 @@ class Report:
             suite.set(count, str(len(suite.findall(f"testcase/{tag}"))))
         ET.indent(suite)
         return bytes(ET.tostring(suite, encoding="utf-8", xml_declaration=True)) + b"\n"
+
+    def _junit_properties(self) -> dict[str, str]:
+        seed = {} if self.seed is None else {"seed": str(self.seed)}
+        return {"judged_as": self.judged_as, "restarts": str(self.restarts).lower(), **seed}
 
 
 def printable(text: str) -> str:

@@ -22,7 +22,7 @@ each one run:
 
     paxos-lab try {path}
 
-The lab's code stands in for the exercises that are still empty.
+Each exercise gets its own result. The lab's code stands in for the others.
 """
 
 

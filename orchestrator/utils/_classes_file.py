@@ -13,6 +13,7 @@ from typing import Final
 
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import object_in
+from paxos._exercises.source import decoded, rename_advice
 
 _SIZE_LIMIT_BYTES: Final = 64 * 1024
 
@@ -34,10 +35,8 @@ class ClassesFile:
 
     @classmethod
     def of(cls, path: Path, data: bytes) -> "ClassesFile":
-        """Decode a file's bytes as Python does."""
-        encoding, _ = tokenize.detect_encoding(io.BytesIO(data).readline)
-        text = io.TextIOWrapper(io.BytesIO(data), encoding).read()
-        return cls(path.name, hashlib.sha256(data).hexdigest(), text, str(path))
+        """Decode a file's bytes as the loader does."""
+        return cls(path.name, hashlib.sha256(data).hexdigest(), decoded(data), str(path))
 
     @property
     def sentence(self) -> str:
@@ -54,9 +53,12 @@ class ClassesFile:
         return {"name": self.name, "sha256": self.sha256, "text": self.text}
 
     def source(self) -> bytes:
-        """Return the text in the encoding that it declares, for writing to a file."""
-        encoding, _ = tokenize.detect_encoding(io.BytesIO(self.text.encode()).readline)
-        return self.text.encode(encoding)
+        """Return the text for writing to a file, in the encoding that it declares if it can."""
+        try:
+            encoding, _ = tokenize.detect_encoding(io.BytesIO(self.text.encode()).readline)
+            return self.text.encode(encoding)
+        except (SyntaxError, UnicodeError, LookupError):
+            return self.text.encode("utf-16")
 
 
 def classes_field(classes: ClassesFile | None) -> dict[str, dict[str, str]]:
@@ -77,11 +79,13 @@ def read_snapshot(path: Path) -> ClassesFile:
     """Read a file without executing it.
 
     Raises:
-        LabError: the file is missing, too large or not text.
+        LabError: the file is missing or too large.
     """
     try:
         if not path.is_file():
             problem = "is not a file" if path.exists() else "does not exist"
+            if advice := rename_advice(path):
+                raise LabError(f"{path} {problem}. {advice}")
             raise LabError(f"{path} {problem}; give the path of your Python file")
         with path.open("rb") as file:
             data = file.read(_SIZE_LIMIT_BYTES + 1)
@@ -91,7 +95,4 @@ def read_snapshot(path: Path) -> ClassesFile:
         raise LabError(
             f"{path} is larger than {_SIZE_LIMIT_BYTES // 1024} KiB; keep only your classes in it"
         )
-    try:
-        return ClassesFile.of(path, data)
-    except (SyntaxError, UnicodeError, LookupError) as error:
-        raise LabError(f"{path} cannot be decoded; save it as UTF-8 text") from error
+    return ClassesFile.of(path, data)

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
-from paxos._exercises.file import Origins, assembled, solved_names
+from paxos._exercises.file import SUPPLIED, Origins, assembled, solved_names
 from paxos._exercises.layout import attributes_used, globals_read
 from paxos._exercises.texts import EXERCISES, Exercise, label
 
@@ -43,12 +43,20 @@ def file_clashes(tree: ast.Module) -> Iterator[Clash]:
 
     Any other file of classes has no supplied code, and may override what it likes.
     """
-    classes = [one for one in tree.body if isinstance(one, ast.ClassDef) and one.name in _OWNERS]
-    if not any(_is_supplied(node) for owner in classes for node in owner.body):
+    if not has_supplied_code(tree):
         return
     yield from _module_clashes(tree)
-    for owner in classes:
+    for owner in _owners(tree):
         yield from _class_clashes(owner)
+
+
+def has_supplied_code(tree: ast.Module) -> bool:
+    """Return whether a file is that of the exercises, as opposed to any other file of classes."""
+    return any(_is_supplied(node) for owner in _owners(tree) for node in owner.body)
+
+
+def _owners(tree: ast.Module) -> list[ast.ClassDef]:
+    return [one for one in tree.body if isinstance(one, ast.ClassDef) and one.name in _OWNERS]
 
 
 def answer_clashes(
@@ -111,7 +119,7 @@ def _is_override(method: ast.FunctionDef, base: type, helpers: set[str]) -> bool
 
 def _is_supplied(node: ast.stmt) -> bool:
     docstring = ast.get_docstring(node) if isinstance(node, ast.FunctionDef) else None
-    return (docstring or "").startswith("Supplied:")
+    return (docstring or "").startswith(SUPPLIED)
 
 
 def _class_clashes(owner: ast.ClassDef) -> Iterator[Clash]:

@@ -2,7 +2,7 @@
 
 import ast
 import textwrap
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import replace
 from functools import cache
 from importlib import resources
@@ -10,9 +10,12 @@ from itertools import dropwhile
 from typing import Any, Final
 
 from paxos._exercises.layout import laid_out
+from paxos._exercises.source import parsed
 from paxos._exercises.texts import EXERCISES, RULES, Exercise
 
 FILE_NAME: Final = "my_paxos.py"
+SUPPLIED: Final = "Supplied:"
+"""The start of the docstring of each method that we supply."""
 _INDENT: Final = "    "
 _COMMENT_WIDTH: Final = 88
 
@@ -72,11 +75,11 @@ def skeleton() -> str:
     return assembled(sources)[0]
 
 
-def empty_exercises(source: str | bytes) -> list[Exercise]:
+def empty_exercises(source: str) -> list[Exercise]:
     """List the exercises whose method has an empty body."""
     is_empty = {
         (owner.name, method.name): has_empty_body(method)
-        for owner in ast.parse(source).body
+        for owner in parsed(source).body
         if isinstance(owner, ast.ClassDef)
         for method in owner.body
         if isinstance(method, ast.FunctionDef)
@@ -94,14 +97,20 @@ def _does_nothing(statement: ast.stmt) -> bool:
     return is_constant or isinstance(statement, ast.Pass)
 
 
-def fill_in(classes: Iterable[type], exercises: Iterable[Exercise]) -> None:
-    """Replace these exercises with our code in the student's classes."""
-    by_name = {one.__name__: one for one in classes}
+def role_classes(things: Iterable[object], exercise: Exercise) -> list[type]:
+    """Select the user's subclasses of an exercise's role."""
+    base = solved_names()[exercise.owner].__base__
+    classes = (one for one in things if isinstance(one, type) and issubclass(one, base))
+    return [one for one in classes if not one.__module__.startswith("paxos.")]
+
+
+def fill_in(things: Collection[object], exercises: Iterable[Exercise]) -> None:
+    """Replace these exercises with our code in the user's classes among ``things``."""
     for exercise in exercises:
         solved = solved_names()[exercise.owner]
-        # Prefer the core's handler, which needs no helper that the student may have replaced.
-        method = getattr(solved.__base__, exercise.name, getattr(solved, exercise.name))
-        if owner := by_name.get(exercise.owner):
+        for owner in role_classes(things, exercise):
+            # Prefer the core's handler, which needs no helper that the student may have replaced.
+            method = getattr(solved.__base__, exercise.name, getattr(solved, exercise.name))
             if exercise.owner == "MyAcceptor" and vars(owner).keys() & {"_nack", "_persist"}:
                 method = _with_our_helpers(method, solved.__base__)
             setattr(owner, exercise.name, method)

@@ -13,6 +13,7 @@ import traceback
 from typing import Any, Final
 
 from paxos._exercises.loops import EndlessLoop, compile_limited
+from paxos._exercises.texts import method_hint
 from paxos._handler_errors import attribute_hint
 from paxos.sandbox._printing import CallPrinter
 from paxos.sandbox.recipe import SandboxError
@@ -76,4 +77,5 @@ def described(error: BaseException) -> str:
     if frames and frames[-1].f_code.co_name == "__setattr__":
         return "a state cannot be changed in place. Return a copy: replace(self, field=value)"
     text = " ".join(str(error).split())[:_MESSAGE_LIMIT_CHARS]
-    return ": ".join(filter(None, (type(error).__name__, text))) + attribute_hint(error)
+    hint = attribute_hint(error) + method_hint(error)
+    return ": ".join(filter(None, (type(error).__name__, text))) + hint

@@ -14,7 +14,7 @@ from orchestrator.cli.commands._scenario_cluster import (
     current_with_other_code,
 )
 from orchestrator.console.report import paragraph, show_caught, show_next, show_places
-from orchestrator.harness._classes_preflight import advice, for_classes
+from orchestrator.harness._classes_preflight import advice, for_classes, pass_caveat
 from orchestrator.harness.session import BRIEF, SCREEN, Session, counts_for, show_end
 from orchestrator.harness.variants import new_seed, parts_of
 from orchestrator.results._stopped import StoppedResult
@@ -158,6 +158,8 @@ def run_scenarios(
     failed = [result for result in session.results if result.exit_code]
     if classes is not None and failed and (text := advice(classes, failed[0])):
         paragraph(session.console, text, "yellow")
+    elif classes is not None and not failed:
+        paragraph(session.console, pass_caveat(classes))
     if as_json:
         entries: list[dict[str, Any]] = [
             {

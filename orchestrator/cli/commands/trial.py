@@ -13,6 +13,7 @@ from typing import Final
 
 import click
 
+from orchestrator.cli.commands._grade import grade, is_python_file
 from orchestrator.cli.options import JSON
 from orchestrator.trial import _crashes, _output, runner
 from orchestrator.trial._kv import parts as kv_parts
@@ -21,6 +22,7 @@ from orchestrator.trial._kv.results import StoreReport
 from orchestrator.trial.acceptor import _silence
 from orchestrator.trial.acceptor import checks as acceptor
 from orchestrator.trial.classes import launcher as classes
+from orchestrator.trial.classes._results import EXERCISE_PARTS, ClassesReport
 from orchestrator.trial.cluster import checks
 from orchestrator.trial.image import opened
 from orchestrator.trial.proposer import checks as proposer
@@ -30,7 +32,8 @@ from orchestrator.trial.targets.base import Program, Trouble
 from orchestrator.trial.targets.process import LocalProgram
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import interruptible
-from orchestrator.utils.wrapping import WIDTH, text_width
+from orchestrator.utils.wrapping import WIDTH, text_width, wrapped
+from paxos._exercises.missing import is_exercise_file
 
 PARTS: Final[tuple[runner.Part, ...]] = (
     # In the order in which they run.
@@ -90,7 +93,7 @@ class _DashAwareCommand(click.Command):
     type=click.IntRange(1, 86_400),
     metavar="SECONDS",
     help="Total time limit. Default: about 30 for an acceptor, 100 for a node, 180 with --kv, "
-    "300 for FILE.py.",
+    "300 for each FILE.py.",
 )
 @click.option(
     "--only",
@@ -122,6 +125,12 @@ class _DashAwareCommand(click.Command):
     help="Write a JUnit report with one test case per part to this file.",
 )
 @click.option(
+    "--csv",
+    type=click.Path(dir_okay=False, writable=True, path_type=Path),
+    help="Grade the five exercises in each FILE.py, and write one row for each to this file. "
+    "Default with several files: a new file in logs/.",
+)
+@click.option(
     "--image",
     metavar="NAME",
     help="Test this Docker image, with three times the default time limit. A COMMAND replaces "
@@ -150,12 +159,14 @@ def try_command(
     nodes: str | None = None,
     seed: int | None = None,
     keep_going: bool = False,
+    csv: Path | None = None,
 ) -> None:
     """Test your own Paxos node or key-value store.
 
     \b
     paxos-lab try -- python my_acceptor.py
     paxos-lab try my_classes.py   (subclasses of Acceptor, Proposer or Learner)
+    paxos-lab try */my_paxos.py   (grade the exercises in several files)
     paxos-lab try --kv -- ./node  (a program for Maelstrom's lin-kv workload)
 
     Your program can be in any language. It runs with your permissions, without a sandbox.
@@ -177,16 +188,20 @@ def try_command(
             "paxos-lab try --kv -- python3 node.py"
         )
     if skeleton:
-        if any((words, time_s, only, require, junit, image, as_json, no_restarts, keep_going)):
+        if any((words, time_s, only, require, junit, csv, image, as_json, no_restarts, keep_going)):
             raise click.UsageError("--skeleton only writes files; remove the other arguments.")
         click.echo(write_skeleton(*skeleton), nl=False)
         return
-    if image == "":
-        # The name probably came from an unset shell variable. Treating it as "no image" would run
-        # the command on the host, although it was meant to run in a container.
-        raise click.UsageError("--image is empty: give the name of a Docker image.")
-    if not words and not image:
-        raise click.UsageError("Give a command, for example: paxos-lab try -- python acceptor.py")
+    _check_target(words, image)
+    has_dashes = click.get_current_context().meta["dashes"]
+    are_files = not (kv or image or has_dashes) and all(map(is_python_file, words))
+    if csv or (are_files and len(words) > 1):
+        if any((kv, image, only, require, junit, no_restarts)):
+            raise click.UsageError(
+                "Grading with several files or --csv takes only --csv, --time and --json. To use "
+                "the other options, test one file at a time."
+            )
+        sys.exit(grade(words, time_s, csv, as_json=as_json))
     if not image and Path(words[0]).is_dir() and not shutil.which(words[0]):
         raise click.UsageError(
             f"{words[0]} is a directory: give the command that runs your program."
@@ -201,9 +216,11 @@ def try_command(
             "--no-restarts cannot be used with a file of Python classes, because they run inside "
             "Paxos Lab's nodes, which always have disks. Remove --no-restarts."
         )
-    names = classes.PARTS if file else [*KV_PLANS] if kv else [part.name for part in PARTS]
+    names = [*KV_PLANS] if kv else [part.name for part in PARTS]
+    names = [*EXERCISE_PARTS, *classes.PARTS] if file else names
     required = frozenset(_select_parts(names, require))
-    selected = _select_parts(names, (*only, *require)) if only else names
+    usual = classes.PARTS if file and not is_exercise_file(file) else names
+    selected = _select_parts(names, (*(only or usual), *require))
     say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
     if kv and seed is None:
         seed = random.randrange(1_000_000)  # noqa: S311
@@ -219,8 +236,10 @@ def try_command(
             report = StoreReport("kv", {}, required, report.restarts, seed=seed)
             rows = held.enter_context(contextlib.closing(store.play(selected, **how)))
         elif file:
-            report = replace(report, judged_as="class")
-            rows = classes.play(file, selected, time_s, say, keep_going=keep_going)
+            report = ClassesReport("class", {}, required)
+            rows = classes.play(
+                file, selected, time_s, lambda text: say(_wrapped(text)), keep_going=keep_going
+            )
         else:
             parts = _silence.guarded([part for part in PARTS if part.name in selected])
             program: Program = LocalProgram(words)
@@ -235,6 +254,19 @@ def try_command(
     _write_reports(report, junit, as_json=as_json)
     say(report.ending(text_width()))
     sys.exit(report.exit_code)
+
+
+def _check_target(words: Sequence[str], image: str | None) -> None:
+    if image == "":
+        # The name probably came from an unset shell variable. Treating it as "no image" would run
+        # the command on the host, although it was meant to run in a container.
+        raise click.UsageError("--image is empty: give the name of a Docker image.")
+    if not words and not image:
+        raise click.UsageError("Give a command, for example: paxos-lab try -- python acceptor.py")
+
+
+def _wrapped(text: str) -> str:
+    return "\n".join("\n".join(wrapped(line, text_width())) for line in text.split("\n"))
 
 
 def _write_reports(report: Report, junit: Path | None, *, as_json: bool) -> None:
@@ -283,10 +315,12 @@ def _not_started(program: Program, trouble: Trouble) -> Result:
 
 
 def _file_of_classes(argv: Sequence[str]) -> Path | None:
-    if not argv or not argv[0].endswith(".py") or click.get_current_context().meta["dashes"]:
+    if not argv or not is_python_file(argv[0]) or click.get_current_context().meta["dashes"]:
         return None
     if len(argv) > 1:
-        raise click.UsageError("Give only one Python file; it may import classes from others.")
+        raise click.UsageError(
+            "Give only Python files. To run a program with arguments, put '--' before it."
+        )
     return Path(argv[0])
 
 

@@ -13,6 +13,7 @@ from orchestrator.trial.report import Outcome, Result
 from orchestrator.utils._classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
+from paxos._exercises.texts import Exercise
 from paxos._protocols import SINGLE
 from paxos._rule_check import first_failure
 from paxos.checker import merge
@@ -24,9 +25,23 @@ from paxos.sandbox._checks import Check, Run
 from paxos.sandbox._exercise_checks import check_roles
 
 
-def check_rules(roles: Roles, classes: ClassesFile | None = None) -> Result:
-    """Check each rule on every small input, and then run the web UI's other tests."""
-    check = _first_failed_check(roles)
+def check_rules(
+    roles: Roles,
+    classes: ClassesFile | None = None,
+    *,
+    exercise: Exercise | None = None,
+    shows_harm: bool = True,
+) -> Result:
+    """Check each rule on every small input, and then run the web UI's other tests.
+
+    Args:
+        exercise: the only exercise that has the user's code, if there is one.
+        shows_harm: whether to look for a run that shows the consequence of a failure, and save it.
+    """
+    if shows_harm:
+        check = _first_failed_check(roles)
+    else:
+        check = check_roles(roles, exercise, {}, None, shows_harm=False)
     if not check.failure:
         return Result(Outcome.KEPT, "each rule on small inputs, and the other tests of Write Paxos")
     violations = check.run.violations if check.run else ()
@@ -40,7 +55,7 @@ def check_rules(roles: Roles, classes: ClassesFile | None = None) -> Result:
         violations[0].rule if violations else None,
         check.sentence,
         check.evidence,
-        _saved(check.run, classes) if check.run else None,
+        _saved(check.run, classes) if check.run and shows_harm else None,
         hint=hint,
         call=check.call,
     )

@@ -1,6 +1,7 @@
 """Tests a user's role classes for ``paxos-lab try``, in a supervised worker process."""
 
 import json
+import os
 import re
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -8,6 +9,13 @@ from pathlib import Path
 from typing import Any, Final
 
 from node.custom_roles import place
+from orchestrator.trial.classes._results import (
+    EXERCISE_PARTS,
+    TOGETHER,
+    ClassResult,
+    ExerciseResult,
+    Grade,
+)
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.runner import troubled
 from orchestrator.trial.targets.base import TimeIsUp, Trouble
@@ -34,40 +42,83 @@ def play(
     *,
     keep_going: bool = False,
 ) -> Iterator[tuple[str, Result]]:
-    """Run the parts until one fails, or all of them if ``keep_going`` is true."""
-    path, time_s = path.resolve(), time_s or TIME_S
+    """Run the parts until one fails, or all of them if ``keep_going`` is true.
+
+    The exercises among the parts run first. All of them run, and a failure stops no other part.
+    """
+    # Unlike Path.resolve, this does not raise an error for a loop of symbolic links.
+    path, time_s = Path(os.path.realpath(path)), time_s or TIME_S
     deadline = time.monotonic() + time_s
-    # A worker ends at its first failure, and the user's code may crash it or make it hang.
-    for batch in [[part] for part in parts] if keep_going else [parts]:
+
+    def in_worker(batch: Sequence[str]) -> Iterator[tuple[str, Result]]:
+        nonlocal say
         yield from _play_in_worker(path, batch, time_s, deadline, say)
         say = lambda _: None  # noqa: E731 - every worker has the same heading
+
+    # The user's code may crash a worker or make it hang, and the next worker then continues.
+    exercises = [part for part in parts if _is_graded(part)]
+    while exercises:
+        for part, result in in_worker(list(exercises)):
+            exercises.remove(part)
+            yield part, result
+    others = [part for part in parts if not _is_graded(part)]
+    for batch in [[part] for part in others] if keep_going or not others else [others]:
+        unchecked = list(batch)
+        for part, result in in_worker(batch):
+            unchecked.remove(part)
+            yield part, result
+        for part in unchecked:
+            yield part, ClassResult(Outcome.NOT_JUDGED, "an earlier part did not pass")
+
+
+def _is_graded(part: str) -> bool:
+    return part in (*EXERCISE_PARTS, TOGETHER)
 
 
 def _play_in_worker(
     path: Path, parts: Sequence[str], time_s: int, deadline: float, say: Callable[[str], None]
 ) -> Iterator[tuple[str, Result]]:
+    """Yield the results of the first parts, as many as one worker produces."""
     argv = interpreter.command(f"{__package__}.worker", str(path), str(time_s), *parts)
     # Fix the hash seed, so that a class that iterates over a set behaves alike in every trial.
     with LocalProgram(argv, interpreter.surroundings() | {"PYTHONHASHSEED": "0"}).node() as worker:
-        stopped = ""
+        try:
+            worker.start()
+            if heading := _awaited(worker, HEADING, path, deadline):
+                say(heading)
+        except Trouble as trouble:
+            # Loading the file would fail for the other exercises too.
+            for part in parts if _is_graded(parts[0]) else parts[:1]:
+                yield part, _interrupted(part, trouble, Grade.ERROR)
+            return
         for part in parts:
-            if stopped:
-                yield part, Result(Outcome.NOT_JUDGED, stopped)
-                continue
             try:
-                if part == parts[0]:
-                    worker.start()
-                    if heading := _awaited(worker, HEADING, path, deadline):
-                        say(heading)
-                fields = _awaited(worker, part, path, deadline)
-                fields["call"] = fields["call"] and FailedCall(**fields["call"])
-                run = fields["run"] and Path(fields["run"])
-                result = Result(**fields | {"outcome": Outcome(fields["outcome"]), "run": run})
+                result = _decoded(part, _awaited(worker, part, path, deadline))
             except Trouble as trouble:
-                result = troubled(trouble)
-            if is_last(result):
-                stopped = "an earlier part did not pass"
+                yield part, _interrupted(part, trouble, Grade.FAILED)
+                return
             yield part, result
+            if is_last(result) and not _is_graded(part):
+                return
+
+
+def _decoded(part: str, fields: dict[str, Any]) -> Result:
+    fields["outcome"] = Outcome(fields["outcome"])
+    fields["call"] = fields["call"] and FailedCall(**fields["call"])
+    fields["run"] = fields["run"] and Path(fields["run"])
+    if not _is_graded(part):
+        return ClassResult(**fields)
+    return ExerciseResult(**fields | {"grade": Grade(fields.get("grade", Grade.ERROR))})
+
+
+def _interrupted(part: str, trouble: Trouble, grade: Grade) -> Result:
+    """Return the result of a part whose worker has ended or has run out of time."""
+    fields = vars(troubled(trouble))
+    if not _is_graded(part):
+        return ClassResult(**fields)
+    # A timeout without a line of the user's code may be caused by a slow machine.
+    is_slow = isinstance(trouble, TimeIsUp) and not str(trouble)
+    return ExerciseResult(**fields, grade=Grade.TIMED_OUT if is_slow else grade)
 
 
 def is_last(result: Result) -> bool:

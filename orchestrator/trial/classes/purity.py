@@ -50,17 +50,22 @@ class Guard:
 
     def load(self) -> dict[str, Any]:
         """Load the classes, wrap their handlers with checks, and return them by role."""
-        self.call = object()
-        found = custom_roles.load(self.path)
+        self.call, self._answers = object(), {}
+        found = custom_roles.load(self.path, self._prepare)
         self.snapshot = ClassesFile.of(self.path, self.path.read_bytes())
-        fill_in(found.values(), empty_exercises(self.snapshot.text))
         for role, kind in found.items():
             self._make_one(role, kind)
-            for name in dir(getattr(protocol.ROLES, role)):
-                if name.startswith("on_") or name == "begin":
-                    setattr(kind, name, self._guarded(name, getattr(kind, name)))
+            self._wrap_handlers(role, kind)
         self.call = None
         return found
+
+    def _prepare(self, text: str, classes: list[type]) -> None:
+        fill_in(classes, empty_exercises(text))
+
+    def _wrap_handlers(self, role: str, kind: type) -> None:
+        for name in dir(getattr(protocol.ROLES, role)):
+            if name.startswith("on_") or name == "begin":
+                setattr(kind, name, self._guarded(name, getattr(kind, name)))
 
     def ask_again(self) -> None:
         """Repeat earlier calls. A different result reveals state kept outside the dataclass."""

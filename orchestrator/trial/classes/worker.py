@@ -9,14 +9,22 @@ import os
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import asdict
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from node.custom_roles import BadClass
 from orchestrator.trial.classes import launcher
+from orchestrator.trial.classes._answers import AnswerGuard, check_answer, missing_result
+from orchestrator.trial.classes._results import (
+    EXERCISE_PARTS,
+    TOGETHER,
+    ClassResult,
+    ExerciseResult,
+    Grade,
+)
 from orchestrator.trial.classes._shared_checks import check_rules
 from orchestrator.trial.classes.checks import Judges
 from orchestrator.trial.classes.purity import Guard
@@ -24,9 +32,9 @@ from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.targets.process import last_rows
 from orchestrator.utils._manual import with_manual_paths
 from orchestrator.utils.errors import LabError
-from paxos._exercises.file import empty_exercises
 from paxos._exercises.loops import EndlessLoop
-from paxos._exercises.texts import EXERCISES, Exercise, label
+from paxos._exercises.missing import missing_text
+from paxos._exercises.texts import EXERCISES
 from paxos.protocol import Roles
 
 _HANG_SHARE: Final = 1 / 30
@@ -39,7 +47,8 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         (folder / "draft").write_text(json.dumps(data, default=str), encoding="utf-8")
         (folder / "draft").replace(folder / name)
 
-    guard = Guard(path)
+    is_graded = parts[0] in (*EXERCISE_PARTS, TOGETHER)
+    guard = AnswerGuard(path, requires_all=is_graded)
     stack = os.open(folder / launcher.STACK, os.O_WRONLY | os.O_CREAT)
     faulthandler.enable(stack)
     hang_s = max(time_s * _HANG_SHARE, min(_HANG_LEAST_S, time_s / 2))
@@ -51,12 +60,54 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         classes = guard.load()
     except BadClass as error:
         publish(launcher.HEADING, "")
-        publish(parts[0], asdict(_stopped_by(error)))
+        for part in parts if is_graded else parts[:1]:
+            publish(part, asdict(_not_loaded(guard, part, error)))
         return
-    # Read this only once, because the user may edit the file while it is being tested.
-    empty = empty_exercises(path.read_bytes())
+    publish(launcher.HEADING, _heading(guard, classes))
+    results = (
+        _graded(guard, classes, parts) if is_graded else _tested(guard, classes, parts, folder)
+    )
+    for part, result in zip(parts, results, strict=False):
+        publish(part, asdict(result))
+
+
+def _heading(guard: AnswerGuard, classes: dict[str, Any]) -> str:
     names = ", ".join(f"{one.__name__} as {role}" for role, one in classes.items())
-    publish(launcher.HEADING, f"Testing {names}, inside Paxos Lab's nodes.\n")
+    methods = ", ".join(dict.fromkeys(one.partition(".")[2] for one in guard.methods))
+    return (
+        f"Testing {names}, inside Paxos Lab's nodes.\n"
+        f"Your methods: {methods or 'none'}. The rest is Paxos Lab's code.\n"
+    )
+
+
+def _not_loaded(guard: AnswerGuard, part: str, error: BadClass) -> Result:
+    """Return a part's result if the file has no usable classes, as when all were deleted."""
+    if part in EXERCISE_PARTS and len(guard.missing) == len(EXERCISES):
+        return missing_result(guard.missing[EXERCISES.index(EXERCISE_PARTS[part])], guard.path)
+    return _stopped_by(error)
+
+
+def _graded(guard: AnswerGuard, classes: dict[str, Any], parts: list[str]) -> Iterator[Result]:
+    """Check each exercise, or all together. An error in an answer fails only that answer."""
+
+    def together() -> Result:
+        result = check_rules(Roles(**classes), shows_harm=False)
+        guard.ask_again()
+        return result
+
+    for part in parts:
+        check = together if part == TOGETHER else partial(check_answer, guard, EXERCISE_PARTS[part])
+        result = _guarded(check, guard.path)
+        if not isinstance(result, ExerciseResult):
+            grade = Grade.PASSED if result.outcome is Outcome.KEPT else Grade.FAILED
+            result = ExerciseResult(**vars(result), methods=guard.methods, grade=grade)
+        yield result
+
+
+def _tested(
+    guard: AnswerGuard, classes: dict[str, Any], parts: list[str], folder: Path
+) -> Iterator[Result]:
+    """Run the parts that test the whole file, until one does not pass."""
     judges = Judges(guard, classes, folder)
     rules: Callable[[], Result] = cache(lambda: check_rules(Roles(**classes), guard.snapshot))
 
@@ -68,16 +119,21 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
 
     plays = dict(zip(launcher.PARTS, (rules, judges.explore, fuzz, judges.processes), strict=True))
     for part in parts:
-        try:
-            result = _checked(guard, empty, plays[part], part, is_last=part == parts[-1])
-        except (BadClass, LabError) as error:
-            result = _stopped_by(error)
-        except Exception as error:  # Top level of the process.
-            sentence = f"Testing {path.name} stopped with an unexpected error: {error!r}."
-            result = Result(Outcome.UNUSABLE, sentence=sentence)
-        publish(part, asdict(result))
+        check = partial(_checked, guard, plays[part], part, is_last=part == parts[-1])
+        result = _guarded(check, guard.path)
+        yield ClassResult(**vars(result), methods=guard.methods)
         if launcher.is_last(result):
             return
+
+
+def _guarded(check: Callable[[], Result], path: Path) -> Result:
+    try:
+        return check()
+    except (BadClass, LabError) as error:
+        return _stopped_by(error)
+    except Exception as error:  # The user's code can cause any error in the checks.
+        sentence = f"Testing {path.name} stopped with an unexpected error: {error!r}."
+        return Result(Outcome.UNUSABLE, sentence=sentence)
 
 
 def _stopped_by(error: Exception) -> Result:
@@ -89,18 +145,17 @@ def _stopped_by(error: Exception) -> Result:
     return Result(Outcome.UNUSABLE, sentence=sentence, output=output)
 
 
-def _checked(
-    guard: Guard, empty: list[Exercise], play: Callable[[], Result], part: str, *, is_last: bool
-) -> Result:
-    """Run a part. A file with an empty exercise gets feedback on the others, but never passes."""
+def _checked(guard: AnswerGuard, play: Callable[[], Result], part: str, *, is_last: bool) -> Result:
+    """Run a part. A file that lacks an exercise gets feedback on the others, but never passes."""
+    missing = guard.missing
     # Node processes would load the file as it is.
-    if not empty or (len(empty) < len(EXERCISES) and part != "class.processes"):
+    if not missing or (len(missing) < len(EXERCISES) and part != "class.processes"):
         result = play()
         guard.ask_again()
-        if not (empty and is_last) or launcher.is_last(result):
+        if not (missing and is_last) or launcher.is_last(result):
             return result
-    sentence = f"Still empty in {guard.path.name}: {', '.join(map(label, empty))}."
-    return Result(Outcome.UNUSABLE, "an exercise is still empty", sentence=sentence)
+    sentence = missing_text(missing, guard.path.name)
+    return Result(Outcome.UNUSABLE, "an exercise is missing", sentence=sentence)
 
 
 def _watch(guard: Guard, limit_s: float, stack: int) -> None:

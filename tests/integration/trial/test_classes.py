@@ -435,6 +435,7 @@ def test_failure_starts_with_the_call_and_names_a_run(tried, lab, tmp_path):
 def test_error_shows_what_only_the_failing_call_printed(tried):
     first, *_ = tried(picking("1 / 0 if seen else client_value"))["parts"]
     assert first["outcome"] == "unusable"
+    assert "pick_value raised ZeroDivisionError" in first["sentence"]
     assert re.findall(r"seen \d", first["output"]) == ["seen 1"]
 
 

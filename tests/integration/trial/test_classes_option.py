@@ -18,6 +18,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT
 from paxos._exercises.file import assembled, skeleton
 from tests.support.core.exercise_answers import HARMLESS, OTHER_STYLE, SOLUTIONS, STALLING, edited
+from tests.support.core.submissions import LACKING
 
 TABLE = [
     name
@@ -164,13 +165,14 @@ def test_wrong_result_names_the_line_of_the_handler():
     [
         (None, "does not exist"),
         (b"\ndef (", "line 2: the file has a syntax error"),
-        (b"\xff\xfe", "UTF-8"),
+        (b"\x89PNG\xff", "syntax error"),
         (b"#" * 70_000, "larger than"),
         (b"import my_helpers", "this one file"),
         (b"", "no subclass"),
         (skeleton().encode(), "Still empty"),
+        (LACKING["unindented"].encode(), "outside the class"),
     ],
-    ids=["missing", "syntax", "binary", "large", "import", "no class", "empty exercise"],
+    ids=["missing", "syntax", "binary", "large", "import", "no class", "empty exercise", "lacking"],
 )
 def test_unusable_file_is_refused(content, problem):
     if content is not None:
@@ -195,6 +197,12 @@ def test_conflict_is_refused_before_anything_starts(command, problem):
     write(*NO_NACKS)
     assert problem in refusal(f"{command} {MINE}")
     assert list(Path().iterdir()) == [FILE]
+
+
+def test_scenario_that_passes_names_the_command_that_checks_the_rules():
+    write()
+    done = run(f"scenario basic {SIM}")
+    assert (done.exit_code, "try 'my paxos.py'" in done.stdout) == (0, True)
 
 
 def test_node_setting_in_the_environment_gets_a_warning(monkeypatch):

@@ -1,0 +1,107 @@
+"""The grades of many files as a table for the terminal, as CSV and as JSON."""
+
+import csv
+import io
+import os
+from collections.abc import Sequence
+from typing import Any, Final
+
+from orchestrator.trial.classes._grading import GradedFile
+from orchestrator.trial.classes._results import TOGETHER, ExerciseResult, Grade
+from orchestrator.trial.report import Outcome, printable
+from orchestrator.utils.wrapping import wrapped
+from paxos._exercises.texts import EXERCISES
+
+_NOT_CHECKED: Final = "not checked"
+_CELL_WIDTH: Final = 8
+_FORMULA_STARTS: Final = ("=", "+", "-", "@")
+
+
+def table(files: Sequence[GradedFile], width: int) -> str:
+    """Format a row for each file, with the reason below it if its code did not run to its end."""
+    names = _short_names([one.name for one in files])
+    heads = [*map(str, range(1, len(EXERCISES) + 1)), "Together"]
+    name_width = min(max(map(len, ["File", *names])), width - len(heads) * (_CELL_WIDTH + 1))
+
+    def row(name: str, cells: Sequence[str]) -> str:
+        if len(name) > name_width:
+            name += "\n" + " " * name_width
+        return f"{name:<{name_width}} {' '.join(f'{one:<{_CELL_WIDTH}}' for one in cells)}".rstrip()
+
+    rows = [row("File", heads)]
+    for name, file in zip(names, files, strict=True):
+        rows.append(row(name, [one.grade.label for one in file.results().values()]))
+        stopped = (
+            one
+            for one in file.results().values()
+            if one.outcome in (Outcome.UNUSABLE, Outcome.OUT_OF_TIME)
+            and one.grade is not Grade.MISSING
+        )
+        for reason in dict.fromkeys(map(_reason, stopped)):
+            rows += wrapped(reason, width, "    ")
+    legend = ", ".join(f"{number} is {one.name}" for number, one in enumerate(EXERCISES, start=1))
+    passed_count = sum(one.has_passed for one in files)
+    summary = (
+        f"{passed_count} of {len(files)} files passed every exercise, and all of them together."
+    )
+    return "\n".join([*rows, "", *wrapped(f"Exercise {legend}.", width), *wrapped(summary, width)])
+
+
+def as_csv(files: Sequence[GradedFile]) -> bytes:
+    """Return a row for each file. The byte order mark makes Excel read it as UTF-8."""
+    text = io.StringIO()
+    writer = csv.DictWriter(text, list(_record(files[0])))
+    writer.writeheader()
+    for file in files:
+        writer.writerow({name: _as_text(cell) for name, cell in _record(file).items()})
+    return text.getvalue().encode("utf-8-sig")
+
+
+def as_json(files: Sequence[GradedFile]) -> list[dict[str, Any]]:
+    """Return the rows of the CSV file as JSON data."""
+    return [_record(file) for file in files]
+
+
+def _record(file: GradedFile) -> dict[str, Any]:
+    results = file.results()
+    reasons: dict[str, list[str]] = {}
+    for name, result in results.items():
+        if result.grade is not Grade.PASSED:
+            reasons.setdefault(_reason(result), []).append(name)
+    return {
+        "file": file.name,
+        **{exercise.name: result.grade.value for exercise, result in file.exercises.items()},
+        "passed_count": file.passed_count,
+        TOGETHER: file.together.grade.value if file.together else _NOT_CHECKED,
+        "reasons": " ".join(f"[{', '.join(names)}] {text}" for text, names in reasons.items()),
+    }
+
+
+def _reason(result: ExerciseResult) -> str:
+    if result.grade is Grade.TIMED_OUT:
+        return "The time limit was reached. Use --time to raise it."
+    return _one_line(result.sentence)
+
+
+def _one_line(text: str) -> str:
+    return printable(text).replace("\n", " ")
+
+
+def _as_text(cell: object) -> object:
+    """Keep a spreadsheet from running a file's name or a student's message as a formula."""
+    if not isinstance(cell, str):
+        return cell
+    text = _one_line(cell)
+    return f"'{text}" if text.lstrip().startswith(_FORMULA_STARTS) else text
+
+
+def _short_names(names: Sequence[str]) -> list[str]:
+    """Leave out the directories with which all paths begin, and the name with which all end."""
+    paths = [name.split(os.sep) for name in names]  # noqa: PTH206 - keep the text as it is
+    for place in (0, -1):
+        while all(len(path) > 1 and path[place] == paths[0][place] for path in paths):
+            if len(set(names)) == 1:
+                break
+            for path in paths:
+                del path[place]
+    return [_one_line(os.sep.join(path)) for path in paths]  # noqa: PTH118

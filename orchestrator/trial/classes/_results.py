@@ -1,0 +1,97 @@
+"""The results and the report of ``try FILE.py``, which also say whose code was tested."""
+
+import enum
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any, Final
+
+from orchestrator.trial.report import Report, Result
+from paxos._exercises.texts import EXERCISES
+
+EXERCISE_PARTS: Final = {f"exercise.{one.name}": one for one in EXERCISES}
+TOGETHER: Final = "together"
+"""The checks of ``class.rules`` without the search for a harmful run, for grading."""
+
+
+class Grade(enum.StrEnum):
+    """The result of one exercise."""
+
+    PASSED = "passed"
+    FAILED = "failed"
+    """The answer breaks a rule, raises an exception, exits or does not return."""
+    MISSING = "missing"
+    ERROR = "error"
+    """The file cannot be read or loaded, so no answer was checked."""
+    TIMED_OUT = "timed out"
+
+    @property
+    def label(self) -> str:
+        """The word for the terminal."""
+        return self.upper() if self is Grade.FAILED else self.value
+
+
+@dataclass(frozen=True)
+class ClassResult(Result):
+    """A result with the user's ``methods`` that ran, such as ``MyAcceptor.on_prepare``."""
+
+    methods: Sequence[str] = ()
+
+
+@dataclass(frozen=True)
+class ExerciseResult(ClassResult):
+    """The result of one exercise. Its ``outcome`` sets the exit code, as that of a part does."""
+
+    grade: Grade = Grade.ERROR
+
+    @property
+    def _label(self) -> str:
+        return self.grade.label
+
+    @property
+    def _junit_type(self) -> str:
+        return self.grade.value
+
+    def told(self, width: int) -> list[str]:
+        """Return the lines that explain a failure. A missing exercise's row already has its reason."""
+        return [] if self.grade is Grade.MISSING else super().told(width)
+
+
+class ClassesReport(Report):
+    """The report on a file of classes. Its results include those of the exercises, if it has any."""
+
+    @property
+    def methods(self) -> list[str]:
+        """The user's methods that ran in any part."""
+        results = (one for one in self.results.values() if isinstance(one, ClassResult))
+        return list(dict.fromkeys(method for one in results for method in one.methods))
+
+    def _explanation(self, result: Result, width: int) -> list[str]:
+        """Explain a failed call by the last part that found it, which also has a run to show."""
+        call = result.call and result.call.text()
+        same = [one for one in self.results.values() if one.call and one.call.text() == call]
+        return (same[-1] if same else result).told(width)
+
+    def _gaps(self) -> list[str]:
+        results = self.results.values()
+        counts = Counter(one.grade for one in results if isinstance(one, ExerciseResult))
+        grades = ", ".join(f"{counts[grade]} {grade}" for grade in Grade if counts[grade])
+        summary = [f"Exercises: {grades}."] if counts and Grade.ERROR not in counts else []
+        return [*summary, *super()._gaps()]
+
+    def _is_explained(self, result: Result) -> bool:
+        if isinstance(result, ExerciseResult):
+            return result.grade in (Grade.FAILED, Grade.ERROR)
+        return super()._is_explained(result)
+
+    def as_json(self) -> dict[str, Any]:
+        """Return the report as JSON data. The exercises are listed apart from the ``parts``."""
+        data = super().as_json()
+        return data | {
+            "methods": self.methods,
+            "exercises": [one for one in data["parts"] if one["name"] in EXERCISE_PARTS],
+            "parts": [one for one in data["parts"] if one["name"] not in EXERCISE_PARTS],
+        }
+
+    def _junit_properties(self) -> dict[str, str]:
+        return super()._junit_properties() | {"methods": " ".join(self.methods)}

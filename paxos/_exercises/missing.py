@@ -1,0 +1,155 @@
+"""Detection of the exercises that a file does not answer, so that our code would run instead.
+
+The loaded classes show whether a method is there. The source is searched only for the reason.
+"""
+
+import ast
+import difflib
+import inspect
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from paxos._exercises.clashes import has_supplied_code
+from paxos._exercises.file import empty_exercises, role_classes, solved_names
+from paxos._exercises.source import decoded, parsed
+from paxos._exercises.texts import EXERCISES, Exercise, label
+
+_CALLERS: Final = {"pick_value": "highest_report", "find_chosen": "on_accepted"}
+"""The supplied method that calls each exercise which is not a handler."""
+_KNOWN_NAMES: Final = frozenset({*(one.name for one in EXERCISES), *_CALLERS.values()})
+_EMPTY: Final = "it is still empty"
+
+
+@dataclass(frozen=True, slots=True)
+class Missing:
+    """An exercise without an answer, the likely reason, and the line that shows it, if any."""
+
+    exercise: Exercise
+    line: int | None
+    problem: str
+
+    @property
+    def reason(self) -> str:
+        """The line and the problem."""
+        return f"line {self.line}: {self.problem}" if self.line else self.problem
+
+    def sentence(self, file_name: str) -> str:
+        """Describe the problem in a complete sentence."""
+        place = f"{file_name}, line {self.line}" if self.line else file_name
+        return f"{place}: {label(self.exercise)} is missing: {self.problem}."
+
+
+def is_exercise_file(path: Path) -> bool:
+    """Return whether a file has the supplied code of the exercises. It is not executed."""
+    try:
+        return path.is_file() and has_supplied_code(parsed(decoded(path.read_bytes())))
+    except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
+        return False  # Loading the file will report the error.
+
+
+def missing_text(missing: Sequence[Missing], file_name: str) -> str:
+    """Describe several missing exercises."""
+    empty = [label(one.exercise) for one in missing if one.problem == _EMPTY]
+    sentences = [one.sentence(file_name) for one in missing if one.problem != _EMPTY]
+    if empty:
+        sentences.append(f"Still empty in {file_name}: {', '.join(empty)}.")
+    return " ".join(sentences)
+
+
+def missing_exercises(
+    text: str, things: Iterable[object], *, requires_all: bool = False
+) -> list[Missing]:
+    """List the exercises that are empty, or that the file's classes lack.
+
+    Args:
+        things: the values of the file's global names, after it has run.
+        requires_all: whether to expect the exercises also in a file without our supplied code.
+            Otherwise such a file may override any methods that it likes.
+    """
+    tree, empty, things = parsed(text), empty_exercises(text), list(things)
+    found = []
+    for exercise in EXERCISES if requires_all or has_supplied_code(tree) else empty:
+        classes = role_classes(things, exercise)
+        if exercise in empty or not any(_answers(one, exercise) for one in classes):
+            line, problem = next(_explanations(text, tree, exercise))
+            found.append(Missing(exercise, line, problem))
+        elif exercise.name in _CALLERS and not any(_calls(one, exercise) for one in classes):
+            problem = f"nothing calls it; restore the supplied method {_CALLERS[exercise.name]}"
+            line = next((node.lineno for node, _ in _definitions(tree, exercise.name)), None)
+            found.append(Missing(exercise, line, problem))
+    return found
+
+
+def borrowed_answer(text: str, exercise: Exercise) -> Missing | None:
+    """Find a call of the core's own handler for an exercise, as in ``super().on_accept(...)``."""
+    base = re.compile(rf"super\(.*\)|(.*\.)?{exercise.role.capitalize()}")
+    for node in ast.walk(parsed(text)):
+        if not isinstance(node, ast.Attribute) or node.attr != exercise.name:
+            continue
+        if base.fullmatch(ast.unparse(node.value)):
+            problem = f"this calls Paxos Lab's own {exercise.name}; write the rule yourself"
+            return Missing(exercise, node.lineno, problem)
+    return None
+
+
+def _answers(own: type, exercise: Exercise) -> bool:
+    base = solved_names()[exercise.owner].__base__
+    return getattr(own, exercise.name, None) is not getattr(base, exercise.name, None)
+
+
+def _calls(own: type, exercise: Exercise) -> bool:
+    members = (member for owner in own.__mro__ for member in vars(owner).values())
+    functions = map(inspect.unwrap, filter(inspect.isfunction, members))
+    return any(exercise.name in one.__code__.co_names for one in functions)
+
+
+def _explanations(
+    text: str, tree: ast.Module, exercise: Exercise
+) -> Iterator[tuple[int | None, str]]:
+    """Yield the lines that may explain why an exercise has no answer, the most likely first."""
+    name, owner = exercise.name, exercise.owner
+    in_owner = []
+    for node, parent in _definitions(tree, name):
+        if isinstance(parent, ast.Module):
+            yield node.lineno, f"{name} is outside the class {owner}; indent it by four spaces"
+        elif isinstance(parent, ast.FunctionDef):
+            yield node.lineno, f"{name} is inside {parent.name}; make it a method of {owner}"
+        elif parent.name != owner:
+            yield node.lineno, f"{name} is in the class {parent.name}; move it to {owner}"
+        else:
+            in_owner.append(node)
+    if in_owner and exercise in empty_exercises(text):
+        yield in_owner[-1].lineno, _EMPTY
+    for number, line in enumerate(text.split("\n"), start=1):
+        if not in_owner and re.search(rf"\bdef\s+{name}\b", line):
+            yield number, f"{name} is commented out"
+    others = {
+        node.name.lower(): node for node, _ in _definitions(tree) if node.name not in _KNOWN_NAMES
+    }
+    for similar in difflib.get_close_matches(name, others, n=1, cutoff=0.8):
+        yield others[similar].lineno, f"{others[similar].name} may be a misspelling of {name}"
+    for one in tree.body:
+        if isinstance(one, ast.ClassDef) and one.name == owner:
+            yield one.lineno, f"the class {owner} has no method {name} of its own"
+    yield None, f"the file has no class {owner}"
+
+
+_Scope = ast.Module | ast.ClassDef | ast.FunctionDef
+
+
+def _definitions(
+    scope: _Scope, name: str | None = None
+) -> Iterator[tuple[ast.FunctionDef, _Scope]]:
+    """Yield the functions with this name, or all functions, each with the scope that defines it."""
+    nodes = list(ast.iter_child_nodes(scope))
+    while nodes:
+        node = nodes.pop(0)
+        if isinstance(node, ast.FunctionDef) and name in (None, node.name):
+            yield node, scope
+        if isinstance(node, ast.ClassDef | ast.FunctionDef):
+            yield from _definitions(node, name)
+        else:
+            nodes += ast.iter_child_nodes(node)

@@ -1,0 +1,60 @@
+"""Reading of a user's Python file in the forms in which editors save it."""
+
+import __future__
+
+import ast
+import codecs
+import io
+import re
+import tokenize
+from pathlib import Path
+from typing import Final
+
+_INDENT: Final = re.compile(r"(?m)^[ \t\xa0]+")
+
+
+def decoded(data: bytes) -> str:
+    """Return a file's text with Unix line endings, also if it is in one of Windows' encodings."""
+    try:
+        if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+            encoding = "utf-16"
+        else:
+            encoding, _ = tokenize.detect_encoding(io.BytesIO(data).readline)
+        text = data.decode(encoding)
+    except (SyntaxError, UnicodeError, LookupError):
+        # Other encodings agree with this one on ASCII, so at most comments and strings differ.
+        text = data.removeprefix(codecs.BOM_UTF8).decode("cp1252", "replace")
+    return re.sub(r"\r\n?", "\n", text)
+
+
+def parsed(text: str, filename: str = "<file>") -> ast.Module:
+    """Parse a file. If that fails, try again with spaces for the tabs and no-break spaces."""
+    try:
+        return ast.parse(text, filename)
+    except SyntaxError:
+        spaced = _INDENT.sub(lambda indent: " " * len(indent[0].expandtabs(4)), text)
+        return ast.parse(spaced, filename)
+
+
+def take_future_flags(tree: ast.Module) -> int:
+    """Remove the imports from ``__future__``, and return the compiler flags that replace them.
+
+    Python allows these imports only at the top, but a student may write a line above ours.
+    """
+    flags = 0
+    for node in list(tree.body):
+        if isinstance(node, ast.ImportFrom) and node.module == "__future__":
+            features = [getattr(__future__, one.name, None) for one in node.names]
+            if all(features):
+                tree.body.remove(node)
+                for feature in filter(None, features):
+                    flags |= feature.compiler_flag
+    return flags
+
+
+def rename_advice(path: Path) -> str:
+    """Return advice if a missing file exists with ``.txt`` added to its name, or else ``""``."""
+    saved = Path(f"{path}.txt")
+    if path.exists() or not saved.is_file():
+        return ""
+    return f"It was saved as {saved.name}; rename that to {path.name}."

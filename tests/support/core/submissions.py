@@ -1,0 +1,85 @@
+"""Files named ``my_paxos.py``, as the students of a class hand them in. All are model-written."""
+
+import textwrap
+
+from paxos._exercises.file import assembled, skeleton
+from tests.support.core.exercise_answers import OTHER_STYLE, SOLUTIONS
+
+RIGHT = assembled(SOLUTIONS)[0]
+UNSAFE_ACCEPT = """\
+def on_accept(self, source, message):
+    return self, [Send(source, Accepted(self.instance, message.ballot, message.value))]
+"""
+CLIENT_VALUE = "def pick_value(self, reports, client_value):\n    return client_value\n"
+LAST_VOTE = "def find_chosen(self, votes):\n    return votes[-1].value\n"
+
+
+def with_answers(**answers):
+    return assembled(SOLUTIONS | answers)[0]
+
+
+def with_text(name, change):
+    """Return the right file, with one method's lines replaced by ``change(method)``."""
+    inside = textwrap.indent(SOLUTIONS[name].rstrip(), "    ")
+    assert inside in RIGHT
+    return RIGHT.replace(inside, change(SOLUTIONS[name].rstrip()))
+
+
+def picking(statement):
+    return with_answers(pick_value=f"def pick_value(self, reports, client_value):\n    {statement}")
+
+
+LACKING = {
+    "unindented": with_text("on_accept", lambda method: method),
+    "over-indented": with_text("on_accept", lambda method: textwrap.indent(method, " " * 8)),
+    "commented out": with_text("on_accept", lambda method: textwrap.indent(method, "    # ")),
+    "misspelt": RIGHT.replace("def on_accept(", "def on_acept("),
+    "deleted": with_text("on_accept", lambda _: ""),
+    "empty": with_answers(on_accept="def on_accept(self, source, message):\n    pass"),
+}
+"""Files that lack only exercise 2."""
+FIRST_ONLY = RIGHT.partition("    def on_accept(")[0]
+
+SAVED = {
+    "BOM and CRLF": RIGHT.replace("\n", "\r\n").encode("utf-8-sig"),
+    "UTF-16": RIGHT.replace("\n", "\r\n").encode("utf-16"),
+    "cp1252 on line 1": f"# José\n{RIGHT}".encode("cp1252"),
+    "cp1252 at the end": f"{RIGHT}# José\n".encode("cp1252"),
+    "wrong declaration": f"# coding: ascii\n{RIGHT}# José\n".encode(),
+    "docstring on line 1": f'"""By a student."""\n{RIGHT}'.encode(),
+    "import on line 1": f"import math\n{RIGHT}".encode(),
+    "tabs in one answer": with_text(
+        "pick_value", lambda method: textwrap.indent(method, "    ").replace("    ", "\t")
+    ).encode(),
+    "no-break spaces": RIGHT.replace("\n    def", "\n\xa0\xa0\xa0\xa0def").encode(),
+}
+"""The right answers, in the forms in which people save them."""
+
+MIXED_CLASS = {
+    **{f"right {number}": f"{RIGHT}# {number}\n" for number in range(6)},
+    "other style": with_answers(**OTHER_STYLE),
+    **SAVED,
+    **LACKING,
+    "first only": FIRST_ONLY,
+    "skeleton": skeleton(),
+    "three wrong": with_answers(
+        on_accept=UNSAFE_ACCEPT, pick_value=CLIENT_VALUE, find_chosen=LAST_VOTE
+    ),
+    "one wrong": with_answers(pick_value=CLIENT_VALUE),
+    "loops": picking("while True: pass"),
+    "exits": picking("raise SystemExit"),
+    "syntax error": RIGHT + "def (",
+    "calls ours": with_text(
+        "on_accept", lambda _: "    def on_accept(self, *given): return super().on_accept(*given)"
+    ),
+}
+
+
+def write_submissions(folder, submissions):
+    """Give each submission a directory, and return the paths of the files."""
+    paths = []
+    for student, content in submissions.items():
+        paths.append(folder / student / "my_paxos.py")
+        paths[-1].parent.mkdir(parents=True)
+        paths[-1].write_bytes(content if isinstance(content, bytes) else content.encode())
+    return paths

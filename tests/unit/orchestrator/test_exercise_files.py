@@ -1,0 +1,115 @@
+"""Loading a student's ``my_paxos.py``, and finding the exercises that it does not answer."""
+
+import sys
+
+import pytest
+
+from node import custom_roles
+from orchestrator.trial.classes._answers import AnswerGuard
+from orchestrator.utils._classes_file import ClassesFile
+from paxos._exercises.file import fill_in, skeleton
+from paxos._exercises.missing import borrowed_answer, is_exercise_file, missing_exercises
+from paxos._exercises.texts import EXERCISES
+from tests.support.core.submissions import FIRST_ONLY, LACKING, RIGHT, SAVED, with_text
+from tests.support.paths import ROOT
+
+
+@pytest.fixture
+def path(tmp_path, monkeypatch):
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    monkeypatch.setattr(sys, "dont_write_bytecode", sys.dont_write_bytecode)
+    return tmp_path / "my_paxos.py"
+
+
+def missing_in(path, content, **options):
+    def prepare(text, classes):
+        found.extend(missing_exercises(text, classes, **options))
+        fill_in(classes, [one.exercise for one in found])
+
+    found = []
+    path.write_bytes(content if isinstance(content, bytes) else content.encode())
+    custom_roles.load(path, prepare)
+    return {one.exercise.name: one for one in found}
+
+
+@pytest.mark.parametrize(
+    ("name", "line", "problem"),
+    [
+        ("unindented", "def on_accept(", "outside the class"),
+        ("over-indented", "def on_accept(", "inside on_prepare"),
+        ("commented out", "def on_accept(", "commented out"),
+        ("misspelt", "def on_acept(", "misspelling"),
+        ("deleted", "class MyAcceptor", "no method"),
+        ("empty", "def on_accept(", "empty"),
+    ],
+)
+def test_method_that_would_not_run_is_missing_with_its_likely_line(path, name, line, problem):
+    (found,) = missing_in(path, LACKING[name]).values()
+    assert found.exercise.name == "on_accept"
+    assert line in LACKING[name].splitlines()[found.line - 1]
+    assert problem in found.problem
+
+
+def test_answer_pasted_below_the_empty_method_is_named_instead_of_it(path):
+    text = skeleton() + EXERCISES[3].solution
+    assert "outside the class" in missing_in(path, text)["find_chosen"].problem
+
+
+def test_deleted_classes_are_missing(path):
+    assert list(missing_in(path, FIRST_ONLY)) == [one.name for one in EXERCISES[1:]]
+
+
+@pytest.mark.parametrize(
+    ("supplied", "answer"), [("highest_report", "pick_value"), ("on_accepted", "find_chosen")]
+)
+def test_answer_that_nothing_calls_is_missing(path, supplied, answer):
+    before, _, rest = RIGHT.partition(f"    def {supplied}(")
+    text = before + rest[rest.index(f"    def {answer}(") :]
+    path.write_text(text)
+    guard = AnswerGuard(path, requires_all=False)
+    guard.load()
+    assert [one.exercise.name for one in guard.missing] == [answer]
+
+
+def test_our_own_handler_is_no_answer(path):
+    assigned = with_text("on_accept", lambda _: "    on_accept = paxos.Acceptor.on_accept")
+    assert list(missing_in(path, assigned)) == ["on_accept"]
+    for call in ("super().on_accept(*given)", "paxos.Acceptor.on_accept(self, *given)"):
+        text = RIGHT.replace(
+            "    def on_accept(", f"    def f(self, *given): {call}\n    def on_accept("
+        )
+        assert borrowed_answer(text, EXERCISES[1])
+    assert not any(borrowed_answer(RIGHT, one) for one in EXERCISES)
+
+
+def test_answers_may_be_in_a_renamed_class_or_in_its_base(path):
+    inherited = LACKING["deleted"].replace("class MyAcceptor(", "class Base(")
+    inherited += "class Last(Base):\n    on_accept = lambda self, source, message: (self, [])\n"
+    assert not missing_in(path, inherited)
+
+
+def test_other_file_of_classes_lacks_exercises_only_if_they_are_required(path):
+    example = (ROOT / "examples/acceptor_class.py").read_text()
+    assert not missing_in(path, example)
+    assert not is_exercise_file(path)
+    required = missing_in(path, example, requires_all=True)
+    assert list(required) == ["pick_value", "find_chosen", "on_promise"]
+
+
+@pytest.mark.parametrize("form", SAVED)
+def test_file_as_people_save_it_has_all_answers_also_as_a_snapshot(path, form):
+    for content in (SAVED[form], ClassesFile.of(path, SAVED[form]).source()):
+        assert not missing_in(path, content)
+        assert is_exercise_file(path)
+        assert "line" in custom_roles.place_of(path, custom_roles.load(path)["acceptor"].on_accept)
+
+
+def test_error_names_a_file_to_which_an_editor_added_txt(path):
+    path.with_suffix(".py.txt").write_text(RIGHT)
+    with pytest.raises(custom_roles.BadClass, match=r"saved as my_paxos\.py\.txt"):
+        custom_roles.load(path)
+
+
+def test_call_of_an_answer_outside_a_method_is_explained(path):
+    with pytest.raises(custom_roles.BadClass, match=r"as self\.pick_value"):
+        missing_in(path, RIGHT + "assert pick_value([], 'apple') == 'apple'\n")
