@@ -1,0 +1,134 @@
+"""``paxos-lab try`` on the exercises of "Write Paxos": one file, and a class of them."""
+
+import csv
+import json
+import os
+import subprocess
+import sys
+from xml.etree import ElementTree as ET
+
+import pytest
+
+from paxos._exercises.texts import EXERCISES
+from tests.support.core import submissions
+from tests.support.core.submissions import LACKING, SAVED, with_answers, write_submissions
+from tests.support.paths import ROOT
+
+NAMES = [one.name for one in EXERCISES]
+FIRST_ONLY = submissions.FIRST_ONLY
+NO_ANSWERS = FIRST_ONLY.partition("    def on_prepare(")[0]
+
+
+@pytest.fixture
+def lab(tmp_path):
+    def run(*words):
+        return subprocess.run(
+            [sys.executable, "-m", "orchestrator", "try", *words],
+            cwd=tmp_path,
+            env={**os.environ, "PAXOS_LAB_HOME": str(tmp_path), "COLUMNS": "80"},
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+
+    return run
+
+
+def test_each_exercise_gets_its_own_result_in_json_and_junit(lab, tmp_path):
+    text = with_answers(
+        on_accept=submissions.UNSAFE_ACCEPT,
+        pick_value=submissions.CLIENT_VALUE,
+        on_promise=EXERCISES[4].starter,
+    )
+    (tmp_path / "my_paxos.py").write_text(text)
+    done = lab("my_paxos.py", "--json", "--junit=grade.xml")
+    report = json.loads(done.stdout)
+    grades = [one["grade"] for one in report["exercises"]]
+    assert (done.returncode, grades) == (1, ["passed", "failed", "failed", "passed", "missing"])
+    assert [one["call"]["method"] for one in report["exercises"] if one["call"]] == NAMES[1:3]
+    assert [one["outcome"] for one in report["parts"]] == ["broken", *["not judged"] * 3]
+    assert sorted(one.partition(".")[2] for one in report["methods"]) == sorted(NAMES[:4])
+    suite = ET.parse(tmp_path / "grade.xml")  # noqa: S314
+    cases = {one.get("name"): [why.get("type") for why in one] for one in suite.iter("testcase")}
+    in_junit = [cases[f"exercise.{name}"] for name in NAMES]
+    assert in_junit == [[], ["failed"], ["failed"], [], ["missing"]]
+    assert suite.find(".//property[@name='methods']").get("value") == " ".join(report["methods"])
+
+
+def test_released_part_does_not_pass_with_our_code_for_an_exercise(lab, tmp_path):
+    (tmp_path / "my_paxos.py").write_text(FIRST_ONLY)
+    report = json.loads(lab("my_paxos.py", "--only=class.rules", "--json").stdout)
+    assert (report["exit_code"], report["exercises"]) == (2, [])
+    assert report["methods"] == ["MyAcceptor.on_prepare"]
+
+
+def test_file_with_one_role_passes_unless_the_exercises_are_required(lab):
+    example = ROOT / "examples/acceptor_class.py"
+    report = json.loads(lab(example, "--only=class.rules", "--json").stdout)
+    assert report["exit_code"] == 0
+    assert report["methods"] == ["PaperAcceptor.on_prepare", "PaperAcceptor.on_accept"]
+    required = lab(example, "--only=exercise.on_accept", "--require=exercise.pick_value", "--json")
+    assert [one["grade"] for one in json.loads(required.stdout)["exercises"]] == [
+        "passed",
+        "missing",
+    ]
+
+
+def only_accept(statement):
+    """Return a file whose first exercise has this body, and whose second one is right."""
+    answer = f"def on_prepare(self, source, message):\n    {statement}"
+    return with_answers(on_prepare=answer).partition("class MyProposer")[0]
+
+
+def test_every_file_of_a_class_gets_its_row(lab, tmp_path):
+    p, f, m, e = "passed", "failed", "missing", "error"
+    expected = {
+        "right": (SAVED["UTF-16"], [p] * 5),
+        "first": (FIRST_ONLY + "class MyLearner(paxos.Learner): pass", [p, m, m, m, m]),
+        "misspelt": (LACKING["misspelt"].partition("class MyProposer")[0], [p, m, m, m, m]),
+        "ours": (only_accept("return super().on_prepare(source, message)"), [m, p, m, m, m]),
+        "loops": (only_accept("while True: pass"), [f, p, m, m, m]),
+        "killed": (only_accept("import os; os.kill(os.getpid(), 9)"), [f, p, m, m, m]),
+        "exits at once": ("raise SystemExit", [e] * 5),
+        "killed at once": ("import os; os.kill(os.getpid(), 9)", [e] * 5),
+        "=1+1 José": ("def (", [e] * 5),
+        "blank": ("", [m] * 5),
+        "no answers": (NO_ANSWERS, [m] * 5),
+    }
+    write_submissions(tmp_path, {name: content for name, (content, _) in expected.items()})
+    files = [f"{name}/my_paxos.py" for name in (*expected, "absent")]
+    done = lab(*files, "--csv=grades.csv", "--time=900")
+    with (tmp_path / "grades.csv").open(encoding="utf-8-sig", newline="") as file:
+        rows = list(csv.DictReader(file))
+    assert done.returncode == 1
+    assert [row["file"] for row in rows] == [f"'{one}" if "=" in one else one for one in files]
+    wanted = [*(grades for _, grades in expected.values()), [e] * 5]
+    assert [[row[name] for name in NAMES] for row in rows] == wanted
+    assert [int(row["passed_count"]) for row in rows] == [one.count(p) for one in wanted]
+    assert [row["together"] for row in rows] == [p, *["not checked"] * len(expected)]
+    assert [bool(row["reasons"]) for row in rows] == [False, *[True] * len(expected)]
+    table = [row for row in done.stdout.splitlines()[1:] if not row.startswith(" ")]
+    for (name, (_, grades)), row in zip(expected.items(), table, strict=False):
+        assert row.removeprefix(name).lower().split()[:5] == grades
+    assert not (tmp_path / "logs").exists()
+
+
+def test_answers_that_pass_alone_can_fail_together(lab, tmp_path):
+    """Each of two answers rejects every request once the other one has run."""
+    answers = {
+        name: submissions.SOLUTIONS[name].replace(
+            "    if message.ballot <",
+            f"    CALLED.add({name!r})\n    if len(CALLED) > 1 or message.ballot <",
+        )
+        for name in NAMES[:2]
+    }
+    (path,) = write_submissions(tmp_path, {"both": with_answers(**answers) + "CALLED = set()\n"})
+    done = lab(path, "--csv=grades.csv", "--json", "--time=900")
+    (row,) = json.loads(done.stdout)["files"]
+    assert (done.returncode, row["passed_count"], row["together"]) == (1, 5, "failed")
+
+
+def test_forgotten_name_of_the_csv_file_overwrites_no_submission(lab, tmp_path):
+    paths = write_submissions(tmp_path, {"a": FIRST_ONLY, "b": FIRST_ONLY})
+    assert lab("--csv", *paths).returncode == 2
+    assert paths[0].read_text() == FIRST_ONLY
