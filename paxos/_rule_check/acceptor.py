@@ -30,6 +30,7 @@ from paxos.protocol import (
     Accepted,
     Acceptor,
     Ballot,
+    Nack,
     Persist,
     Prepare,
     Promise,
@@ -126,7 +127,8 @@ def _wrong_reply(history: History, request: Prepare | Accept) -> FailedCall | No
     else:
         right, reject = Accepted(INSTANCE, ballot, request.value), clauses.REJECT_ACCEPT
         is_due = ballot == promised == highest and right not in votes
-    for reply in (one.message for one in sends if isinstance(one.message, Promise | Accepted)):
+    replies = [one.message for one in sends if isinstance(one.message, Promise | Accepted)]
+    for reply in replies:
         # Repeating an Accepted is safe, because the network may repeat it too.
         if ballot < promised and reply not in votes:
             required = (
@@ -142,6 +144,24 @@ def _wrong_reply(history: History, request: Prepare | Accept) -> FailedCall | No
     if is_due and Send(ballot.node_id, right) not in sends:
         required = f"No higher ballot was promised, so the sender must get {shown(right)}."
         return _failed(history, required)
+    # An acceptor that grants a request may send a Nack for the ballot that it supersedes.
+    return None if replies else _wrong_nack(history, request, promised)
+
+
+def _wrong_nack(history: History, request: Prepare | Accept, promised: Ballot) -> FailedCall | None:
+    """Check the Nack for a rejected request, if there is one."""
+    ballot = request.ballot
+    for nack in sent(history[-1:], Nack):
+        if nack.ballot != ballot or nack.promised <= ballot < promised:
+            right = Nack(INSTANCE, ballot, max(promised, history[-2].node.acceptor.promised))
+            required = (
+                "A Nack names the rejected ballot first, and then the promised one: "
+                f"{shown(right)}, not {shown(nack)}. A proposer ignores a Nack that is not for "
+                "its current ballot, and uses the promised ballot to retry above it."
+            )
+            is_prepare = isinstance(request, Prepare)
+            clause = clauses.NACK_PREPARE if is_prepare else clauses.NACK_ACCEPT
+            return _failed(history, required, clause)
     return None
 
 

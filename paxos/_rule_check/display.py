@@ -49,6 +49,11 @@ def shown(thing: Any) -> str:
             return repr(thing)
 
 
+def value_text(value: str) -> str:
+    """Name a value in a sentence, so that one such as 'None' is not mistaken for another type."""
+    return repr(value) if value.isalpha() and value.islower() else f"the string {value!r}"
+
+
 def _listed(things: Iterable[Any]) -> str:
     return ", ".join(map(shown, things))
 

@@ -4,7 +4,7 @@ from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from paxos._rule_check import clauses
-from paxos._rule_check.display import handler_call, inner_call, quorum_line, shown
+from paxos._rule_check.display import handler_call, inner_call, quorum_line, shown, value_text
 from paxos._rule_check.failed_call import FailedCall
 from paxos._rule_check.search import (
     INSTANCE,
@@ -107,8 +107,8 @@ class _Votes(Search):
         if not is_wrong:
             return None
         required = (
-            f"The chosen value is {best.value!r}, because {count} of {self.node_count} acceptors "
-            f"have accepted it in ballot {best.ballot}."
+            f"The chosen value is {value_text(best.value)}, because {count} of {self.node_count} "
+            f"acceptors have accepted it in ballot {best.ballot}."
         )
         return _failed(history, required)
 

@@ -1,12 +1,13 @@
 """Rule 2a: which Promises a proposer counts, and which value it picks from their reports."""
 
+from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from typing import Final
 
 from paxos import protocol
 from paxos._rule_check import clauses
-from paxos._rule_check.display import handler_call, inner_call, shown
+from paxos._rule_check.display import described, handler_call, inner_call, shown, value_text
 from paxos._rule_check.failed_call import FailedCall
 from paxos._rule_check.search import (
     INSTANCE,
@@ -26,11 +27,13 @@ from paxos.protocol import (
     Accept,
     Ballot,
     NodeId,
+    Phase,
     Prepare,
     Promise,
     Proposal,
     ProposeRequested,
     Received,
+    Report,
     Roles,
     Stored,
     TimeoutFired,
@@ -266,11 +269,11 @@ def _wrong_accept(history: History, accept: Accept) -> FailedCall | None:
             f"Promises for {shown(ballot)} have come from {count} of {node_count} acceptors. "
             f"No Accept may be sent until {majority(node_count)} have promised that ballot."
         )
-        return handler_call(history, "proposer", required, clauses.COUNT_PROMISES)
+        return _failed(history, required, clauses.COUNT_PROMISES)
     first = next(one for one in sent(history, Accept) if one.ballot == ballot)
     if first.value != accept.value:
         required = f"{shown(first)} was already sent, so {ballot} must never get another value."
-        return handler_call(history, "proposer", required, clauses.PICK_ONCE)
+        return _failed(history, required, clauses.PICK_ONCE)
     known = [one.accepted for _, one in received(history, Promise) if one.accepted]
     known += [Proposal(one.ballot, one.value) for one in sent(history, Accept)]
     earlier = [one for one in known if one.ballot < ballot]
@@ -280,7 +283,7 @@ def _wrong_accept(history: History, accept: Accept) -> FailedCall | None:
         (one for _, one in reports), next(iter(_client_values(history)), None)
     )
     required += " Phase 2 must start from a state that has the report of every counted Promise."
-    return _wrong_pick(history) or handler_call(history, "proposer", required, clauses.PICK)
+    return _wrong_pick(history) or _failed(history, required, clauses.PICK)
 
 
 def _missing_accept(history: History) -> FailedCall | None:
@@ -297,7 +300,40 @@ def _missing_accept(history: History) -> FailedCall | None:
         f"Promises for {ballot} have come from {len(senders)} of {len(config.members)} acceptors, "
         "which is a majority. The proposer must have counted them all, and must send Accept now."
     )
-    return _wrong_pick(history) or handler_call(history, "proposer", required, clauses.SEND_ACCEPT)
+    return _wrong_pick(history) or _failed(history, required, clauses.SEND_ACCEPT)
+
+
+def _failed(history: History, required: str, clause: clauses.Clause) -> FailedCall:
+    """Describe the last call, or an earlier one whose wrong state explains why it has failed."""
+    ballot = _latest_ballot(history)
+    # A proposer with fields of its own may count in those.
+    has_our_fields = fields(history[-1].node.proposer) == fields(protocol.Proposer)
+    for length in range(3, len(history)) if has_our_fields else ():
+        earlier = history[:length]
+        if _latest_ballot(earlier) == ballot and (needed := _missing_from_state(earlier)):
+            later = ", and then ".join(described(one.given) for one in history[length:])
+            required = (
+                f"The returned state must have {needed}. "
+                f"Otherwise the proposer goes wrong when {later}."
+            )
+            return handler_call(earlier, "proposer", required, clause)
+    return handler_call(history, "proposer", required, clause)
+
+
+def _missing_from_state(history: History) -> str:
+    """Describe what the state after a Promise in phase 1 lacks, or return an empty string."""
+    before, after = (step.node.proposer for step in history[-2:])
+    if before.phase != Phase.PREPARING or not received(history[-1:], Promise):
+        return ""
+    has_picked = bool(sent(history[-1:], Accept))
+    if has_picked == (after.phase == Phase.PREPARING):
+        phase, state = (Phase.ACCEPTING, "is") if has_picked else (Phase.PREPARING, "is not yet")
+        return f"phase = {shown(phase)}, because Accept {state} sent"
+    reports = sorted(_reports(history, before.ballot), key=lambda one: one[0])
+    right = tuple(Report(*one) for one in reports)
+    if has_picked or Counter(after.promises) == Counter(right):
+        return ""
+    return f"promises = {shown(right)}: one Report for each acceptor that promised {before.ballot}"
 
 
 def _right_pick(
@@ -306,7 +342,7 @@ def _right_pick(
     """Return the value that the rule picks, and a sentence that says why."""
     if top := max(reports, key=_rank, default=None):
         reason, value = f"{top.ballot} is the highest ballot reported", top.value
-        return value, f"The value must be {value!r}, because {reason}."
+        return value, f"The value must be {value_text(value)}, because {reason}."
     return (
         client_value,
         f"The value must be the client's, {client_value!r}, because none is reported.",

@@ -101,3 +101,47 @@ def test_a_repeated_promise_has_another_report_only_if_the_acceptor_can_send_it(
     assert failed_call(*answer) is None
     promises_again = OTHER_STYLE | {"on_prepare": OTHER_STYLE["on_prepare"].replace("<=", "<")}
     assert failed_call(*answer, promises_again).clause == clauses.COUNT_PROMISES
+
+
+@pytest.mark.parametrize("name", ["on_prepare", "on_accept"])
+@pytest.mark.parametrize(
+    "ballots", ["self.promised, message.ballot", "message.ballot, message.ballot"]
+)
+def test_a_nack_with_wrong_ballots_fails_its_rule(name, ballots):
+    call = failed_call(*edited(name, "message.ballot, self.promised", ballots))
+    assert call.method == name
+    assert call.clause == (clauses.NACK_PREPARE if name == "on_prepare" else clauses.NACK_ACCEPT)
+    assert "Nack(1.n1, 1.n2), not" in call.required
+
+
+def test_a_promise_may_come_with_a_nack_for_the_superseded_ballot():
+    nack = "Send(self.promised.node_id, Nack(self.instance, self.promised, message.ballot))"
+    effects = f"promise)] + [{nack}] * (Ballot.ZERO < self.promised < message.ballot)"
+    assert failed_call(*edited("on_prepare", "promise)]", effects)) is None
+
+
+@pytest.mark.parametrize(
+    "answer",
+    [
+        edited("pick_value", "is not None", "and report.value != 'None'"),
+        edited("find_chosen", ".quorum:", ".quorum and vote.value != 'None':"),
+    ],
+    ids=lambda answer: answer[0],
+)
+def test_a_value_that_looks_like_none_is_called_a_string(answer):
+    assert "the string 'None'" in failed_call(*answer).required
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "needed"),
+    [
+        ("return state, []", "return self, []", "promises = (Report(1, None),)"),
+        ("!= self.ballot", "!= self.ballot and self.promises", "promises = ()"),
+        ("message.accepted", "message.accepted if self.promises else None", "Report(1, Proposal("),
+        ("state.start_phase_2()", "state, state.start_phase_2()[1]", "phase = Phase.ACCEPTING"),
+    ],
+)
+def test_the_call_of_on_promise_that_returns_a_wrong_state_is_shown(old, new, needed):
+    call = failed_call(*edited("on_promise", old, new))
+    assert needed in call.required
+    assert needed not in "".join(call.returned)
