@@ -32,6 +32,10 @@ from paxos.sandbox.recipe import SandboxError
 
 _OWNERS: Final = ("MyAcceptor", "MyProposer", "MyLearner")
 _MODULE: Final = "_paxos_answers"
+_EFFECTS: Final = {
+    "acceptor": "state.persist() or Send(source, reply)",
+    "proposer": "one of the effects that state.start_phase_2() returns",
+}
 
 
 @contextmanager
@@ -118,20 +122,22 @@ def _roles(text: str, current: Exercise | None) -> Roles:
         if exercise not in empty and exercise.name.startswith("on_"):
             owner = getattr(module, exercise.owner)
             subject = _within(exercise, current, f"your method {exercise.name}")
-            handler = _with_checked_result(getattr(owner, exercise.name), subject, printer)
+            handler = _with_checked_result(
+                getattr(owner, exercise.name), subject, exercise, printer
+            )
             setattr(owner, exercise.name, handler)
     return Roles(*classes)
 
 
 def _with_checked_result(
-    handler: Callable[..., Any], subject: str, printer: CallPrinter
+    handler: Callable[..., Any], subject: str, exercise: Exercise, printer: CallPrinter
 ) -> Callable[..., Any]:
     def checked(state: object, *given: object) -> tuple[Any, list[Any]]:
         printer.text = ""
         answer = handler(state, *given)
         if wrong := shape_error(state, answer) or content_error(state, *answer):
             # The other effects belong to the bookkeeping.
-            wrong = re.sub("Persist or Send .*", "state.persist() or Send(source, reply)", wrong)
+            wrong = re.sub("Persist or Send .*", _EFFECTS[exercise.role], wrong)
             raise SandboxError(f"{subject} {wrong}{printer.paragraph()}")
         return answer[0], list(answer[1])
 

@@ -11,7 +11,7 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
 from typing import Any, Final
 
-from paxos._rule_check import FailedCall, Variables, first_failure
+from paxos._rule_check import FailedCall, Variables, clauses, first_failure
 from paxos.checker import Violation, check_lines, merge
 from paxos.events import Line, encode, line_id
 from paxos.events.rules import rule_label
@@ -26,7 +26,7 @@ from paxos.sandbox._handler_tests import (
     HandlerTestFailed,
     healthy_cluster_decides,
 )
-from paxos.sandbox._report_stories import report_stories
+from paxos.sandbox._harm_stories import harm_stories
 from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import Stories, read_recipe
@@ -51,8 +51,8 @@ class Subject:
     Attributes:
         variant: a broken variant of the handler that the user has written.
         state_limit: the state limit for the model that exposes ``variant``.
-        is_exercise: whether to use the counterexamples and models only to find a run in which a
-            mistake does harm, and to leave out the variants' own seeds, which take long.
+        is_exercise: whether to use the counterexamples only to find a run in which a mistake does
+            harm, and to leave out the models and the variants' own seeds, which take long.
         role: the only role that the rule check needs to cover, if the others have passed before.
         shows_harm: whether to look for a run that shows the consequence of a failed call.
     """
@@ -137,18 +137,36 @@ def run_checks(
             break
     if check.failure and reports["tests"] is None:
         check = replace(check, call=first_failure(subject.parts.roles))
-    elif check.call and check.call.clause and subject.is_exercise and subject.shows_harm:
+    elif subject.is_exercise and subject.shows_harm and _may_do_harm(check.call):
         check = replace(check, run=_run_with_violation(subject))
     return reports, check
 
 
+def _may_do_harm(call: FailedCall | None) -> bool:
+    """Rule out Nacks, which safety does not need, and data that a simulated restart keeps."""
+    return call is not None and call.clause not in (None, clauses.NACK_PREPARE, clauses.NACK_ACCEPT)
+
+
 def _run_with_violation(subject: Subject) -> Run | None:
-    """Look for a run that shows the consequence of a failed call."""
-    subject = replace(subject, stories={**subject.stories, **report_stories()})
-    # The models take long, and rarely add a run for a mistake of another role.
-    models = [_explored] if subject.role == "acceptor" else []
-    checks = (run_check(subject) for run_check in (_replayed, _directed, *models))
-    return next((check.run for check in checks if check.failure), None)
+    """Look for a run that shows the consequence of a failed call.
+
+    Return the first that violates agreement, or else the shortest that violates another rule.
+    """
+    recorded = {name: one for name, one in subject.stories.items() if name.startswith("broken/")}
+    stories = {**recorded, **harm_stories()}
+
+    def length(name: str) -> tuple[bool, int, str]:
+        # Without manual delivery, a few steps make a long run.
+        return not stories[name].get("manual"), len(stories[name]["steps"]), name
+
+    runs = []
+    for name in sorted(stories, key=length):
+        play = _played(name, subject.parts, stories)
+        if violations := check_lines(play.lines, trusted=True).violations:
+            runs.append(Run(play.lines, violations, table_of(play)))
+            if any(one.rule == "agreement" for one in violations):
+                return runs[-1]
+    return min(runs, key=lambda run: len(run.lines)) if runs else _directed(subject).run
 
 
 def _siblings(variant: Variant) -> list[Variant]:
@@ -171,26 +189,6 @@ def _violated(report: dict[str, Any], where: str, run: Run) -> Check:
     return Check(report, failure, evidence, run)
 
 
-@dataclass(frozen=True, slots=True)
-class _FailedReplay:
-    """A counterexample in which the user's code violated a rule. Replays are numbered from 1."""
-
-    story: str
-    number: int
-    play: Play
-    violations: Sequence[Violation]
-
-    @property
-    def violates_agreement(self) -> bool:
-        return any(violation.rule == "agreement" for violation in self.violations)
-
-
-def _clearest(failed: Sequence[_FailedReplay]) -> _FailedReplay:
-    """Return the shortest replay that violates agreement, or else the shortest of all."""
-    harmful = [replay for replay in failed if replay.violates_agreement]
-    return min(harmful or failed, key=lambda replay: len(replay.play.lines))
-
-
 def _replayed(subject: Subject) -> Check:
     """Run every recorded counterexample, starting with the variant's own and its siblings'."""
     variant, stories = subject.variant, subject.stories
@@ -203,21 +201,15 @@ def _replayed(subject: Subject) -> Check:
     names = sorted((name for name in stories if name.startswith("broken/")), key=rank)
     if not names:
         return Check(None)
-    failed = []
     for count, story in enumerate(names, start=1):
         play = _played(story, subject.parts, stories)
         if violations := check_lines(play.lines, trusted=True).violations:
-            failed.append(_FailedReplay(story, count, play, violations))
-            if not subject.is_exercise:
-                break
-    if not failed:
-        play = _played(names[0], subject.parts, stories)
-        return Check(_replay_report(names[0], play, len(names)))
-    clearest = _clearest(failed)
-    owner = stories[clearest.story].get("variant")
-    where = "The counterexample " + ("still" if owner == variant.name else f"of {owner}")
-    run = Run(clearest.play.lines, clearest.violations, table_of(clearest.play))
-    return _violated(_replay_report(clearest.story, clearest.play, clearest.number), where, run)
+            owner = stories[story].get("variant")
+            where = "The counterexample " + ("still" if owner == variant.name else f"of {owner}")
+            run = Run(play.lines, violations, table_of(play))
+            return _violated(_replay_report(story, play, count), where, run)
+    play = _played(names[0], subject.parts, stories)
+    return Check(_replay_report(names[0], play, len(names)))
 
 
 def _played(story: str, parts: Parts, stories: Stories) -> Play:

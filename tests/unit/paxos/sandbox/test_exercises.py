@@ -11,7 +11,8 @@ from orchestrator.web.assets.core_archive import scenario_data
 from paxos._exercises.file import assembled, empty_exercises, skeleton
 from paxos._exercises.texts import EXERCISES, RULES
 from paxos.events import line_id
-from paxos.sandbox import _checks, border
+from paxos.sandbox import _checks, border, run
+from paxos.sandbox._harm_stories import harm_stories
 from tests.support.core.exercise_answers import (
     HARMLESS,
     OTHER_STYLE,
@@ -55,7 +56,10 @@ def test_an_unsafe_mistake_comes_back_as_a_run_with_its_clause(mistake):
     assert RULES[rule].count(clause) == 1
     events = {line_id(one): one for one in map(json.loads, violation["lines"].splitlines())}
     assert violation["cause"]["at"] in events
-    assert name.startswith("on_") or violation["harm"]["at"] in events
+    assert violation["harm"]["at"] in events
+    rules = {one["rule"] for one in violation["verdict"]["violations"]}
+    # Half of the acceptors overlap every majority, so no other value can be chosen.
+    assert ("agreement" in rules) == (mistake != "half-of-the-votes")
     # The commentary of a recorded story describes another mistake.
     assert not any(one.get("say") for one in events.values())
 
@@ -64,6 +68,36 @@ def test_an_unsafe_mistake_comes_back_as_a_run_with_its_clause(mistake):
 def test_a_mistake_that_stalls_fails_without_a_run(mistake):
     result = respond(*STALLING[mistake])["result"]
     assert (result["passed"], result["violation"]) == (False, None)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        edited("on_prepare", "ballot < self.promised", "ballot.round < self.promised.round"),
+        edited("on_accept", "ballot < self.promised", "ballot.node_id < self.promised.node_id"),
+        edited("pick_value", "proposal.ballot", "str(proposal.ballot)"),
+        edited("on_promise", "self.config.quorum", "2"),
+    ],
+    ids=lambda change: change[0],
+)
+def test_two_values_are_chosen_in_the_same_run_for_one_exercise_and_for_the_file(change):
+    request = json.dumps({"do": "answers", "sources": dict([change])})
+    of_file = json.loads(border.answer(request, scenario_data())[0])["result"]["violation"]
+    assert of_file["harm"]["text"].startswith("two values are chosen")
+    assert respond(*change)["result"]["violation"] == of_file
+
+
+def test_no_run_is_searched_for_a_wrong_nack(monkeypatch):
+    monkeypatch.delattr(_checks, "_run_with_violation")
+    swapped = edited("on_prepare", "message.ballot, self.promised", "self.promised, message.ballot")
+    assert respond(*swapped)["result"]["call"]["clause"][0] == "1b"
+
+
+def test_correct_code_finishes_every_harm_story_without_a_violation():
+    stories = harm_stories()
+    for name, story in stories.items():
+        result = run({"v": 1, "seed": 1, "nodes": story["nodes"], "scenario": name}, stories)
+        assert (result["failure"], result["verdict"]["violations"]) == (None, []), name
 
 
 def test_the_fuzzer_returns_a_run_too(monkeypatch):
@@ -100,6 +134,7 @@ def test_a_lost_promise_is_blamed_on_a_node_that_restarts():
         (edited("find_chosen", "return vote.value", "return True"), "ValueError", "returned True"),
         (edited("find_chosen", "other.source", "other.node"), "Line 4", "source, ballot, value"),
         (edited("on_promise", "(*self.promises, report)", "[report]"), "Your method", "be tuple"),
+        (edited("on_promise", "state, []", "state, [report]"), "Your method", "start_phase_2()"),
     ],
 )
 def test_an_error_says_where_it_is_and_what_would_be_right(attempt, start, part):

@@ -1,0 +1,79 @@
+"""Measure how often the run that is shown for an unsafe answer violates agreement.
+
+python -m tests.benchmarks.harmful_runs [--half held-out|development] [--count 12] [--seed 1]
+
+``docs/internals/rule-check.md`` describes the method.
+"""
+
+import argparse
+import random
+import sys
+import time
+from itertools import islice
+
+from orchestrator.utils.paths import PROJECT
+from orchestrator.web.assets.core_archive import scenario_data
+from paxos._exercises.texts import EXERCISES
+from paxos._rule_check import clauses
+from paxos.sandbox import SandboxError
+from paxos.sandbox._answers import guarded_roles
+from paxos.sandbox._exercise_checks import check_roles
+from tests.support.core.answer_mutants import STYLES, failed_call, mutants
+
+HALVES = ("development", "held-out")
+_PROGRESS_CLAUSES = (clauses.SEND_ACCEPT, clauses.NACK_PREPARE, clauses.NACK_ACCEPT)
+
+
+def is_unsafe(mutant):
+    """Decide by the rule check alone, so that the search cannot choose its own test cases."""
+    try:
+        call = failed_call(mutant.exercise, mutant.source, STYLES[mutant.style])
+    except SandboxError:
+        return False
+    if call is None or call.clause in _PROGRESS_CLAUSES:
+        return False
+    if call.method == "find_chosen":
+        return call.returned != ("None",)
+    return "the sender must get" not in call.required
+
+
+def unsafe_mutants(name, half, seed):
+    """Yield the unsafe mutants of one half, in a seeded order. The halves never change."""
+    harmless = (PROJECT / "tests" / "data" / "harmless_mutants.txt").read_text().splitlines()
+    every = list(mutants([name]))
+    random.Random(0).shuffle(every)
+    part = every[HALVES.index(half) :: 2]
+    random.Random(seed).shuffle(part)
+    return (one for one in part if str(one) not in harmless and is_unsafe(one))
+
+
+def violates_agreement(mutant, exercise):
+    try:
+        with guarded_roles({**STYLES[mutant.style], exercise.name: mutant.source}) as roles:
+            run = check_roles(roles, exercise, scenario_data(), None).run
+    except SandboxError:
+        return False
+    return run is not None and any(one.rule == "agreement" for one in run.violations)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--half", choices=HALVES, default="held-out")
+    parser.add_argument("--count", type=int, default=12, help="mutants for each exercise")
+    parser.add_argument("--seed", type=int, default=1)
+    options = parser.parse_args()
+    scenario_data()
+    for exercise in EXERCISES:
+        unsafe = unsafe_mutants(exercise.name, options.half, options.seed)
+        sample = list(islice(unsafe, options.count))
+        started_s = time.process_time()
+        missed = [one for one in sample if not violates_agreement(one, exercise)]
+        mean_s = (time.process_time() - started_s) / len(sample)
+        sys.stdout.write(
+            f"{exercise.name}: {len(sample) - len(missed)} of {len(sample)}, "
+            f"{mean_s:.2f} s of CPU time each\n" + "".join(f"  missed: {one}\n" for one in missed)
+        )
+
+
+if __name__ == "__main__":
+    main()
