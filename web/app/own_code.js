@@ -5,7 +5,7 @@
 
 import { raisedError } from "../learn/failed_call.js";
 import { canRunCode } from "../learn/next_steps.js";
-import { errorButton, isOutdated, runWithDrafts } from "../learn/write_sandbox.js";
+import { errorButton, failingRunButton, isOutdated, runWithDrafts } from "../learn/write_sandbox.js";
 import { ownFile, runsOwnCode } from "../recipe/own_code.js";
 import { closed } from "../state/app.js";
 import { writing } from "../state/learn.js";
@@ -41,13 +41,15 @@ const showButton = (acts) =>
   );
 
 /** @param {App} app @param {Acts} acts */
-function sandboxBar({ sandbox, meta, recipe }, acts) {
+function sandboxBar(app, acts) {
+  const { sandbox, meta, recipe } = app;
   const stop = sandbox.stopAnswers ? button("stop-answers", texts.stop, sandbox.stopAnswers) : null;
   if (stop && sandbox.opening !== null) return bar(texts.starting, stop);
   const file = ownFile(meta);
   if (file === null) return nothing;
   const edit = button("edit-answers", texts.edit, () => acts.update((now) => writing(now, now.learn.exercise)));
-  if (!isOutdated(recipe)) return bar(texts.ofAnswers(file.empty), showButton(acts), stop ?? edit);
+  if (!isOutdated(recipe))
+    return bar(texts.ofAnswers(file.empty), showButton(acts), stop ?? [edit, failingRunButton(app, acts)]);
   // The recipe of an error includes the command that failed.
   const repeat = button("repeat-mine", texts.repeat, () => runWithDrafts(acts, sandbox.answersError?.recipe ?? recipe));
   return bar(texts.ofEarlierAnswers, showButton(acts), stop ?? repeat);

@@ -6,13 +6,14 @@
 import { getJson } from "../log/source.js";
 import { sentenceOf } from "../state/actions.js";
 import { checkChanged, learned, left, writing } from "../state/learn.js";
-import { recordResult, recordSolution, solutionOf, WRITE_KEY } from "../state/progress.js";
+import { solutionOf } from "../state/progress.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { brokenRule, failedCall } from "./failed_call.js";
 import { asSentence } from "./variants.js";
 import { words } from "./words.js";
 import { workbench } from "./workbench.js";
-import { filePage, solutions } from "./write_file.js";
+import { checkOf } from "./write_check.js";
+import { filePage } from "./write_file.js";
 import { showRunButton } from "./write_run.js";
 import { runMineButton } from "./write_sandbox.js";
 
@@ -116,12 +117,7 @@ function exercisePage(app, acts, course, exercise) {
     starter: exercise.starter,
     label: texts.editor,
     unavailable: texts.needsPyodide,
-    async check(engine, source, signal, onCheck) {
-      const found = await engine.exercise(name, source, solutions(course), signal, onCheck);
-      if (found.passed) recordSolution(name, found.source);
-      if (course.exercises.every((one) => solutionOf(one.name) !== null)) recordResult(WRITE_KEY, "solved");
-      return found;
-    },
+    check: checkOf(course, name),
   };
   const more = () => acts.update((now) => checkChanged(now, { helpCount: (helpCount + 1) % texts.more.length }));
   const help = html`

@@ -5,8 +5,7 @@
 /** @import {Course} from "./write.js" */
 
 import { MULTI_LESSONS } from "../lessons/multi_lessons.js";
-import { checkChanged, guided } from "../state/learn.js";
-import { codeOf, solutionOf } from "../state/progress.js";
+import { checkChanged, guided, learned, NO_RESULT } from "../state/learn.js";
 import { download } from "../utils/download.js";
 import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -14,6 +13,7 @@ import { failedCall } from "./failed_call.js";
 import { canRunCode } from "./next_steps.js";
 import { words } from "./words.js";
 import { checkStatus, runCheck, stopButton } from "./workbench.js";
+import { draftOf, hasUnpassedDraft, numbersOf, solutions } from "./write_drafts.js";
 import { runMineButton } from "./write_sandbox.js";
 
 const texts = words.write;
@@ -23,20 +23,23 @@ const IN_EXERCISE = /^In exercise \d+ \((\w+)\)/;
 /** The start of an unindented definition with its decorators, of an import, or of an assignment. */
 const STATEMENT_START = /^(?<!^@.*\n)(?=@|(?:def|class|import|from) |\w+(?::.+)? *=)/m;
 
-/** Return the code with which the student passed each exercise, by name. @param {Course} course */
-export const solutions = ({ exercises }) =>
-  Object.fromEntries(exercises.flatMap(({ name }) => (solutionOf(name) === null ? [] : [[name, solutionOf(name)]])));
+/** Return the code that goes into the file, by exercise. @param {App} app @param {Course} course @returns {Record<string, string>} */
+function sourcesOf({ learn }, course) {
+  const drafts = learn.includesDrafts ? course.exercises.filter(hasUnpassedDraft) : [];
+  return { ...solutions(course), ...Object.fromEntries(drafts.map(({ name }) => [name, draftOf(name)])) };
+}
 
 /** @param {App} app @param {Acts} acts @param {Course} course @param {(number: number) => void} openExercise */
 export function filePage(app, acts, course, openExercise) {
-  const open = course.exercises.flatMap(({ name }, index) => (solutionOf(name) === null ? [index + 1] : []));
+  const sources = sourcesOf(app, course);
+  const open = numbersOf(course, ({ name }) => !(name in sources));
   const hasAnswers = open.length < course.exercises.length;
   const start = () =>
-    hasAnswers && canRunCode(app) ? checkAndSave(acts, course) : save(course, assembledWithoutPython(course));
+    hasAnswers && canRunCode(app) ? checkAndSave(acts, course) : save(course, assembledWithoutPython(course, sources));
   const [{ id }] = MULTI_LESSONS;
   return html`
     <div class="write-last stack">
-      <p data-unsolved=${open.length}>${open.length === 0 ? texts.allSolved : texts.unsolved(open)}</p>
+      ${contents(app, acts, open, numbersOf(course, hasUnpassedDraft))}
       <p class="guide-ways">${runMineButton(app, acts)} <span class="small muted">${texts.runMineHow}</span></p>
       <p class="guide-ways">
         <button class="primary" aria-disabled=${app.learn.repair.running} @click=${start}>${texts.download(course.file)}</button>
@@ -59,6 +62,19 @@ export function filePage(app, acts, course, openExercise) {
   `;
 }
 
+/** Say what the file has, and what it leaves out. @param {App} app @param {Acts} acts @param {number[]} open @param {number[]} unpassed */
+function contents({ learn }, acts, open, unpassed) {
+  const hasDrafts = learn.includesDrafts && unpassed.length > 0;
+  const summary = hasDrafts ? texts.withDrafts(open) : open.length === 0 ? texts.allSolved : texts.unsolved(open);
+  const toggle = () =>
+    acts.update((now) => checkChanged(learned(now, { includesDrafts: !now.learn.includesDrafts }), NO_RESULT));
+  const warning = html`<div class="reveal warn" data-unpassed=${unpassed.join(" ")}>
+    <p>${texts.unpassed(unpassed, hasDrafts)}</p>
+    <label><input type="checkbox" .checked=${hasDrafts} @change=${toggle} /> ${texts.includeDrafts}</label>
+  </div>`;
+  return html`<p data-unsolved=${open.length}>${summary}</p> ${unpassed.length === 0 ? nothing : warning}`;
+}
+
 /** @param {Course} course @param {string} text */
 const save = (course, text) => download(new File([text], course.file, { type: "text/x-python" }));
 
@@ -66,7 +82,7 @@ const save = (course, text) => download(new File([text], course.file, { type: "t
 async function checkAndSave(acts, course) {
   const answer = await runCheck(
     acts,
-    () => JSON.stringify(solutions(course)),
+    () => JSON.stringify(sourcesOf(acts.get(), course)),
     (engine, sources, signal, onCheck) => engine.answers(JSON.parse(sources), signal, onCheck),
   );
   if (answer?.passed) save(course, answer.file);
@@ -81,14 +97,15 @@ function result(app, acts, course, openExercise) {
   }
   const name = answer?.exercise ?? IN_EXERCISE.exec(error ?? "")?.[1];
   const number = course.exercises.findIndex((one) => one.name === name) + 1;
+  const sources = sourcesOf(app, course);
   const openAtFault = () => {
     openExercise(number);
-    // The result is about the code that last passed, and the editor may have a later draft.
-    if (codeOf(name)?.trimEnd() !== solutionOf(name)?.trimEnd()) return;
+    // The result is about the code in the file, and the editor may have a later draft.
+    if (draftOf(name).trimEnd() !== sources[name]?.trimEnd()) return;
     const ownError = error?.replace(new RegExp(`${IN_EXERCISE.source}, line`), "Line") ?? null;
     acts.update((now) => checkChanged(now, { answer, error: ownError }));
   };
-  const saveAnyway = () => save(course, answer?.file ?? assembledWithoutPython(course));
+  const saveAnyway = () => save(course, answer?.file ?? assembledWithoutPython(course, sources));
   return html`
     ${answer?.call ? failedCall(answer.call, nothing) : answer && html`<p class="reveal bad" data-verdict="failed">${answer.sentence}</p>`}
     <p class="guide-ways">
@@ -101,10 +118,10 @@ function result(app, acts, course, openExercise) {
 /**
  * Build the file if Python cannot. Methods go into their class, and other code goes above the classes. Unlike
  * paxos/_exercises/layout.py, this goes only by how lines start.
- * @param {Course} course
+ * @param {Course} course @param {Record<string, string>} sources
  */
-function assembledWithoutPython({ template, exercises }) {
-  const answers = new Map(exercises.map(({ name, starter }) => [name, solutionOf(name) ?? starter]));
+function assembledWithoutPython({ template, exercises }, sources) {
+  const answers = new Map(exercises.map(({ name, starter }) => [name, sources[name] ?? starter]));
   const allCode = [...answers.values()].join("\n");
   const isMethod = (/** @type {string} */ statement) => {
     const [, name, first] = /^def (\w+)\s*\(\s*(\w*)/m.exec(statement) ?? [];

@@ -28,7 +28,7 @@ function violationOf({ violation, counterexample }) {
 }
 
 /** Show the run at its harm, or at the cause if it ends before any harm. @param {Acts} acts @param {Violation} violation */
-async function openViolation(acts, violation) {
+export async function openViolation(acts, violation) {
   const { answer } = acts.get().learn.repair;
   const { lines, run, verdict, why } = violation;
   const companions = Object.entries({ run, verdict, why }).filter(([, content]) => content !== null);

@@ -10,19 +10,17 @@ import { answersOf, OWN_CLASSES, withAnswers } from "../recipe/own_code.js";
 import { recipe } from "../recipe/recipes.js";
 import { sentenceOf } from "../state/actions.js";
 import { checkChanged, learned, left, writing } from "../state/learn.js";
-import { codeOf, solutionOf } from "../state/progress.js";
-import { html } from "../vendor/lit-html/lit-html.js";
+import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { focusEditor } from "./editor.js";
 import { canRunCode } from "./next_steps.js";
 import { words } from "./words.js";
+import { findFailingRun } from "./write_check.js";
+import { draftOf, hasUnpassedDraft, numbersOf } from "./write_drafts.js";
 
 const texts = words.write;
 
 /** The start of an exception's message, with the exercise's number and name, and the line if it is known. */
 const PLACE = /^In exercise (\d+) \((\w+)\)(?:, line (\d+))?/;
-
-/** Return the code in an exercise's editor, whether it has passed or not. @param {string} name */
-const draftOf = (name) => codeOf(name) ?? solutionOf(name) ?? "";
 
 /** Return whether an answer was edited after a run started. @param {Recipe} started */
 export const isOutdated = (started) =>
@@ -44,14 +42,23 @@ export function runMineButton(app, acts) {
 export async function runWithDrafts(acts, wanted) {
   try {
     /** @type {Course} */
-    const { exercises } = acts.get().learn.course ?? (await getJson("exercises.json"));
-    const answers = Object.fromEntries(exercises.map(({ name }) => [name, draftOf(name)]));
-    acts.update((now) => learned(left(now), { challenge: "" }));
+    const course = acts.get().learn.course ?? (await getJson("exercises.json"));
+    const answers = Object.fromEntries(course.exercises.map(({ name }) => [name, draftOf(name)]));
+    acts.update((now) => learned(left(now), { challenge: "", course }));
     scrollTo({ top: 0 });
     await acts.openSandbox(withAnswers(wanted, answers));
   } catch (error) {
     acts.trouble(sentenceOf(error));
   }
+}
+
+/** Offer a failing run for an answer that has not passed, because few runs reveal a mistake. @param {App} app @param {Acts} acts */
+export function failingRunButton({ learn: { course, exercise } }, acts) {
+  const numbers = course === null ? [] : numbersOf(course, hasUnpassedDraft);
+  if (course === null || numbers.length === 0) return nothing;
+  const number = numbers.includes(exercise) ? exercise : numbers[0];
+  return html`<button class="link" data-action="find-failing-run"
+    @click=${() => findFailingRun(acts, course, number)}>${texts.findRun(number)}</button>`;
 }
 
 /** @param {Acts} acts @param {NonNullable<Sandbox["answersError"]>} error */

@@ -2,6 +2,9 @@
 
 import { words as base } from "../words.js";
 
+/** @param {number[]} numbers */
+const exercises = (numbers) => `${numbers.length === 1 ? "exercise" : "exercises"} ${base.joined(numbers.map(String))}`;
+
 export const write = {
   title: "Write Paxos",
   insight: "Write the rules in Python, in five short exercises. See the call that fails, and the harm that it does.",
@@ -28,8 +31,14 @@ export const write = {
   lastTitle: "Your file",
   allSolved: "You have written the core of Paxos. The file has your five solutions and the bookkeeping.",
   /** @param {number[]} numbers */
-  unsolved: (numbers) =>
-    `The file has the code with which you passed. Still empty: ${numbers.length === 1 ? "exercise" : "exercises"} ${base.joined(numbers.map(String))}.`,
+  unsolved: (numbers) => `The file has the code with which you passed. Empty in the file: ${exercises(numbers)}.`,
+  /** @param {number[]} numbers the exercises that are empty */
+  withDrafts: (numbers) =>
+    `The file has the code in your editors.${numbers.length === 0 ? "" : ` Empty in the file: ${exercises(numbers)}.`}`,
+  /** @param {number[]} numbers @param {boolean} isIncluded */
+  unpassed: (numbers, isIncluded) =>
+    `Your latest code for ${exercises(numbers)} has not passed, ${isIncluded ? "but it is in the file" : "so the file leaves it out"}.`,
+  includeDrafts: "Include the code that has not passed",
   /** @param {string} file */
   download: (file) => `Download ${file}`,
   checkedFirst: "Your answers are first checked together.",
@@ -64,6 +73,8 @@ export const write = {
     ].join("\n"),
   runMine: "Run my Paxos",
   runMineHow: "Opens the sandbox on the code in your editors, whether it has passed or not.",
+  /** @param {number} number */
+  findRun: (number) => `Exercise ${number} has not passed: look for a run that fails`,
   /** @param {string} line */
   goToLine: (line) => `Go to line ${line}`,
 };

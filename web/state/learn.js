@@ -36,6 +36,7 @@ import { TOUR_KEY, leadsToWriting, lessonAfter, lessonOf, placeIndex, placesOf, 
  * @property {boolean} isFixing whether the user came to the variants to fix one, so that diffs must not give the fix away
  * @property {import("../learn/write.js").Course | null} course the exercises; null until they have been read
  * @property {number} exercise the number of the open exercise; 0 for the first unsolved one
+ * @property {boolean} includesDrafts whether the student's file gets the code that has not passed
  * @property {Repair} repair
  */
 
@@ -58,6 +59,7 @@ export const LEARN_FIRST = {
   isFixing: false,
   course: null,
   exercise: 0,
+  includesDrafts: false,
   repair: { open: false, helpCount: 0, running: false, progress: "", ...NO_RESULT },
 };
 

@@ -66,8 +66,16 @@ export const recordCode = (key, source) => keep("localStorage", `code-of-${key}`
 /** @param {string} key */
 export const codeOf = (key) => kept("localStorage", `code-of-${key}`);
 
-/** Store the code that last passed an exercise. Later edits leave it as it is. @param {string} name @param {string} source */
-export const recordSolution = (name, source) => recordCode(`passed-${name}`, source);
+/**
+ * Store the code that last passed an exercise. Later edits leave it as it is.
+ * @param {string} name @param {string} source with normalized indentation @param {string} draft as it was typed
+ */
+export function recordSolution(name, source, draft) {
+  recordCode(`passed-${name}`, source);
+  if (draft.trim() !== source.trim() || passedDraftOf(name) !== null) recordCode(`typed-${name}`, draft);
+}
+/** Return the code that last passed as it was typed, or null if normalizing has never changed it. @param {string} name */
+export const passedDraftOf = (name) => codeOf(`typed-${name}`);
 /** @param {string} name */
 export const solutionOf = (name) => codeOf(`passed-${name}`);
 

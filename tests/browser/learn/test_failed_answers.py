@@ -109,6 +109,34 @@ def test_some_of_the_answers_can_be_downloaded(visit):
     assert "best = report" in download.value.path().read_text()
 
 
+def test_the_download_names_an_answer_that_has_not_passed_and_can_include_it(visit):
+    page = open_page(visit, "#write=3", {"find_chosen": SOLUTIONS["find_chosen"]})
+    replace_code(page, edited("pick_value", "max(", "min(")[1])
+    page.locator(".write-steps button").last.click()
+    expect(page.locator("[data-unpassed]")).to_have_attribute("data-unpassed", "3")
+    assert_accessible(page)
+    with page.expect_download(timeout=CHECK_MS) as download:
+        page.get_by_role("button", name="Download").click()
+    assert "min(" not in download.value.path().read_text()
+
+    page.locator("[data-unpassed] input").check()
+    page.get_by_role("button", name="Download").click()
+    with page.expect_download(timeout=CHECK_MS) as download:
+        page.locator("[data-action=save-anyway]").click(timeout=CHECK_MS)
+    assert "min(" in download.value.path().read_text()
+    page.locator("[data-at-fault=pick_value]").click()
+    expect(page.locator("[data-action=show-run]")).to_be_visible()
+
+
+def test_an_answer_that_passed_with_tabs_counts_as_passed(visit):
+    page = open_page(visit, "#write=3")
+    run(page, SOLUTIONS["pick_value"].replace("    ", "\t"))
+    page.locator("[data-verdict=passed]").wait_for(timeout=CHECK_MS)
+    page.locator(".write-steps button").last.click()
+    expect(page.locator("[data-unsolved]")).to_have_attribute("data-unsolved", "4")
+    expect(page.locator("[data-unpassed]")).to_have_count(0)
+
+
 def test_a_call_that_python_cannot_interrupt_ends_by_itself(visit):
     page = open_page(visit, "#write=3")
     page.evaluate("""() => {

@@ -68,6 +68,24 @@ def test_the_sandbox_runs_the_answers_and_only_in_the_tab(browser, sandbox_addre
         assert not any(bodies)
 
 
+@pytest.mark.timeout(400)
+def test_the_sandbox_offers_a_run_that_fails_for_a_wrong_answer(browser, sandbox_address):
+    with visiting(browser, sandbox_address) as visit:
+        page = visit("#write=1", fresh=True, **LAPTOP)
+        replace_code(page, UNSAFE["promise-anything"][1])
+        action(page, "run-mine").click()
+        action(page, "find-failing-run").click(timeout=STARTS_PYTHON_MS)
+        expect(page.locator("#ring .result-broken")).to_be_visible(timeout=STARTS_PYTHON_MS)
+        expect(page.locator("[data-aspect=harm]")).to_have_attribute("aria-pressed", "true")
+        page.locator("#back-to-code").click()
+        expect(page.locator("[data-exercise=on_prepare] .failed-call")).to_be_visible()
+
+        page.get_by_role("button", name="Reset").click()
+        action(page, "run-mine").click()
+        action(page, "edit-answers").wait_for(timeout=STARTS_PYTHON_MS)
+        expect(action(page, "find-failing-run")).to_have_count(0)
+
+
 def test_a_recorded_file_is_shown_as_text_and_cannot_be_explored(visit):
     page = visit("#story=basic")
     table = {"classes": {"name": MARKUP, "sha256": "0", "text": f"# {MARKUP}"}}
