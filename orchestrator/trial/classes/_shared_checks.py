@@ -68,7 +68,7 @@ def _first_failed_check(roles: Roles) -> Check:
     try:
         return check_roles(roles, None, stories, None)
     except (AssertionError, IndexError):
-        # The model checker, which looks for a run that shows the harm, cannot represent every class.
+        # A wrong class can break an invariant of the simulator while it looks for a harmful run.
         if call := first_failure(roles):
             return Check(None, call.sentence, call=call)
         raise
