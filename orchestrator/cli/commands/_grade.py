@@ -7,7 +7,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import click
+from rich.progress import BarColumn, MofNCompleteColumn, Progress, TimeElapsedColumn
 
+from orchestrator.console.narrator import make_console
 from orchestrator.trial.classes import _grade_table
 from orchestrator.trial.classes._grading import grade_files
 from orchestrator.utils.paths import Places
@@ -31,15 +33,19 @@ def grade(names: Sequence[str], time_s: int | None, csv: Path | None, *, as_json
     else:
         # An unwritable path fails now, and earlier grades stay until the new ones are complete.
         csv.open("ab").close()
-    progress = click.progressbar(
-        length=len(names),
-        label="Grading",
-        show_pos=True,
-        file=sys.stderr,
-        hidden=not sys.stderr.isatty(),
+    progress = Progress(
+        "Grading",
+        BarColumn(),
+        MofNCompleteColumn(),
+        TimeElapsedColumn(),
+        console=make_console(stderr=True),
+        transient=True,
+        disable=not sys.stderr.isatty(),
+        refresh_per_second=1,
     )
+    task = progress.add_task("", total=len(names))
     with interruptible(), progress:
-        files = grade_files(names, time_s, lambda: progress.update(1))
+        files = grade_files(names, time_s, lambda: progress.advance(task))
     if as_json:
         click.echo(json.dumps({"files": _grade_table.as_json(files), "csv": str(csv)}, indent=2))
     else:

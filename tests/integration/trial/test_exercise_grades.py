@@ -3,8 +3,10 @@
 import csv
 import json
 import os
+import pty
 import subprocess
 import sys
+from contextlib import suppress
 from xml.etree import ElementTree as ET
 
 import pytest
@@ -126,6 +128,23 @@ def test_answers_that_pass_alone_can_fail_together(lab, tmp_path):
     done = lab(path, "--csv=grades.csv", "--json", "--time=900")
     (row,) = json.loads(done.stdout)["files"]
     assert (done.returncode, row["passed_count"], row["together"]) == (1, 5, "failed")
+
+
+def test_progress_bar_reaches_a_terminal_unescaped(tmp_path):
+    paths = write_submissions(tmp_path, {"a": "", "b": ""})
+    terminal, inlet = pty.openpty()
+    command = [sys.executable, "-m", "orchestrator", "try", *paths]
+    environment = os.environ | {"PAXOS_LAB_HOME": str(tmp_path), "TERM": "xterm"}
+    with subprocess.Popen(command, env=environment, stdout=subprocess.DEVNULL, stderr=inlet):
+        os.close(inlet)
+        shown = b""
+        with suppress(OSError):  # Linux reports the end of the output as an error.
+            while data := os.read(terminal, 4096):
+                shown += data
+    os.close(terminal)
+    assert b"2/2" in shown
+    assert b"\x1b[" in shown
+    assert len(list(tmp_path.glob("logs/*-grades.csv"))) == 1
 
 
 def test_forgotten_name_of_the_csv_file_overwrites_no_submission(lab, tmp_path):
