@@ -4,6 +4,7 @@ Loading a file executes it. Its path must therefore come from the command line o
 node's settings, never from a scenario, log, recipe or link, which contain only names.
 """
 
+import ast
 import difflib
 import inspect
 import linecache
@@ -19,7 +20,7 @@ from typing import Any, Final
 from paxos import protocol
 from paxos._exercises.clashes import file_clashes
 from paxos._exercises.loops import EndlessLoop, compile_limited
-from paxos._exercises.source import decoded, parsed, rename_advice, take_future_flags
+from paxos._exercises.source import decoded, rename_advice, take_future_flags
 from paxos._exercises.texts import EXERCISES, method_hint
 from paxos._handler_errors import attribute_hint
 
@@ -167,7 +168,7 @@ def _run(path: Path, source: str) -> ModuleType:
     sys.path.append(str(path.parent))
     sys.dont_write_bytecode = True
     try:
-        tree = parsed(source, str(path))
+        tree = ast.parse(source, path)
         flags = take_future_flags(tree)
         if (clash := next(file_clashes(tree), None)) is None:
             code = compile_limited(tree, str(path), vars(module), flags)

@@ -10,7 +10,6 @@ from itertools import dropwhile
 from typing import Any, Final
 
 from paxos._exercises.layout import laid_out
-from paxos._exercises.source import parsed
 from paxos._exercises.texts import EXERCISES, RULES, Exercise
 
 FILE_NAME: Final = "my_paxos.py"
@@ -79,7 +78,7 @@ def empty_exercises(source: str) -> list[Exercise]:
     """List the exercises whose method has an empty body."""
     is_empty = {
         (owner.name, method.name): has_empty_body(method)
-        for owner in parsed(source).body
+        for owner in ast.parse(source).body
         if isinstance(owner, ast.ClassDef)
         for method in owner.body
         if isinstance(method, ast.FunctionDef)

@@ -14,7 +14,7 @@ from typing import Final
 
 from paxos._exercises.clashes import has_supplied_code
 from paxos._exercises.file import empty_exercises, role_classes, solved_names
-from paxos._exercises.source import decoded, parsed
+from paxos._exercises.source import decoded
 from paxos._exercises.texts import EXERCISES, Exercise, label
 
 _CALLERS: Final = {"pick_value": "highest_report", "find_chosen": "on_accepted"}
@@ -45,7 +45,7 @@ class Missing:
 def is_exercise_file(path: Path) -> bool:
     """Return whether a file has the supplied code of the exercises. It is not executed."""
     try:
-        return path.is_file() and has_supplied_code(parsed(decoded(path.read_bytes())))
+        return path.is_file() and has_supplied_code(ast.parse(decoded(path.read_bytes())))
     except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
         return False  # Loading the file will report the error.
 
@@ -69,7 +69,7 @@ def missing_exercises(
         requires_all: whether to expect the exercises also in a file without our supplied code.
             Otherwise such a file may override any methods that it likes.
     """
-    tree, empty, things = parsed(text), empty_exercises(text), list(things)
+    tree, empty, things = ast.parse(text), empty_exercises(text), list(things)
     found = []
     for exercise in EXERCISES if requires_all or has_supplied_code(tree) else empty:
         classes = role_classes(things, exercise)
@@ -86,7 +86,7 @@ def missing_exercises(
 def borrowed_answer(text: str, exercise: Exercise) -> Missing | None:
     """Find a call of the core's own handler for an exercise, as in ``super().on_accept(...)``."""
     base = re.compile(rf"super\(.*\)|(.*\.)?{exercise.role.capitalize()}")
-    for node in ast.walk(parsed(text)):
+    for node in ast.walk(ast.parse(text)):
         if not isinstance(node, ast.Attribute) or node.attr != exercise.name:
             continue
         if base.fullmatch(ast.unparse(node.value)):

@@ -24,16 +24,18 @@ def decoded(data: bytes) -> str:
     except (SyntaxError, UnicodeError, LookupError):
         # Other encodings agree with this one on ASCII, so at most comments and strings differ.
         text = data.removeprefix(codecs.BOM_UTF8).decode("cp1252", "replace")
-    return re.sub(r"\r\n?", "\n", text)
+    return _with_usable_indentation(re.sub(r"\r\n?", "\n", text))
 
 
-def parsed(text: str, filename: str = "<file>") -> ast.Module:
-    """Parse a file. If that fails, try again with spaces for the tabs and no-break spaces."""
-    try:
-        return ast.parse(text, filename)
-    except SyntaxError:
-        spaced = _INDENT.sub(lambda indent: " " * len(indent[0].expandtabs(4)), text)
-        return ast.parse(spaced, filename)
+def _with_usable_indentation(text: str) -> str:
+    """Indent with spaces, if Python would reject the file's mix of tabs and no-break spaces."""
+    spaced = _INDENT.sub(lambda indent: " " * len(indent[0].expandtabs(4)), text)
+    if spaced != text:
+        try:
+            ast.parse(text)
+        except (SyntaxError, ValueError, RecursionError, MemoryError):
+            return spaced
+    return text
 
 
 def take_future_flags(tree: ast.Module) -> int:

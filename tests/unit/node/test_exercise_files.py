@@ -101,7 +101,7 @@ def test_file_as_people_save_it_has_all_answers_also_as_a_snapshot(path, form):
     for content in (SAVED[form], ClassesFile.of(path, SAVED[form]).source()):
         assert not missing_in(path, content)
         assert is_exercise_file(path)
-        assert "line" in custom_roles.place_of(path, custom_roles.load(path)["acceptor"].on_accept)
+        assert "line" in custom_roles.place_of(path, custom_roles.load(path)["acceptor"])
 
 
 def test_error_names_a_file_to_which_an_editor_added_txt(path):
