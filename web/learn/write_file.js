@@ -34,8 +34,11 @@ export function filePage(app, acts, course, openExercise) {
   const sources = sourcesOf(app, course);
   const open = numbersOf(course, ({ name }) => !(name in sources));
   const hasAnswers = open.length < course.exercises.length;
+  // The sources are read again at the click, because another tab may have changed them.
   const start = () =>
-    hasAnswers && canRunCode(app) ? checkAndSave(acts, course) : save(course, assembledWithoutPython(course, sources));
+    hasAnswers && canRunCode(app)
+      ? checkAndSave(acts, course)
+      : save(course, assembledWithoutPython(course, sourcesOf(app, course)));
   const [{ id }] = MULTI_LESSONS;
   return html`
     <div class="write-last stack">
