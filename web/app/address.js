@@ -95,6 +95,8 @@ export function makeAddress(acts, live, lists, welcome) {
     }
     if (!wanting()) return;
     const recipe = fields.get("sandbox");
+    // A story that is still loading must not replace the sandbox afterwards.
+    if (recipe !== null) acts.stay();
     if (recipe === "") return acts.openSandbox(recipeOfForm({}));
     if (recipe === "multi") return acts.openSandbox(recipeOfForm({ protocol: "multi" }));
     if (recipe !== null) {

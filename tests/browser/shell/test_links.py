@@ -9,6 +9,7 @@ from playwright.sync_api import Page, Route, expect
 from paxos.events import line_id, narrate
 from tests.support.web.page import Visit, choose, settled
 from tests.support.web.replay import moment, place, reopened, run, sentence, shared
+from tests.support.web.sandbox import open_recipe, recipe
 from tests.support.web.server import recorded
 from tests.support.web.tools import CRASH, PARTITION
 
@@ -126,6 +127,19 @@ class TestAddress:
         expect(page.locator(".busy")).to_have_count(0)
         assert page.locator(".run-title").inner_text() == title
         assert page.evaluate("location.hash").startswith("#story=tour")
+
+    def test_a_sandbox_link_wins_over_a_story_that_is_still_loading(self, sandbox: Page) -> None:
+        page, held, log = sandbox, [], "**/stories/basic/events.jsonl*"
+        page.route(log, lambda route: held.append(route), times=1)  # noqa: PLW0108
+        with page.expect_request(log):
+            page.evaluate("() => { location.hash = '#story=basic'; }")
+        open_recipe(page, recipe(seed=2))
+        with page.expect_request_finished(lambda request: request == held[0].request):
+            held[0].continue_()
+        for _ in range(3):
+            page.evaluate("async () => { await fetch('catalogue.json'); }")
+            settled(page)
+        assert page.evaluate("location.hash").startswith("#sandbox=")
 
     def test_a_sheet_closes_when_a_link_or_a_choice_leads_elsewhere(self, shared: Page) -> None:
         """The sheet is about the previous run, and its own link would replace the new one."""

@@ -29,8 +29,9 @@ def test_minority_gets_its_majority_only_while_the_partition_is_drawn_as_healing
         if kind == "changing":
             note = text_from(page, "ring/ring_words.js", "ring.outlastsCut")
             expect(page.locator("#ring .message-label", has_text=note).first).to_be_visible()
-        if kind == "heal":
+        if kind == "all_learned":
             break
     assert drawn["chosen"] == drawn["stuck"] == (1, 0)
     assert drawn["changing"] == drawn["yield"] == drawn["answered"] == (0, 1)
-    assert drawn["heal"] == (0, 0)
+    page.keyboard.press("End")
+    expect(page.locator(", ".join(lines))).to_have_count(0)
