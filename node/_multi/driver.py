@@ -214,6 +214,12 @@ class Driver:
 
     # --- the loop ---------------------------------------------------------------------
 
+    def apply_marked_slots(self) -> None:
+        """Apply and log the slots that the disk marks as chosen. Call this before :meth:`run`."""
+        self._executor.add(self.replica.apply_marked_slots(), None)
+        self._log.flush()
+        self.logged_revision = self.replica.learner.store.revision
+
     async def run(self) -> None:
         """Handle batches until :meth:`stop` is called.
 
@@ -240,9 +246,6 @@ class Driver:
                     self._resting.set()
                 await self._wake.wait()
         self._end()
-        if not self._executor.is_dying:
-            self._executor.add(self.replica.prepare_to_stop(), None)
-            await self._executor.finish()
 
     async def drain(self, limit_s: float) -> None:
         """Refuse new commands, and wait until the open calls have ended or the time is up.

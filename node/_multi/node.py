@@ -61,7 +61,7 @@ class MultiNode(BaseNode):
         recovered: Recovered,
     ) -> None:
         super().__init__(config, files, recovered)
-        stored = recover(recovered.checkpoint, recovered.instances)
+        stored = recover(recovered.checkpoint, recovered.instances, recovered.chosen)
         self._recovered_event = recovered_event(stored)
         # The replica owns the values now. Drop the other references so that they can be freed.
         recovered.instances.clear()
@@ -138,6 +138,7 @@ class MultiNode(BaseNode):
             log.write(self._recovered.torn.line())
         log.write(self._recovered_event)
         log.write({"event": "node_ready", "instance_count": len(replica.acceptor.accepted)})
+        self._driver.apply_marked_slots()
 
     async def _drive(self) -> None:
         # With manual delivery, a pulse would add messages that nobody has asked for.

@@ -20,6 +20,7 @@ from paxos.storage import (
     StorageFailed,
     format_directory,
 )
+from paxos.storage._fields import chosen_mark_fields
 from paxos.storage._format import original_format
 from paxos.storage.formatting import commit_directory, prepare_directory
 from paxos.storage.records import IDENTITY_DIGIT_COUNT
@@ -187,7 +188,7 @@ def read_directory(folder: Path) -> dict[str, Any]:
 
 def _multi_fields(found: Recovered) -> dict[str, Any]:
     """Return the last checkpoint's store, and the acceptor state that a start would recover."""
-    state = recover(found.checkpoint, found.instances)
+    state = recover(found.checkpoint, found.instances, found.chosen)
     return {
         "protocol": found.protocol,
         "disk": found.disk,
@@ -203,6 +204,7 @@ def _multi_fields(found: Recovered) -> dict[str, Any]:
                 {"slot": slot, "ballot": str(proposal.ballot), "value": proposal.value}
                 for slot, proposal in state.accepted
             ],
+            **chosen_mark_fields(state.chosen),
         },
     }
 

@@ -45,7 +45,8 @@ class Acceptor:
         and could overwrite a chosen value.
         """
         pairs = self.accepted_from(request.slot)
-        count = self.context.fitting_count(proposal.value for _, proposal in pairs)
+        values = (proposal.value for _, proposal in pairs)
+        count = self.context.fitting_count(values, self.context.limits.promise_bytes)
         last = pairs[count - 1][0] if count < len(pairs) else None
         return Promise(request.slot, request.ballot, pairs[:count], last)
 

@@ -10,6 +10,7 @@ decides when a timeout means only that the links are busy.
 """
 
 from collections.abc import Iterable, Sequence
+from itertools import accumulate
 from typing import Final
 
 from paxos._multi.acceptor import Acceptor
@@ -20,7 +21,7 @@ from paxos._multi.data import byte_count
 from paxos._multi.effects import Timer
 from paxos._multi.outbox import Outbox
 
-_MAX_STALLED_EXCUSE_COUNT: Final = 8
+_MAX_EXCUSE_COUNT: Final = 8
 """At 2 Mbit/s, a Commit or an Accepted can wait behind a window for this many default timeouts."""
 
 
@@ -44,10 +45,8 @@ class Admission:
         self.admitted: dict[Name, int] = {}
         self.admitted_bytes = 0
         self.window_bytes = context.limits.window_bytes
-        self._overtaken: Name | None = None
-        self._excused_bytes = 0
         self._applied_bytes = 0
-        self._stalled_excuse_count = 0
+        self._excuse_count = 0
 
     # --- the window -------------------------------------------------------------------
 
@@ -95,8 +94,6 @@ class Admission:
         """Free the room of commands that are no longer on their way."""
         for name in names:
             self.admitted_bytes -= self.admitted.pop(name, 0)
-        if not self.admitted:
-            self._overtaken, self._excused_bytes = None, 0
 
     def _release_ended(self, names: Iterable[Name]) -> None:
         self._release([name for name in names if name not in self.clients.waiting])
@@ -112,10 +109,11 @@ class Admission:
             return
         self.window_bytes = batch_bytes
         self._release_ended(self.admitted)
-        commands = {name: waiting.pop(name) for name in self.admitted}
-        self._release(commands)
-        self.held_back = commands | self.held_back
-        waiting.update({command.name: command for command in self._take_fitting()})
+        totals_bytes = accumulate(self.admitted.values(), initial=0)
+        pairs = zip(self.admitted, totals_bytes, strict=False)
+        later = {name: waiting.pop(name) for name, before in pairs if before >= batch_bytes}
+        self._release(later)
+        self.held_back = later | self.held_back
 
     def on_chosen(self, value: str) -> None:
         """Let the held-back commands of a batch get their results. They were sent before a shrink."""
@@ -124,20 +122,15 @@ class Admission:
                 self.clients.waiting[command.name] = self.held_back.pop(command.name)
 
     def on_applied(self, value: str) -> None:
-        """Release a batch's commands, and note whether they overtook an older command."""
-        self._stalled_excuse_count = 0
-        if not self.admitted:
-            return
-        names = [one.name for one in decode_batch(value) if one.name in self.admitted]
-        if names:
-            oldest = next(iter(self.admitted))
-            self._overtaken, self._excused_bytes = (None if oldest in names else oldest), 0
-            size_bytes = sum(self.admitted[name] for name in names)
-            self._applied_bytes += size_bytes
-            self.window_bytes = min(
-                self.window_bytes + size_bytes, self.context.limits.window_bytes
-            )
-            self._release(names)
+        """Release a batch's commands, and let the window grow by their size."""
+        commands = decode_batch(value) if self.admitted else ()
+        names = [one.name for one in commands if one.name in self.admitted]
+        if not self.admitted or next(iter(self.admitted)) in names:
+            self._excuse_count = 0
+        size_bytes = sum(self.admitted[name] for name in names)
+        self._applied_bytes += size_bytes
+        self.window_bytes = min(self.window_bytes + size_bytes, self.context.limits.window_bytes)
+        self._release(names)
 
     # --- timeouts ---------------------------------------------------------------------
 
@@ -155,13 +148,13 @@ class Admission:
         """Return whether busy links explain why commands have no result after an election timeout.
 
         They do if data has moved during the timeout, and half a batch or more is either in phase 2
-        or was applied for this node's clients. But a command is probably lost if a later one has
-        overtaken it, or if it has waited for more data than all nodes together can have admitted.
+        or was applied for this node's clients. But the oldest command may be lost while others move,
+        and nodes without a majority also exchange data. So each command gets only a few excuses.
         """
-        context, limits = self.context, self.context.limits
+        limits = self.context.limits
         if self.outbox.has_long_report:
-            # A large state has many slots between checkpoints. After a restart of all nodes, phase
-            # 1 must report them all, and a new ballot would start from the beginning.
+            # A disk of an older release has no chosen mark, so phase 1 may have to report every
+            # slot since the checkpoint. A new ballot would start from the beginning.
             return True
         if self.outbox.source.excuses_timeout():
             # This node could not win an election, and its own promise would make it reject the
@@ -171,13 +164,6 @@ class Admission:
         unapplied_bytes = sum(byte_count(one.value) for one in self.acceptor.accepted.values())
         work_bytes, self._applied_bytes = unapplied_bytes + self._applied_bytes, 0
         is_busy = moved_bytes > limits.small_bytes and work_bytes >= limits.batch_bytes // 2
-        # Nodes without a majority also exchange data, so it cannot excuse a stalled log for long.
-        is_busy &= self._stalled_excuse_count < _MAX_STALLED_EXCUSE_COUNT
-        # Each excuse counts as a quarter of a window at least, which bounds their number.
-        most_bytes = 2 * (len(context.members) + 1) * limits.window_bytes
-        if not is_busy or self._overtaken in self.admitted or self._excused_bytes >= most_bytes:
-            self._excused_bytes = 0
-            return False
-        self._excused_bytes += max(moved_bytes, limits.window_bytes // 4)
-        self._stalled_excuse_count += 1
-        return True
+        is_excused = is_busy and self._excuse_count < _MAX_EXCUSE_COUNT
+        self._excuse_count += is_excused
+        return is_excused

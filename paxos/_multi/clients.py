@@ -72,8 +72,7 @@ class Clients:
         unanswered = [command for command in commands if command.name in self.waiting]
         if unanswered:
             self._submit(unanswered, self.context.node_id)
-            if Timer.ELECTION not in self.context.timers:
-                self._restart_timer()
+            self._time_new_commands()
 
     def answer_from_sessions(self, commands: Iterable[Command]) -> None:
         """Answer each write that must not run (again). See ``Store.earlier_result``."""
@@ -140,7 +139,7 @@ class Clients:
 
     def on_round_trip(self, peer: NodeId) -> None:
         """End a detour if the link to the leader has just worked in both directions."""
-        if peer == self.elector.leading_peer:
+        if self._detour_count and peer == self.elector.leading_peer:
             self._detour_count = 0
 
     def on_forward(self, source: NodeId, message: Forward) -> None:
@@ -160,9 +159,10 @@ class Clients:
         self._relayed.update({command.name: source for command in new})
         self._held.update({one.name: None if message.relayed else one for one in new})
         self._relayed_applied[source] = message.slot
+        if not message.relayed:
+            self.elector.on_detour(source)
         self._submit(new, source, may_detour=not message.relayed)
-        if Timer.ELECTION not in self.context.timers:
-            self._restart_timer()
+        self._time_new_commands()
 
     def take_detour(self, commands: Iterable[Command], peers: Iterable[NodeId]) -> None:
         """Send commands to these peers, and the next ``detour_command_count`` to all peers."""
@@ -209,6 +209,9 @@ class Clients:
         if is_up:
             self._detour_count = 0
         self.must_resubmit |= peer == self.elector.leading_peer
+        # A peer may have noticed the loss of the leader first, and sent its commands here.
+        if self.elector.is_seconded and self._held and self.elector.should_lead():
+            self.take_over()
 
     # --- timeouts ---------------------------------------------------------------------
 
@@ -243,12 +246,20 @@ class Clients:
             self.take_over()
         elif has_demand:
             self._restart_timer()
+        else:
+            self.elector.end_back_off()
 
     def extend_timeout(self) -> None:
         """Wait for another timeout instead of acting on this one, because the links are busy."""
         if not self.is_overdue:
             self.elector.on_timeout(is_overdue=False)
         self._restart_timer()
+
+    def _time_new_commands(self) -> None:
+        """Start the timer, or replace a long timeout whose commands were all answered in time."""
+        is_running = Timer.ELECTION in self.context.timers
+        if not is_running or (not self.is_overdue and self.elector.shorten_timeout()):
+            self._restart_timer()
 
     def _restart_timer(self) -> None:
         self._unanswered = {*self.waiting, *self._held}

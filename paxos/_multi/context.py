@@ -102,12 +102,12 @@ class Context:
         max_count = self.settings.batch_command_count
         return split_into_batches(commands, max_count, self.limits.batch_bytes)
 
-    def fitting_count(self, values: Iterable[str]) -> int:
-        """Return how many of the first values fit in one message. One batch always fits."""
+    def fitting_count(self, values: Iterable[str], limit_bytes: int) -> int:
+        """Return how many of the first values fit in a message of this size. One always fits."""
         count = size = 0
         for value in values:
             size += byte_count(value)
-            if count == self.settings.message_value_count or size > self.limits.message_bytes:
+            if count == self.settings.message_value_count or (count and size > limit_bytes):
                 break
             count += 1
         return count

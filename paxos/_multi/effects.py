@@ -150,12 +150,14 @@ class Learned:
     """The node knows a slot's chosen value.
 
     ``ballot`` and ``acceptors`` are set only if this node, as leader, counted the Accepted replies.
+    ``is_from_disk`` means that the node has just started, and its chosen mark covers the slot.
     """
 
     slot: int
     value: str
     ballot: Ballot | None = None
     acceptors: tuple[NodeId, ...] = ()
+    is_from_disk: bool = False
 
 
 @dataclass(frozen=True, slots=True)

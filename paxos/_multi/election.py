@@ -28,8 +28,13 @@ class Elector:
         highest: the highest ballot that this node has heard of. The node assumes that this ballot's
             owner is the leader.
         links_down: the peers to which the driver has reported that the link is down.
-        attempt_count: grows with each election that this node starts or hears of, and shrinks with
-            each timeout in which all commands were answered. It sets the length of the timeout.
+        deposed: the peers against which this node has started an election while its link to them
+            was down.
+        is_seconded: whether another follower has missed the leader too, since the last new ballot
+            or slot.
+        attempt_count: sets the length of the timeout. While the timer runs, it grows with each
+            election that this node starts or hears of, and shrinks when commands are answered in
+            time. It is 0 while no timer runs.
         restart_count: how often this candidate has fallen behind since its last timeout.
         applied_before: the last applied slot when the election timer was last started, or when
             the commands were last resubmitted.
@@ -41,6 +46,8 @@ class Elector:
         self.leader = leader
         self.highest = highest
         self.links_down: set[NodeId] = set()
+        self.deposed: set[NodeId] = set()
+        self.is_seconded = False
         self.attempt_count = 0
         self.restart_count = 0
         self.applied_before = 0
@@ -55,8 +62,18 @@ class Elector:
         return self.highest.node_id if self.highest.node_id in self.context.peers else None
 
     def should_lead(self) -> bool:
-        """Return whether this node votes and knows of no other leader that it can reach."""
-        return self.learner.votes and (self.leading_peer is None or self._has_lost_leader)
+        """Return whether this node votes and knows of no other leader that it can reach.
+
+        A link that goes down again may be flapping, with a healthy leader behind it. So this node
+        acts on its own only once for each peer. Later, a second node must miss the leader too.
+        """
+        peer = self.leading_peer
+        may_flap = peer in self.deposed and peer in self.links_down and not self.is_seconded
+        return self.learner.votes and (peer is None or (self._has_lost_leader and not may_flap))
+
+    def on_detour(self, peer: NodeId) -> None:
+        """Note that a peer has sent its own commands to this node instead of only to the leader."""
+        self.is_seconded |= self.leading_peer not in (None, peer)
 
     @property
     def reaches_leader(self) -> bool:
@@ -82,9 +99,11 @@ class Elector:
         """Become a candidate, with these commands in the queue."""
         if self.leader.election is None:
             self.restart_count = 0
+        if self.highest.node_id in self.links_down:
+            self.deposed.add(self.highest.node_id)
         self.highest = self.leader.start_election(self.highest)
         self.leader.enqueue(commands, self.context.node_id)
-        self._has_lost_leader = False
+        self._has_lost_leader = self.is_seconded = False
         self.attempt_count = min(self.attempt_count + 1, _MAX_ATTEMPT_COUNT)
 
     def may_restart(self) -> bool:
@@ -105,7 +124,9 @@ class Elector:
             self._hurry_timer()
         if is_higher:
             self.highest, self._has_lost_leader, self._has_heard_leader = ballot, False, False
-            self.attempt_count += self.attempt_count < _MAX_ATTEMPT_COUNT - 1
+            self.is_seconded = False
+            if Timer.ELECTION in self.context.timers:
+                self.attempt_count += self.attempt_count < _MAX_ATTEMPT_COUNT - 1
         # A Nack reports another node's ballot, and that node may be out of reach. A rival
         # candidate is within reach, but may have no majority either.
         is_rival = is_preempted and is_prepare
@@ -115,6 +136,7 @@ class Elector:
     def on_applied(self) -> None:
         """Note that the log has grown, so some leader is active."""
         self._has_lost_leader &= self.highest.node_id in self.links_down
+        self.is_seconded = False
 
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
         """Record that the link to a peer came up or went down.
@@ -153,6 +175,16 @@ class Elector:
         if not self._is_timer_moved or Timer.ELECTION not in self.context.timers:
             self.restart_timer()
             self._is_timer_moved = True
+
+    def shorten_timeout(self) -> bool:
+        """Halve a timeout that has grown, and return whether it had."""
+        has_grown = self.attempt_count > 1
+        self.attempt_count -= has_grown
+        return has_grown
+
+    def end_back_off(self) -> None:
+        """Return to the shortest timeout, because no command waits any more."""
+        self.attempt_count = 0
 
     def restart_timer(self) -> None:
         """Start the election timeout again."""

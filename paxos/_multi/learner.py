@@ -1,8 +1,8 @@
 """The learner: applies chosen values in slot order, and helps other nodes to catch up.
 
-A node does not write each learned value to disk, so a slot costs only one sync, for the acceptor's
-vote. After a restart the node continues from its last *checkpoint*, a periodic copy of its store on
-disk. It gets the later values from a peer or from phase 1.
+A slot costs only one sync, for the acceptor's vote. After a restart the node continues from its
+last *checkpoint*, a periodic copy of its store on disk, and applies the slots that its disk marks as
+chosen (see ``marker``). It gets the later values from a peer or from phase 1.
 """
 
 from collections.abc import Container
@@ -97,7 +97,8 @@ class Learner:
         """Return as many of the values after a slot as fit in one message."""
         first = peer_applied + 1
         slots = takewhile(self.log.__contains__, count(first))
-        last = peer_applied + self.context.fitting_count(self.log[slot] for slot in slots)
+        logged, limit_bytes = map(self.log.__getitem__, slots), self.context.limits.message_bytes
+        last = peer_applied + self.context.fitting_count(logged, limit_bytes)
         values = tuple(self.log[slot] for slot in range(first, last + 1))
         return Entries(first, values, more=last < self.applied)
 

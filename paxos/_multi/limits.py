@@ -62,6 +62,14 @@ class Limits:
         return min(self.window_bytes // 16, self.message_bytes)
 
     @property
+    def promise_bytes(self) -> int:
+        """The size of the values in one Promise.
+
+        All peers report at once. On a slow link, a part from each must arrive within a timeout.
+        """
+        return min(2 * self.batch_bytes, self.message_bytes)
+
+    @property
     def small_bytes(self) -> int:
         """The size up to which a message may be repeated while an earlier copy is in flight."""
         return self.window_bytes // 256

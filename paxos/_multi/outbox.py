@@ -16,7 +16,7 @@ peer asks for them (see ``transfer``). Neither can affect safety.
 
 from paxos._multi.clients import Clients
 from paxos._multi.commands import encoded_bytes
-from paxos._multi.context import CHECKPOINT_SLOT_COUNT, Context
+from paxos._multi.context import Context
 from paxos._multi.effects import (
     Effect,
     Input,
@@ -33,7 +33,6 @@ from paxos._multi.link import Link, message_bytes
 from paxos._multi.messages import (
     Accept,
     Accepted,
-    Commit,
     Entries,
     Forward,
     Have,
@@ -58,7 +57,7 @@ class Outbox:
         transfers: each peer's position in the log, if it is or was far behind.
         poll, source: the peers that are ahead of this node, and the one that it catches up from.
         kept_slot_count: how many values the last checkpoint kept only for such peers.
-        has_long_report: whether a late part of a long Promise has arrived here or was sent in this
+        has_long_report: whether a part of a long Promise has arrived here or was sent in this
             election timeout.
         moved_bytes: the bytes that have arrived here or were confirmed in this election timeout.
     """
@@ -122,9 +121,6 @@ class Outbox:
             case TimerFired(Timer.ELECTION):
                 for link in self.links.values():
                     link.may_repeat_ping = True  # The last one may be lost.
-                if (sender := self.source.peer) is not None and self.clients.is_overdue:
-                    # The leader's Pong ends a detour, whose replies would slow the catch-up.
-                    self.context.send(sender, self.transfers[sender].ping())
             case _:
                 pass
 
@@ -138,8 +134,6 @@ class Outbox:
                 link.withheld.pop(slot, None)
                 if slot in link.end_offsets:
                     self.moved_bytes += link.confirm(link.end_offsets[slot])
-            case Commit():
-                self.source.leader = peer
             case Have(applied):
                 self._on_peer_applied(peer, applied)
             case Ping(_, offset):
@@ -159,16 +153,11 @@ class Outbox:
                 self._send_withheld(peer, link, applied)
             case _:
                 self.moved_bytes += payload_bytes(message)
-                if type(message) is Promise:
-                    self._note_report(message)
+                self.has_long_report |= type(message) is Promise and message.last is not None
 
     def _on_peer_applied(self, peer: NodeId, applied: int) -> None:
         self.links[peer].on_peer_applied(applied)
         self.transfers[peer].on_peer_applied(applied)
-
-    def _note_report(self, promise: Promise) -> None:
-        is_late = promise.slot > self.learner.applied + CHECKPOINT_SLOT_COUNT
-        self.has_long_report |= is_late and promise.last is not None
 
     def _send_withheld(self, peer: NodeId, link: Link, peer_applied: int) -> None:
         """Send again what was withheld, if the peer still needs it.
@@ -245,11 +234,9 @@ class Outbox:
             case Promise(slot):
                 item = "promise", slot
                 passes = link.try_send(item, message_bytes(message), withheld_as="promise")
-                self._note_report(message)
+                self.has_long_report |= message.last is not None
             case Entries():
-                return transfer.allowed_entries(
-                    message, is_source=peer == self._accepting_peer, is_leader=self.leader.leads
-                )
+                return transfer.allowed_entries(message, is_source=peer == self._accepting_peer)
             case Snapshot():
                 passes = transfer.try_snapshot(message, is_source=peer == self._accepting_peer)
             case _:

@@ -20,7 +20,7 @@ from typing import Any, Final
 from paxos._multi import effects, messages
 from paxos._multi.commands import Command, Found, Name, Result, decode_batch
 from paxos._multi.data import Data, packed, to_json
-from paxos._multi.records import Checkpoint, Pairs, Record
+from paxos._multi.records import Checkpoint, ChosenMark, MarkedRecord, Pairs, Record
 from paxos._multi.transactions import Comparison, Operation, Txn
 from paxos._multi.watches import Watch, WatchReply
 from paxos.events import Line, logged_value
@@ -95,7 +95,7 @@ def effect_event(effect: effects.Effect, cause: str | None = None) -> Line | Non
 
 def recovered_event(stored: Checkpoint) -> Line:
     """Return the event that reports what a node found on its disk at start-up."""
-    return {"event": "multi_recovered", **_checkpoint_fields(stored)}
+    return {"event": "multi_recovered", **_checkpoint_fields(stored), **_mark_fields(stored.chosen)}
 
 
 def watch_event(number: int, watch: Watch, reply: WatchReply) -> Line:
@@ -134,15 +134,22 @@ def _slot_event(
     if isinstance(note, effects.Applied):
         return {"event": "slot_applied", **line}
     if isinstance(note, effects.Opened):
-        # Only this event has the commands in full. The checker's model of the store needs them.
-        commands = [command.fields() for command in decode_batch(note.value)]
+        commands = _commands(note.value)
         line |= {"ballot": str(note.ballot), "origin": str(note.origin), "commands": commands}
         return {"event": "slot_opened", **line}
     if note.ballot is not None:
         line |= {"ballot": str(note.ballot), "acceptors": _names(note.acceptors)}
+    elif note.is_from_disk:
+        # The slot may have been opened before this log began.
+        line |= {"from_disk": True, "commands": _commands(note.value)}
     elif cause is not None:
         line["learned_from"] = cause
     return {"event": "slot_learned", **line}
+
+
+def _commands(value: str) -> list[Line]:
+    """Return a batch's commands in full, which the checker's model of the store needs."""
+    return [command.fields() for command in decode_batch(value)]
 
 
 def _change_event(
@@ -201,9 +208,15 @@ def _persisted(record: Record) -> Line:
                 "value": _logged_batch(accepted.value),
             }
             line = {"slot": slot, "promised": str(promised), "accepted": proposal}
+            if isinstance(record, MarkedRecord):
+                line |= _mark_fields(record.chosen)
             return {"event": "multi_persisted", **line}
         case Checkpoint():
             return {"event": "checkpoint_persisted", **_checkpoint_fields(record)}
+
+
+def _mark_fields(mark: ChosenMark) -> Line:
+    return {"chosen": mark.slot} if mark.slot else {}
 
 
 def _checkpoint_fields(stored: Checkpoint) -> Line:

@@ -1,6 +1,6 @@
 """What a Multi-Paxos node keeps on disk."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final
 
@@ -14,6 +14,39 @@ Pairs = tuple[tuple[int, Proposal], ...]
 
 
 @dataclass(frozen=True, slots=True)
+class ChosenMark:
+    """How far the log is chosen, according to a disk. See ``marker``.
+
+    Attributes:
+        slot: this slot and all earlier ones are chosen.
+        learned: the chosen values that differ from the disk's votes, with their slots, in order.
+            In every other slot after the checkpoint, the disk's vote holds the chosen value.
+    """
+
+    slot: int = 0
+    learned: tuple[tuple[int, str], ...] = ()
+
+
+NO_MARK: Final = ChosenMark()
+
+
+def merged(marks: Iterable[ChosenMark]) -> ChosenMark:
+    """Return one mark that says what all these marks say."""
+    slot, learned = 0, dict[int, str]()
+    for mark in marks:
+        slot = max(slot, mark.slot)
+        learned.update(mark.learned)
+    return ChosenMark(slot, tuple(sorted(learned.items())))
+
+
+@dataclass(frozen=True, slots=True)
+class MarkedRecord(AcceptorRecord):
+    """An acceptor's record that also moves the disk's chosen mark."""
+
+    chosen: ChosenMark
+
+
+@dataclass(frozen=True, slots=True)
 class Checkpoint:
     """Everything that a node must remember. Once it is durable, all older records can go.
 
@@ -23,6 +56,7 @@ class Checkpoint:
         round: the highest round that this node has used in a ballot.
         promised: the promise, which holds for all slots.
         accepted: the accepted proposals of the slots after ``slot``.
+        chosen: which of those later slots are chosen. Only :func:`recover` sets it.
     """
 
     slot: int = 0
@@ -30,6 +64,7 @@ class Checkpoint:
     round: int = 0
     promised: Ballot = Ballot.ZERO
     accepted: Pairs = ()
+    chosen: ChosenMark = NO_MARK
 
     @property
     def has_machine(self) -> bool:
@@ -41,8 +76,10 @@ Record = AcceptorRecord | RoundRecord | Checkpoint
 """The first two record types come from single-decree Paxos; their ``instance`` holds the slot."""
 
 
-def recover(checkpoint: Checkpoint | None, slots: Mapping[int, Stored]) -> Checkpoint:
-    """Merge a disk's last checkpoint with the records that follow it.
+def recover(
+    checkpoint: Checkpoint | None, slots: Mapping[int, Stored], chosen: ChosenMark = NO_MARK
+) -> Checkpoint:
+    """Merge a disk's last checkpoint with the records that follow it, and with their mark.
 
     A promise is stored in the record of one slot but holds for all slots, so the recovered
     promise is the highest one in any record or in the checkpoint.
@@ -56,4 +93,5 @@ def recover(checkpoint: Checkpoint | None, slots: Mapping[int, Stored]) -> Check
         max([start.round, *(one.round for one in slots.values())]),
         max([start.promised, *(one.promised for one in slots.values())]),
         tuple((slot, accepted[slot]) for slot in sorted(accepted) if slot > start.slot),
+        merged([start.chosen, chosen]),
     )

@@ -7,11 +7,12 @@ from paxos._multi.acceptor import Acceptor
 from paxos._multi.admission import Admission
 from paxos._multi.clients import Clients
 from paxos._multi.commands import Name
-from paxos._multi.context import CHECKPOINT_SLOT_COUNT, Context
+from paxos._multi.context import Context
 from paxos._multi.election import Elector
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
 from paxos._multi.lease_clock import LeaseClock
+from paxos._multi.marker import Marker
 from paxos._multi.messages import (
     Accept,
     Accepted,
@@ -35,7 +36,10 @@ from paxos.protocol import Ballot, NodeId, Proposal
 
 
 class Replica:
-    """A node's acceptor, leader, learner, elector and client side, started from what its disk holds."""
+    """A node's acceptor, leader, learner, elector and client side, started from what its disk holds.
+
+    A driver calls :meth:`apply_marked_slots` once, and then :meth:`step` for each input.
+    """
 
     # A broken variant replaces one of these classes, or overrides a method below.
     acceptor_class: ClassVar[type[Acceptor]] = Acceptor
@@ -43,6 +47,7 @@ class Replica:
     leader_class: ClassVar[type[Leader]] = Leader
     clients_class: ClassVar[type[Clients]] = Clients
     lease_clock_class: ClassVar[type[LeaseClock]] = LeaseClock
+    marker_class: ClassVar[type[Marker]] = Marker
     watch_class: ClassVar[type[Watch]] = Watch
 
     def __init__(self, context: Context, stored: Checkpoint) -> None:
@@ -53,13 +58,26 @@ class Replica:
         self.elector = Elector(context, self.learner, self.leader, stored.promised)
         self.clients = self.clients_class(context, self.learner, self.leader, self.elector)
         self.lease_clock = self.lease_clock_class(context, self.learner, self.leader, self.clients)
+        self.marker = self.marker_class(stored)
         # Flow control surrounds the roles: clients' commands enter through the admission, and all
         # effects leave through the outbox.
         self.outbox = Outbox(context, self.learner, self.leader, self.clients)
         self.admission = Admission(context, self.acceptor, self.clients, self.outbox)
 
+    def apply_marked_slots(self) -> list[effects.Effect]:
+        """Apply the slots that the disk marks as chosen. The effects are only for the event log.
+
+        No checkpoint is written meanwhile, because it would discard the rest of the mark.
+        """
+        for slot, value in self.marker.take_stored_values():
+            self.context.emit(effects.Learned(slot, value, is_from_disk=True))
+            self.learner.apply(value, ())
+            self.acceptor.accepted.pop(slot, None)
+        return self.outbox.take_effects()
+
     def step(self, given: effects.Input) -> list[effects.Effect]:
         """Handle one input, and return the effects in the order in which they must happen."""
+        assert not self.marker.stored_values, "a node must not vote again in a marked slot"
         self.outbox.on_input(given)
         match given:
             case effects.Received(source, message):
@@ -93,18 +111,6 @@ class Replica:
         """Return whether this node has a client's command that has no result yet."""
         return name in self.clients.waiting or name in self.admission.held_back
 
-    def prepare_to_stop(self) -> list[effects.Effect]:
-        """Return the effects of a clean shutdown: a checkpoint, if many slots follow the last one.
-
-        Learned values are not on disk. If all nodes stop, the next leader must otherwise have each
-        of those slots chosen again before it can answer a client.
-        """
-        # So few slots are recovered quickly, and need no checkpoint.
-        few_count = self.context.limits.recovery_window_slot_count // 2
-        if self.learner.applied - self.learner.snapshot.slot > few_count:
-            self.write_checkpoint()
-        return self.outbox.take_effects()
-
     def on_message(self, source: NodeId, message: Message) -> None:
         """Pass a message to its handler."""
         match message:
@@ -115,7 +121,7 @@ class Replica:
             case Accepted():
                 self.leader.on_accepted(source, message)
             case Nack():
-                self.on_nack(source, message)
+                self.clients.hear_of(message.promised, source)
             case Commit():
                 self.on_commit(source, message)
             case Have():
@@ -146,33 +152,17 @@ class Replica:
             self.context.ignore("this node's disk does not vote")
         elif isinstance(message, Prepare):
             self.acceptor.on_prepare(source, message)
-        elif message.chosen > self.learner.applied and not self._has_room_for_vote(message.slot):
+        elif message.chosen > self.learner.applied and not self._has_room_for_vote():
             self.context.ignore("this node must catch up before it accepts more slots")
         else:
             self.acceptor.on_accept(source, message)
+        self.context.effects = list(map(self.marker.with_mark, self.context.effects))
         self.clients.hear_of(message.ballot, source, is_prepare=isinstance(message, Prepare))
         if isinstance(message, Accept):
             self._learn_up_to(message.chosen, message.ballot)
 
-    def on_nack(self, source: NodeId, message: Nack) -> None:
-        """Follow the higher ballot, unless it belongs to a peer that is catching up.
-
-        Such a peer starts elections for its waiting clients, but is too far behind to win them. If
-        the slot was chosen without it, the leader starts a still higher ballot at once.
-        """
-        transfer, applied = self.outbox.transfers.get(source), self.learner.applied
-        is_lagging = transfer is not None and transfer.is_peer_behind and message.slot <= applied
-        should_outbid = self.leader.leads and is_lagging and message.promised.node_id == source
-        self.clients.hear_of(message.promised, source)
-        if should_outbid and not self.leader.leads:
-            self.clients.take_over()
-
-    def _has_room_for_vote(self, slot: int) -> bool:
-        accepted = self.acceptor.accepted
-        # A node can restart with the votes of a long checkpoint interval. Replacing one of those
-        # takes no further room.
-        is_recovering = len(accepted) > CHECKPOINT_SLOT_COUNT and slot in accepted
-        return is_recovering or len(accepted) < self.context.limits.unapplied_vote_count
+    def _has_room_for_vote(self) -> bool:
+        return len(self.acceptor.accepted) < self.context.limits.unapplied_vote_count
 
     def is_closed(self, slot: int) -> bool:
         """Return whether this node has applied a slot, and so no longer votes in it.
@@ -290,7 +280,8 @@ class Replica:
     def _apply(self, value: str) -> None:
         self.admission.on_chosen(value)
         results = self.learner.apply(value, self.clients.waiting)
-        self.acceptor.accepted.pop(self.learner.applied, None)
+        vote = self.acceptor.accepted.pop(self.learner.applied, None)
+        self.marker.on_applied(self.learner.applied, value, vote)
         self.clients.answer(results)
         self.elector.on_applied()
         self.clients.on_applied(value)
@@ -318,6 +309,7 @@ class Replica:
         snapshot = self.learner.take_snapshot()
         self.acceptor.accepted = dict(self.acceptor.accepted_from(snapshot.slot + 1))
         self.context.emit(effects.Persist(self.checkpoint(snapshot)))
+        self.marker.on_stored()
 
     def checkpoint(self, snapshot: Snapshot) -> Checkpoint:
         """Return a checkpoint. It replaces all older records, so it keeps the promise and votes."""

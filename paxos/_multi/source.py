@@ -29,20 +29,16 @@ class Source:
 
     Attributes:
         peer: the current source, if any.
-        leader: the sender of the last Commit. It takes over when the source has sent its whole log,
-            because only the leader can keep the node up to date without further requests.
     """
 
     def __init__(self, context: Context, poll: Poll) -> None:
         self.context = context
         self.poll = poll
         self.peer: NodeId | None = None
-        self.leader: NodeId | None = None
         self._offered_bytes = 0
         self._stalled_ms = 0
         self._drain_count = 0
-        # The sources that were replaced during this catch-up, oldest first.
-        self._replaced: list[NodeId] = []
+        self._has_replaced_source = False
 
     @property
     def awaited_peer(self) -> NodeId | None:
@@ -71,12 +67,10 @@ class Source:
             # Even the source must make an offer first, because the size sets its timeout.
             return None if peer == self.peer else self.peer
         self.poll.targets[peer] = ping.slot
-        if peer != self.peer and self.poll.is_ahead(peer) and self._may_change_to(peer):
+        if peer != self.peer and self.poll.is_ahead(peer) and self.awaited_peer is None:
             self._change_to(peer)
         if peer == self.peer:
             self._offered_bytes = ping.offered_bytes
-            if not self.poll.is_ahead(peer) and self.leader and self.poll.is_ahead(self.leader):
-                self.peer, self._stalled_ms, self._replaced = self.leader, 0, []
         return self.peer
 
     def on_link_down(self, peer: NodeId) -> None:
@@ -89,28 +83,22 @@ class Source:
         """Count the time without progress, and release a source that has nothing more to send."""
         self._stalled_ms = 0 if self.poll.has_log_grown else self._stalled_ms + elapsed_ms
         if self.peer is None or not self.poll.is_ahead(self.peer):
-            self._replaced = []
+            self._has_replaced_source = False
             if self._stalled_ms:
                 self.peer = None
 
     def _change_to(self, peer: NodeId) -> None:
         if self.peer is not None:
-            self._replaced = [one for one in (*self._replaced, self.peer) if one != peer]
+            self._has_replaced_source = True
             # The new source may fail too, so collect offers from the remaining peers.
             for other in self.context.peers:
                 if other not in self.poll.targets:
                     self.context.send(other, Have(self.poll.learner.applied, lacks=True))
         self.peer, self._stalled_ms = peer, 0
 
-    def _may_change_to(self, peer: NodeId) -> bool:
-        # Former sources wait longer, so that two useless peers cannot take turns forever.
-        rank = self._replaced.index(peer) + 1 if peer in self._replaced else 0
-        delay_ms = rank * _FIRST_TIMEOUT_COUNT * self.context.settings.election_timeout_ms
-        return self.peer is None or self._stalled_ms >= self._timeout_ms() + delay_ms
-
     def _timeout_ms(self) -> float:
         megabytes = self._offered_bytes / 1e6
-        if self._replaced:
+        if self._has_replaced_source:
             count = _LATER_TIMEOUT_COUNT + _LATER_TIMEOUT_COUNT_PER_MB * megabytes
         else:
             count = _FIRST_TIMEOUT_COUNT + _FIRST_TIMEOUT_COUNT_PER_MB * megabytes

@@ -46,20 +46,13 @@ class Transfer:
         """Whether the peer is getting chosen values, from this node or from another one."""
         return self.is_active or (self._has_other_source and self._offered_bytes > 0)
 
-    @property
-    def is_peer_behind(self) -> bool:
-        """Whether the peer has needed a transfer, and was behind at its last report."""
-        return self.kept_after is not None and self.kept_after < self.learner.applied
-
     def ping(self) -> Ping:
         """Return a Ping behind everything that was sent, with the current offer."""
         return Ping(self.learner.applied, self.link.sent_offset, self._offered_bytes)
 
     # --- the first message ------------------------------------------------------------
 
-    def allowed_entries(
-        self, entries: Entries, *, is_source: bool, is_leader: bool
-    ) -> Entries | None:
+    def allowed_entries(self, entries: Entries, *, is_source: bool) -> Entries | None:
         """Return as many of the values as may leave now, and count them as in flight."""
         link, first, last = self.link, entries.slot, entries.slot + len(entries.values) - 1
         if self.is_active or first <= self.sent_slot:
@@ -73,10 +66,7 @@ class Transfer:
                 if slot in link.end_offsets:
                     entries = Entries(first, entries.values[: slot - first])
                     break
-            # The leader makes up for a few lost Accepts without the round trip of an offer.
-            is_short = not entries.more and message_bytes(entries) <= link.limits.batch_bytes
-            is_repair = is_leader and is_short and not self._has_other_source
-            if not is_source and not is_repair:
+            if not is_source:
                 self._offer(message_bytes(entries))
                 return None
         if not link.try_send(first, message_bytes(entries), withheld_as=CATCH_UP):

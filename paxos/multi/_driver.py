@@ -72,10 +72,11 @@ class ReplicaDriver:
         self._owner = on_disk(owner, stored.disk, stored.directory_id)
         settings.setdefault("checkpoint_slot_count", CHECKPOINT_SLOT_COUNT)
         context = Context(node, owner.members, settings_of(**settings), stored.disk)
-        state = recover(stored.checkpoint, stored.instances)
+        state = recover(stored.checkpoint, stored.instances, stored.chosen)
         check_kind(state, has_machine=machine is not None)
         core = machine_core_class(self._machine) if self._machine else core_class(variant)
         self._core = core(context, state)
+        self._core.apply_marked_slots()
         self._incarnation, self._record_count = stored.incarnation + 1, stored.record_count
         # A directory that was created again counts its starts from 1 again. Its ID gives it other
         # sessions, so that its commands are not taken for repeats of the lost directory's.
@@ -109,7 +110,7 @@ class ReplicaDriver:
         self._syncing: tuple[Write, Output, list[Accepted]] | None = None
         if stored.record_count:
             self._core.outbox.poll.start()
-        # The caller reports no connections, so every peer always counts as reachable.
+        # The caller need not report connections, so every peer counts as reachable at first.
         for peer in context.peers:
             self._step(effects.LinkChanged(peer, is_up=True))
 
@@ -139,11 +140,11 @@ class ReplicaDriver:
         with self._guard:
             self._step(received)
 
-    def on_link_up(self, now_ms: float, peer: int) -> None:
-        """Handle a new connection to a peer, which may have missed the earlier messages."""
+    def on_link_changed(self, now_ms: float, change: effects.LinkChanged) -> None:
+        """Handle a new connection to a peer, or the lack of one."""
         self._set_clock(now_ms)
         with self._guard:
-            self._step(effects.LinkChanged(peer, is_up=True))
+            self._step(change)
 
     def tick(self, now_ms: float) -> None:
         """Start the queued requests, and handle the timers and request timeouts that are due."""
@@ -157,7 +158,7 @@ class ReplicaDriver:
             for timer in effects.Timer:
                 if timer in self._timers and self._timers[timer] <= now_ms:
                     del self._timers[timer]
-                    self._step(effects.TimerFired(timer, self._core.context.peers))
+                    self._step(effects.TimerFired(timer, self._reachable_peers()))
 
     # --- outputs ----------------------------------------------------------------------
 
@@ -243,6 +244,10 @@ class ReplicaDriver:
         self._now_ms = now_ms
         if self._first_input_ms is None:
             self._first_input_ms = now_ms
+
+    def _reachable_peers(self) -> tuple[int, ...]:
+        links_down = self._core.elector.links_down
+        return tuple(peer for peer in self._core.context.peers if peer not in links_down)
 
     def _queue(self, now_ms: float, content: Command | str, timeout_ms: float) -> int:
         check_time("timeout_ms", timeout_ms)

@@ -12,6 +12,7 @@ from os import PathLike
 from typing import Any, Final, Self
 
 from paxos._multi.commands import Command
+from paxos._multi.effects import LinkChanged
 from paxos.multi._addresses import parse_address, parse_addresses
 from paxos.multi._arguments import check_settings, owner_of
 from paxos.multi._disk import Disk, check_create_or_rejoin
@@ -72,7 +73,7 @@ class Node:
             check_machine(machine)
         self._path, self._machine, self._settings = path, machine, settings
         self._create, self._rejoin = create, rejoin
-        self._network = Network(node, parsed, cluster, self._receive, self._on_link_up)
+        self._network = Network(node, parsed, cluster, self._receive, self._on_link_changed)
         self._syncer = ThreadPoolExecutor(1, "paxos-sync")
         self._runner: asyncio.Task[None] | None = None
         self._has_input, self._has_stopped = asyncio.Event(), asyncio.Event()
@@ -202,10 +203,10 @@ class Node:
     def _now_ms(self) -> float:
         return self._clock() * 1000
 
-    def _on_link_up(self, peer: int) -> None:
+    def _on_link_changed(self, change: LinkChanged) -> None:
         self._has_input.set()
         try:
-            self._replica.on_link_up(self._now_ms(), peer)
+            self._replica.on_link_changed(self._now_ms(), change)
         except Exception as error:
             self._stop(error)
 

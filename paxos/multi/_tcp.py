@@ -18,6 +18,7 @@ import socket
 from collections.abc import Callable, Sequence
 from typing import Final, cast
 
+from paxos._multi.effects import LinkChanged
 from paxos.multi._addresses import Address, connect
 
 _log: Final = logging.getLogger("paxos.multi")
@@ -39,7 +40,8 @@ class Network:
 
     Args:
         receive: called with each message. It raises ``ValueError`` for one that it rejects.
-        on_link_up: called with a peer that has accepted a new connection from this node.
+        on_link_changed: called when a peer has accepted a new connection from this node, when that
+            connection is lost, and when the first attempt has failed.
     """
 
     def __init__(
@@ -48,9 +50,9 @@ class Network:
         addresses: Sequence[Address],
         cluster: str,
         receive: Callable[[bytes], None],
-        on_link_up: Callable[[int], None],
+        on_link_changed: Callable[[LinkChanged], None],
     ) -> None:
-        self._node, self._cluster, self._on_link_up = node, cluster, on_link_up
+        self._node, self._cluster, self._on_link_changed = node, cluster, on_link_changed
         self._addresses = dict(enumerate(addresses, start=1))
         self._limit_bytes, self._receive = 0, receive
         self._peers = {self._greeting(one, node): one for one in self._addresses if one != node}
@@ -123,7 +125,7 @@ class Network:
     # --- outgoing connections ---------------------------------------------------------
 
     async def _dial(self, peer: int) -> None:
-        """Keep connecting to a peer, and log each outage once."""
+        """Keep connecting to a peer, and report each outage once."""
         name, is_first = f"n{peer} at {self._addresses[peer]}", True
         while True:
             try:
@@ -133,6 +135,8 @@ class Network:
                     _log.warning("n%d: lost %s: %s", self._node, name, _reason(error))
                 elif is_first:
                     _log.info("n%d: waiting for %s: %s", self._node, name, _reason(error))
+                if peer in self._outgoing or is_first:
+                    self._on_link_changed(LinkChanged(peer, is_up=False))
             finally:
                 self._outgoing.pop(peer, None)
             is_first = False
@@ -149,7 +153,7 @@ class Network:
                 raise ConnectionError("another program answered")
             self._outgoing[peer] = writer.transport
             _log.info("n%d: connected to n%d at %s", self._node, peer, self._addresses[peer])
-            self._on_link_up(peer)
+            self._on_link_changed(LinkChanged(peer, is_up=True))
             await self._read_receipts(peer, reader)
         finally:
             writer.transport.abort()

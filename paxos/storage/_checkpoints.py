@@ -12,12 +12,14 @@ from dataclasses import dataclass
 from typing import Any, Final, Protocol, runtime_checkable
 
 from paxos._multi.long_json import long_json
-from paxos._multi.records import Checkpoint
+from paxos._multi.records import NO_MARK, Checkpoint
 from paxos.protocol import Proposal
 from paxos.storage._fields import (
     MARK,
+    chosen_mark_fields,
     damaged_at,
     read_ballot,
+    read_chosen_mark,
     read_field,
     read_integer,
     read_text,
@@ -177,6 +179,7 @@ def _encode_head(record: CheckpointRecord) -> bytes:
             {"slot": slot, "ballot": str(proposal.ballot), "value": proposal.value}
             for slot, proposal in state.accepted
         ],
+        **chosen_mark_fields(state.chosen),
         "incarnation": record.incarnation,
     }
     return long_json(fields).encode()[:-1]
@@ -199,6 +202,7 @@ def _decode_head(head: bytes, number: int, store: str) -> CheckpointRecord:
         read_integer(fields, "round", 0),
         read_ballot(fields, "promised"),
         tuple(_decode_accepted(_object(one, "accepted proposal")) for one in accepted),
+        read_chosen_mark(fields) if "chosen" in fields else NO_MARK,
     )
     segment, incarnation = read_text(fields, "segment"), read_integer(fields, "incarnation", 0)
     version = fields["format"]["version"]

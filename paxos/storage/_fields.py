@@ -5,6 +5,7 @@ import re
 from functools import lru_cache
 from typing import Any, Final
 
+from paxos._multi.records import ChosenMark
 from paxos.protocol.ballot import GUESTS, Ballot, NodeId, node_name
 from paxos.storage.errors import STAY_DOWN, Damaged, Unsupported
 
@@ -67,6 +68,21 @@ def read_nodes(fields: dict[str, Any], name: str) -> tuple[NodeId, ...]:
     if not isinstance(names, list) or not all(isinstance(node, str) for node in names):
         raise BadRecord(f"its {name} are no list of nodes")
     return tuple(parse_node(node) for node in names)
+
+
+def chosen_mark_fields(mark: ChosenMark) -> dict[str, Any]:
+    """Return the fields of a chosen mark. Empty ones are left out."""
+    learned = [{"slot": slot, "value": value} for slot, value in mark.learned]
+    return {name: one for name, one in (("chosen", mark.slot), ("learned", learned)) if one}
+
+
+def read_chosen_mark(fields: dict[str, Any]) -> ChosenMark:
+    """Return the chosen mark in a record's fields."""
+    learned = fields.get("learned", [])
+    if not isinstance(learned, list) or not all(isinstance(one, dict) for one in learned):
+        raise BadRecord("its learned values are not a list of objects")
+    pairs = tuple((read_integer(one, "slot", 1), read_text(one, "value")) for one in learned)
+    return ChosenMark(read_integer(fields, "chosen", 1), pairs)
 
 
 def parse_node(name: str) -> NodeId:

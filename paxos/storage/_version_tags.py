@@ -1,4 +1,4 @@
-"""Which records of a Multi-Paxos disk need a format version from 4 to 7.
+"""Which records of a Multi-Paxos disk need a format version from 4 to 8.
 
 Release 0.3.0 has no transactions, leases or binary data. It would start from a disk that holds them
 and then fail to apply a slot, or silently drop a part of the store. So a vote or a checkpoint with
@@ -13,6 +13,9 @@ Version 7 makes release 0.7.0 refuse the admission of a library node's new disk.
 pass the ``admit`` to the user's machine, and ignore the voting disks in a machine's checkpoint.
 It also covers packs of submits, each of which 0.7.0 would apply as a single command.
 
+Version 8 adds the chosen mark, which release 0.8.0 does not know. A record with a mark needs no
+other tag.
+
 A store can be megabytes long, so it is searched, not parsed. Keys and values cannot imitate the
 patterns: JSON escapes the quotes in a string, and a key is always followed by ``{"value":``.
 """
@@ -21,7 +24,7 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
-from paxos._multi.records import Checkpoint
+from paxos._multi.records import Checkpoint, MarkedRecord
 from paxos.protocol import AcceptorRecord, Record
 
 _NEW_COMMAND: Final = ',"key":""'
@@ -70,11 +73,14 @@ TAGGED_KINDS: Final[dict[type, str]] = {
     AcceptorRecordV5: "acceptor_v5",
     AcceptorRecordV7: "acceptor_v7",
 }
+MARKED_KIND: Final = "acceptor_v8"
 
 
 def versioned(record: Record) -> Record:
     """Return a record of a Multi-Paxos disk in the oldest version that can hold it."""
     if not isinstance(record, AcceptorRecord) or record.accepted is None:
+        return record
+    if isinstance(record, MarkedRecord):
         return record
     if _needs_version_7(record.accepted.value):
         return AcceptorRecordV7(record.instance, record.promised, record.accepted)
@@ -87,6 +93,8 @@ def versioned(record: Record) -> Record:
 
 def version_tag(checkpoint: Checkpoint) -> int | None:
     """Return the version that a checkpoint's store and votes need, if it is above 3."""
+    if checkpoint.chosen.slot:
+        return 8
     if any(_needs_version_7(one.value) for _, one in checkpoint.accepted):
         return 7
     if checkpoint.has_machine:

@@ -21,12 +21,15 @@ from itertools import accumulate
 from typing import Any, Final
 
 from paxos._multi.long_json import LONG_LENGTH, long_json
+from paxos._multi.records import MarkedRecord
 from paxos.protocol.ballot import Proposal, node_name
 from paxos.protocol.effects import AcceptorRecord, LearnedRecord, Record, RoundRecord
 from paxos.storage._fields import (
     ENCODER,
     MARK,
+    chosen_mark_fields,
     read_ballot,
+    read_chosen_mark,
     read_field,
     read_integer,
     read_nodes,
@@ -39,7 +42,7 @@ from paxos.storage._format import VERSION as VERSION  # noqa: PLC0414
 from paxos.storage._format import FormatRecord as FormatRecord  # noqa: PLC0414
 from paxos.storage._format import decode_format, format_fields
 from paxos.storage._format import derived_identity as derived_identity  # noqa: PLC0414
-from paxos.storage._version_tags import TAGGED_KINDS
+from paxos.storage._version_tags import MARKED_KIND, TAGGED_KINDS
 
 _LONG_BYTES: Final = 1024
 
@@ -208,6 +211,9 @@ def _encode(entry: Entry) -> bytes:
                 ballot, value = str(entry.accepted.ballot), entry.accepted.value
                 fields["accepted"] = {"ballot": ballot, "value": value}
                 is_long = type(value) is str and len(value) >= LONG_LENGTH
+            if isinstance(entry, MarkedRecord):
+                fields |= {"kind": MARKED_KIND, **chosen_mark_fields(entry.chosen)}
+                is_long |= bool(entry.chosen.learned)
         case RoundRecord():
             fields = {"kind": "round", "instance": entry.instance, "round": entry.round}
         case LearnedRecord():
@@ -250,6 +256,11 @@ def _decode_acceptor(
     return kind(instance, promised, proposal)
 
 
+def _decode_marked(fields: dict[str, Any]) -> MarkedRecord:
+    vote = _decode_acceptor(fields)
+    return MarkedRecord(vote.instance, vote.promised, vote.accepted, read_chosen_mark(fields))
+
+
 def _decode_learned(fields: dict[str, Any]) -> LearnedRecord:
     return LearnedRecord(
         read_integer(fields, "instance", 1),
@@ -264,6 +275,7 @@ _DECODERS: Final[dict[str, Callable[[dict[str, Any]], Entry]]] = {
     "incarnation": lambda fields: IncarnationRecord(read_integer(fields, "incarnation", 1)),
     "acceptor": _decode_acceptor,
     **{name: partial(_decode_acceptor, kind=kind) for kind, name in TAGGED_KINDS.items()},
+    MARKED_KIND: _decode_marked,
     "round": lambda fields: RoundRecord(
         read_integer(fields, "instance", 1), read_integer(fields, "round", 0)
     ),

@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from paxos import protocol
-from paxos._multi.records import Checkpoint
+from paxos._multi.records import NO_MARK, Checkpoint, ChosenMark, MarkedRecord, merged
 from paxos.storage import errors
 from paxos.storage._checkpoints import has_checkpoint, read_checkpoint
 from paxos.storage._segment_names import consecutive_names, segment_indexes
@@ -68,6 +68,7 @@ class Recovered:
         epoch: the epoch in which a Multi-Paxos disk was formatted.
         checkpoint: the last checkpoint of a Multi-Paxos disk, if it has one.
         directory_id: the random name of a directory that ``paxos.multi.Disk`` formatted, if any.
+        chosen: how far the records after ``checkpoint`` mark a Multi-Paxos log as chosen.
     """
 
     cluster: str
@@ -85,6 +86,7 @@ class Recovered:
     epoch: int = 0
     checkpoint: Checkpoint | None = None
     directory_id: str = ""
+    chosen: ChosenMark = NO_MARK
 
 
 @dataclass(frozen=True, slots=True)
@@ -228,6 +230,7 @@ class Replay:
     instances: dict[int, protocol.Stored] = field(default_factory=dict)
     record_count: int = 0
     checkpoint: Checkpoint | None = None
+    _marks: list[ChosenMark] = field(default_factory=list, init=False)
 
     @property
     def identity(self) -> FormatRecord | None:
@@ -257,6 +260,8 @@ class Replay:
             case protocol.AcceptorRecord() | protocol.RoundRecord() | protocol.LearnedRecord():
                 stored = self.instances.get(entry.instance, _NOTHING)
                 self.instances[entry.instance] = stored.with_record(_sharing(entry, stored))
+                if isinstance(entry, MarkedRecord):
+                    self._marks.append(entry.chosen)
         if fault:
             raise errors.Damaged(
                 f"{segment}, record {self.record_count}: {fault}. {errors.STAY_DOWN}."
@@ -286,6 +291,7 @@ class Replay:
             self.first.epoch,
             self.checkpoint,
             self.first.directory_id,
+            merged(self._marks),
         )
 
 

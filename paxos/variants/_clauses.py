@@ -88,6 +88,9 @@ CLAUSES: Final[dict[str, tuple[Clause, ...]]] = {
     "snapshot-without-sessions": (
         Clause("Catch-up and compaction", "A snapshot includes the clients' sessions"),
     ),
+    "mark-covers-lost-vote": (
+        Clause("Catch-up and compaction", "only if the disk holds that slot's chosen value"),
+    ),
     "expire-without-log": (Clause(_LEASES, "A lease ends through the command `expire`"),),
     "expire-ignores-renewal": (
         Clause(_LEASES, "An `expire` does nothing unless it names the current stamp"),

@@ -35,5 +35,5 @@ must_happen:
       - {event: slot_opened, slot: 4, origin: reported, ballot: {above: $before}, value: $batch}
 notice: >-
   No. A majority synced the proposal before the client got its reply, so every
-  later phase 1 that covers slot 4 finds its value. That is why a node need not
-  write down which slots are chosen, which saves a second sync for each slot.
+  later phase 1 that covers slot 4 finds its value. That is why a slot needs no
+  second sync. A node writes down that it is chosen only with its next vote.

@@ -66,7 +66,10 @@ const MATCHERS = {
     "learn",
     ignored !== undefined ? now.ignored : have === undefined ? now.gotAccept : now.counting,
   ],
-  value_learned: ({ informed }, { multi }) => ["learn", informed && multi ? multi.words.informed : now.learned],
+  value_learned: ({ informed, from_disk }, { multi }) => {
+    if (multi && from_disk) return ["learn", multi.words.fromDisk];
+    return ["learn", informed && multi ? multi.words.informed : now.learned];
+  },
   learn_sent: () => ["learn", now.learned],
   learn_received: () => ["learn", now.learned],
   propose_answered: ({ outcome }) => (outcome === "chosen" ? ["learn", now.answered] : null),

@@ -91,7 +91,7 @@ function rowOf(timeline, line, at, restart) {
     case "state_persisted":
     case "multi_round_persisted":
     case "multi_persisted":
-      return record(...described(timeline, line));
+      return record(...described(timeline, line), ...(line.chosen ? [words.chosenUpTo(slotName(line.chosen))] : []));
     case "checkpoint_persisted":
       return record(words.checkpoint, words.replica(line, slotName(line.slot)));
     case "value_learned":

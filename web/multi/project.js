@@ -80,6 +80,8 @@ class Projection {
     this.replies = new Map();
     /** The quorum behind the value that each node has learned. @type {Map<string, Learned>} */
     this.learned = new Map();
+    /** The same, but kept over a restart, after which a node may learn from its disk. @type {Map<string, Learned>} */
+    this.everLearned = new Map();
     /** The messages so far, by the ID of their send. @type {Map<string, Fields>} */
     this.sent = new Map();
     /** The nodes whose store includes this slot. @type {Set<string>} */
@@ -176,15 +178,18 @@ class Projection {
   }
 
   /** @param {Line} line @returns {Fields} */
-  #learned({ node, value, ballot, acceptors, learned_from }) {
-    const source = ballot === undefined ? this.sent.get(learned_from) : { ballot, acceptors };
+  #learned({ node, value, ballot, acceptors, learned_from, from_disk }) {
+    const earlier = from_disk ? this.everLearned.get(node) : this.sent.get(learned_from);
+    const source = ballot === undefined ? earlier : { ballot, acceptors };
     const learned = {
       ballot: source?.ballot ?? NO_BALLOT,
       value: this.name(value),
       acceptors: source?.acceptors ?? [],
     };
     this.learned.set(node, learned);
-    return { event: "value_learned", instance: this.instance, ...learned, informed: ballot === undefined };
+    if (learned.acceptors.length > 0) this.everLearned.set(node, learned);
+    const origin = from_disk ? { from_disk } : { informed: ballot === undefined };
+    return { event: "value_learned", instance: this.instance, ...learned, ...origin };
   }
 
   /** @param {Line} line @param {string} kind @param {string} way @returns {Fields | null} */

@@ -111,6 +111,7 @@ export class Replicas {
         this.hasLongNames ||= line.commands.some((/** @type {{key: string}} */ { key }) => key === "");
         break;
       case "slot_learned": {
+        if (line.from_disk) batchIndex(this.#slot(slot).batches, line.value, line.commands);
         const isFirst = line.ballot !== undefined && this.marksOf(slot, at).every(({ state }) => state === "accepted");
         this.#mark(slot, at, node, "learned", line.value);
         return isFirst;

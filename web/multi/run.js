@@ -486,7 +486,7 @@ export class SlotView {
     if (kind === "command_completed") return { ...common, ...this.#replyFacts(position) };
     if (kind === "restart") return { ...common, disk: this.#otherDisk(real.targets?.[0] ?? real.node, position) };
     if (kind === "propose") return { ...common, ballot: line.ballot, origin: line.origin };
-    if (kind !== "violation") return { ...common, informed: line.informed };
+    if (kind !== "violation") return { ...common, informed: line.informed, from_disk: line.from_disk };
     const finding = this.findings.find((one) => one.at === position);
     const elsewhere = finding === undefined || finding.slot === this.slot ? null : slotName(finding.slot);
     return { ...common, elsewhere, of_log: /^L\d/.test(String(finding?.entry?.rule)) };

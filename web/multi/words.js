@@ -77,6 +77,7 @@ export const multiWords = {
     epochEnd: "A new disk was admitted, so a new epoch starts here",
   },
   informed: "v = {value}, as another node reports",
+  fromDisk: "v = {value}, as its disk marks it",
   opened: "it opens this slot for {value}",
 };
 
@@ -156,6 +157,11 @@ export const CAPTIONS = {
     },
   ],
   learned: [
+    {
+      when: { from_disk: true },
+      text: "{node} reads from its disk that {value} is chosen in slot {slot}.",
+      label: "{node} learns",
+    },
     {
       when: { informed: true },
       text: "{node} learns from another node that {value} is chosen in slot {slot}.",
@@ -295,6 +301,7 @@ export const SENTENCES = {
   ],
   learn_received: [{ text: "{node} is informed by {source} that {value} is chosen." }],
   value_learned: [
+    { when: { from_disk: true }, text: "{node} reads from its disk that {value} is chosen in this slot." },
     { when: { informed: true }, text: "{node} learns from another node that {value} is chosen in this slot." },
     { text: "{node} learns that {value} is chosen in this slot: {acceptors} accepted it at {ballot}." },
   ],

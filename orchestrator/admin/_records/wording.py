@@ -4,7 +4,7 @@ from typing import Final
 
 from node.state._multi.disk_swap import with_replace_advice
 from orchestrator.admin._multi.state_report import batch_summary
-from paxos._multi.records import Checkpoint, recover
+from paxos._multi.records import Checkpoint, MarkedRecord, recover
 from paxos._protocols import MULTI
 from paxos.events._multi.slots import slot_name
 from paxos.protocol import AcceptorRecord, Ballot, Proposal, RoundRecord, Stored, node_name
@@ -39,12 +39,18 @@ def entry(record: Entry, protocol: str) -> str:
             if accepted.ballot != record.promised:
                 text = f"promised {record.promised}; last {text}"
             if protocol == MULTI.name:
-                return f"slot {slot_name(record.instance)}: {text}"
+                return f"slot {slot_name(record.instance)}: {text}{_mark(record)}"
         case AcceptorRecord():
-            text = f"promised {record.promised}"
+            text = f"promised {record.promised}{_mark(record)}"
         case _:
             text = f"learned {_quoted(record.value)}, chosen at {record.ballot}"
     return f"all slots: {text}" if protocol == MULTI.name else f"instance {record.instance}: {text}"
+
+
+def _mark(record: AcceptorRecord) -> str:
+    if not isinstance(record, MarkedRecord):
+        return ""
+    return f"; chosen up to slot {slot_name(record.chosen.slot)}"
 
 
 def replica(state: Checkpoint) -> str:
@@ -56,7 +62,10 @@ def replica(state: Checkpoint) -> str:
 def restored(found: Recovered) -> list[str]:
     """Describe what a restart would restore: a heading, and then its items."""
     if found.protocol == MULTI.name:
-        items = [replica(recover(found.checkpoint, found.instances))]
+        state = recover(found.checkpoint, found.instances, found.chosen)
+        items = [replica(state)]
+        if state.chosen.slot:
+            items.append(f"the chosen values up to slot {slot_name(state.chosen.slot)}")
         items.append("(the node applies later slots to the store as it learns them again)")
     else:
         latest = list(found.instances.items())[-_RESTORED_COUNT:]

@@ -64,7 +64,8 @@ class Facts:
         self.counted_votes = {(one["slot"], one.get("ballot")) for one in learned}
         self.fates = {one["message"]: FATES[one["event"]] for one in self.of(*FATES)}
         self.calls = {one["operation"]: one for one in self.of("command_invoked")}
-        self._batches = {str(one["value"]): one["commands"] for one in self.of("slot_opened")}
+        listing = [one for one in self.of("slot_opened", "slot_learned") if "commands" in one]
+        self._batches = {str(one["value"]): one["commands"] for one in listing}
         causes = {line_id(one): workload_of(one) for one in self.calls.values()}
         self._workloads = {
             (command["session"], command["number"]): (

@@ -94,4 +94,6 @@ def disk_text(recovered: Line) -> str:
         parts.append(f"accepted {labels.slot_range(slots[0], slots[-1])}")
     elif not recovered["slot"]:
         parts.append("nothing accepted")
+    if "chosen" in recovered:
+        parts.append(f"chosen up to slot {slot_name(recovered['chosen'])}")
     return ", ".join(parts)

@@ -179,7 +179,7 @@ class CallLog:
                 self._on_answered(self._moment(placed), line)
             case "command_abandoned":
                 self._waiting.pop((process_of(line), name_of(line)), None)
-            case "slot_opened":
+            case "slot_opened" | "slot_learned" if "commands" in line:
                 self._opened.add((line["slot"], value_key(line["value"])))
                 self._note_operations(line)
                 for command in line["commands"]:

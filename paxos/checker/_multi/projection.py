@@ -93,6 +93,8 @@ class _Projection:
         self._requested: dict[tuple[str, int, str], Any] = {}
         # By process and slot: the ballot and the acceptors that justify what it has learned.
         self._quorums: dict[tuple[Process, int], tuple[str, list[str]]] = {}
+        # The same by node and slot, for a process that learns from its disk what an earlier one knew.
+        self._last_quorums: dict[tuple[str, int], tuple[str, list[str]]] = {}
 
     def run(self, events: Sequence[Placed]) -> list[Slot]:
         for _, line in events:
@@ -288,10 +290,13 @@ class _Projection:
             fields["learned_from"] = line["learned_from"]
             sender, incarnation, _ = line["learned_from"].split("/")
             quorum = self._quorums.get(((sender, int(incarnation)), slot.number))
+        elif "from_disk" in line:
+            quorum = self._last_quorums.get((line["node"], slot.number))
         if quorum is None:
             slot.began_earlier = True
         else:
             self._quorums[process_of(line), slot.number] = quorum
+            self._last_quorums[line["node"], slot.number] = quorum
         fields["ballot"], fields["acceptors"] = quorum or (NO_PROMISE, [])
         self._emit(place, line, slot.number, "value_learned", fields)
 

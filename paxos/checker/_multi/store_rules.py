@@ -166,7 +166,9 @@ class StoreRules:
             event = placed[1]["event"]
             by_type["store" if event in _STORE_DEEDS else event].append(placed)
         applied = by_type["slot_applied"]
-        self._opened = [line for _, line in by_type["slot_opened"]]
+        # A node that learns a slot from its disk lists the commands too.
+        listing = by_type["slot_opened"] + by_type["slot_learned"]
+        self._opened = [line for _, line in listing if "commands" in line]
         opened, results = _opening(applied, self._opened), None
         if slot >= self._start.first_slot:
             self._check_values(applied, by_type["slot_learned"])

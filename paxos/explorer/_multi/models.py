@@ -260,6 +260,7 @@ EXPOSED_BY: Final = {
     "votes-after-compaction": "restart",
     "snapshot-without-sessions": "retry",
     "checkpoint-drops-tail": "checkpoint",
+    "mark-covers-lost-vote": "crash",
     "new-disk-votes": "lost-disk",
     "past-the-stop": "old-disk",
 }

@@ -10,7 +10,7 @@ from paxos._multi.context import Context, Settings
 from paxos._multi.effects import Timer
 from paxos._multi.leader import Election, OpenSlot
 from paxos._multi.outbox import Outbox
-from paxos._multi.records import Checkpoint, Record, recover
+from paxos._multi.records import NO_MARK, Checkpoint, MarkedRecord, Record, recover
 from paxos._multi.replica import Replica
 from paxos.explorer._multi.models import MEMBERS, Model
 from paxos.protocol import NodeId, Stored
@@ -18,7 +18,16 @@ from paxos.protocol import NodeId, Stored
 MAX_OWN_MESSAGE_COUNT: Final = 100
 """How many messages a node may send to itself because of one input."""
 
-_ROLES: Final = ("acceptor", "learner", "leader", "elector", "clients", "admission", "lease_clock")
+_ROLES: Final = (
+    "acceptor",
+    "learner",
+    "leader",
+    "elector",
+    "clients",
+    "admission",
+    "lease_clock",
+    "marker",
+)
 _LINKS: Final = frozenset({"context", "store", "outbox", *_ROLES})
 _CONTAINERS: Final = frozenset({dict, set, deque, list, Election, OpenSlot})
 _ORDERED: Final = frozenset({"waiting", "queue", "open", "_held"})
@@ -26,7 +35,6 @@ _ORDERED: Final = frozenset({"waiting", "queue", "open", "_held"})
 
 TIMING_FIELDS: Final = frozenset(
     {
-        "attempt_count",
         "_is_timer_moved",
         "_has_hurried",
         "peers_applied",
@@ -37,7 +45,6 @@ TIMING_FIELDS: Final = frozenset(
         "admitted",
         "admitted_bytes",
         "_applied_bytes",
-        "_overtaken",
     }
 )
 """The fields that only decide how long a timer runs, or whether a message is sent once more.
@@ -49,7 +56,7 @@ A timer can fire at any time, and a message that was sent once can arrive any nu
 def started(
     replica_class: type[Replica], model: Model, node: NodeId, disk_name: str, disk: Checkpoint
 ) -> Replica:
-    """Return a replica that has just started from a disk."""
+    """Return a replica that has just started from a disk, and has yet to apply its marked slots."""
     return replica_class(Context(node, MEMBERS, Settings(**model.settings), disk_name), disk)
 
 
@@ -57,7 +64,8 @@ def written(disk: Checkpoint, record: Record) -> Checkpoint:
     """Return what a node recovers from a disk after one more record is durable."""
     if isinstance(record, Checkpoint):
         return recover(record, {})
-    return recover(disk, {record.instance: Stored().with_record(record)})
+    mark = record.chosen if isinstance(record, MarkedRecord) else NO_MARK
+    return recover(disk, {record.instance: Stored().with_record(record)}, mark)
 
 
 def fired(timer: Timer, node: NodeId) -> effects.TimerFired:
@@ -116,13 +124,16 @@ def _copy(value: Any) -> Any:
     return kind(value) if kind in _CONTAINERS else value
 
 
-def fingerprint(replica: Replica, model: Model, *, has_requests: bool) -> tuple[object, ...]:
+def fingerprint(
+    replica: Replica, model: Model, *, has_requests: bool, may_restart: bool
+) -> tuple[object, ...]:
     """Return the state that can affect later steps.
 
     The fields are found by reflection, so a new field counts unless it is excluded here.
 
     Args:
         has_requests: whether a client may still call this node.
+        may_restart: whether the node can start from its disk again.
     """
     leader = replica.leader
     fields: dict[str, Any] = {}
@@ -134,6 +145,8 @@ def fingerprint(replica: Replica, model: Model, *, has_requests: bool) -> tuple[
     fields["_detour_count"] = bool(fields["_detour_count"])
     # Only watches read the history, and the models have none. So copies share it, too.
     fields["history"] = None
+    # This field matters only while a link is down, and the models report no links.
+    fields["is_seconded"] = None
     # Each of these fields is set again before it is next read.
     if not leader.leads:
         fields["next_slot"] = None
@@ -141,6 +154,11 @@ def fingerprint(replica: Replica, model: Model, *, has_requests: bool) -> tuple[
         fields["restart_count"] = None
     if not fields["_unanswered"]:
         fields["applied_before"] = None
+    if model.ballots == 1 or not (has_requests or model.forwards):
+        # Apart from the timeout's length, it only decides whether a new command restarts the timer.
+        fields["attempt_count"] = None
+    if not may_restart:
+        fields["unstored_slot"] = fields["unstored_values"] = None
     if not model.forwards:
         # This field only decides which peers get a Forward.
         fields["_has_heard_leader"] = None

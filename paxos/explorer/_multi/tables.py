@@ -286,15 +286,22 @@ class Tables:
 
     def _start(self, node: NodeId, disk_name: str, outside: _Outside) -> tuple[int, int]:
         replica = replicas.started(self.replica_class, self.model, node, disk_name, outside.disk)
-        return self._number(replica, outside)
+        marked = [one for one in replica.apply_marked_slots() if isinstance(one, effects.Applied)]
+        number, facts = self._number(replica, outside)
+        for applied in marked:
+            facts |= self._observe(rules.Decided(applied.slot, applied.value))
+        return number, facts
 
     def _number(self, replica: Replica, outside: _Outside) -> tuple[int, int]:
         """Return the number of a node state, and what the rules observe in that state."""
         context, learner = replica.context, replica.learner
-        state = replicas.fingerprint(replica, self.model, has_requests=bool(outside.requests))
         # A disk matters only if the node can restart from it.
         may_return = self.model.restored_after and context.node_id == self.model.replaced
-        kept = outside if may_return or self._may_crash(context.node_id) else outside[1:]
+        may_restart = bool(may_return) or self._may_crash(context.node_id)
+        kept = outside if may_restart else outside[1:]
+        state = replicas.fingerprint(
+            replica, self.model, has_requests=bool(outside.requests), may_restart=may_restart
+        )
         key = context.node_id, context.disk, kept, state
         if (known := self._numbers.get(key)) is not None:
             return known

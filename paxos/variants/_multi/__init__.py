@@ -16,6 +16,7 @@ VARIANTS: Final[dict[str, MultiVariant]] = {
         voting.APPLIED_SLOT_REUSED,
         disks.SNAPSHOT_WITHOUT_SESSIONS,
         disks.CHECKPOINT_DROPS_TAIL,
+        disks.MARK_COVERS_LOST_VOTE,
         disks.NEW_DISK_VOTES,
         disks.PAST_THE_STOP,
         *locks.LOCK_VARIANTS,

@@ -1,4 +1,4 @@
-"""Mistakes in checkpoints and in replacing a disk, each of which loses part of a node's state."""
+"""Mistakes in checkpoints, marks and replacing a disk, each of which harms a node's stored state."""
 
 import json
 from dataclasses import replace
@@ -6,10 +6,12 @@ from typing import ClassVar, Final
 
 from paxos._multi.data import to_json
 from paxos._multi.learner import Learner
+from paxos._multi.marker import Marker
 from paxos._multi.messages import Snapshot
 from paxos._multi.records import Checkpoint
 from paxos._multi.replica import Replica
 from paxos._multi.store import Store
+from paxos.protocol import Proposal
 from paxos.variants._multi.variant import MultiVariant
 
 
@@ -46,6 +48,25 @@ CHECKPOINT_DROPS_TAIL: Final = MultiVariant(
     "A checkpoint omits the proposals accepted in later slots",
     "After a restart the node has forgotten those votes, so a second value can be chosen.",
     _CheckpointDropsTail,
+)
+
+
+class _AnyVoteIsChosen(Marker):
+    def holds_value(self, vote: Proposal | None, chosen: str) -> bool:
+        # The bug: the node does not compare its vote with the chosen value.
+        del chosen
+        return vote is not None
+
+
+class _MarkCoversLostVote(Replica):
+    marker_class: ClassVar[type[Marker]] = _AnyVoteIsChosen
+
+
+MARK_COVERS_LOST_VOTE: Final = MultiVariant(
+    "mark-covers-lost-vote",
+    "A node marks a slot as chosen although its disk holds a vote for another value",
+    "After a restart the node applies its own vote instead of the chosen value.",
+    _MarkCoversLostVote,
 )
 
 

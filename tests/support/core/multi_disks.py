@@ -32,7 +32,7 @@ def start(files):
 
 def state(found):
     """Return the state from which a driver would start."""
-    return recover(found.checkpoint, found.instances)
+    return recover(found.checkpoint, found.instances, found.chosen)
 
 
 def formatted():

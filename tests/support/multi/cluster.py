@@ -2,6 +2,7 @@
 
 import random
 from collections import Counter, defaultdict
+from dataclasses import replace
 from typing import NamedTuple
 
 from paxos._multi import effects, recorder
@@ -10,10 +11,11 @@ from paxos._multi.commands import Command
 from paxos._multi.context import Context, Settings
 from paxos._multi.invariants import broken_invariants
 from paxos._multi.messages import Message
-from paxos._multi.records import ORIGINAL_DISK, Checkpoint, recover
+from paxos._multi.records import NO_MARK, ORIGINAL_DISK, Checkpoint
 from paxos._multi.replica import Replica
 from paxos.events import line_id, problems
-from paxos.protocol import Stored, node_name
+from paxos.explorer._multi.replicas import written
+from paxos.protocol import node_name
 
 
 class Packet(NamedTuple):
@@ -39,7 +41,7 @@ class Cluster:
         self.replica_class, self.settings = replica_class, Settings(**settings)
         self.replicas, self.calls = {}, {}
         self.disk_names = dict.fromkeys(self.members, ORIGINAL_DISK)
-        self.disks = {node: (None, {}) for node in self.members}
+        self.disks = dict.fromkeys(self.members, Checkpoint())
         self.network, self.results, self.lines = [], {}, []
         self._incarnations, self._seqs = defaultdict(int), {}
         for node in self.members:
@@ -48,11 +50,13 @@ class Cluster:
     def __getitem__(self, node):
         return self.replicas[node]
 
-    def start(self, node):
-        """Start a node from its disk, or restart it."""
+    def start(self, node, *, has_mark=True):
+        """Start a node from its disk, or restart it. A disk of an older release has no chosen mark."""
+        if not has_mark:
+            self.disks[node] = replace(self.disks[node], chosen=NO_MARK)
         self._incarnations[node] += 1
         self._seqs[node] = 0
-        disk, stored = self.disk_names[node], recover(*self.disks[node])
+        disk, stored = self.disk_names[node], self.disks[node]
         context = Context(node, self.members, self.settings, disk)
         self.replicas[node] = self.replica_class(context, stored)
         self.calls[node] = Calls(node_name(node), disk, self._incarnations[node])
@@ -61,6 +65,8 @@ class Cluster:
         self._log(node, started | {"members": members, "protocol": "multi", "disk": disk})
         self._log(node, recorder.recovered_event(stored))
         self._log(node, {"event": "node_ready", "instance_count": len(stored.accepted)})
+        for note in self.replicas[node].apply_marked_slots():
+            self._log(node, recorder.effect_event(note))
 
     def kill(self, node):
         """Stop a node. Messages that reach it while it is down are lost."""
@@ -68,7 +74,7 @@ class Cluster:
 
     def replace_disk(self, node, name):
         """Start a node on a new, empty disk."""
-        self.disk_names[node], self.disks[node] = name, (None, {})
+        self.disk_names[node], self.disks[node] = name, Checkpoint()
         self.start(node)
 
     def request(self, node, op, key, value=None, *, session="", number=0, **arguments):
@@ -142,7 +148,7 @@ class Cluster:
         for effect in done:
             event = recorder.effect_event(effect, cause)
             if isinstance(effect, effects.Persist):
-                self._write(node, effect.record)
+                self.disks[node] = written(self.disks[node], effect.record)
                 event["number"] = self._seqs[node]
             elif isinstance(effect, effects.SetTimer):
                 event["after_ms"] = effect.least_ms
@@ -156,13 +162,6 @@ class Cluster:
         if crash_after is not None:
             self.start(node)
         return done
-
-    def _write(self, node, record):
-        if isinstance(record, Checkpoint):
-            self.disks[node] = record, {}
-        else:
-            slots = self.disks[node][1]
-            slots[record.instance] = slots.get(record.instance, Stored()).with_record(record)
 
     def _log(self, node, event):
         if event is None:

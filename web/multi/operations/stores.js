@@ -109,7 +109,8 @@ export class Stores {
   /** Take the next event. @param {Line} line @param {number} at its position */
   add(line, at) {
     const { event, node, slot } = line;
-    if (event === "slot_opened") this.proposed.set(`${slot} ${hashOf(valueKey(line.value))}`, writesOf(line.commands));
+    if (event === "slot_opened" || line.from_disk)
+      this.proposed.set(`${slot} ${hashOf(valueKey(line.value))}`, writesOf(line.commands));
     else if (event === "slot_applied") this.#reach(node, at, this.#applied(line));
     else if (event === "multi_recovered") this.#recover(node, at, slot, line.accepted);
     else if (event === "snapshot_installed")

@@ -33,8 +33,8 @@ class Call:
 class Machine:
     """Counts its commands. The checker compares each one with those of the other machines."""
 
-    def __init__(self, checker):
-        self.checker, self.count = checker, 0
+    def __init__(self, checker, state_bytes):
+        self.checker, self.count, self.state_bytes = checker, 0, state_bytes
         self.called = set()
 
     def apply(self, command):
@@ -43,11 +43,11 @@ class Machine:
 
     def snapshot(self):
         self.called.add("snapshot")
-        return b"%d" % self.count
+        return (b"%d" % self.count).ljust(self.state_bytes)
 
     def restore(self, data):
         self.called.add("restore")
-        self.count = int(data)
+        self.count = int(data[:20])
 
 
 class Checker:

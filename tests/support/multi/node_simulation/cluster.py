@@ -27,11 +27,11 @@ from tests.support.multi.node_simulation.network import Endpoint, Network
 from tests.support.virtual_loop import VirtualLoop
 
 
-def simulate(scenario, seed=0, **options):
+def simulate(scenario, seed=0, *, cluster_class=None, **options):
     """Run ``scenario(cluster)`` and heal all faults. Return the cluster, or raise ``Violation``."""
 
     async def main():
-        cluster = Cluster(Path(root), seed, **options)
+        cluster = (cluster_class or Cluster)(Path(root), seed, **options)
         cluster.replace_environment(patch)
         await cluster.run(scenario)
         return cluster
@@ -62,6 +62,11 @@ class Cluster:
         real_apply = Learner.apply
         patch.setattr(Learner, "apply", apply)
         self.interrupts.install(patch)
+        # Small segments fill up, and are quick to read.
+        patch.setattr("paxos.multi._disk._SEGMENT_ROOM_BYTES", 1)
+        self._replace_input_and_output(patch)
+
+    def _replace_input_and_output(self, patch):
         for name, replacement in {
             "_node.Network": partial(Endpoint, self.network),
             "_disk.LockedFiles": lambda path: mirrored_files(
@@ -69,7 +74,6 @@ class Cluster:
             ),
             "_disk.time": SimpleNamespace(time_ns=lambda: int(self.loop.time() * 1e9)),
             "_disk.secrets": SimpleNamespace(token_hex=lambda n: self.chance.randbytes(n).hex()),
-            "_disk._SEGMENT_ROOM_BYTES": 1,  # Small segments fill up, and are quick to read.
             "_files.sync_content": lambda _: None,
             "_files.sync_names": lambda _: None,
         }.items():
@@ -111,12 +115,17 @@ class Cluster:
 
     def submit(self, host, *, command_bytes=0, result_bytes=20, timeout_ms=30_000):
         """Start a submit of a new command, and return its ``Call``."""
+        command, call = self.new_command(command_bytes, result_bytes, timeout_ms)
+        call.task = asyncio.create_task(self._call(host, call, command, timeout_ms))
+        return call
+
+    def new_command(self, command_bytes, result_bytes, timeout_ms):
+        """Return a unique command, and its ``Call`` in the checker's history."""
         number = len(self.checker.calls)
         command = (b"%d,\n" % number).ljust(command_bytes, b"\xff") if number else b""
         call = Call(number, result_bytes, self.loop.time() + timeout_ms / 1000)
         self.checker.calls[command] = call
-        call.task = asyncio.create_task(self._call(host, call, command, timeout_ms))
-        return call
+        return command, call
 
     async def _call(self, host, call, command, timeout_ms):
         if not (node := host.node):

@@ -29,7 +29,7 @@ class Directory:
         """Return the state that a restart would recover."""
         if self._stored_at != self.model.verb_count and self.is_formatted():
             found = read_storage(self.model)
-            self._stored = recover(found.checkpoint, found.instances)
+            self._stored = recover(found.checkpoint, found.instances, found.chosen)
             self._stored_at = self.model.verb_count
         return self._stored
 

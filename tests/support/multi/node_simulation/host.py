@@ -22,8 +22,8 @@ class Host:
         mount_point: the node's path. It is a link to a disk, so that a change acts like a mount.
     """
 
-    def __init__(self, cluster, number):
-        self.cluster, self.number = cluster, number
+    def __init__(self, cluster, number, state_bytes=0):
+        self.cluster, self.number, self.state_bytes = cluster, number, state_bytes
         self.chance, self.checker = cluster.chance, cluster.checker
         self.node, self.directories, self.node_number = None, [], number
         self.mount_point = cluster.root / f"n{number}"
@@ -45,13 +45,20 @@ class Host:
     async def supervise(self):
         await self._run_node(create=True)
         while True:
-            await asyncio.sleep(self.chance.choice([0.001, 0.05, 0.5]))
-            if self.cluster.has_power_cuts and self.chance.random() < 0.2:
-                self.next_directory.interrupt_within(8, self.chance)
+            await self._wait_for_restart()
             await self._run_node(rejoin=True)
 
+    async def _wait_for_restart(self):
+        await asyncio.sleep(self.chance.choice([0.001, 0.05, 0.5]))
+        if self.cluster.has_power_cuts and self.chance.random() < 0.2:
+            self.next_directory.interrupt_within(8, self.chance)
+
+    def _prepare(self, node):
+        node._network.host = self.number
+        node._syncer = self._thread = SyncThread(self._on_sync)
+
     async def _run_node(self, **options):
-        self.directory, self.machine = self.next_directory, Machine(self.checker)
+        self.directory, self.machine = self.next_directory, Machine(self.checker, self.state_bytes)
         is_intact = self.directory.matches_model()
         self.checker.require(is_intact, "a node writes only to its locked directory", self.number)
         self.mount(self.directory)
@@ -64,8 +71,7 @@ class Host:
             checkpoint_slot_count=self.cluster.checkpoint_slot_count,
             **options,
         )
-        node._network.host = self.number
-        node._syncer = self._thread = SyncThread(self._on_sync)
+        self._prepare(node)
         try:
             async with node:
                 self.directory.model.kill()  # Cancel an interruption that the start did not reach.

@@ -4,6 +4,7 @@ import asyncio
 from contextlib import suppress
 from itertools import permutations
 
+from paxos._multi.effects import LinkChanged
 from tests.support.multi.node_simulation.interrupts import Interrupt
 
 
@@ -21,15 +22,15 @@ class Network:
         self.update_links()
 
     def update_links(self):
-        before = self.links
+        loop, before = asyncio.get_running_loop(), self.links
         self.links = {
             (one, other)
             for one, other in permutations(self.endpoints, 2)
             if (one in self._isolated) == (other in self._isolated)
             and self.endpoints[one].node != other == self.endpoints[other].node
         }
-        for link in sorted(self.links - before):
-            asyncio.get_running_loop().call_later(0.001, self._report_link, *link)
+        for link in sorted(self.links ^ before):
+            loop.call_later(0.001, self._report_link, *link, link in self.links)
 
     def send(self, source, to, message):
         self.on_send(source, to, message)
@@ -43,10 +44,10 @@ class Network:
         if chance.random() < self.fault_rate:
             loop.call_later(chance.uniform(0, 3), self._deliver, to, message)
 
-    def _report_link(self, source, to):
-        if (source, to) in self.links:
+    def _report_link(self, source, to, is_up):
+        if source in self.endpoints and is_up == ((source, to) in self.links):
             with suppress(Interrupt):
-                self.endpoints[source].on_link_up(to)
+                self.endpoints[source].on_link_changed(LinkChanged(to, is_up))
 
     def _deliver(self, to, message):
         if to in self.endpoints and self.endpoints[to].node == to:
@@ -58,9 +59,9 @@ class Network:
 class Endpoint:
     """Replaces one node's ``paxos.multi._tcp.Network``."""
 
-    def __init__(self, network, node, _addresses, _cluster, receive, on_link_up):
+    def __init__(self, network, node, _addresses, _cluster, receive, on_link_changed):
         self._network, self.node, self.host = network, node, node
-        self.receive, self.on_link_up = receive, on_link_up
+        self.receive, self.on_link_changed = receive, on_link_changed
 
     async def bind(self, _listen):
         pass

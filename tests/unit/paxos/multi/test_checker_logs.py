@@ -93,7 +93,7 @@ def test_a_later_part_says_what_was_not_checked_and_still_finds_a_violation():
 
 @pytest.mark.parametrize(("checkpoint_slot_count", "result"), [(4, "not judged"), (99, "ok")])
 def test_a_second_run_on_kept_disks_starts_the_model_if_it_can(checkpoint_slot_count, result):
-    """Without a checkpoint, the new leader proposes all commands again."""
+    """Without a checkpoint, the nodes log the commands that they find on their disks."""
     cluster = steady_run(checkpoint_slot_count=checkpoint_slot_count)
     begin = len(cluster.lines)
     for node in cluster.members:

@@ -180,7 +180,7 @@ def test_a_promise_in_pages_passes_unless_it_hides_that_it_is_short():
     """Without `last`, the Promise claims that the later slots are empty."""
     cluster = steady_run(message_value_count=2)
     for node in cluster.members:
-        cluster.start(node)
+        cluster.start(node, has_mark=False)
     cluster.request(1, "get", "fruit")
     cluster.settle()
     assert check_lines(cluster.lines).ok

@@ -140,10 +140,10 @@ def test_a_message_is_limited_in_bytes_and_in_values():
     """The largest batch fits by itself."""
     context = Context(1, (1, 2, 3), Settings(message_value_count=3))
     half = "é" * (MAX_MESSAGE_BYTES // 4)
-    assert context.fitting_count([half, half]) == 2
-    assert context.fitting_count([half, half + "x"]) == 1
-    assert context.fitting_count(["x" * MAX_BATCH_BYTES, NO_OP]) == 1
-    assert [context.fitting_count([NO_OP] * count) for count in (3, 4)] == [3, 3]
+    assert context.fitting_count([half, half], MAX_MESSAGE_BYTES) == 2
+    assert context.fitting_count([half, half + "x"], MAX_MESSAGE_BYTES) == 1
+    assert context.fitting_count(["x" * MAX_BATCH_BYTES, NO_OP], 100) == 1
+    assert [context.fitting_count([NO_OP] * count, 100) for count in (3, 4)] == [3, 3]
 
 
 @pytest.mark.parametrize(("excess", "message_count"), [(0, 1), (1, 2)])

@@ -49,7 +49,7 @@ def test_the_slots_after_an_admit_are_skipped_even_if_they_are_chosen():
 
     cluster.deliver(cluster.take(Accepted, slot=2))
     assert name not in cluster.results
-    assert cluster.disks[1][0].slot == EPOCH_SLOT_COUNT
+    assert cluster.disks[1].slot == EPOCH_SLOT_COUNT
     assert cluster[1].leader.election.first == EPOCH_SLOT_COUNT + 1
 
     cluster.settle()

@@ -20,7 +20,7 @@ from paxos._multi.messages import (
 )
 from paxos.protocol import Ballot
 from tests.support.multi.cluster import Cluster
-from tests.support.multi.schedules import among, events, led_by_n1
+from tests.support.multi.schedules import among, campaign, events, led_by_n1
 
 LARGE = "x" * 30_000
 
@@ -222,7 +222,7 @@ def excused_count(cluster, node, keep_busy):
     raise AssertionError("the node waits forever")
 
 
-@pytest.mark.parametrize(("is_in_phase_2", "count"), [(True, 32), (False, 0)])
+@pytest.mark.parametrize(("is_in_phase_2", "count"), [(True, 8), (False, 0)])
 def test_traffic_of_others_excuses_a_limited_number_of_timeouts(is_in_phase_2, count):
     """The Forward of n2 is lost. If the leader's slots are applied, it has no queue to wait in."""
     cluster = led_by_n1()
@@ -259,11 +259,16 @@ def test_timeout_is_not_excused_on_quiet_links():
     assert events(cluster, "multi_round_persisted", 2)
 
 
-def test_timeout_is_not_excused_if_a_later_command_has_overtaken_the_oldest():
+def test_later_commands_do_not_excuse_the_loss_of_the_oldest_for_long():
     cluster = led_by_n1()
-    request_large(cluster, 2, 10)
-    cluster.deliver(cluster.take(Forward)[1:])
-    assert excused_count(cluster, 2, cluster.flush) == 0
+    cluster.request(2, "get", "k")
+    cluster.take()
+
+    def write():
+        cluster.request(2, "put", "k", "x" * 32_768)
+        cluster.flush()
+
+    assert excused_count(cluster, 2, write) == 8
 
 
 def test_single_node_needs_no_flow_control():
@@ -290,9 +295,9 @@ def test_source_is_replaced_without_a_timeout_if_it_is_known_to_be_useless(event
     assert offer(2) == 2
 
 
-@pytest.mark.parametrize(("megabytes", "counts"), [(1, [6, 76, 80]), (10, [20, 220, 224])])
+@pytest.mark.parametrize(("megabytes", "counts"), [(1, [6, 76, 76]), (10, [20, 220, 220])])
 def test_larger_offer_gives_a_source_more_election_timeouts(megabytes, counts):
-    """The first source gets the least time, and a former source must wait longest for its turn."""
+    """The first source gets the least time."""
     source = Cluster(5)[5].outbox.source
     offer = Ping(9, 0, offered_bytes=megabytes * 10**6)
 
@@ -326,19 +331,11 @@ def test_source_that_is_ahead_excuses_election_timeouts_until_it_times_out():
     assert not source.excuses_timeout()
 
 
-@pytest.mark.parametrize(
-    ("size_bytes", "more", "is_sent"),
-    [
-        (LIMITS.batch_bytes - 1000, False, True),
-        (LIMITS.batch_bytes - 1000, True, False),
-        (LIMITS.batch_bytes + 1000, False, False),
-    ],
-)
-def test_leader_sends_only_a_last_batch_without_an_offer(size_bytes, more, is_sent):
+@pytest.mark.parametrize(("size_bytes", "is_sent"), [(3000, True), (5000, False)])
+def test_only_few_values_are_sent_without_an_offer(size_bytes, is_sent):
     transfer = Cluster(3)[1].outbox.transfers[3]
-    entries = Entries(1, ("x" * size_bytes,), more)
-    sent = transfer.allowed_entries(entries, is_source=False, is_leader=True)
-    assert sent == (entries if is_sent else None)
+    entries = Entries(1, ("x" * size_bytes,))
+    assert transfer.allowed_entries(entries, is_source=False) == (entries if is_sent else None)
     assert (transfer.ping().offered_bytes == 0) == is_sent
 
 
@@ -359,3 +356,36 @@ def test_new_command_is_forwarded_although_a_copy_in_its_batch_is_withheld():
     _, new = request_large(cluster, 2, 2)
     (forward,) = cluster.take(Forward)
     assert [command.name for command in forward.message.commands] == [new]
+
+
+def test_command_that_is_admitted_at_a_timeout_is_sent_at_once():
+    """Abandoned commands fill the window until the timeout, although the log grows."""
+    cluster = led_by_n1()
+    for name in request_large(cluster, 2, 40):
+        cluster.step(2, Abandoned(name))
+    cluster.take()
+    name = cluster.request(2, "get", "k")
+    cluster.request(1, "get", "k")
+    cluster.flush()
+    cluster.fire(1, Timer.RESEND)
+    cluster.flush()
+    cluster.fire(2, Timer.ELECTION)
+    cluster.flush()
+    assert name in cluster.results
+
+
+def test_promise_comes_in_small_parts_that_excuse_timeouts():
+    cluster = led_by_n1()
+    request_large(cluster, 1, 30)
+    cluster.deliver(cluster.take(Accept, to=2))
+    cluster.kill(1)
+    campaign(cluster, 3, "get", "k")
+    ballot, sizes = cluster[3].leader.ballot, []
+    while not cluster[3].leader.leads:
+        cluster.deliver(cluster.take(Prepare))
+        promises = cluster.take(Promise)
+        sizes.append(sent_bytes(promises))
+        cluster.deliver(promises)
+        cluster.fire(3, Timer.ELECTION)
+        assert cluster[3].leader.ballot == ballot
+    assert LIMITS.batch_bytes < max(sizes) <= 2 * LIMITS.batch_bytes < sum(sizes)

@@ -203,7 +203,7 @@ def test_learning_writes_nothing_and_a_forgotten_slot_is_chosen_again():
 
     for node in cluster.members:
         cluster.start(node)
-        assert cluster[node].learner.applied == 0
+        assert cluster[node].learner.applied == 1, "the vote in slot 2 has marked only slot 1"
     assert read(cluster, 3, "a") == "1"
     assert disputed_slots(cluster) == []
 
@@ -215,7 +215,7 @@ def test_a_checkpoint_keeps_the_store_the_promise_the_round_and_later_votes():
     cluster.request(1, "put", "b", "2")
     cluster.deliver(cluster.take(Accept))
     cluster.deliver(cluster.take(Accepted, slot=2))
-    assert cluster.disks[1][1] == {}, "the checkpoint is the only record"
+    assert cluster.disks[1].slot == 2
 
     cluster.start(1)
     assert list(cluster[1].learner.store.entries) == ["a"]
@@ -266,7 +266,7 @@ def test_a_candidate_asks_for_the_rest_of_a_shortened_promise():
         cluster.request(1, "put", key, "1")
         cluster.flush(among(1, 2))
     cluster.kill(1)
-    cluster.start(2)
+    cluster.start(2, has_mark=False)
     cluster.start(3)
 
     name = campaign(cluster, 3, "get", "d")
@@ -293,7 +293,7 @@ def test_an_election_finishes_when_the_reports_exceed_one_message():
         cluster.request(1, "put", f"k{number}", "x" * MAX_VALUE_BYTES)
         cluster.flush()
     for node in cluster.members:
-        cluster.start(node)
+        cluster.start(node, has_mark=False)
 
     def is_too_large(packet):
         pairs = packet.message.accepted if isinstance(packet.message, Promise) else ()

@@ -162,3 +162,77 @@ def test_nodes_without_a_vote_do_not_relay_a_command_to_each_other_forever():
                 cluster.fire(node, timer)
     assert name in cluster.results
     assert [node for node, timer in cluster.timers() if timer is Timer.ELECTION] == []
+
+
+def least_timeout_ms(cluster, node):
+    return [one for one in events(cluster, "multi_timer_set", node) if one["timer"] == "election"][
+        -1
+    ]["after_ms"]
+
+
+def back_off(cluster, node):
+    """Let a node's elections fail until it has the longest timeout, and then let it win."""
+    campaign(cluster, node, "get", "a")
+    for _ in range(3):
+        cluster.take()
+        cluster.fire(node, Timer.ELECTION)
+    assert least_timeout_ms(cluster, node) == 4000
+    cluster.flush()
+
+
+def test_each_answered_command_halves_a_long_timeout():
+    cluster, waits_ms = led_by_n1(), []
+    back_off(cluster, 2)
+    for _ in range(4):
+        cluster.request(2, "get", "a")
+        waits_ms.append(least_timeout_ms(cluster, 2))
+        cluster.flush()
+    assert waits_ms == [2000, 1000, 500, 500]
+
+
+def test_back_off_ends_with_the_timer_and_never_begins_without_one():
+    cluster = led_by_n1()
+    back_off(cluster, 2)
+    cluster.settle()
+    for number in (20, 21, 22):
+        cluster.step(3, Received(1, Prepare(9, Ballot(number, 1))))
+    for node in (2, 3):
+        cluster.request(node, "get", "a")
+        assert least_timeout_ms(cluster, node) == 500
+
+
+def led_by_n1_again():
+    """Return a cluster in which n2 has deposed n1 once because of their link."""
+    cluster = led_by_n1()
+    for node, peer in ((2, 1), (1, 2)):
+        cluster.step(node, LinkChanged(peer, is_up=False))
+        cluster.request(node, "get", "a")
+        assert cluster[node].leader.ballot is not None
+        cluster.step(node, LinkChanged(peer, is_up=True))
+        cluster.settle()
+    return cluster
+
+
+def test_link_that_goes_down_again_does_not_depose_the_leader():
+    cluster = led_by_n1_again()
+    ballot = cluster[1].leader.ballot
+    cluster.step(2, LinkChanged(1, is_up=False))
+    name = cluster.request(2, "get", "a")
+    cluster.flush(lambda packet: {packet.source, packet.to} == {1, 2})
+    assert name in cluster.results
+    assert {one.elector.highest for one in cluster.replicas.values()} == {ballot}
+
+
+@pytest.mark.parametrize("notices_first", [True, False])
+def test_leader_that_two_nodes_have_lost_is_replaced_without_a_timeout(notices_first):
+    cluster = led_by_n1_again()
+    cluster[3].elector.deposed.add(1)
+    cluster.kill(1)
+    for node in (2, 3) if notices_first else (2,):
+        cluster.step(node, LinkChanged(1, is_up=False))
+    name = cluster.request(2, "get", "a")
+    cluster.flush()
+    if not notices_first:
+        cluster.step(3, LinkChanged(1, is_up=False))
+        cluster.flush()
+    assert name in cluster.results

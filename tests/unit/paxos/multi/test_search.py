@@ -30,19 +30,19 @@ from tests.support.thorough import THOROUGH
 STATE_COUNTS = {
     "election": 20_905,
     "two-slots": 4_543,
-    "log": 16_419,
-    "read": 27_227,
+    "log": 16_271,
+    "read": 27_007,
     "restart": 30_008,
-    "checkpoint": 17_489,
-    "relay": 17_772,
+    "checkpoint": 17_405,
+    "relay": 19_249,
     "lost-disk": 15_956,
     "retry": 51_135,
-    "crash": 83_435,
-    "snapshot": 83_886,
+    "crash": 83_479,
+    "snapshot": 83_788,
     "replace": 78_502,
-    "old-disk": 158_698,
+    "old-disk": 175_038,
     "forward": 536_009,
-    "duel": 787_093,
+    "duel": 799_069,
 }
 LARGEST_MODELS = {"forward", "duel"}
 VIOLATED = {

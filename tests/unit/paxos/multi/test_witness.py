@@ -135,7 +135,7 @@ class TestReusedNames:
         for node, command in ((1, ("put", "fruit", "apple")), (3, before), *between):
             cluster.request(node, *command)
             cluster.settle()
-        cluster.start(3)
+        cluster.start(3, has_mark=False)
         cluster.calls[3] = Calls("n3", "original", 1)
         cluster.request(3, *after)
         cluster.settle()

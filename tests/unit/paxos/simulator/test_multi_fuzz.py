@@ -31,6 +31,7 @@ CATCHES = [
     ("applied-slot-reused", {"R5", "agreement", "L1"}),
     ("snapshot-without-sessions", {"L2"}),
     ("checkpoint-drops-tail", {"R6"}),
+    ("mark-covers-lost-vote", {"R5", "agreement", "L1"}),
     ("new-disk-votes", {"R1", "R2"}),
     ("past-the-stop", {"L1", "R1"}),
     ("expire-ignores-renewal", {"L2", "L3"}),
@@ -111,7 +112,7 @@ class TestPlantedMistakes:
 
     def test_a_message_above_the_limit_is_found(self, monkeypatch):
         """A real node would refuse it, every time that it is sent again."""
-        monkeypatch.setattr(Context, "fitting_count", lambda _self, values: len(list(values)))
+        monkeypatch.setattr(Context, "fitting_count", lambda _self, values, _: len(list(values)))
         assert "so large" in find(SEEDS).problem
 
     def test_a_store_that_ignores_its_limit_of_sessions_is_found(self, monkeypatch):

@@ -97,7 +97,7 @@ def test_cluster_falls_silent_after_its_clients_have_given_up(links):
     assert len(world.lines) == count
 
 
-def test_restart_after_a_clean_stop_chooses_no_slot_again():
+def test_restart_of_all_nodes_chooses_only_the_last_slot_again():
     world, results = MultiWorld(1, 3), []
     world.run()
     for number in range(40):
@@ -109,4 +109,4 @@ def test_restart_after_a_clean_stop_chooses_no_slot_again():
     world.call(2, Command("", 0, "get", "k"), results.append)
     world.run()
     assert results[-1].entry.value == "39"
-    assert sum(line["event"] == "slot_opened" for line in world.lines) == 41
+    assert sum(line["event"] == "slot_opened" for line in world.lines) == 42

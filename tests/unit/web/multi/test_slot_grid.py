@@ -49,7 +49,7 @@ def test_the_grid_shows_a_gap_and_its_repair():
 
 
 def test_a_slot_behind_a_gap_is_learned_but_not_applied():
-    """A restart forgets what the node has learned, but not what it has accepted."""
+    """A restart forgets what the node has learned beyond its chosen mark, but not its votes."""
     cluster = steady(["plum"])
     cluster.request(1, "put", "fruit", "lost")
     cluster.take(messages.Accept, to=2)
@@ -61,7 +61,12 @@ def test_a_slot_behind_a_gap_is_learned_but_not_applied():
     before, after = ask("grids", cluster.lines, positions=[learned, len(cluster.lines) - 1])
     assert texts(before["chosen"]) == ["chosen fruit=plum", "gap", "chosen fruit=pear", "empty"]
     assert texts(before["n1"]["cells"])[2] == "learned fruit=pear"
-    assert [cell["state"] for cell in after["n1"]["cells"]] == ["accepted"] * 3 + ["empty"]
+    assert [cell["state"] for cell in after["n1"]["cells"]] == [
+        "applied",
+        "accepted",
+        "accepted",
+        "empty",
+    ]
     assert (before["n1"]["leads"], after["n1"]["leads"]) == ("1.n1", None)
 
 

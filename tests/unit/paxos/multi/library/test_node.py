@@ -502,3 +502,16 @@ def test_cluster_that_outgrew_its_snapshot_limit_restarts_with_every_job(node):
 def test_bad_addresses_are_rejected(wrong, tmp_path):
     with pytest.raises(ValueError, match=r"address|node"):
         multi.Node(1, wrong, tmp_path, cluster="test")
+
+
+def test_follower_replaces_a_closed_leader_without_a_timeout(node):
+    async def main():
+        options = {"election_timeout_ms": 600_000}
+        async with node(2, **options) as follower, node(3, **options):
+            async with node(1, **options) as leader:
+                for one in (leader, follower):
+                    assert (await one.submit(b"job", **PATIENT)).status == "ok"
+                assert follower.leader == 1
+            assert (await follower.submit(b"count", **PATIENT)).result == b"2"
+
+    run(main)

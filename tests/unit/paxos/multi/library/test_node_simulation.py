@@ -120,10 +120,10 @@ async def timed_out_submits_are_not_sent_again(cluster):
     leader, follower, _ = cluster.hosts
     await write(cluster, leader)
     await asyncio.sleep(1)
-    cluster.network.partition(follower.number)
+    cluster.network.links.remove(link := (follower.number, leader.number))
     calls = [cluster.submit(follower, timeout_ms=timeout_ms) for timeout_ms in (10, 50)]
     assert await statuses(calls) == ["unknown", "unknown"]
-    cluster.network.partition()
+    cluster.network.links.add(link)
     await asyncio.sleep(10)
     assert [call.position for call in calls] == [None, None]
 

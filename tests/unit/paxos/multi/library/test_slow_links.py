@@ -147,3 +147,14 @@ def test_first_request_after_a_restart_of_all_nodes_meets_the_default_deadline(r
     for node in cluster.nodes:
         cluster.start(node)
     assert cluster.wait_for(cluster.put(2, 1, 5_000)) == {"ok"}
+
+
+def test_catch_up_on_links_with_short_queues_sends_the_log_less_than_twice():
+    cluster = SlowCluster(0, 3, 10, 50, queue_bytes=64_000).elect()
+    cluster.down.add(3)
+    for number in range(120):
+        assert cluster.wait_for(cluster.put(1, LARGE_BYTES, key=f"k{number}")) == {"ok"}
+    before = cluster.sent_bytes.total()
+    cluster.start(3)
+    assert cluster.wait_for(cluster.put(3)) == {"ok"}
+    assert cluster.sent_bytes.total() - before < 2 * 120 * LARGE_BYTES

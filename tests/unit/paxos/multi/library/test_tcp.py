@@ -35,8 +35,11 @@ def run(main, selector=None):
 
 class Peer(Network):
     def __init__(self, node, addresses):
-        self.received, self.links = asyncio.Queue(), asyncio.Queue()
-        super().__init__(node, addresses, "test", self.received.put_nowait, self.links.put_nowait)
+        self.received, self.links, self.losses = (asyncio.Queue() for _ in range(3))
+        super().__init__(node, addresses, "test", self.received.put_nowait, self._on_change)
+
+    def _on_change(self, change):
+        (self.links if change.is_up else self.losses).put_nowait(change.peer)
 
 
 @pytest.fixture
@@ -74,11 +77,25 @@ def test_connection_whose_data_is_swallowed_is_replaced(addresses, caplog, direc
             for _ in range(30):
                 n1.send(2, [b"early"] * is_busy)
                 await asyncio.sleep(0.4)
-            assert n1.links.qsize() == 1
+            assert (n1.losses.qsize(), n1.links.qsize()) == (1, 1)
             n1.send(2, [b"late"])
             while await n2.received.get() != b"late":
                 pass
             assert caplog.messages == [f"n1: lost n2 at {addresses[1]}: no answer for 10 s"]
+
+    run(main)
+
+
+def test_each_outage_is_reported_once(addresses):
+    async def main():
+        async with started(1, addresses) as n1:
+            assert await n1.losses.get() == 2
+            async with started(2, addresses):
+                assert await n1.links.get() == 2
+                assert n1.losses.empty()
+            assert await n1.losses.get() == 2
+            await asyncio.sleep(5)
+            assert n1.losses.empty()
 
     run(main)
 

@@ -1,10 +1,6 @@
 """Disk format 7: release 0.7.0 refuses it, and the lab's tools read it."""
 
-import io
 import shutil
-import subprocess
-import sys
-import tarfile
 from contextlib import ExitStack
 
 import pytest
@@ -12,46 +8,21 @@ import pytest
 from orchestrator.admin._records.disks import DiskCopy, Disks, files_in
 from orchestrator.admin._records.listing import list_records
 from paxos import multi
+from paxos._multi.marker import Marker
 from tests.support.multi.drivers import Drivers
 from tests.support.multi.lost_disks import Cluster
-from tests.support.paths import ROOT
-
-RELEASED_START = """
-import sys
-from paxos import multi, storage
-
-for path in sys.argv[1:]:
-    try:
-        if path.endswith(".record"):
-            multi.Replica(2, 3, [open(path, "rb").read()])
-        elif path.endswith(".message"):
-            multi.Replica(2, 3, []).receive(0, open(path, "rb").read())
-        else:
-            multi.Disk(path, int(path[-1]), 3, create=True).close()
-        print("opened")
-    except (storage.Unsupported, ValueError) as error:
-        assert "version" in str(error), error
-        print("refused")
-"""
+from tests.support.multi.released_library import unpack_release
 
 
 @pytest.fixture(scope="module")
 def released(tmp_path_factory):
-    """Return a function that gives paths to release 0.7.0, and returns its verdict on each."""
+    return unpack_release("26d9d403", tmp_path_factory.mktemp("released"))
 
-    def start(*paths):
-        argv = [sys.executable, "-c", RELEASED_START, *paths]
-        return subprocess.check_output(argv, cwd=folder, text=True).split()
 
-    folder, words = tmp_path_factory.mktemp("released"), ["git", "archive", "26d9d403", "paxos"]
-    archive = shutil.which("git") and subprocess.run(
-        words, cwd=ROOT, capture_output=True, check=False
-    )
-    if not archive or archive.returncode != 0:
-        pytest.skip("the git history with the releases is not available")
-    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
-        files.extractall(folder)  # noqa: S202 - our own history
-    return start
+@pytest.fixture(autouse=True)
+def without_marks(monkeypatch):
+    """Release 0.7.0 refuses a chosen mark too, which would hide a missing tag of version 7."""
+    monkeypatch.setattr(Marker, "with_mark", lambda _, effect: effect)
 
 
 def has_voted_for_admission(cluster, node):

@@ -1,0 +1,119 @@
+"""The rules of flow control and of the back-off, and a switch for each.
+
+A switch replaces one expression in one method. The core itself has no switches.
+"""
+
+import inspect
+import sys
+import textwrap
+from collections import Counter
+from typing import NamedTuple
+
+from paxos._multi.admission import Admission
+from paxos._multi.clients import Clients
+from paxos._multi.election import Elector
+from paxos._multi.learner import Learner
+from paxos._multi.link import Link
+from paxos._multi.outbox import Outbox
+from paxos._multi.source import Source
+from paxos._multi.transfer import Transfer
+
+
+class Rule(NamedTuple):
+    """``off`` is the value that ``expression`` would have without the rule."""
+
+    owner: type
+    method: str
+    expression: str
+    off: str
+
+
+RULES = {
+    "no large copies": Rule(
+        Link, "try_send", "self.repeated_bytes + size_bytes > limits.small_bytes", "False"
+    ),
+    "small copies": Rule(
+        Link, "try_send", "self.repeated_bytes + size_bytes > limits.small_bytes", "True"
+    ),
+    "full link": Rule(Link, "try_send", "self.in_flight_bytes >= 2 * limits.window_bytes", "False"),
+    "silent peer": Rule(
+        Link,
+        "try_resend",
+        "is_silent and self.waited_ms < _SILENT_INTERVAL_COUNT * interval_ms",
+        "False",
+    ),
+    "snapshot delay": Rule(Transfer, "try_snapshot", "link.snapshot_delay_ms", "0"),
+    "admission window": Rule(
+        Admission, "_take_fitting", "self.admitted_bytes < self.window_bytes", "True"
+    ),
+    "shrink": Rule(Admission, "_shrink", "self.admitted_bytes <= batch_bytes", "True"),
+    "report excuse": Rule(Admission, "_excuses_timeout", "self.outbox.has_long_report", "False"),
+    "source excuse": Rule(
+        Admission, "_excuses_timeout", "self.outbox.source.excuses_timeout()", "False"
+    ),
+    "busy excuse": Rule(
+        Admission,
+        "_excuses_timeout",
+        "moved_bytes > limits.small_bytes and work_bytes >= limits.batch_bytes // 2",
+        "False",
+    ),
+    "limit of excuses": Rule(
+        Admission, "_excuses_timeout", "self._excuse_count < _MAX_EXCUSE_COUNT", "True"
+    ),
+    "drain": Rule(Source, "excuses_timeout", "_DRAIN_TIMEOUT_COUNT", "0"),
+    "later source": Rule(Source, "_timeout_ms", "self._has_replaced_source", "False"),
+    "offer of values": Rule(Transfer, "allowed_entries", "not is_source", "False"),
+    "offer of a snapshot": Rule(Transfer, "try_snapshot", "is_large and not is_source", "False"),
+    "gap only": Rule(Transfer, "allowed_entries", "slot in link.end_offsets", "False"),
+    "no Accepts in a transfer": Rule(Outbox, "_allowed_part", "transfer.replaces_accepts", "False"),
+    "slow start": Rule(
+        Transfer, "_fill_window", "self._window_bytes", "2 * link.limits.window_bytes"
+    ),
+    "kept log": Rule(
+        Learner,
+        "may_keep",
+        "kept_bytes <= _KEPT_LOG_FACTOR * (state_bytes + self.context.limits.window_bytes)",
+        "False",
+    ),
+    "Pong ends a detour": Rule(
+        Clients,
+        "on_round_trip",
+        "self._detour_count and peer == self.elector.leading_peer",
+        "False",
+    ),
+    "long withdrawal": Rule(
+        Elector, "withdraw", "_MAX_ATTEMPT_COUNT + _LONG_TIMEOUT_COUNT", "self.attempt_count"
+    ),
+    "heard back-off": Rule(
+        Elector, "hear_of", "self.attempt_count < _MAX_ATTEMPT_COUNT - 1", "False"
+    ),
+    "hurry": Rule(Elector, "_hurry_timer", "self.attempt_count < _MAX_ATTEMPT_COUNT - 1", "True"),
+    "shorter timeout": Rule(Elector, "shorten_timeout", "self.attempt_count > 1", "False"),
+    "flapping link": Rule(
+        Elector,
+        "should_lead",
+        "peer in self.deposed and peer in self.links_down and not self.is_seconded",
+        "False",
+    ),
+}
+
+
+def install_switches(patch, off=None):
+    """Switch one rule off, or none. Return a counter of how often each rule makes a difference."""
+
+    def switch(name, value, off_value):
+        fired[name] += value != off_value and bool(value or off_value)
+        return off_value if name == off else value
+
+    fired, sources = Counter(), {}
+    for name, (owner, method, expression, off_value) in RULES.items():
+        source = sources.get((owner, method)) or inspect.getsource(getattr(owner, method))
+        assert source.count(expression) == 1, f"the rule {name!r} has changed; update its switch"
+        switched = f"flow_switch({name!r}, {expression}, {off_value})"
+        sources[owner, method] = source.replace(expression, switched)
+    for (owner, method), source in sources.items():
+        module, defined = sys.modules[owner.__module__], {}
+        patch.setattr(module, "flow_switch", switch, raising=False)
+        exec(textwrap.dedent(source), vars(module), defined)  # noqa: S102 - the project's own source
+        patch.setattr(owner, method, defined[method])
+    return fired

@@ -1,0 +1,117 @@
+"""How soon a cluster of ``Node`` objects serves again, in the simulation. Times are virtual."""
+
+import pytest
+
+from paxos._multi.clients import Clients
+from paxos._multi.election import Elector
+from paxos._multi.marker import Marker
+from paxos.multi import Node
+from tests.support.multi.flow_rules import RULES, install_switches
+from tests.support.multi.node_simulation.checker import Violation
+from tests.support.multi.node_simulation.recovery.outages import RULE
+from tests.support.multi.node_simulation.recovery.plan import Fault, Plan, draw
+from tests.support.multi.node_simulation.recovery.run import run_plan
+from tests.support.thorough import THOROUGH
+
+SEEDS_WITH_RARE_RULES = [305, 1075, 9177, 12812]
+"""Here fire the limit of excuses, the later source's time, the snapshot delay, and the hurry."""
+
+
+@pytest.mark.parametrize("seed", [2, 3, 6])
+def test_quick_seeds_stay_within_their_limits(seed):
+    assert run_plan(draw(seed)).outages.longest_s > 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(7, 80 if THOROUGH else 20))
+def test_random_faults_stay_within_their_limits(seed):
+    assert run_plan(draw(seed)).outages.longest_s > 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [98, 133, 195], ids=["duel", "unsent commands", "large Promises"])
+def test_seed_that_has_found_a_stall_stays_within_its_limits(seed):
+    assert run_plan(draw(seed)).outages.longest_s > 0
+
+
+@pytest.mark.slow
+def test_same_seed_sends_the_same_messages():
+    first, second, other = (run_plan(draw(seed)).traffic_checksum for seed in (2, 2, 3))
+    assert first == second != other
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(900)
+def test_every_rule_of_flow_control_fires(monkeypatch):
+    """A change to the node changes each seed's run, so this takes as many seeds as it needs."""
+    fired = install_switches(monkeypatch)
+    for seed in [*SEEDS_WITH_RARE_RULES, *range(160)]:
+        if RULES.keys() - +fired:
+            run_plan(draw(seed))
+    assert not RULES.keys() - +fired
+
+
+def store_no_mark(patch):
+    patch.setattr(Marker, "with_mark", lambda _, effect: effect)
+
+
+def report_no_lost_link(patch):
+    report = Node._on_link_changed
+    patch.setattr(Node, "_on_link_changed", lambda node, one: one.is_up and report(node, one))
+
+
+def never_end_the_back_off(patch):
+    def hear_of(elector, ballot, *given, **options):
+        count = elector.attempt_count
+        if is_higher := real_hear_of(elector, ballot, *given, **options):
+            elector.attempt_count = max(count, min(count + 1, 3))
+        return is_higher
+
+    real_hear_of = Elector.hear_of
+    patch.setattr(Elector, "hear_of", hear_of)
+    patch.setattr(Elector, "end_back_off", lambda _: None)
+    patch.setattr(Elector, "shorten_timeout", lambda _: False)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("plant", "seeds"),
+    [
+        (store_no_mark, [321]),
+        (report_no_lost_link, [374]),
+        (never_end_the_back_off, [118, 570, 909]),
+    ],
+)
+def test_planted_cause_of_a_slow_recovery_is_caught(monkeypatch, plant, seeds):
+    for seed in seeds:
+        run_plan(draw(seed))
+    plant(monkeypatch)
+    with pytest.raises(Violation, match=RULE):
+        [run_plan(draw(seed)) for seed in seeds]
+
+
+@pytest.mark.slow
+def test_restart_of_all_nodes_with_a_full_log_on_slow_links_takes_under_two_seconds():
+    plan = Plan(state_bytes=6_000_000, log_share=0.95, mbit_s=5, faults=(Fault("restart all"),))
+    assert run_plan(plan).outages.longest_s < 2
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("node_count", [3, 5])
+def test_flapping_link_deposes_the_leader_at_most_once_from_each_end(monkeypatch, node_count):
+    def candidacy_count(*faults):
+        candidates.clear()
+        run_plan(Plan(node_count=node_count, clients="all", pause_s=0.05, faults=faults))
+        return len(candidates)
+
+    def take_over(clients):
+        if clients.leader.ballot is None:
+            candidates.append(clients.context.node_id)
+        real_take_over(clients)
+
+    real_take_over, candidates = Clients.take_over, []
+    monkeypatch.setattr(Clients, "take_over", take_over)
+    usual_count, flap = candidacy_count(), Fault("flap", duration_s=12)
+    assert 1 <= candidacy_count(flap) - usual_count <= 2
+    install_switches(monkeypatch, off="flapping link")
+    assert candidacy_count(flap) - usual_count > 4
