@@ -133,6 +133,7 @@ bench: setup ## Benchmark the nodes against etcd (WORLD= NODES= PROTOCOL=)
 bench-library: setup ## Benchmark paxos.multi.Node against PySyncObj
 	@[ -d .venv/pysyncobj ] || $(PY) -m pip install --quiet --target .venv/pysyncobj pysyncobj==0.3.17
 	@PYTHONPATH=.venv/pysyncobj $(PY) -m tests.benchmarks.library
+	@PYTHONPATH=.venv/pysyncobj $(PY) -m tests.benchmarks.failover
 
 .PHONY: bench-explorer
 bench-explorer: setup-dev ## Benchmark the model checker against TLC (needs Java)

@@ -1,4 +1,4 @@
-"""Measure how many mutants of the Multi-Paxos core the fuzzer and the model checker catch.
+"""Measure how many mutants of the Multi-Paxos core are caught without unit tests.
 
 Run it with ``make mutants``, on Linux. Results are appended to a file as they come. To resume an
 interrupted run, repeat the command; to start again, delete the file.
@@ -83,7 +83,7 @@ def run(original, mutants, options):
     if not options.skip_baseline:
         baseline = judges.judge_copy(original, commands)
         if baseline["outcome"] != judges.SURVIVED:
-            problem = "the unmutated code fails `paxos-lab {judge}` ({outcome}); fix that first"
+            problem = "the unmutated code fails `{judge}` ({outcome}); fix that first"
             sys.exit((problem + ":\n{detail}").format(**baseline))
         print(f"The unmutated code passes, in {baseline['cpu_s']} CPU seconds.", flush=True)
     options.results.parent.mkdir(parents=True, exist_ok=True)

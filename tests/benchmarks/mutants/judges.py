@@ -15,19 +15,24 @@ from pathlib import Path
 JUDGES = (
     "fuzz --protocol multi --jobs 1 --seeds 1..150",
     "fuzz --protocol multi --jobs 1 --seeds 151..200 --replace",
+    "recovery --jobs 1 --seeds 0..29",
     "explore --protocol multi",
 )
 CPU_LIMIT_S = 180
 MEMORY_LIMIT_BYTES = 2 << 30
 
 ROOT = Path(__file__).resolve().parents[3]
-CAUGHT = {"fuzz": "caught by fuzzer", "explore": "caught by model checker"}
+CAUGHT = {
+    "fuzz": "caught by fuzzer",
+    "recovery": "caught by simulation",
+    "explore": "caught by model checker",
+}
 CRASH, LIMIT, INCONCLUSIVE = "crash", "hang or limit", "inconclusive"
 ERROR, SURVIVED = "error", "survived"
 OUTCOMES = (*CAUGHT.values(), CRASH, LIMIT, INCONCLUSIVE, ERROR, SURVIVED)
 
 _PYTHON = ROOT / ".venv/bin/python"
-_SOURCE = ("paxos", "node", "orchestrator", "scenarios")
+_SOURCE = ("paxos", "node", "orchestrator", "scenarios", "tests/support", "tests/benchmarks")
 _FAILING_SEED = re.compile(r"^Seed (\d+) ((?:violates|fails) .*)", re.MULTILINE)
 _TRACEBACK = "Traceback (most recent call last)"
 _KEPT_LINE_COUNT = 300
@@ -36,7 +41,7 @@ _KEPT_LINE_COUNT = 300
 def classify(judge, exit_code, output):
     """Return the outcome of one judge's run, with the evidence for it."""
     if found := _FAILING_SEED.search(output):
-        return {"outcome": CAUGHT["fuzz"], "seed": int(found[1]), "detail": found[2]}
+        return {"outcome": CAUGHT[judge.split()[0]], "seed": int(found[1]), "detail": found[2]}
     if exit_code == 0:
         return {"outcome": SURVIVED, "detail": ""}
     if exit_code in {-signal.SIGXCPU, -signal.SIGKILL} or "out of memory" in output:
@@ -105,8 +110,10 @@ def _environment(copy):
 
 def _run(copy, judge):
     """Return a judge's exit code, the end of its output, and its CPU seconds."""
+    name, *options = judge.split()
+    command = ["tests.benchmarks.recovery"] if name == "recovery" else ["orchestrator", name]
     with subprocess.Popen(
-        [_PYTHON, "-m", "orchestrator", *judge.split()],
+        [_PYTHON, "-m", *command, *options],
         cwd=copy,
         env=_environment(copy),
         stdin=subprocess.DEVNULL,
