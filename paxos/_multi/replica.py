@@ -152,7 +152,7 @@ class Replica:
             self.context.ignore("this node's disk does not vote")
         elif isinstance(message, Prepare):
             self.acceptor.on_prepare(source, message)
-        elif message.chosen > self.learner.applied and not self._has_room_for_vote():
+        elif message.chosen > self.learner.applied and not self._has_room_for_vote(message.slot):
             self.context.ignore("this node must catch up before it accepts more slots")
         else:
             self.acceptor.on_accept(source, message)
@@ -161,8 +161,9 @@ class Replica:
         if isinstance(message, Accept):
             self._learn_up_to(message.chosen, message.ballot)
 
-    def _has_room_for_vote(self) -> bool:
-        return len(self.acceptor.accepted) < self.context.limits.unapplied_vote_count
+    def _has_room_for_vote(self, slot: int) -> bool:
+        accepted = self.acceptor.accepted
+        return slot in accepted or len(accepted) < self.context.limits.unapplied_vote_count
 
     def is_closed(self, slot: int) -> bool:
         """Return whether this node has applied a slot, and so no longer votes in it.

@@ -21,7 +21,6 @@ _FIRST_TIMEOUT_COUNT_PER_MB: Final = 2
 _MAX_FIRST_TIMEOUT_COUNT: Final = 20
 _LATER_TIMEOUT_COUNT: Final = 60
 _LATER_TIMEOUT_COUNT_PER_MB: Final = 16
-_DRAIN_TIMEOUT_COUNT: Final = 4
 
 
 class Source:
@@ -37,7 +36,6 @@ class Source:
         self.peer: NodeId | None = None
         self._offered_bytes = 0
         self._stalled_ms = 0
-        self._drain_count = 0
         self._has_replaced_source = False
 
     @property
@@ -46,20 +44,8 @@ class Source:
         return self.peer if self._stalled_ms < self._timeout_ms() else None
 
     def excuses_timeout(self) -> bool:
-        """Return whether the catch-up explains an election timeout.
-
-        It does while the source is ahead, and a few more times while the log still grows, because
-        the leader's Accepts have queued up behind the transfer.
-        """
-        if self.awaited_peer is None:
-            self._drain_count = 0
-        elif self.poll.is_ahead(self.awaited_peer):
-            self._drain_count = _DRAIN_TIMEOUT_COUNT
-            return True
-        elif self._drain_count:
-            self._drain_count -= 1
-            return True
-        return False
+        """Return whether a catch-up explains an election timeout, because its source is ahead."""
+        return self.awaited_peer is not None and self.poll.is_ahead(self.awaited_peer)
 
     def on_ping(self, peer: NodeId, ping: Ping) -> NodeId | None:
         """Consider a Ping's offer, if it has one. Return the source that the Pong should name."""

@@ -159,7 +159,9 @@ def test_repair_on_the_server_engine_says_how_to_get_pyodide(visit: Callable[...
 NOT_TWO_CHOSEN = {
     "n1 replied to its client": "answer-when-promised unknown-as-failed",
     "n2 replied to its client": "own-value-told",
-    "but the chosen value is": "small-quorum accepted-counted-twice across-ballots applied-slot-reused",
+    "but the chosen value is": (
+        "small-quorum accepted-counted-twice across-ballots applied-slot-reused mark-covers-lost-vote"
+    ),
     "learned apple, and n4 pear": "half-quorum",
     "Stale read": "leader-reads-alone",
     "Write applied twice": "no-sessions snapshot-without-sessions",

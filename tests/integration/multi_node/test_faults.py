@@ -273,3 +273,17 @@ def test_manual_delivery_expires_a_lease_only_when_its_timer_is_fired(tmp_path):
         assert network.fire(1, network.timers[1]["lease"]) == []
         assert "lease" not in network.timers[1]
         assert_safe(nodes)
+
+
+def test_restart_of_all_nodes_applies_the_marked_slots_from_the_disks(made):
+    for number in range(2, 12):
+        put(made["n1"], "a", str(number))
+    for node in made.nodes.values():
+        node.close()
+    restart(made, *made.nodes)
+    assert get(made["n1"], "a") == "11"
+    from_disk = made["n1"].events("slot_learned", from_disk=True)
+    assert [line["slot"] for line in from_disk] == [*range(1, 11)]
+    again = made["n1"].events("slot_opened", origin="reported")
+    assert [line["slot"] for line in again] == [11]
+    assert_safe(made)

@@ -60,7 +60,6 @@ RULES = {
     "limit of excuses": Rule(
         Admission, "_excuses_timeout", "self._excuse_count < _MAX_EXCUSE_COUNT", "True"
     ),
-    "drain": Rule(Source, "excuses_timeout", "_DRAIN_TIMEOUT_COUNT", "0"),
     "later source": Rule(Source, "_timeout_ms", "self._has_replaced_source", "False"),
     "offer of values": Rule(Transfer, "allowed_entries", "not is_source", "False"),
     "offer of a snapshot": Rule(Transfer, "try_snapshot", "is_large and not is_source", "False"),

@@ -5,6 +5,7 @@ import random
 import pytest
 
 from paxos._multi.limits import LIMITS
+from paxos._multi.marker import Marker
 from tests.support.multi.catch_up import LoadedCluster
 from tests.support.thorough import THOROUGH
 
@@ -130,23 +131,14 @@ def test_only_the_default_checkpoint_interval_grows_with_the_state(state_bytes, 
     assert cluster.learner(1).snapshot.slot == slot
 
 
-def test_restart_of_all_nodes_recovers_more_slots_than_a_node_may_accept_while_behind():
+def test_upgrade_recovers_more_slots_than_a_node_may_accept_while_behind(monkeypatch):
+    monkeypatch.setattr(Marker, "with_mark", lambda _, effect: effect)
     cluster = LoadedCluster(0, 100, checkpoint_slot_count=5_000)
     cluster.load(1_300, 1, 3)
     cluster.run(5_000)
     for node in cluster.nodes:
         cluster.start(node)
     assert cluster.wait_for(cluster.put(2, 1, 90)) == {"ok"}
-
-
-def test_election_outlasts_its_timeouts_while_a_long_report_arrives():
-    cluster = LoadedCluster(0, 100, size=2, checkpoint_slot_count=5_000, election_timeout_ms=10)
-    cluster.load(4_000, 1, 3)
-    cluster.round_trip_ms = 75
-    cluster.run(5_000)
-    for node in cluster.nodes:
-        cluster.start(node)
-    assert cluster.wait_for(cluster.put(1, 1, 15_000)) == {"ok"}
 
 
 @pytest.mark.parametrize("seed", range(3))

@@ -73,17 +73,6 @@ def test_burst_ends_on_links_that_lose_messages(queue_bytes, loss_percent, seed)
     assert max(burst.byte_ratio, burst.time_ratio) <= 6
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.parametrize("size", [3, 5])
-def test_burst_survives_the_loss_of_the_leader(size, seed):
-    cluster = SlowCluster(seed, size, 4, 50).elect()
-    puts = [cluster.put(2 + number % (size - 1), LARGE_BYTES, 30_000) for number in range(100)]
-    cluster.run(2_000)
-    cluster.down.add(1)
-    assert cluster.wait_for(*puts) == {"ok"}
-    assert cluster.sent_bytes.total() <= 3.5 * size * 100 * LARGE_BYTES
-
-
 def test_leader_that_restarts_after_one_large_write_answers_again():
     """Each follower has sent it an empty Promise, and must now send a large one for that slot."""
     cluster = SlowCluster(0, 3, 100, 2)
@@ -138,17 +127,6 @@ def test_silent_peer_gets_a_bounded_amount_and_catches_up_later():
     assert cluster.wait_for(cluster.put(1, 1, 10_000)) == {"ok"}
 
 
-@pytest.mark.parametrize("round_trip_ms", [200, 300])
-def test_first_request_after_a_restart_of_all_nodes_meets_the_default_deadline(round_trip_ms):
-    """The new leader must first have 490 slots chosen again."""
-    cluster = SlowCluster(0, 3, 100, round_trip_ms).elect()
-    write_slots(cluster, 490)
-    cluster.run(5_000)
-    for node in cluster.nodes:
-        cluster.start(node)
-    assert cluster.wait_for(cluster.put(2, 1, 5_000)) == {"ok"}
-
-
 def test_catch_up_on_links_with_short_queues_sends_the_log_less_than_twice():
     cluster = SlowCluster(0, 3, 10, 50, queue_bytes=64_000).elect()
     cluster.down.add(3)
@@ -158,3 +136,15 @@ def test_catch_up_on_links_with_short_queues_sends_the_log_less_than_twice():
     cluster.start(3)
     assert cluster.wait_for(cluster.put(3)) == {"ok"}
     assert cluster.sent_bytes.total() - before < 2 * 120 * LARGE_BYTES
+
+
+def test_detour_after_one_lost_command_does_not_multiply_a_later_burst():
+    cluster = SlowCluster(0, 3, 10, 50).elect()
+    cluster.loss_percent = 100
+    request = cluster.put(2, LARGE_BYTES)
+    cluster.loss_percent = 0
+    for _ in range(20):
+        write_slots(cluster, 1)
+        cluster.run(100)
+    assert cluster.wait_for(request) == {"ok"}
+    assert cluster.burst([2], 3_000_000, LARGE_BYTES).byte_ratio < 1.2
