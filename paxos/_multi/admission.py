@@ -153,8 +153,8 @@ class Admission:
         """
         limits = self.context.limits
         if self.outbox.has_long_report:
-            # A disk of an older release has no chosen mark, so phase 1 may have to report every
-            # slot since the checkpoint. A new ballot would start from the beginning.
+            # Phase 1 may have to report a whole window, or after an upgrade every slot since the
+            # checkpoint. A new ballot would start from the beginning.
             return True
         if self.outbox.source.excuses_timeout():
             # This node could not win an election, and its own promise would make it reject the

@@ -30,8 +30,8 @@ class Elector:
         links_down: the peers to which the driver has reported that the link is down.
         deposed: the peers against which this node has started an election while its link to them
             was down.
-        is_seconded: whether another follower has missed the leader too, since the last new ballot
-            or slot.
+        is_seconded: whether another follower has sent its commands here instead of only to the
+            leader, since the last new ballot or slot.
         attempt_count: sets the length of the timeout. While the timer runs, it grows with each
             election that this node starts or hears of, and shrinks when commands are answered in
             time. It is 0 while no timer runs.
@@ -177,7 +177,7 @@ class Elector:
             self._is_timer_moved = True
 
     def shorten_timeout(self) -> bool:
-        """Halve a timeout that has grown, and return whether it had."""
+        """Take back one step of the back-off, and return whether there was one."""
         has_grown = self.attempt_count > 1
         self.attempt_count -= has_grown
         return has_grown

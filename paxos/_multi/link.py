@@ -14,7 +14,8 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from paxos._multi.limits import Limits
-from paxos._multi.messages import Entries, Message, payload_bytes
+from paxos._multi.messages import Entries, Message, Promise, payload_bytes
+from paxos.protocol import Ballot
 
 _HEADER_BYTES: Final = 100
 """The estimated size of a message without its commands."""
@@ -40,6 +41,7 @@ class Link:
         may_repeat_ping: whether a timer has fired or the peer was heard since the last Ping.
         resend_count: how often the leader has repeated messages since it last heard the peer.
         waited_ms: the time since it last did so.
+        reported: the ballot and the first slot of the furthest Promise that the peer has asked for.
         snapshot_slot: the slot of the last snapshot that was sent.
         snapshot_count: how many snapshots were sent since the peer last reported that slot.
         snapshot_delay_ms: the time until the next snapshot may be sent.
@@ -56,6 +58,7 @@ class Link:
     may_repeat_ping: bool = False
     resend_count: int = 0
     waited_ms: int = 0
+    reported: tuple[Ballot, int] = (Ballot.ZERO, 0)
     snapshot_slot: int = 0
     snapshot_count: int = 0
     snapshot_delay_ms: int = 0
@@ -94,6 +97,12 @@ class Link:
         """Count each slot of the message that was just sent as in flight."""
         slots = range(entries.slot, entries.slot + len(entries.values))
         self.end_offsets |= dict.fromkeys(slots, self.sent_offset)
+
+    def continues_report(self, promise: Promise) -> bool:
+        """Note a Promise for the peer. Return whether it is a new part, and not its ballot's first."""
+        ballot, slot = self.reported
+        self.reported = max(self.reported, (promise.ballot, promise.slot))
+        return promise.ballot == ballot and promise.slot > slot
 
     def confirm(self, offset: int) -> int:
         """Record that the bytes up to an offset have left the link. Return how many are new."""

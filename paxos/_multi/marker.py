@@ -2,7 +2,7 @@
 
 Paxos does not need it: phase 1 finds every chosen value among the votes. But after a restart of all
 nodes, the Promises and Accepts would carry every slot since the last checkpoint before a client got
-an answer. So each record of the acceptor also says how far the node has applied the log. The mark
+an answer. So the acceptor's next record also says how far the node has applied the log. The mark
 never causes a sync, and so it lags behind by the slots that were applied after the last vote.
 
 **Safety rule:** in every slot that the mark covers, the disk holds the chosen value. Usually that

@@ -57,7 +57,7 @@ class Outbox:
         transfers: each peer's position in the log, if it is or was far behind.
         poll, source: the peers that are ahead of this node, and the one that it catches up from.
         kept_slot_count: how many values the last checkpoint kept only for such peers.
-        has_long_report: whether a part of a long Promise has arrived here or was sent in this
+        has_long_report: whether a Promise in parts, to or from this node, has advanced in this
             election timeout.
         moved_bytes: the bytes that have arrived here or were confirmed in this election timeout.
     """
@@ -234,7 +234,9 @@ class Outbox:
             case Promise(slot):
                 item = "promise", slot
                 passes = link.try_send(item, message_bytes(message), withheld_as="promise")
-                self.has_long_report |= message.last is not None
+                # A candidate that hears nothing keeps asking for the first part.
+                if link.continues_report(message):
+                    self.has_long_report = message.last is not None
             case Entries():
                 return transfer.allowed_entries(message, is_source=peer == self._accepting_peer)
             case Snapshot():

@@ -13,8 +13,8 @@ Version 7 makes release 0.7.0 refuse the admission of a library node's new disk.
 pass the ``admit`` to the user's machine, and ignore the voting disks in a machine's checkpoint.
 It also covers packs of submits, each of which 0.7.0 would apply as a single command.
 
-Version 8 adds the chosen mark, which release 0.8.0 does not know. A record with a mark needs no
-other tag.
+Version 8 adds the chosen mark, which release 0.8.0 does not know. A record with a chosen mark
+needs no other tag.
 
 A store can be megabytes long, so it is searched, not parsed. Keys and values cannot imitate the
 patterns: JSON escapes the quotes in a string, and a key is always followed by ``{"value":``.

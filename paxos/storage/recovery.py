@@ -230,7 +230,7 @@ class Replay:
     instances: dict[int, protocol.Stored] = field(default_factory=dict)
     record_count: int = 0
     checkpoint: Checkpoint | None = None
-    _marks: list[ChosenMark] = field(default_factory=list, init=False)
+    _chosen_marks: list[ChosenMark] = field(default_factory=list, init=False)
 
     @property
     def identity(self) -> FormatRecord | None:
@@ -261,7 +261,7 @@ class Replay:
                 stored = self.instances.get(entry.instance, _NOTHING)
                 self.instances[entry.instance] = stored.with_record(_sharing(entry, stored))
                 if isinstance(entry, MarkedRecord):
-                    self._marks.append(entry.chosen)
+                    self._chosen_marks.append(entry.chosen)
         if fault:
             raise errors.Damaged(
                 f"{segment}, record {self.record_count}: {fault}. {errors.STAY_DOWN}."
@@ -291,7 +291,7 @@ class Replay:
             self.first.epoch,
             self.checkpoint,
             self.first.directory_id,
-            merged(self._marks),
+            merged(self._chosen_marks),
         )
 
 

@@ -36,4 +36,4 @@ must_happen:
 notice: >-
   No. A majority synced the proposal before the client got its reply, so every
   later phase 1 that covers slot 4 finds its value. That is why a slot needs no
-  second sync. A node writes down that it is chosen only with its next vote.
+  second sync. Only a later vote records that a slot is chosen.

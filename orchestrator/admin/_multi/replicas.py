@@ -89,21 +89,30 @@ def _entry(key: str | bytes, entry: Entry) -> Data:
 def slots_on_disks(disks: Mapping[str, Mapping[str, Any]], member_count: int) -> list[Data]:
     """List each slot that a disk holds, with each node's accepted proposal and the chosen value.
 
-    ``chosen`` is ``None`` unless a majority of the disks hold the same proposal. Even then a value
-    may have been chosen: a majority may have accepted it, and on some of their disks a later ballot
-    or a checkpoint has since replaced the proposal.
+    ``chosen`` is ``None`` unless a majority of the disks hold the same proposal, or a disk marks the
+    slot as chosen. Even then a value may have been chosen: a majority may have accepted it, and on
+    some of their disks a later ballot or a checkpoint has since replaced the proposal.
     """
     accepted: dict[int, dict[str, tuple[str, str]]] = {}
+    marked: dict[int, str] = {}
     for node, disk in disks.items():
+        marked |= _marked_values(disk["recovered"])
         for one in disk["recovered"]["accepted"]:
             accepted.setdefault(one["slot"], {})[node] = one["ballot"], one["value"]
     slots = []
     for slot, proposals in sorted(accepted.items()):
         (_, value), count = Counter(proposals.values()).most_common(1)[0]
         nodes = {node: {"ballot": one[0], "value": one[1]} for node, one in proposals.items()}
-        chosen = value if count >= majority(member_count) else None
+        chosen = value if count >= majority(member_count) else marked.get(slot)
         slots.append({"slot": slot, "chosen": chosen, "accepted": nodes})
     return slots
+
+
+def _marked_values(recovered: Mapping[str, Any]) -> dict[int, str]:
+    stored = [*recovered["accepted"], *recovered.get("learned", ())]
+    return {
+        one["slot"]: one["value"] for one in stored if one["slot"] <= recovered.get("chosen", 0)
+    }
 
 
 def rebuild_store(

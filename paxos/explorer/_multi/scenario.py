@@ -55,6 +55,7 @@ class Script:
         self._replicas[node] = replicas.started(
             self._replica_class, self._model, node, disk_name, self._disks[node]
         )
+        self._replicas[node].apply_marked_slots()
 
     def _add(self, move: Move) -> None:
         node, name = move.node, node_name(move.node)

@@ -4,10 +4,14 @@ from dataclasses import replace
 
 import pytest
 
+from orchestrator.admin._multi.replicas import slots_on_disks
 from paxos._multi.effects import Requested, Timer
 from paxos._multi.messages import Accept
+from paxos._multi.records import ORIGINAL_DISK
 from paxos._multi.replica import Replica
 from paxos.checker import check_lines
+from paxos.explorer._multi.models import MODELS
+from paxos.explorer._multi.scenario import Script
 from tests.support.multi.logs import edited, violated
 from tests.support.multi.schedules import (
     among,
@@ -114,3 +118,19 @@ def test_replica_takes_no_input_before_it_has_applied_its_marked_slots():
     write(cluster, 1, "a")
     with pytest.raises(AssertionError, match="marked slot"):
         Replica(cluster[1].context, cluster.disks[1]).step(Requested(()))
+
+
+def test_state_takes_a_marked_slot_for_chosen_without_a_majority_of_votes():
+    votes = [{"slot": slot, "ballot": "1.n1", "value": "vote"} for slot in (1, 2, 3)]
+    recovered = {"accepted": votes, "chosen": 2, "learned": [{"slot": 2, "value": "learned"}]}
+    slots = slots_on_disks({"n1": {"recovered": recovered}}, 3)
+    assert [one["chosen"] for one in slots] == ["vote", "learned", None]
+
+
+def test_counterexample_may_go_on_after_a_restart_from_a_marked_disk():
+    cluster = led_by_n1()
+    write(cluster, 1, "a")
+    script = Script([], MODELS["crash"], Replica)
+    script._disks[1] = cluster.disks[1]
+    script._start(1, ORIGINAL_DISK)
+    assert script._replicas[1].learner.applied == 1

@@ -389,3 +389,20 @@ def test_promise_comes_in_small_parts_that_excuse_timeouts():
         cluster.fire(3, Timer.ELECTION)
         assert cluster[3].leader.ballot == ballot
     assert LIMITS.batch_bytes < max(sizes) <= 2 * LIMITS.batch_bytes < sum(sizes)
+
+
+@pytest.mark.parametrize(
+    ("slots", "is_excused"), [((2, 2, 2), False), ((2, 4), True), ((2, 4, 16), False)]
+)
+def test_only_a_report_that_advances_excuses_the_timeout_of_its_sender(slots, is_excused):
+    """A candidate that can send but not receive must not keep the others from electing a leader."""
+    cluster = led_by_n1()
+    request_large(cluster, 1, 30)
+    cluster.deliver(cluster.take(Accept, to=2))
+    cluster.request(2, "get", "k")
+    cluster.step(2, Received(3, Prepare(2, Ballot(5, 3))))
+    cluster[2].outbox.moved_bytes = 0
+    for slot in slots:
+        cluster.step(2, Received(3, Prepare(slot, Ballot(5, 3))))
+    cluster.fire(2, Timer.ELECTION)
+    assert (cluster[2].leader.ballot is None) == is_excused
