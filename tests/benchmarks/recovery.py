@@ -122,7 +122,7 @@ def main():
         for outcome in run_all(run_job, [(s, given.rules is not None, None) for s in given.seeds]):
             outcomes.append(outcome)
             if outcome.problem:
-                print(f"Seed {outcome.seed} violates: {outcome.problem}", flush=True)
+                print(f"Seed {outcome.seed} violates the rule that {outcome.problem}", flush=True)
         passed = [outcome for outcome in outcomes if not outcome.problem]
         print_outages(passed)
         shares = sorted(outcome.traffic_share for outcome in passed) or [0]
