@@ -11,11 +11,12 @@ from tests.support.paths import ROOT
 STORE_VARIANTS = {
     "no-sessions",
     "snapshot-without-sessions",
+    "mark-covers-lost-vote",
     "expire-without-log",
     "expire-ignores-renewal",
     "watch-skips-gap",
 }
-"""These break the store and not a role of Paxos, so their rules are not in the algorithm panel."""
+"""These break the store or an optimisation, not a role of Paxos, so the panel lacks their rules."""
 
 
 def test_generated_files_are_up_to_date():

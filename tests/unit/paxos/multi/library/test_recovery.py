@@ -51,6 +51,14 @@ def test_every_rule_of_flow_control_fires(monkeypatch):
     assert not RULES.keys() - +fired
 
 
+KILLED_SOURCE = Plan(
+    node_count=5,
+    state_bytes=2_000_000,
+    clients="all",
+    faults=(Fault("wipe", "follower", duration_s=0.3), Fault("kill", "sender", duration_s=12)),
+)
+
+
 def store_no_mark(patch):
     patch.setattr(Marker, "with_mark", lambda _, effect: effect)
 
@@ -75,19 +83,19 @@ def never_end_the_back_off(patch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("plant", "seeds"),
+    ("plant", "plans"),
     [
-        (store_no_mark, [321]),
-        (report_no_lost_link, [374]),
-        (never_end_the_back_off, [118, 570, 909]),
+        (store_no_mark, [draw(321)]),
+        (report_no_lost_link, [KILLED_SOURCE]),
+        (never_end_the_back_off, [draw(118), draw(570), draw(909)]),
     ],
 )
-def test_planted_cause_of_a_slow_recovery_is_caught(monkeypatch, plant, seeds):
-    for seed in seeds:
-        run_plan(draw(seed))
+def test_planted_cause_of_a_slow_recovery_is_caught(monkeypatch, plant, plans):
+    for plan in plans:
+        run_plan(plan)
     plant(monkeypatch)
     with pytest.raises(Violation, match=RULE):
-        [run_plan(draw(seed)) for seed in seeds]
+        list(map(run_plan, plans))
 
 
 @pytest.mark.slow
