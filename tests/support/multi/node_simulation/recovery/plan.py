@@ -18,6 +18,7 @@ LONGEST_TIMEOUT_S = 2 * Settings().election_timeout_ms / 1000
 """The longest election timeout without back-off."""
 
 SILENT_KINDS = ("pause", "cut in", "cut out", "isolate", "cut links", "hung disk", "slow disk")
+CLOSING_KINDS = frozenset({"kill", "wipe", "restart all"})
 KINDS = (*SILENT_KINDS, "flap", "wipe", "wipe", "burst", "burst", "pause", *["kill"] * 4)
 KINDS += ("restart all",) * 2
 
@@ -110,8 +111,11 @@ class Plan:
             moved_bytes += self.node_count * self.log_share * self.log_bytes
         speed = min(self.bytes_per_s, LIMITS.window_bytes / (2 * round_s), DISK_BYTES_PER_S)
         work_s = 12 * round_s + 2 * moved_bytes / speed
+        # A node notices a closed connection at once, so it must not wait for a timeout then.
+        are_noticed = kinds <= CLOSING_KINDS and not self.loss
+        waiting_s = (0.4 if are_noticed else 2.5) * LONGEST_TIMEOUT_S
         # If an election takes long, the back-off lets the timeout grow to about the same length.
-        limit_s = 2.5 * LONGEST_TIMEOUT_S + work_s + min(work_s, 8 * LONGEST_TIMEOUT_S)
+        limit_s = waiting_s + work_s + min(work_s, 8 * LONGEST_TIMEOUT_S)
         if lag_bytes > LIMITS.small_bytes and not kinds.isdisjoint(SILENT_KINDS):
             # A source that has fallen silent is replaced after a time that grows with its offer.
             limit_s += min(SILENT_LINK_S, 2 + lag_bytes / 1e6)

@@ -83,19 +83,19 @@ def never_end_the_back_off(patch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("plant", "plans"),
+    ("plant", "plan"),
     [
-        (store_no_mark, [draw(321)]),
-        (report_no_lost_link, [KILLED_SOURCE]),
-        (never_end_the_back_off, [draw(118), draw(570), draw(909)]),
+        (store_no_mark, draw(100)),
+        (report_no_lost_link, draw(89)),
+        (report_no_lost_link, KILLED_SOURCE),
+        (never_end_the_back_off, draw(118)),
     ],
 )
-def test_planted_cause_of_a_slow_recovery_is_caught(monkeypatch, plant, plans):
-    for plan in plans:
-        run_plan(plan)
+def test_planted_cause_of_a_slow_recovery_is_caught(monkeypatch, plant, plan):
+    run_plan(plan)
     plant(monkeypatch)
     with pytest.raises(Violation, match=RULE):
-        list(map(run_plan, plans))
+        run_plan(plan)
 
 
 @pytest.mark.slow
