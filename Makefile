@@ -218,10 +218,11 @@ page-types: ## Check the web UI's code and types (needs npm)
 .PHONY: editor
 editor: ## Rebuild web/vendor/codemirror (needs npm)
 	@cd web && npm ci --no-audit --no-fund --ignore-scripts --loglevel=error
+	@cd web/esbuild && npm ci --no-audit --no-fund --ignore-scripts --loglevel=error
 	@cd web/node_modules && { grep -h ^Copyright @codemirror/*/LICENSE @lezer/*/LICENSE \
 		@marijn/*/LICENSE crelt/LICENSE style-mod/LICENSE w3c-keyname/LICENSE | LC_ALL=C sort -u; \
 		tail -n +4 @codemirror/view/LICENSE; } > ../vendor/codemirror/LICENSE
-	@cd web/vendor/codemirror && ../../node_modules/.bin/esbuild --bundle --minify --format=esm \
+	@cd web/vendor/codemirror && ../../esbuild/node_modules/.bin/esbuild --bundle --minify --format=esm \
 		--banner:js="/*! CodeMirror 6. MIT License. $$(cat LICENSE) */" \
 		< codemirror.d.ts > codemirror.js
 

@@ -52,6 +52,8 @@ function giveUp(error) {
 }
 
 async function begin() {
+  // This script reports its own failures, so the advice for a page without scripts no longer applies.
+  document.querySelector(".stays")?.remove();
   styleAgain();
   for (const ms of PAUSES_MS) {
     try {

@@ -17,8 +17,7 @@ import { recordPlace } from "./state/progress.js";
 import { drawn } from "./utils/field.js";
 import { post } from "./live/api.js";
 import { makeLive } from "./live/controller.js";
-import { LogError } from "./log/files.js";
-import { getJson } from "./log/source.js";
+import { getJson, watchVersion } from "./log/loader.js";
 import { IN_DETAILS, inView } from "./utils/keys.js";
 import { keep, kept } from "./utils/storage.js";
 import { takeToken } from "./utils/link.js";
@@ -37,6 +36,7 @@ import { makeStore } from "./state/store.js";
 import { revealRow, announce } from "./app/announce.js";
 import { welcome } from "./app/welcome.js";
 import { touched, welcomed } from "./state/welcome.js";
+import { showTitle } from "./app/title.js";
 import { firstTheme, followSystem } from "./app/theme.js";
 import { makeStage } from "./app/ring_controller.js";
 import { render } from "./vendor/lit-html/lit-html.js";
@@ -49,11 +49,12 @@ const store = makeStore({ ...change.FIRST, theme: firstTheme(), details: kept("l
 const { get, update } = store;
 /** @type {Catalogue} */
 let catalogue;
-const catalogueLoaded = Promise.all([getJson("catalogue.json"), getJson("verbs.json").then(setVerbs)]).then(([loaded]) => loaded);
+/** Null before the first attempt, and after a failed one. @type {Promise<Catalogue> | null} */
+let catalogueLoaded = null;
 /** Each promise resolves when its list has loaded. */
 let offers = { runs: Promise.resolve(), stories: Promise.resolve() };
 
-const opener = makeOpener(store, () => catalogueLoaded);
+const opener = makeOpener(store, loadCatalogue);
 const base = {
   ...plainActs(store),
   ...opener,
@@ -100,7 +101,8 @@ const pageActs = {
       live: () => mode("live"),
       runs: () => {
         update((now) => change.sheetToggled(now, "runs"));
-        if (get().sheet === "runs") void opener.refreshRuns();
+        const { sheet, runs, stories } = get();
+        if (sheet === "runs") void (runs === null || stories === null ? loadLists() : opener.refreshRuns());
       },
       bugs: () => openVariants(acts),
     },
@@ -174,7 +176,10 @@ function draw(app) {
   recordPlace(app);
   compareDrawn(app, acts);
   sandbox.drawn(app);
-  if (due) address.keep(app);
+  if (!due) return;
+  // In this order, because the title belongs to the newest entry of the history.
+  address.keep(app);
+  showTitle(app);
 }
 
 /* --- user actions ------------------------------------------------------------------- */
@@ -226,28 +231,58 @@ function wear(theme) {
 
 /* --- start-up -------------------------------------------------------------------------- */
 
-async function begin() {
+function begin() {
   root.replaceChildren();
   document.body.dataset.drop = words.dropHere;
   wear(get().theme);
   followSystem(wear);
   listenToKeys(acts, { obey, node: pageActs.node });
   listenToFiles((transfer) => void elsewhere(() => opener.openDropped(transfer)).then(sandbox.judgeIfReady));
-  update((now) => ({ ...now, busy: words.loadingPage }));
+  start();
   draw(get());
-  try {
-    catalogue = await catalogueLoaded;
-    offers = fetchOffers();
-    await address.begin();
-    void live.ask();
-    // The user may come back from a terminal in which a run was recorded.
-    window.addEventListener("focus", () => void opener.refreshRuns());
-    void sandbox.prepare();
-    await Promise.all([offers.runs, offers.stories]);
-  } catch (error) {
-    if (!(error instanceof LogError)) throw error;
-    update((now) => ({ ...now, busy: null, trouble: sentenceOf(error), sheet: "runs" }));
-  }
+  watchVersion(() => update((now) => ({ ...now, newVersion: now.newVersion ?? "offered" })));
+}
+
+function start() {
+  update((now) => ({ ...now, busy: words.loadingPage, trouble: null }));
+  loadCatalogue().catch((error) => update((now) => change.failed(now, sentenceOf(error), start)));
+}
+
+/** Load what every run needs. The first success also opens the first page. */
+function loadCatalogue() {
+  catalogueLoaded ??= Promise.all([getJson("catalogue.json"), getJson("verbs.json").then(setVerbs)]).then(
+    ([loaded]) => {
+      catalogue = loaded;
+      void openFirstPage();
+      return catalogue;
+    },
+    (error) => {
+      catalogueLoaded = null;
+      throw error;
+    },
+  );
+  return catalogueLoaded;
+}
+
+async function openFirstPage() {
+  offers = fetchOffers();
+  await address.begin();
+  void live.ask();
+  // The user may come back from a terminal in which a run was recorded.
+  window.addEventListener("focus", () => void opener.refreshRuns());
+  // If this fails, the first use of the sandbox tries again.
+  sandbox.prepare().catch(() => {});
+  await reportFailedLists();
+}
+
+function loadLists() {
+  update((now) => ({ ...now, trouble: null }));
+  offers = fetchOffers();
+  return reportFailedLists();
+}
+
+async function reportFailedLists() {
+  await Promise.all([offers.runs, offers.stories]).catch((error) => update((now) => change.failed(now, sentenceOf(error), loadLists)));
 }
 
 /** Fetch the lists of runs and stories. The stories can be slow, so the first run does not wait for them. */
@@ -261,4 +296,4 @@ function fetchOffers() {
   return offers;
 }
 
-void begin();
+begin();

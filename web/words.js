@@ -97,7 +97,6 @@ export const words = {
   counterexamplesTitle: "Counterexamples for the broken variants",
   pickFiles: "Pick files…",
   noRuns: "There are no recorded runs yet. To record some, run “paxos-lab demo”, or “make demo” in a clone.",
-  noServer: "The list of runs is not available. Drop a run's folder or a .jsonl log on this page, or start the server with “paxos-lab web” (“make web” in a clone).",
   /** @param {string} what */
   loading: (what) => (what === "tour" ? "Loading the example run…" : `Loading ${what.replace("--", "/")}…`),
   loadingPage: "Loading…",
@@ -128,7 +127,18 @@ export const words = {
       ? `${file} is not a Paxos Lab log: line ${line} does not match the log format (${wrong}). Drop a run's folder or one of its .jsonl files.`
       : `${file} is invalid at line ${line}: ${wrong}. The log is not shown, because a replay without that event could be wrong.`,
   /** @param {string} path @param {number} status */
-  notServed: (path, status) => `The server does not have ${path} (${status}). It may have been deleted. Choose another run.`,
+  notServed: (path, status) => (status === 404 ? `The server does not have ${path}. It may have been deleted.` : `The server could not send ${path} (HTTP status ${status}).`),
+  /** @param {string} what */
+  notLoaded: (what) => `Could not load ${what}: the connection was lost, or the server has stopped.`,
+  multiCode: "the Multi-Paxos view",
+  orReload: "If another try does not help, reload the page.",
+  fileIsGone: "This site has been updated, so this tab cannot load any more of its files. Reload the page to continue.",
+  newVersion: "This site has been updated. Reloading keeps your place, your code and your progress.",
+  reloadClosesBranches: "Of the sandbox's branches, it keeps only the open one.",
+  reloadClosesFile: "You will have to open your file again.",
+  tryAgain: "Try again",
+  reload: "Reload",
+  notNow: "Not now",
   nothingToLink: "There is nothing to link to yet. Open a run first.",
   noLinkToFile: "A dropped file exists only on this machine, so it has no link.",
   brokenLink: "This link is not valid: it names no known run, story or event. Choose one under Runs.",

@@ -10,7 +10,7 @@
 import { keep, kept } from "../utils/storage.js";
 import { canUndo, shownChallenge } from "../state/challenges.js";
 import { sceneOf } from "../state/learn.js";
-import { getJson } from "../log/source.js";
+import { getJson } from "../log/loader.js";
 import { MAX_BATCH_CHARS } from "../log/values.js";
 import { showsWelcome } from "../state/welcome.js";
 import { turnAt, turnsOf } from "../ring/key_moments.js";

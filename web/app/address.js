@@ -24,12 +24,18 @@ const AT_ONCE = 35;
 const COUNTED_MS = 30_000;
 const PAUSE_MS = 500;
 
+const RUNS = "#runs";
+/** These fields name one of many pages. Their value may end with the number of a caption, as in `binding.2`. */
+const NAMED_PAGES = ["exhibit", "write", "variant"];
+
 /** Return what a hash shows, ignoring the moment. @param {string} hash */
 function placeOf(hash) {
   const { fields, kind, name } = momentOf(hash);
   // Without a link the first story is shown.
   if (fields.size === 0) return `story ${FIRST_STORY}`;
-  return kind === null ? [...fields.keys()][0] : `${kind} ${name}`;
+  if (kind !== null) return `${kind} ${name}`;
+  const [[field, value]] = fields;
+  return NAMED_PAGES.includes(field) ? `${field} ${value.split(".")[0]}` : field;
 }
 
 /**
@@ -57,7 +63,7 @@ export function makeAddress(acts, live, lists, welcome) {
   /** Open the first page. A section that the user chose while the page was loading replaces the link. */
   function begin() {
     const tab = change.tabOf(get().mode);
-    const chosen = learnHash(get()) || (tab === "replay" ? "" : tab);
+    const chosen = (get().sheet === "runs" ? "runs" : learnHash(get())) || (tab === "replay" ? "" : tab);
     if (chosen !== "") history.pushState(null, "", `#${chosen}`);
     return follow();
   }
@@ -67,8 +73,11 @@ export function makeAddress(acts, live, lists, welcome) {
     latest += 1;
     const ticket = latest;
     const hash = location.hash;
+    const closesRuns = settled && get().sheet === "runs" && hash === (hashBelowSheet(get()) ?? "");
     known = hash;
     isFollowed = true;
+    // Opening the page behind the list again would lose a dropped file, or the sandbox's branches.
+    if (closesRuns) return acts.sheet(null);
     settled = false;
     try {
       await followed(momentOf(hash), () => ticket === latest);
@@ -82,6 +91,13 @@ export function makeAddress(acts, live, lists, welcome) {
 
   /** @param {ReturnType<typeof momentOf>} moment @param {() => boolean} wanting whether this is still the latest request */
   async function followed({ fields, kind, name, at, instance, slot }, wanting) {
+    if (fields.has("runs")) {
+      acts.stay();
+      const { timeline, mode, learn } = get();
+      // Closing the list must not leave an empty page.
+      if (timeline === null && learn.page === null && change.tabOf(mode) === "replay") await showFirst(wanting, () => {});
+      return wanting() ? update((now) => ({ ...now, sheet: "runs" })) : undefined;
+    }
     // Close the sheet of the previous run. A link to a comparison opens its own.
     update((now) => ({ ...now, sheet: null }));
     // A comparison may name any run in the list.
@@ -178,7 +194,9 @@ export function makeAddress(acts, live, lists, welcome) {
     }
     writtenMs.push(nowMs);
     // Opening something else adds a history entry; stepping through a run does not.
-    const leads = isFollowed || placeOf(known) === placeOf(hash) ? "replaceState" : "pushState";
+    // `#write` only redirects to the first unsolved exercise, so Back must not return to it.
+    const isRedirect = isFollowed || (known === "#write" && app.learn.page === "write");
+    const leads = isRedirect || placeOf(known) === placeOf(hash) ? "replaceState" : "pushState";
     isFollowed = false;
     history[leads](null, "", hash === "" ? location.pathname : hash);
     known = location.hash;
@@ -186,8 +204,17 @@ export function makeAddress(acts, live, lists, welcome) {
 
   /** @param {App} app @returns {string | null} null while it is not known yet */
   function wanted(app) {
+    // If the list is open because a link has failed, that link stays for another try.
+    if (app.sheet === "runs") return app.trouble === null && app.busy === null ? RUNS : null;
+    return hashBelowSheet(app);
+  }
+
+  /** @param {App} app @returns {string | null} as above */
+  function hashBelowSheet(app) {
     const pageHash = learnHash(app) || compareHash(app);
     if (pageHash !== "") return `#${pageHash}`;
+    // A sandbox that is still loading gets its entry in the history now. Its link, if it has one, stays.
+    if (app.timeline === null && app.mode === "sandbox") return known.startsWith("#sandbox") ? null : "#sandbox";
     if (app.timeline === null) return app.mode === "live" ? "#live" : null;
     // Keep the URL empty on the untouched first screen, so that a reload shows it again.
     if (app.welcome === "fresh") return "";

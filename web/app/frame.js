@@ -106,7 +106,7 @@ export function chooser(app, act) {
       ${files(act)}
       <h3>${words.runsTitle}</h3>
       ${app.runs === null || app.runs.length === 0
-        ? html`<p class="muted">${app.runs === null ? (app.trouble === null ? words.noServer : nothing) : words.noRuns}</p>`
+        ? html`<p class="muted">${app.runs === null ? (app.trouble === null ? words.loadingPage : nothing) : words.noRuns}</p>`
         : html`<ul class="plain runs columns">
             ${app.runs.map((entry) => html`<li>${runCard(entry, act)}</li>`)}
           </ul>`}

@@ -7,6 +7,7 @@
 
 import { comparePanel } from "../compare/index.js";
 import { latencySheet } from "../latency/index.js";
+import { lacksStory } from "../learn/drawn.js";
 import { learnStage } from "../learn/index.js";
 import { isList } from "../learn/list.js";
 import { gridPlace } from "../learn/multi_figures.js";
@@ -29,20 +30,26 @@ import { inForce } from "../details/network.js";
 import { words } from "../words.js";
 import { litIn } from "./canvas.js";
 import { ownCodeNotices } from "./own_code.js";
-import { prose } from "../utils/prose.js";
+import { errorCard, newVersionNotice } from "./notices.js";
 import { sidePanels } from "./side.js";
 import { welcomeCard } from "./welcome.js";
 
-/** @param {App} app @param {PageActs} act */
-export function page(app, act) {
+/** @param {App} state @param {PageActs} act */
+export function page(state, act) {
+  // No part of the previous run may be shown beside the text about another.
+  /** @type {App} */
+  const app = lacksStory(state) ? { ...state, timeline: null, mode: "story" } : state;
   const { acts } = act;
   const { timeline } = app;
   const deep = app.details;
   const narrow = (/** @type {number} */ instance) => acts.update((now) => change.narrowed(now, instance));
   const aside = learnStage(app, acts);
+  // A sheet would cover the error, so it contains it.
+  const sheet = app.sheet === null ? null : sheetCard(app.sheet, [errorCard(app), SHEETS[app.sheet](app, act)], () => acts.sheet(null));
   if (isList(app)) {
     return html`${header(app, act.header)}
-      <main class="stack listing">${app.sheet === null ? nothing : sheetCard(app.sheet, SHEETS[app.sheet](app, act), () => acts.sheet(null))} ${aside}</main>`;
+      <main class="stack listing">${sheet ?? errorCard(app)} ${aside}</main>
+      ${newVersionNotice(app, acts)}`;
   }
   const menu = act.menu(app);
   const toolbar = act.controls(app);
@@ -51,8 +58,7 @@ export function page(app, act) {
   return html`
     ${header(app, act.header, timeline?.multi?.headline.link(app, acts, (aside || nothing) === nothing))}
     <main class="stack mode-${app.mode} ${deep ? "deep" : "staged"}">
-      ${app.trouble === null ? nothing : html`<p class="card trouble" role="alert">${prose(app.trouble)}</p>`}
-      ${app.sheet === null ? nothing : sheetCard(app.sheet, SHEETS[app.sheet](app, act), () => acts.sheet(null))}
+      ${sheet ?? errorCard(app)}
       ${deep ? runBar(app, narrow, act.beside(app)) : nothing}
       ${app.busy === null ? nothing : html`<p class="card busy loading" role="status">
             ${app.busy} ${app.progress > 0 ? html`<progress aria-label=${words.loadingProgress} max="1" .value=${app.progress}></progress>` : nothing}
@@ -65,6 +71,7 @@ export function page(app, act) {
         ? [waits(app, aside), aside === nothing ? act.challenge(app, nothing) : nothing]
         : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, headline: timeline.multi?.headline.caption(app, acts) ?? stopHeadline(app), aside: aside || nothing, challenge: showsOwnRun(app) ? violationCard(app, acts) : act.challenge(app, toolbar), menu: menu === nothing ? nothing : [menu, act.disk.opener(app)], disk: act.disk.view(app), controls: toolbar, hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
     </main>
+    ${newVersionNotice(app, acts)}
     <div class="toast-place" role="status">${app.toast === null ? nothing : html`<p class="toast">${app.toast}</p>`}</div>
   `;
 }
@@ -93,8 +100,8 @@ const SHEETS = {
 
 /** A placeholder for a run that is loading, with any text that does not depend on it. @param {App} app @param {unknown} aside */
 function waits(app, aside) {
-  if (app.busy === null || change.tabOf(app.mode) !== "replay") return aside;
-  return loadingStage(aside);
+  const isLoading = app.busy !== null && change.tabOf(app.mode) === "replay";
+  return isLoading || lacksStory(app) ? loadingStage(aside) : aside;
 }
 
 /** The details of the current event. @param {App} app @param {PageActs} act */

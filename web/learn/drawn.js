@@ -6,8 +6,9 @@
 
 import { cursorIn, framed, isShown, refitted, staged } from "./scenes.js";
 import { moveFocus } from "./focus.js";
-import { learned, sceneOf } from "../state/learn.js";
-import { aspectShown, storyOf, variantOf } from "./variants.js";
+import { atPendingPlace, learned, sceneOf } from "../state/learn.js";
+import { isList } from "./list.js";
+import { aspectShown, storyOf } from "./variants.js";
 import { words } from "./words.js";
 import { loadCourse, prepareExercises } from "./write.js";
 
@@ -18,8 +19,8 @@ const EVENT_MS = 45;
 
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** The story that is being loaded; empty if none. */
-let opening = "";
+/** The story that is being loaded, or null. Each request has its own object. @type {{story: string} | null} */
+let opening = null;
 /** @type {number | undefined} */
 let gliding;
 /** The view's width when the scene was last fitted to it. */
@@ -30,19 +31,56 @@ let fitted = 0;
  * @param {App} app @param {Acts} acts
  */
 export function learnDrawn(app, acts) {
-  const { page, arrived } = app.learn;
+  const { page } = app.learn;
   const place = page === null ? "" : page === "tour" || page === "exhibit" ? "guide" : "sheet";
   if (document.body.dataset.learn !== place) document.body.dataset.learn = place;
   moveFocus();
-  if (page === null) {
-    opening = "";
+  if (page === null || isList(app)) opening = null;
+  if (page === null) return;
+  if (page === "write") return prepareExercises(app, acts);
+  if (page === "variant" && app.learn.repair.open) return loadCourse(app.learn, acts);
+  // A story may have arrived since this frame began.
+  showWanted(acts.get(), acts);
+}
+
+/** Return the story that the open guide or variant still has to show, or null. @param {App} app */
+function wantedStory(app) {
+  const { page, arrived, repair } = app.learn;
+  if (page === "variant") return repair.open || isList(app) || arrived === variantKey(app) ? null : storyOf(app);
+  const wanted = sceneOf(app);
+  return wanted === null || wanted.key === arrived ? null : wanted.scene.story;
+}
+
+/** Return whether the text on the screen is about a story that has not loaded. @param {App} app */
+export function lacksStory(app) {
+  const story = wantedStory(app);
+  return story !== null && !isShown(app, story);
+}
+
+/** @param {App} app @param {Acts} acts */
+function showWanted(app, acts) {
+  const next = atPendingPlace(app);
+  if (lacksStory(next)) {
+    // After a failure, wait until the user asks for another try.
+    if (app.learn.trouble === null) void open(acts, /** @type {string} */ (wantedStory(next)));
     return;
   }
-  if (page === "write") return prepareExercises(app, acts);
-  if (page === "variant") return app.learn.repair.open ? loadCourse(app.learn, acts) : showVariant(app, acts);
+  if (opening !== null) {
+    // The user has gone back to the story that is shown.
+    opening = null;
+    acts.stay();
+  }
+  if (next !== app) acts.update(atPendingPlace);
+  if (app.learn.page === "variant") showVariant(app, acts);
+  else showScene(next, acts);
+}
+
+/** @param {App} app @param {Acts} acts */
+function showScene(app, acts) {
   const wanted = sceneOf(app);
-  if (wanted === null || opening !== "") return;
+  if (wanted === null) return;
   const { key, scene } = wanted;
+  const { arrived } = app.learn;
   if (key === arrived) {
     // The view's width changes when the caption's column appears or the window is resized.
     if (app.width === fitted || !isShown(app, scene.story)) return;
@@ -50,7 +88,6 @@ export function learnDrawn(app, acts) {
     acts.update((now) => refitted(now, scene));
     return;
   }
-  if (!isShown(app, scene.story)) return open(acts, scene.story, key);
   const { app: shown, cursor } = staged(app, scene);
   if (cursor < 0) {
     acts.update((now) => learned(now, { arrived: key, trouble: words.noMoment(scene.story) }));
@@ -67,7 +104,7 @@ export function learnDrawn(app, acts) {
 
 /** Show the caption, and as much of the ring above it as fits. A zoomed window has no room for both. */
 function scrollToCaption() {
-  for (const scrolled of [window, document.querySelector(".guide")]) scrolled?.scrollTo(0, 0);
+  for (const scrolled of [window, document.querySelector(".says"), document.querySelector(".guide")]) scrolled?.scrollTo(0, 0);
   for (const part of [".guide .caption", ".guide .say"]) document.querySelector(part)?.scrollIntoView({ block: "nearest" });
 }
 
@@ -76,18 +113,19 @@ function reveal() {
   document.querySelector(".guide [role=status]")?.scrollIntoView({ block: "nearest", behavior: reducedMotion.matches ? "auto" : "smooth" });
 }
 
-/** @param {Acts} acts @param {string} story @param {string} key */
-function open(acts, story, key) {
-  opening = story;
-  acts
-    .openStory(story)
-    .then(() => (isShown(acts.get(), story) ? null : words.noStory(story)))
-    .catch((/** @type {unknown} */ error) => (error instanceof Error ? error.message : words.noStory(story)))
-    .then((trouble) => {
-      opening = "";
-      // Mark a failed story as arrived, so that it is not requested in a loop.
-      acts.update((now) => (trouble === null || now.learn.page === null ? learned(now, {}) : learned(now, { arrived: key, trouble })));
-    });
+/** Load a story, unless it is already loading. @param {Acts} acts @param {string} story */
+async function open(acts, story) {
+  if (opening?.story === story) return;
+  const request = { story };
+  opening = request;
+  // After the user has left, the story is only of use to fill an empty page.
+  await acts.openStoryIf(story, () => opening === request || acts.get().timeline === null);
+  if (opening !== request) return;
+  opening = null;
+  // Move to the scene before the next frame, which would otherwise show the story's start.
+  if (isShown(acts.get(), story)) return showWanted(acts.get(), acts);
+  // The error belongs in the guide. If there is no error, another request has replaced this one.
+  acts.update((now) => (now.trouble === null ? { ...now } : learned({ ...atPendingPlace(now), trouble: null }, { trouble: now.trouble })));
 }
 
 /**
@@ -112,13 +150,13 @@ function glide(acts, key, from, to) {
   gliding = requestAnimationFrame(step);
 }
 
+/** @param {App} app */
+const variantKey = (app) => `variant/${app.learn.variant}/${storyOf(app) ?? ""}`;
+
 /** Show a newly opened variant at its harm. @param {App} app @param {Acts} acts */
 function showVariant(app, acts) {
-  const { arrived, variant } = app.learn;
-  const story = storyOf(app);
-  const key = `variant/${variant}/${story ?? ""}`;
-  if (arrived === key || opening !== "" || variantOf(app) === undefined || story === null) return;
-  if (!isShown(app, story)) return open(acts, story, key);
+  if (wantedStory(app) === null) return;
+  const key = variantKey(app);
   acts.update((now) => {
     const moved = aspectShown(now, "harm");
     if (moved.timeline === null) return now;

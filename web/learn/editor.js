@@ -3,6 +3,8 @@
 
 /** @import {Compartment, EditorView} from "../vendor/codemirror/codemirror.js" */
 
+import { loadModule } from "../log/loader.js";
+import { sentenceOf } from "../state/actions.js";
 import { words } from "./words.js";
 
 /**
@@ -13,6 +15,7 @@ import { words } from "./words.js";
  * @property {number} errorLine the line to mark, from 1; 0 for none
  * @property {(source: string) => void} edit
  * @property {() => void} run
+ * @property {(error: string) => void} fail reports that CodeMirror could not be loaded
  */
 
 /** The colours and the font are in write.css. */
@@ -32,22 +35,35 @@ let content;
 /** Brings the editor up to date with `content`, once CodeMirror has loaded. */
 let refresh = () => {};
 let wantsFocus = false;
+let isRequested = false;
 
-/** Return the editor's element, showing this content. @param {Content} wanted */
-export function editor(wanted) {
+/**
+ * Return the editor's element, showing this content.
+ * @param {Content} wanted @param {boolean} mayLoad false while an error is shown, so that the user decides about another try
+ */
+export function editor(wanted, mayLoad) {
   content = wanted;
   if (host === undefined) {
     host = Object.assign(document.createElement("div"), { className: "editor" });
     // The page's shortcuts and its handler for dropped logs must not see what happens in the editor.
     for (const type of ["keydown", "dragover", "drop"]) host.addEventListener(type, (event) => event.stopPropagation());
-    const root = host.attachShadow({ mode: "open" });
-    import("../vendor/codemirror/codemirror.js").then(
-      (library) => start(library, root),
-      () => root.append(words.noEditor),
-    );
+    host.attachShadow({ mode: "open" });
   }
+  if (!isRequested && mayLoad) load(/** @type {ShadowRoot} */ (host.shadowRoot));
   refresh();
   return host;
+}
+
+/** @param {ShadowRoot} root */
+function load(root) {
+  isRequested = true;
+  loadModule(words.theEditor, () => import("../vendor/codemirror/codemirror.js")).then(
+    (library) => start(library, root),
+    (error) => {
+      isRequested = false;
+      content.fail(sentenceOf(error));
+    },
+  );
 }
 
 /** Move the keyboard focus into the editor as soon as it is shown. */

@@ -8,12 +8,13 @@
 import { violationsUpTo } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { CHALLENGES } from "../state/challenges.js";
+import { lacksStory } from "./drawn.js";
 import { durable } from "./figure.js";
 import { skippedTerms } from "./glossary.js";
 import { leadsToWriting, lessonAfter, placeIndex, placesOf, stepsOf } from "../lessons/guides.js";
-import { openVariant, openVariants } from "./list.js";
+import { loadError, openVariant, openVariants } from "./list.js";
 import { gridInGuide, operationsInGuide } from "./multi_figures.js";
-import { guided, learned, left, mayGoOn, placeOf, predicted, sceneOf, turned, wentOn } from "../state/learn.js";
+import { learned, left, mayGoOn, movedTo, placeOf, predicted, sceneOf, turned, wentOn } from "../state/learn.js";
 import { withTerms } from "./terms.js";
 import { words } from "./words.js";
 
@@ -34,7 +35,7 @@ export function guide(app, acts) {
   const hasClients = here.beat.operations || here.beat.lock !== undefined;
   const body = withDefinitions(caption, marked);
   return html`
-    <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-tour=${page === "tour"} data-hides=${here.beat.hides?.join(" ") ?? nothing} ?data-simplified=${here.beat.simplified} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
+    <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-tour=${page === "tour"} data-hides=${here.beat.hides?.join(" ") ?? nothing} ?data-simplified=${here.beat.simplified} ?data-arrived=${app.learn.pending === null && app.learn.arrived === sceneOf(app)?.key}>
       <div class="guide-head">
         ${page === "tour" ? steps(acts, guideId, here) : html`<span class="muted">${words.lesson}</span>`}
         <span class="guide-name">${text.title}</span>
@@ -47,7 +48,7 @@ export function guide(app, acts) {
         ${operationsInGuide(app, acts)} ${hasClients ? nothing : gridInGuide(app, acts)}
         ${here.beat.question === undefined || asked === undefined ? nothing : question(app, acts, here, asked)}
         <div role="status">
-          ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${trouble(app)} ${page === "tour" ? nothing : brokenSoFar(app)}
+          ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${trouble(app, acts)} ${page === "tour" ? nothing : brokenSoFar(app)}
         </div>
         ${hasClients ? gridInGuide(app, acts) : nothing}
         ${here.beat.open === undefined ? nothing : opening(acts, here, text, guideId)}
@@ -100,7 +101,7 @@ function steps(acts, tour, here) {
             aria-label=${title}
             title=${title}
             aria-current=${number === here.stepNumber ? "step" : "false"}
-            @click=${() => acts.update((now) => guided(now, "tour", tour, placeIndex(number)))}
+            @click=${() => acts.update((now) => movedTo(now, "tour", tour, placeIndex(number)))}
           >
             ${number}
           </button>
@@ -146,8 +147,9 @@ function revealed(here, asked, answer) {
   </p>`;
 }
 
-/** Show why the scene could not be opened, if so. @param {App} app */
-function trouble(app) {
+/** Show why the scene could not be opened, if so. @param {App} app @param {Acts} acts */
+function trouble(app, acts) {
+  if (lacksStory(app)) return loadError(app, acts);
   const { trouble: sentence } = app.learn;
   return sentence === null ? nothing : html`<p class="reveal warn">${sentence}</p>`;
 }
@@ -221,7 +223,7 @@ function buttons(app, acts, here) {
         ? html`<button @click=${() => acts.update((now) => predicted(now, -1))}>${words.show}</button>`
         : next === undefined
           ? endButton(acts, page, guideId)
-          : html`<button class="primary next" @click=${() => acts.update((now) => turned(now, 1))}>
+          : html`<button class="primary next" aria-disabled=${app.learn.pending === null ? nothing : "true"} @click=${() => acts.update((now) => turned(now, 1))}>
               ${page === "tour" && next.stepNumber !== here.stepNumber ? words.nextStep(words.tour[next.id].title) : words.next} →
             </button>`}
       <button class="algorithm-python algorithm-all" aria-haspopup="dialog" @click=${() => acts.update(allRulesOpened)}>${words.allRules}</button>

@@ -9,8 +9,9 @@ import { nothing } from "../vendor/lit-html/lit-html.js";
 import { guide } from "./guide.js";
 import { lessonList } from "./lessons.js";
 import { isList, list, readVariants } from "./list.js";
-import { TOUR_KEY, placesOf } from "../lessons/guides.js";
+import { TOUR_KEY } from "../lessons/guides.js";
 import { followed, guided, learned, left, predicted, mayGoOn, showsOwnRun, turned } from "../state/learn.js";
+import { tourPlace } from "../state/progress.js";
 import { variantStage } from "./variant.js";
 import { storyOf } from "./variants.js";
 import { writePage } from "./write.js";
@@ -36,11 +37,9 @@ export function learnStage(app, acts) {
   }
 }
 
-/** Start the main tour, or resume it where it was closed. @param {App} app @returns {App} */
+/** Start the tour, or resume it where the student left it. @param {App} app @returns {App} */
 export function startTour(app) {
-  const { page, place, guideId } = app.learn;
-  const goesOn = page === null && guideId === TOUR_KEY && place > 0 && place < placesOf("tour", TOUR_KEY).length - 1;
-  return guided({ ...app, sheet: null }, "tour", TOUR_KEY, goesOn ? place : 0);
+  return guided({ ...app, sheet: null }, "tour", TOUR_KEY, tourPlace());
 }
 
 /**

@@ -5,7 +5,8 @@
 /** @import {Variant} from "./variants.js" */
 
 import { typed } from "../utils/field.js";
-import { getJson } from "../log/source.js";
+import { retryButton } from "../utils/retry.js";
+import { getJson } from "../log/loader.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { LESSONS } from "../lessons/guides.js";
 import { NO_RESULT, learned, left } from "../state/learn.js";
@@ -53,6 +54,17 @@ export async function readVariants(acts) {
   }
 }
 
+/** Show why a page's data or story could not be loaded. Once the error is cleared, drawn.js loads it again. @param {App} app @param {Acts} acts */
+export function loadError(app, acts) {
+  const { page, trouble } = app.learn;
+  if (trouble === null) return nothing;
+  const retry = () => {
+    acts.update((now) => learned(now, { trouble: null }));
+    if (page === "variants" || page === "variant") void readVariants(acts);
+  };
+  return html`<p class="reveal warn"><span role="alert">${trouble}</span> ${retryButton(app, retry)}</p>`;
+}
+
 /** Open one variant, optionally with one of its stories. @param {Acts} acts @param {string} variant @param {string} [story] */
 export function openVariant(acts, variant, story = "") {
   acts.update((now) => {
@@ -76,7 +88,7 @@ export function list(app, acts) {
         <button class="guide-close" @click=${() => acts.update(left)}>${words.leave}</button>
       </div>
       <p class="muted">${words.variantsIntro}</p>
-      ${trouble === null ? nothing : html`<p class="reveal warn" role="alert">${trouble}</p>`}
+      ${loadError(app, acts)}
       ${variants === null
         ? trouble === null
           ? html`<p role="status">${words.loadingVariants}</p>`

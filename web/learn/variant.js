@@ -9,7 +9,7 @@
 import { narrate } from "../log/narration.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { intoSandbox } from "./guide.js";
-import { facts, offered, openVariants, openVariant } from "./list.js";
+import { facts, loadError, offered, openVariants, openVariant } from "./list.js";
 import { repair, repairButton } from "./repair.js";
 import { isShown } from "./scenes.js";
 import { guided, left } from "../state/learn.js";
@@ -27,7 +27,7 @@ export function variantStage(app, acts) {
         <h2 id="guide-title" tabindex="-1"><span class="guide-name">${variant?.name ?? name}</span></h2>
         <button class="guide-close" aria-label=${words.leave} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
-      ${trouble === null ? nothing : html`<p class="reveal warn" role="alert">${trouble}</p>`}
+      ${loadError(app, acts)}
       ${variant === undefined
         ? html`<p role="status">${variants === null ? (trouble === null ? words.loadingVariants : "") : words.unknownVariant(name)}</p>
             ${variants === null ? nothing : offered(variants, acts)}`

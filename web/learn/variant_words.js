@@ -132,7 +132,7 @@ export const variantWords = {
     "This variant changes only a setting. It is safe, but a run may never finish. Edit the value and select Run.",
   settingEditor: "The setting",
   editorHelp: "Ctrl+Enter runs. Esc, then Tab, leaves the editor.",
-  noEditor: "The editor could not be loaded. Reload the page to try again.",
+  theEditor: "the editor",
   fieldsTitle: "Fields",
   showChange: "Show the change, which gives away the fix",
   run: "Run",
@@ -140,6 +140,8 @@ export const variantWords = {
   stopRepair: "Stop",
   repairStopped: "Stopped before the checks finished, so there is no result.",
   engineStarts: "Starting Python in the browser. The first start takes a few seconds.",
+  /** @param {number} percent */
+  engineProgress: (percent) => `Loading Python for this tab… ${percent} %`,
   anotherBug: "Fix another bug",
   /** @param {number} number @param {number} count @param {string} name */
   checking: (number, count, name) => `Check ${number} of ${count}: ${name}…`,

@@ -73,8 +73,6 @@ export const words = {
   seeChange: "See the change in the code",
   sandboxLater: "The sandbox could not be opened. Try again in a moment.",
   /** @param {string} story */
-  noStory: (story) => `The run “${story}” could not be opened.`,
-  /** @param {string} story */
   noMoment: (story) => `The run “${story}” does not contain this moment, because another version of the lab recorded it. The caption still applies.`,
   table: {
     title: "Does n2's accepted proposal survive?",

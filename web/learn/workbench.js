@@ -5,7 +5,7 @@
 /** @import {Acts} from "../state/actions.js" */
 /** @import {Repair} from "../state/learn.js" */
 
-import { checkChanged, learnHash, NO_RESULT } from "../state/learn.js";
+import { checkChanged, learned, learnHash, NO_RESULT } from "../state/learn.js";
 import { codeOf, recordCode } from "../state/progress.js";
 import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -72,11 +72,12 @@ export function workbench(app, acts, task, { buttons, help, result }) {
   const start = () => canRun && void runCheck(acts, () => sourceOf(task), task.check);
   const errorLine = Number(/^Line (\d+)/.exec(error ?? "")?.[1] ?? 0);
   const edit = (/** @type {string} */ source) => putCode(acts, task, source);
+  const fail = (/** @type {string} */ trouble) => acts.update((now) => learned(now, { trouble }));
   return html`
     <div class="repair">
       <div class="repair-help">${help}</div>
       <div class="repair-code">
-        ${editor({ key: task.key, source: sourceOf(task), label: task.label, errorLine, edit, run: start })}
+        ${editor({ key: task.key, source: sourceOf(task), label: task.label, errorLine, edit, run: start, fail }, app.learn.trouble === null)}
         <p class="guide-ways">
           <button class="primary" ?disabled=${!canRun} aria-disabled=${running || !canRun} @click=${start}>
             ${running ? words.running : words.run}
@@ -99,11 +100,21 @@ export const stopButton = ({ learn }) =>
 
 /** Render the progress, the error or the result of a check. @param {App} app @param {unknown} result */
 export function checkStatus(app, result) {
-  const { running, progress, error } = app.learn.repair;
+  const { running, error } = app.learn.repair;
   return html`<div class="check-status" role="status" aria-live="polite">
-    ${running ? html`<p class="small muted"><progress aria-hidden="true"></progress> ${progress}</p>` : nothing}
+    ${running ? checkProgress(app) : nothing}
     ${error === null ? nothing : raisedError(error)} ${result}
   </div>`;
+}
+
+/** @param {App} app */
+function checkProgress({ learn, sandbox }) {
+  const isDownloading = sandbox.engine === "starting" && sandbox.stage === "pyodide";
+  if (!isDownloading)
+    return html`<p class="small muted"><progress aria-hidden="true"></progress> ${learn.repair.progress}</p>`;
+  return html`<p class="small muted">
+    <progress aria-hidden="true" max="1" .value=${sandbox.progress}></progress> ${words.engineProgress(Math.round(sandbox.progress * 100))}
+  </p>`;
 }
 
 /** Scroll to the result. The focus stays where it is, for the next attempt. */

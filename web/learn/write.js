@@ -3,12 +3,13 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
 
-import { getJson } from "../log/source.js";
+import { getJson, savesData } from "../log/loader.js";
 import { sentenceOf } from "../state/actions.js";
 import { checkChanged, learned, left, writing } from "../state/learn.js";
 import { solutionOf } from "../state/progress.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { brokenRule, failedCall } from "./failed_call.js";
+import { loadError } from "./list.js";
 import { asSentence } from "./variants.js";
 import { words } from "./words.js";
 import { workbench } from "./workbench.js";
@@ -42,7 +43,7 @@ export function prepareExercises({ learn }, acts) {
     acts.update((now) => writing(now, (index < 0 ? exercises.length : index) + 1));
   }
   loadCourse(learn, acts);
-  if (hasStartedPython) return;
+  if (hasStartedPython || savesData()) return;
   hasStartedPython = true;
   // Any request starts Python, which is then ready for the first Run. If it fails, Run says why.
   acts
@@ -68,7 +69,7 @@ export function loadCourse(learn, acts) {
 
 /** @param {App} app @param {Acts} acts */
 export function writePage(app, acts) {
-  const { course, exercise: number, trouble } = app.learn;
+  const { course, exercise: number } = app.learn;
   const exercise = course?.exercises[number - 1];
   const isReady = course !== null && number > 0;
   const title = !isReady ? texts.title : exercise ? texts.heading(number, exercise.title) : texts.lastTitle;
@@ -80,7 +81,7 @@ export function writePage(app, acts) {
         ${isReady ? steps(acts, course, number) : nothing}
         <button class="guide-close" aria-label=${words.leave} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
-      ${trouble === null ? nothing : html`<p class="reveal warn" role="alert">${trouble}</p>`}
+      ${loadError(app, acts)}
       ${!isReady ? nothing : exercise ? exercisePage(app, acts, course, exercise) : filePage(app, acts, course, (other) => openExercise(acts, other))}
     </section>
   `;

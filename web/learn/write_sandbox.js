@@ -5,7 +5,7 @@
 /** @import {Recipe, Sandbox} from "../state/sandbox.js" */
 /** @import {Course} from "./write.js" */
 
-import { getJson } from "../log/source.js";
+import { getJson } from "../log/loader.js";
 import { answersOf, OWN_CLASSES, withAnswers } from "../recipe/own_code.js";
 import { recipe } from "../recipe/recipes.js";
 import { sentenceOf } from "../state/actions.js";

@@ -2,15 +2,14 @@
 
 /** @import {Announced, LiveInfo} from "../state/live.js" */
 
-import { getJson } from "../log/source.js";
+import { getJson, isLost } from "../log/loader.js";
 import { keptToken } from "../utils/link.js";
-import { words } from "../words.js";
 import { live as texts } from "./words.js";
 
 /** @returns {Promise<LiveInfo>} */
 export function askLive() {
   // `getJson` retries the requests that the browser drops while Docker changes its networks.
-  return getJson("live.json").catch((error) => ({ available: false, why: error.message === words.noServer ? texts.noAnswer : texts.unavailable }));
+  return getJson("live.json").catch((error) => ({ available: false, why: isLost(error) ? texts.noAnswer : texts.unavailable }));
 }
 
 /** @returns {Promise<Announced[] | null>} oldest first; null if the server does not respond */

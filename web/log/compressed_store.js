@@ -61,7 +61,7 @@ function packedAside(text) {
 /** Return the worker, starting it if necessary, or null if no worker can run. */
 function begun() {
   if (worker !== null || dead) return worker;
-  worker = workerAt(new URL("./compression_worker.js", import.meta.url));
+  worker = workerAt(new URL("../log/compression_worker.js", import.meta.url));
   worker.onmessage = ({ data: { job, bytes } }) => {
     const asked = jobs.get(job);
     jobs.delete(job);

@@ -1,46 +1,9 @@
 // Loads the files of a run, from the web UI's server or from files that the user dropped.
 
-import { LogError, isCompanion, logsAmong } from "./files.js";
+import { isCompanion, logsAmong } from "./files.js";
 import { refuseTooLarge } from "./formats.js";
+import { getBody } from "./loader.js";
 import { words } from "../words.js";
-
-/** The number of attempts per request, and the delay between them. */
-const TRIES = 4;
-const TRY_AGAIN_MS = 250;
-
-/**
- * Fetch a path from the server. A failure throws a `LogError` with a message for the user.
- * @param {string} path @param {RequestInit} [request] @param {number[]} [allowed] error statuses to return instead of throwing
- * @returns {Promise<Response>}
- */
-export async function get(path, request, allowed = []) {
-  let response;
-  for (let left = TRIES - 1; response === undefined; left -= 1) {
-    try {
-      response = await fetch(path, request);
-    } catch {
-      // Retry, because browsers abort requests when the machine's network interfaces change, which
-      // happens while containers start.
-      if (left === 0) throw new LogError(words.noServer);
-      await new Promise((done) => setTimeout(done, TRY_AGAIN_MS));
-    }
-  }
-  if (response.ok || allowed.includes(response.status)) return response;
-  // Status 422 means that the log is invalid, and the response body says why.
-  if (response.status === 422) throw new LogError(await response.text());
-  throw new LogError(words.notServed(path, response.status));
-}
-
-/** @param {string} path */
-export async function getJson(path) {
-  return (await get(path)).json();
-}
-
-/** Fetch an optional file, or return null if it is missing. @param {string} path @returns {Promise<Response | null>} */
-export async function getIfThere(path) {
-  const response = await fetch(path);
-  return response.ok ? response : null;
-}
 
 /** Return the server directory of a run or a story. @param {"run" | "story"} kind @param {string} name */
 export const folderOf = (kind, name) => `${kind === "run" ? "runs" : "stories"}/${encodeURIComponent(name)}`;
@@ -53,7 +16,7 @@ export const folderOf = (kind, name) => `${kind === "run" ? "runs" : "stories"}/
  */
 export async function fetchFiles(address, files) {
   const wanted = [...logsAmong(files), ...files.filter(isCompanion)];
-  const texts = await Promise.all(wanted.map(async (file) => (await get(`${address}/${file}`)).text()));
+  const texts = await Promise.all(wanted.map((file) => getBody(`${address}/${file}`, (response) => response.text())));
   return new Map(wanted.map((file, index) => [file, texts[index]]));
 }
 

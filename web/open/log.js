@@ -15,7 +15,8 @@ import { LineStore } from "../log/store.js";
 import { gapNotices } from "../log/gaps.js";
 import { buildTimeline, indexedTimeline } from "../log/timeline.js";
 import { decodeColumns } from "../log/columns.js";
-import { fetchFiles, get, readFiles } from "../log/source.js";
+import { LoadError, get, getBody, isLost, retried } from "../log/loader.js";
+import { fetchFiles, readFiles } from "../log/source.js";
 import { logWords } from "../log/words.js";
 import { words } from "../words.js";
 import { bytesOf } from "../log/packing.js";
@@ -39,7 +40,7 @@ export async function openAt(catalogue, address, files, name, progress = () => {
   const given = await fetchFiles(address, files.filter(isCompanion));
   const log = `${address}/${MERGED}`;
   // A Multi-Paxos run is indexed by slot, which the server's index does not do.
-  const columns = runTable(given)?.protocol === "multi" ? null : await servedIndex(`${address}/columns.bin`, progress);
+  const columns = runTable(given)?.protocol === "multi" ? null : await getBody(`${address}/columns.bin`, (response) => readIndex(response, progress), [404]);
   try {
     const index = columns === null ? null : decodeColumns(columns);
     const opened = index?.small.size === bytes ? withColumns(catalogue, index, given, name, rangesOf(log, bytes)) : null;
@@ -51,7 +52,7 @@ export async function openAt(catalogue, address, files, name, progress = () => {
     console.warn(error);
   }
   // The index is missing, damaged or for another log, so build it in the browser.
-  return openLong(catalogue, new File([await (await get(log)).blob()], MERGED), given, name, progress);
+  return openLong(catalogue, new File([await getBody(log, (response) => response.blob())], MERGED), given, name, progress);
 }
 
 /**
@@ -97,7 +98,8 @@ export function openTexts(catalogue, texts, name, run = openFiles(catalogue, tex
 async function openLong(catalogue, log, given, name, progress) {
   await checkLimits(log, log.name);
   if (await startsAsMulti(log)) return (await loadMulti()).openFile(catalogue, log, given, name, progress);
-  const index = decodeColumns(await madeIndex({ blob: log, name: log.name, catalogue, members: membersOf(runTable(given)) }, progress));
+  const request = { blob: log, name: log.name, catalogue, members: membersOf(runTable(given)) };
+  const index = decodeColumns(await retried(() => madeIndex(request, progress)));
   if (index === null) throw new LogError(logWords.notIndexed);
   return withColumns(catalogue, index, given, name, (from, to) => log.slice(from, to).text());
 }
@@ -114,7 +116,8 @@ function madeIndex(request, progress) {
       else if (data.trouble !== undefined) reject(new LogError(data.trouble));
       else progress(data.part);
     };
-    worker.onerror = () => reject(new LogError(logWords.workerFailed));
+    // If the script could not be loaded, the event is not an ErrorEvent.
+    worker.onerror = (event) => reject(event instanceof ErrorEvent ? new LogError(logWords.workerFailed) : new LoadError(logWords.workerFailed, "lost"));
     worker.postMessage(request);
   });
   return made.finally(() => worker.terminate());
@@ -174,9 +177,8 @@ function sharedLines({ shared, sharedText }) {
   return lines;
 }
 
-/** Download the server's index, or return null if it has none. @param {string} address @param {Progress} progress */
-async function servedIndex(address, progress) {
-  const { status, headers, body } = await get(address, {}, [404]);
+/** Download the server's index, or return null if it has none. @param {Response} response @param {Progress} progress */
+async function readIndex({ status, headers, body }, progress) {
   if (status === 404 || body === null) return null;
   // If the server compresses the response, this is the compressed size, so progress is capped at 1.
   const total = Number(headers.get("Content-Length"));
@@ -194,7 +196,7 @@ function rangesOf(address, size) {
     if (whole !== null) return (await whole).slice(from, to).text();
     const response = await get(address, { headers: { Range: `bytes=${from}-${to - 1}` } }).catch((error) => {
       // The run was loaded from this server, so report that it has stopped answering.
-      throw error instanceof LogError && error.message === words.noServer ? new LogError(logWords.serverGone) : error;
+      throw isLost(error) ? new LogError(logWords.serverGone) : error;
     });
     if (response.status !== 206) {
       whole = response.blob();

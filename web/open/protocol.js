@@ -3,7 +3,8 @@
 
 /** @import {Line} from "../log/types.d.ts" */
 
-import { LogError, parsed } from "../log/files.js";
+import { parsed } from "../log/files.js";
+import { addStyles, loadModule } from "../log/loader.js";
 import { words } from "../words.js";
 
 /** How much of a long log is searched. Every node's first event names its protocol. */
@@ -18,10 +19,19 @@ export async function startsAsMulti(log) {
   return lines.some((line) => typeof line?.event === "string" && isMulti(line));
 }
 
-/** Load the code for Multi-Paxos runs. */
+const STYLES = ["multi/multi.css", "multi/operations/operations.css", "multi/lesson.css"];
+
+/** @type {Promise<void> | null} */
+let styles = null;
+
+/** Load the code and the styles for Multi-Paxos runs. */
 export function loadMulti() {
-  return import("../multi/index.js").catch((error) => {
-    // A module that could not be fetched raises a TypeError.
-    throw error instanceof TypeError ? new LogError(words.noServer) : error;
+  return loadModule(words.multiCode, async () => {
+    styles ??= addStyles(STYLES).catch((error) => {
+      styles = null;
+      throw error;
+    });
+    const [multi] = await Promise.all([import("../multi/index.js"), styles]);
+    return multi;
   });
 }

@@ -9,7 +9,8 @@
 import { describedHarm } from "../log/harm.js";
 import { COMPANIONS, LogError, MERGED } from "../log/files.js";
 import { MEMORY_BYTES, openAt, openDropped } from "./log.js";
-import { droppedFiles, folderOf, getJson, named } from "../log/source.js";
+import { getJson, LoadError } from "../log/loader.js";
+import { droppedFiles, folderOf, named } from "../log/source.js";
 import { withWhy } from "../log/timeline.js";
 import * as change from "../state/app.js";
 import { words } from "../words.js";
@@ -25,12 +26,15 @@ export function makeOpener({ get, update }, catalogue) {
   let latest = 0;
   const progress = (/** @type {number} */ part) => update((now) => ({ ...now, progress: part }));
 
-  /** Fetch the list of runs again, because a run may have been recorded since. On an error, the old list stays. */
-  async function refreshRuns() {
-    const found = await getJson("runs.json").catch(() => null);
-    if (found !== null) update((now) => ({ ...now, runs: found.runs }));
-    return get().runs;
+  /** @returns {Promise<import("../state/app.js").RunEntry[]>} */
+  async function fetchRuns() {
+    const { runs } = await getJson("runs.json");
+    update((now) => ({ ...now, runs }));
+    return runs;
   }
+
+  /** Fetch the list of runs again, because a run may have been recorded since. On an error, the old list stays. */
+  const refreshRuns = () => fetchRuns().catch(() => get().runs);
 
   /** @param {"run" | "story"} kind @param {string} name @returns {Promise<Opened>} */
   async function load(kind, name) {
@@ -42,7 +46,7 @@ export function makeOpener({ get, update }, catalogue) {
       return openAt(await catalogue(), folderOf(kind, name), story?.files ?? [MERGED, ...COMPANIONS], name);
     }
     const isNamed = (/** @type {{run: string}} */ one) => one.run === name;
-    const entry = runs?.find(isNamed) ?? (await refreshRuns())?.find(isNamed);
+    const entry = runs?.find(isNamed) ?? (await fetchRuns()).find(isNamed);
     if (entry === undefined) throw new LogError(words.noSuchRun(name));
     return openAt(await catalogue(), folderOf(kind, name), entry.files, name, progress, entry.bytes);
   }
@@ -50,8 +54,9 @@ export function makeOpener({ get, update }, catalogue) {
   /**
    * @param {string} what is being loaded @param {() => Promise<Opened>} load
    * @param {Source["kind"]} kind @param {Moment} [moment]
+   * @param {() => boolean} [isWanted] whether the result should still be shown
    */
-  async function show(what, load, kind, moment) {
+  async function show(what, load, kind, moment, isWanted = () => true) {
     latest += 1;
     const [ticket, tab] = [latest, change.tabOf(get().mode)];
     // Close sheets about the previous run. The list of runs stays until the new run has loaded.
@@ -66,6 +71,7 @@ export function makeOpener({ get, update }, catalogue) {
       const read = slot === undefined ? loaded : { ...loaded, timeline: slot.timeline, notice: slot.notice ?? loaded.notice };
       // A newer request has superseded this one.
       if (ticket !== latest) return;
+      if (!isWanted()) return stay();
       const source = { kind, name: read.name };
       update((now) => {
         const opened = change.opened(now, { ...read, source }, slot ?? moment);
@@ -75,7 +81,13 @@ export function makeOpener({ get, update }, catalogue) {
     } catch (error) {
       // Ignore errors of a superseded request.
       if (ticket !== latest) return;
-      update((now) => ({ ...now, busy: null, trouble: troubleOf(what, error), sheet: now.timeline === null ? "runs" : now.sheet }));
+      if (!isWanted()) return stay();
+      const trouble = troubleOf(what, error);
+      update((now) => {
+        // An empty page offers the other runs instead.
+        const shown = now.timeline === null && now.learn.page === null ? { ...now, sheet: /** @type {const} */ ("runs") } : now;
+        return error instanceof LoadError ? change.failed(shown, trouble, () => void show(what, load, kind, moment)) : { ...shown, busy: null, trouble };
+      });
     }
   }
 
@@ -86,6 +98,8 @@ export function makeOpener({ get, update }, catalogue) {
   }
   /** @type {import("../state/actions.js").Acts["openStory"]} */
   const openStory = (name, at, instance, slot) => show(name, () => load("story", name), "story", { at, instance, slot });
+  /** @type {import("../state/actions.js").Acts["openStoryIf"]} */
+  const openStoryIf = (name, isWanted) => show(name, () => load("story", name), "story", {}, isWanted);
 
   /**
    * Ask the server for explanations if the run's folder has no why.json, as in older runs. The run is
@@ -121,7 +135,7 @@ export function makeOpener({ get, update }, catalogue) {
     update((now) => ({ ...now, busy: null }));
   }
 
-  return { load, refreshRuns, stay, openRun, openStory, openPicked, openDropped: openTransfer };
+  return { load, refreshRuns, stay, openRun, openStory, openStoryIf, openPicked, openDropped: openTransfer };
 }
 
 /**

@@ -1,12 +1,13 @@
 // Runs the student's answers, in a Pyodide worker of their own and never on the server. The code may modify anything
 // in that worker, so the worker computes nothing else, and is replaced when the answers change.
 
-/** @import {Engine} from "./engine.js" */
 /** @import {Recipe, Sandbox} from "../state/sandbox.js" */
 
 import { equal } from "../log/lines.js";
+import { LoadError } from "../log/loader.js";
 import { answersOf } from "../recipe/own_code.js";
 import { sentenceOf } from "../state/actions.js";
+import { Engine } from "./engine.js";
 
 /** @param {(part: Partial<Sandbox>) => void} set */
 export function makeAnswersEngine(set) {
@@ -17,7 +18,6 @@ export function makeAnswersEngine(set) {
   /** @param {"run_answers" | "whatif_answers"} verb @param {{recipe: Recipe}} request */
   async function ask(verb, request) {
     const sources = answersOf(request.recipe);
-    const { Engine } = await import("./engine.js");
     current ??= { engine: new Engine(() => {}), sources };
     const { engine } = current;
     if (!equal(current.sources, sources)) engine.reset();
@@ -28,7 +28,8 @@ export function makeAnswersEngine(set) {
       return await engine.onAnswers({ ...request, do: verb, sources });
     } catch (error) {
       const { cancelled } = /** @type {{cancelled?: boolean}} */ (error);
-      if (!cancelled) set({ answersError: { message: sentenceOf(error), recipe: request.recipe } });
+      if (!cancelled && !(error instanceof LoadError))
+        set({ answersError: { message: sentenceOf(error), recipe: request.recipe } });
       throw error;
     } finally {
       pendingCount -= 1;

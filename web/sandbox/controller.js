@@ -10,6 +10,7 @@
 import { answersOf, OWN_CLASSES, withAnswers } from "../recipe/own_code.js";
 import { restOf, withVerdict, withWhy } from "../log/timeline.js";
 import { equal } from "../log/lines.js";
+import { LoadError } from "../log/loader.js";
 import { openShort } from "../open/log.js";
 import { loadMulti } from "../open/protocol.js";
 import { sentenceOf } from "../state/actions.js";
@@ -97,7 +98,11 @@ export function makeSandbox(acts, catalogue, give) {
   const { engine, offered, preload } = makeEngine(set);
   const answersEngine = makeAnswersEngine(set);
   /** @param {Recipe | null} recipe @returns {Promise<any>} */
-  const engineFor = async (recipe) => (answersOf(recipe) ? answersEngine : engine());
+  async function engineFor(recipe) {
+    // The usual engine shows the progress of Python's download, which the other one then finds in the cache.
+    const usual = await engine();
+    return answersOf(recipe) ? answersEngine : usual;
+  }
 
   /**
    * Compute the run of a recipe.
@@ -226,7 +231,10 @@ export function makeSandbox(acts, catalogue, give) {
       // The stage has a toolbar, and an open menu would cover its nodes.
       if (recipe.scenario === null && recipe.commands.length === 0 && get().details) update(withProposalForm);
     } catch (error) {
-      if (ticket === latest && get().sandbox.answersError === null) acts.trouble(sentenceOf(error));
+      if (ticket !== latest || get().sandbox.answersError !== null) return;
+      if (error instanceof LoadError)
+        update((now) => change.failed(now, sentenceOf(error), () => void open(recipe, at, slotName)));
+      else acts.trouble(sentenceOf(error));
     } finally {
       if (ticket === latest) set({ opening: null });
     }
@@ -241,8 +249,10 @@ export function makeSandbox(acts, catalogue, give) {
     const commands = challenge?.guide && challenge.recipe === recipe ? movesOf(challenge.guide.id) : [];
     if (commands.length > 0 && beginsLike({ ...recipe, commands }, recipe)) {
       await open({ ...recipe, commands });
-      // Moves that the engine rejects must not lock the student out of the challenge.
-      if (get().trouble === null) return;
+      // Moves that the engine rejects must not lock the student out of the challenge. But after a failed download
+      // they are still valid, and a new attempt would overwrite them.
+      const { trouble, retry } = get();
+      if (trouble === null || trouble === retry?.trouble) return;
     }
     await open(recipe, at, slotName);
   }

@@ -2,15 +2,15 @@
 //
 // A worker answers requests one at a time and in order, so the page never blocks. Only JSON
 // and bytes are exchanged, never proxies. A request is cancelled by terminating the worker and
-// starting another. A failed start is retried at once and on the next request, because browsers
-// abort downloads when the machine's networks change, as they do when containers start.
+// starting another. A failed start is retried at once, and again on the next request.
 
+import { LoadError, pyodideUrl, retried } from "../log/loader.js";
 import { workerAt } from "../log/trusted.js";
 import { ENGINE_WORDS as WORDS } from "./engine-words.js";
 import { ServerWorker } from "./server-worker.js";
 
 /**
- * @typedef {{stage: "pyodide" | "core" | "python" | "ready", loaded: number, total: number}} Progress
+ * @typedef {{stage: "pyodide" | "core" | "python" | "ready" | "failed", loaded: number, total: number, error?: unknown}} Progress
  *   Start-up progress. `loaded` and `total` are in bytes; `total` is 0 if unknown.
  * @typedef {{id: number, request: string, taints: boolean, onCheck?: (check: string) => void, resolve: (result: any) => void, reject: (error: unknown) => void}} Pending
  *   A pending request, as JSON. If `taints` is set, the worker is replaced afterwards.
@@ -26,9 +26,6 @@ class EngineError extends Error {
   }
 }
 
-/** The number of attempts to start a worker. */
-const TRIES = 3;
-
 /** The time limit of one check of edited code. Python ends an endless loop sooner, but cannot interrupt a built-in. */
 const CHECK_LIMIT_S = 30;
 /** The limit for a repair's model checker and fuzzer, which search far more than an exercise's. */
@@ -43,11 +40,14 @@ const SEARCH_LIMIT_S = 300;
 const compiled = {};
 
 /** Start a Pyodide worker, and wait until it is ready. @param {(progress: Progress) => void} onProgress @returns {Promise<Worker>} */
-async function started(onProgress, tries = TRIES) {
+async function started(onProgress) {
+  const address = new URL("../sandbox/worker.js", import.meta.url);
+  const pyodide = pyodideUrl();
+  if (pyodide !== null) address.searchParams.set("pyodide", pyodide);
   /** @type {Worker} */
   let worker;
   try {
-    worker = workerAt(new URL("worker.js", import.meta.url));
+    worker = workerAt(address);
   } catch {
     throw new EngineError(WORDS.noWorker);
   }
@@ -64,8 +64,8 @@ async function started(onProgress, tries = TRIES) {
   });
   if (kind === "ready") return worker;
   worker.terminate();
-  if (tries === 1) throw new EngineError(sentence);
-  return started(onProgress, tries - 1);
+  // A worker cannot always tell why it failed, so every failure gets another try.
+  throw new LoadError(sentence, "lost");
 }
 
 export class Engine {
@@ -90,7 +90,7 @@ export class Engine {
    * Start an engine that runs Pyodide in a worker.
    *
    * @param {(progress: Progress) => void} [onProgress]
-   * @returns {Promise<Engine>} rejects with an EngineError
+   * @returns {Promise<Engine>} rejects with an Error whose message is meant for the user
    */
   static async start(onProgress = () => {}) {
     const engine = new Engine(onProgress);
@@ -216,8 +216,9 @@ export class Engine {
     this.#worker = null;
     this.#isStarting = true;
     try {
-      this.#worker = await (this.#noCode === null ? started(this.#onProgress) : new ServerWorker());
+      this.#worker = await (this.#noCode === null ? retried(() => started(this.#onProgress)) : new ServerWorker());
     } catch (error) {
+      this.#onProgress({ stage: "failed", loaded: 0, total: 0, error });
       for (const asked of this.#queue.splice(0)) asked.reject(error);
       throw error;
     } finally {

@@ -3,50 +3,64 @@
 
 /** @import {Sandbox} from "../state/sandbox.js" */
 
+import { getJson, savesData } from "../log/loader.js";
 import { sentenceOf } from "../state/actions.js";
+import { Engine } from "./engine.js";
 import { splitEngine } from "./split_engine.js";
-import { sandbox as texts } from "./words.js";
 
 /**
  * The approximate start and length of each stage, as fractions of the start-up.
  * @type {Record<string, [number, number]>}
  */
-const PARTS = { pyodide: [0, 0.5], core: [0.5, 0.05], python: [0.55, 0.45], ready: [1, 0] };
+const PARTS = { pyodide: [0, 0.85], core: [0.85, 0.05], python: [0.9, 0.1], ready: [1, 0] };
 
 /** @param {(part: Partial<Sandbox>) => void} set */
 export function makeEngine(set) {
   /** @type {Promise<any> | null} */
   let starting = null;
   let needsPreload = document.documentElement.hasAttribute("data-static");
+  /** The size of Pyodide, if a published site states it. A server that compresses sends a smaller Content-Length, or none. */
+  let downloadBytes = 0;
 
   /** Fetch `sandbox.json`, and record which engine is available or why there is none. */
   async function offered() {
-    const response = await fetch("sandbox.json").catch(() => null);
-    const offer = response?.ok ? await response.json() : { available: false, why: texts.missing };
+    const offer = await getJson("sandbox.json");
     if (offer.available) set({ runsOn: offer.engine === "server" ? "server" : "pyodide" });
     else set({ engine: "missing", stage: offer.why, runsOn: null });
     return offer;
   }
 
   async function start() {
-    const { available, why, engine } = await offered();
-    if (!available) throw new Error(why);
-    set({ engine: "starting", progress: 0, stage: engine === undefined ? "pyodide" : "python" });
-    try {
-      const { Engine } = await import("./engine.js");
-      if (engine === undefined) return await Engine.start(progress);
-      const server = await Engine.onServer(why, progress);
-      return engine === "server" ? server : splitEngine(server, new Engine(() => {}));
-    } catch (error) {
-      set({ engine: "failed", stage: sentenceOf(error) });
+    const {
+      available,
+      why,
+      engine,
+      download_bytes = 0,
+    } = await offered().catch((error) => {
+      fail(error);
       throw error;
-    }
+    });
+    if (!available) throw new Error(why);
+    downloadBytes = download_bytes;
+    set({ engine: "starting", progress: 0, stage: engine === undefined ? "pyodide" : "python" });
+    if (engine === undefined) return Engine.start(progress);
+    const server = await Engine.onServer(why, progress);
+    return engine === "server" ? server : splitEngine(server, new Engine(() => {}));
   }
 
-  /** @param {{stage: string, loaded?: number, total?: number}} seen */
-  function progress({ stage, loaded = 0, total = 0 }) {
+  /** Show the error. The next request starts a new engine. @param {unknown} error */
+  function fail(error) {
+    starting = null;
+    set({ engine: "failed", stage: sentenceOf(error) });
+  }
+
+  /** @param {import("./engine.js").Progress} seen */
+  function progress({ stage, loaded, total, error }) {
+    // An engine can also fail later, when it replaces its worker.
+    if (stage === "failed") return fail(error);
     const [begin, part] = PARTS[stage] ?? [0, 0];
-    const done = total > 0 ? Math.min(loaded / total, 1) : 0;
+    const size = downloadBytes || total;
+    const done = size > 0 ? Math.min(loaded / size, 1) : 0;
     set({ engine: stage === "ready" ? "ready" : "starting", stage, progress: begin + part * done });
   }
 
@@ -62,7 +76,7 @@ export function makeEngine(set) {
 
   /** On a static site, start Pyodide before it is needed. After a failure, the first request tries again. */
   function preload() {
-    if (needsPreload) engine().catch(() => {});
+    if (needsPreload && !savesData()) engine().catch(() => {});
     needsPreload = false;
   }
 

@@ -33,7 +33,7 @@ export class ServerWorker {
  * @param {string} body @param {AbortSignal} signal
  */
 async function compute(body, signal) {
-  const response = await fetch(new URL("compute", import.meta.url), {
+  const response = await fetch(new URL("../sandbox/compute", import.meta.url), {
     method: "POST",
     headers: { "Content-Type": "application/json" },
     body,

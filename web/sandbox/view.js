@@ -8,6 +8,7 @@ import { overlapWarning } from "../log/quorum_wording.js";
 import { typed } from "../utils/field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../utils/prose.js";
+import { retryButton } from "../utils/retry.js";
 import { words } from "../words.js";
 import { eventCount } from "../recipe/positions.js";
 import { CONDITION_NAMES, QUORUM_FIELDS, SIZES, recipeOfForm, takesQuorums, usualSize } from "../recipe/recipes.js";
@@ -73,7 +74,8 @@ function opening(app, { seed, nodes, commands, scenario }, act) {
 }
 
 /** @param {App} app @param {SandboxActs} act */
-function engineState({ sandbox }, act) {
+function engineState(app, act) {
+  const { sandbox } = app;
   switch (sandbox.engine) {
     case "starting":
       return html`<p class="engine" role="status">
@@ -83,7 +85,9 @@ function engineState({ sandbox }, act) {
     case "missing":
       return html`<p class="notice"><strong>${prose(sandbox.stage)}</strong></p>`;
     case "failed":
-      return html`<p class="trouble" role="alert">${sandbox.stage} <button @click=${act.start}>${texts.startNow}</button></p>`;
+      // The page's error message may already say the same.
+      if (app.trouble === sandbox.stage) return nothing;
+      return html`<p class="trouble" role="alert">${sandbox.stage} ${retryButton(app, act.start)}</p>`;
     case "off":
       return html`<p class="muted">${texts.off} <button class="link" @click=${act.start}>${texts.startNow}</button></p>`;
     default:

@@ -17,7 +17,6 @@ export const sandbox = {
     ready: "Ready",
   }),
   startNow: "Start the sandbox",
-  missing: "The sandbox is not available on this site.",
   progress: "Sandbox start-up progress",
   running: "Computing the run…",
   forking: "Computing the branch…",

@@ -25,6 +25,9 @@ import { ENGINE_WORDS as WORDS } from "./engine-words.js";
  * }} Python
  */
 
+/** Pyodide's folder. On a published site its name depends on its content, so the page passes it in this script's URL. */
+const PYODIDE = new URL(new URL(import.meta.url).searchParams.get("pyodide") ?? "../pyodide/", import.meta.url).href;
+
 /** An empty WebAssembly module, used to test whether compiling is allowed. */
 const SMALLEST = new Uint8Array([0, 97, 115, 109, 1, 0, 0, 0]);
 
@@ -47,7 +50,7 @@ class NotLoaded extends Error {}
  */
 async function fetchSnapshot() {
   try {
-    const packed = await (await fetch(new URL("../pyodide/started.bin", import.meta.url))).blob();
+    const packed = await (await fetch(`${PYODIDE}started.bin`)).blob();
     if (packed.size === 0) return undefined;
     const memory = new Response(packed.stream().pipeThrough(new DecompressionStream("gzip")));
     return new Uint8Array(await memory.arrayBuffer());
@@ -78,16 +81,16 @@ function watchFetch(lose) {
     if (!response.ok) lose(new NotLoaded(WORDS.notLoaded(name, String(response.status))));
     if (!LARGE.test(address.pathname) || !response.ok || response.body === null) return response;
     total += Number(response.headers.get("content-length") ?? 0);
-    const counted = response.body.pipeThrough(
-      new TransformStream({
-        transform(chunk, controller) {
-          loaded += chunk.byteLength;
-          progress("pyodide", loaded, total);
-          controller.enqueue(chunk);
-        },
-      }),
-    );
-    return new Response(counted, { status: response.status, headers: response.headers });
+    const counted = new TransformStream({
+      transform(chunk, controller) {
+        loaded += chunk.byteLength;
+        progress("pyodide", loaded, total);
+        controller.enqueue(chunk);
+      },
+    });
+    // A download may also break off after it has begun.
+    response.body.pipeTo(counted.writable).catch((error) => lose(new NotLoaded(WORDS.notLoaded(name, reason(error)))));
+    return new Response(counted.readable, { status: response.status, headers: response.headers });
   };
 }
 
@@ -140,21 +143,20 @@ async function start() {
 
 /** @param {Promise<Uint8Array | undefined>} memory @returns {Promise<Python>} */
 async function loadPython(memory) {
-  const folder = new URL("../pyodide/", import.meta.url).href;
   /** @type {{loadPyodide(options: {indexURL: string, _loadSnapshot?: Uint8Array}): Promise<Python>}} */
-  const pyodide = await import(`${folder}pyodide.mjs`).catch((error) => {
+  const pyodide = await import(`${PYODIDE}pyodide.mjs`).catch((error) => {
     throw new NotLoaded(WORDS.notLoaded("pyodide/pyodide.mjs", reason(error)));
   });
   const started = await memory;
   wrapInstantiation(started?.length ?? 0);
   if (started !== undefined) {
     try {
-      return await pyodide.loadPyodide({ indexURL: folder, _loadSnapshot: started });
+      return await pyodide.loadPyodide({ indexURL: PYODIDE, _loadSnapshot: started });
     } catch {
       // A browser may reject the snapshot, which Node.js created.
     }
   }
-  return pyodide.loadPyodide({ indexURL: folder });
+  return pyodide.loadPyodide({ indexURL: PYODIDE });
 }
 
 /** @param {unknown} error */

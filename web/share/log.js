@@ -4,7 +4,8 @@
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { MERGED } from "../log/files.js";
-import { folderOf, getIfThere } from "../log/source.js";
+import { getIfThere } from "../log/loader.js";
+import { folderOf } from "../log/source.js";
 import { pace } from "../utils/pace.js";
 
 /** A long log is read in chunks of this many lines. */

@@ -1,12 +1,13 @@
 // Exports the ring as an SVG or PNG file. It copies the SVG element on the stage together with its
 // computed styles, so the file matches the screen however the ring is drawn.
 
+import { get } from "../log/loader.js";
 import { ShareError } from "../utils/pace.js";
 import { xmlText } from "./markup.js";
 import { shareWords as words } from "./words.js";
 
 const SVG = "http://www.w3.org/2000/svg";
-const FONT_URL = new URL("../vendor/inter/inter-latin.woff2", import.meta.url);
+const FONT = "vendor/inter/inter-latin.woff2";
 const MARGIN_PX = 16;
 /** The PNG is at least this large on its longer side, so that an export from a phone still suits a slide. */
 const MIN_PNG_PX = 1600;
@@ -172,8 +173,8 @@ function setAttributes(element, attributes) {
 }
 
 async function fontUrl() {
-  const response = await fetch(FONT_URL).catch(() => null);
-  if (!response?.ok) throw new ShareError(words.noFont);
+  const response = await get(FONT).catch(() => null);
+  if (response === null) throw new ShareError(words.noFont);
   return dataUrl(new Blob([await response.arrayBuffer()], { type: "font/woff2" }));
 }
 

@@ -3,7 +3,8 @@
 /** @import {App} from "../state/app.js" */
 
 import { OWN_CLASSES, runsOwnCode } from "../recipe/own_code.js";
-import { folderOf, getIfThere } from "../log/source.js";
+import { getIfThere } from "../log/loader.js";
+import { folderOf } from "../log/source.js";
 import { currentBranch } from "../state/sandbox.js";
 import { ShareError } from "../utils/pace.js";
 import { toYaml } from "./yaml.js";

@@ -14,6 +14,7 @@ import { words } from "../words.js";
  * @property {(step: (app: App) => App) => void} update
  * @property {(at: number) => void} go to a moment, and stop playing
  * @property {(name: string, at?: string | number, instance?: number, slot?: string) => Promise<void>} openStory at an event's ID or index
+ * @property {(name: string, isWanted: () => boolean) => Promise<void>} openStoryIf open a story, unless it is no longer wanted when it has loaded
  * @property {(files: File[]) => Promise<void>} openPicked open a log and the files that accompany it
  * @property {() => void} stay cancel any pending load and keep the current run
  * @property {(name: string, at?: string | number, instance?: number, slot?: string) => Promise<void>} openRun

@@ -58,6 +58,8 @@ export const FIRST = {
   /** @type {string | null} */ busy: null, // what is being loaded
   progress: 0, // of the loading, from 0 to 1; 0 if unknown
   /** @type {string | null} */ trouble: null, // an error message
+  /** @type {{trouble: string, run: () => void} | null} */ retry: null, // repeats what failed; valid while that message is shown
+  /** @type {"offered" | "dismissed" | null} */ newVersion: null, // set once the site has been published again
   /** @type {string | null} */ notice: null, // a warning about the current run
   name: "", // of the run that is shown
   /** @type {Timeline | null} */ timeline: null,
@@ -156,7 +158,8 @@ export function opened(app, { timeline, name, source, notice, meta, recipe = nul
     ...{ mode, timeline, name, source, meta, recipe, notice },
     instance: timeline.instances.find((instance) => instance === moment.instance) ?? 0,
     cursor: firstCursor(timeline, moment),
-    sheet: app.sheet === "runs" || app.sheet === "latency" ? null : app.sheet,
+    // A guide's story may arrive while the user is looking at the list of runs.
+    sheet: (app.sheet === "runs" && app.learn.page === null) || app.sheet === "latency" ? null : app.sheet,
     filter: { ...app.filter, node: "", text: "" },
     future: app.future || app.welcome !== null,
     disk: { ...(tabOf(mode) === tabOf(app.mode) ? app.disk : DISK_FIRST), page: 0, real: null },
@@ -235,6 +238,11 @@ export function stopsTo(app, to) {
 /** Open the message of the current event, or close the open one. @param {App} app @returns {App} */
 export function messageToggled(app) {
   return { ...app, selected: app.timeline === null || app.selected >= 0 ? -1 : app.timeline.flightAt[app.cursor] };
+}
+
+/** Show an error, with a button for another try. @param {App} app @param {string} trouble @param {() => void} run @returns {App} */
+export function failed(app, trouble, run) {
+  return { ...app, busy: null, trouble, retry: { trouble, run } };
 }
 
 /** Clear the selection and close whatever is open. @param {App} app @returns {App} */

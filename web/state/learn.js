@@ -24,6 +24,7 @@ import { TOUR_KEY, leadsToWriting, lessonAfter, lessonOf, placeIndex, placesOf, 
  * @property {Page | null} page the kind of page that is open
  * @property {string} guideId the guide that is or was last open: a lesson's ID or the tour's key
  * @property {number} place the index of the open guide's caption
+ * @property {{page: "tour" | "exhibit", guideId: string, place: number} | null} pending the place that the open guide goes to once its story has loaded
  * @property {Record<string, number>} answers the index of the reader's answer, by the place's key
  * @property {string} arrived the scene that was last brought to the screen
  * @property {string} challenge the guide whose challenge was taken to the sandbox: the tour's key or a lesson's ID; empty for none
@@ -47,6 +48,7 @@ export const LEARN_FIRST = {
   page: null,
   guideId: "",
   place: 0,
+  pending: null,
   answers: {},
   arrived: "",
   challenge: "",
@@ -90,7 +92,26 @@ export function guided(app, page, guideId, place) {
   const to = Math.min(Math.max(place, 0), placesOf(page, guideId).length - 1);
   // Selecting the current place again restores its scene.
   const here = was.page === page && was.guideId === guideId && was.place === to;
-  return learned({ ...app, playing: false }, { page, guideId, place: to, arrived: here ? "" : was.arrived, trouble: null });
+  return learned({ ...app, playing: false }, { page, guideId, place: to, pending: null, arrived: here ? "" : was.arrived, trouble: null });
+}
+
+/**
+ * Go from one place of a guide to another. If that needs another story, the current screen stays until the story has
+ * loaded, so that the text and the picture change together.
+ * @param {App} app @param {"tour" | "exhibit"} page @param {string} guideId @param {number} place @returns {App}
+ */
+export function movedTo(app, page, guideId, place) {
+  const next = guided(app, page, guideId, place);
+  const from = sceneOf(app);
+  const hasPicture = from !== null && app.source?.name === from.scene.story;
+  if (!hasPicture || sceneOf(next)?.scene.story === from.scene.story) return next;
+  return learned(app, { pending: { page, guideId, place }, trouble: null });
+}
+
+/** Go to the place that is waiting for its story, if there is one. @param {App} app @returns {App} */
+export function atPendingPlace(app) {
+  const { pending } = app.learn;
+  return pending === null || placeOf(app) === null ? app : guided(app, pending.page, pending.guideId, pending.place);
 }
 
 /** Close the guide or list. Answers and edited code are kept. @param {App} app @returns {App} */
@@ -103,7 +124,7 @@ export function wentOn(app) {
   const { page, guideId } = app.learn;
   if (leadsToWriting(page, guideId)) return writing(app);
   const after = lessonAfter(page, guideId);
-  return after === undefined ? learned(left(app), { page: "variants", isFixing: true }) : guided(app, "exhibit", after.id, 0);
+  return after === undefined ? learned(left(app), { page: "variants", isFixing: true }) : movedTo(app, "exhibit", after.id, 0);
 }
 
 /** Go to the next or previous caption. After the last one, open the next lesson. @param {App} app @param {1 | -1} direction @returns {App} */
@@ -112,7 +133,7 @@ export function turned(app, direction) {
   if (page !== "tour" && page !== "exhibit") return app;
   if (direction > 0 && !mayGoOn(app)) return app;
   if (direction > 0 && place + 1 >= placesOf(page, guideId).length) return wentOn(app);
-  return guided(app, page, guideId, place + direction);
+  return movedTo(app, page, guideId, place + direction);
 }
 
 /** Whether the question at this place, if there is one, has been answered. @param {App} app */

@@ -13,6 +13,7 @@ const RESULTS = /** @type {const} */ (["answered", "shown", "solved"]);
 /** @typedef {typeof RESULTS[number]} Result */
 
 const PLACE_KEY = "progress-place";
+const TOUR_PLACE_KEY = "progress-tour-place";
 
 /** The ID of "Write Paxos" as a part of the course. */
 export const WRITE_KEY = "write";
@@ -83,8 +84,19 @@ export const solutionOf = (name) => codeOf(`passed-${name}`);
 export function recordPlace(app) {
   const key = app.learn.page === "write" ? WRITE_KEY : placeOf(app)?.key;
   if (key === undefined) return;
-  if (kept("localStorage", PLACE_KEY) !== key) keep("localStorage", PLACE_KEY, key);
+  for (const name of app.learn.page === "tour" ? [PLACE_KEY, TOUR_PLACE_KEY] : [PLACE_KEY]) {
+    if (kept("localStorage", name) !== key) keep("localStorage", name, key);
+  }
   if (app.learn.answers[key] >= 0) recordResult(app.learn.guideId, "answered");
+}
+
+/** Return the index of the tour's last visited place. A finished tour starts again. */
+export function tourPlace() {
+  const unfinished = placesOf("tour", TOUR_KEY).slice(0, -1);
+  return Math.max(
+    unfinished.findIndex(({ key }) => key === kept("localStorage", TOUR_PLACE_KEY)),
+    0,
+  );
 }
 
 /** List the guides, each with the index of the last visited place, or -1. */

@@ -24,6 +24,9 @@ def site_command(out: Path, runs: tuple[str, ...]) -> None:
 
     made = make_site(out, Places.from_environment().logs, runs)
     click.echo(f"{made.folder}: {made.file_count} files, {made.byte_count / 1e6:.1f} MB.")
+    if made.why_unbundled is not None:
+        click.echo(f"The scripts are not bundled, because {made.why_unbundled}.")
+        click.echo("The site works, but its first screen takes several times as long to load.")
     click.echo(f"Sandbox: {made.sandbox['why']}")
     if made.core_byte_count:
         click.echo(f"The sandbox's Python archive is {made.core_byte_count / 1e3:.0f} kB.")

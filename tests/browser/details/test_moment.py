@@ -115,4 +115,4 @@ class TestViews:
         expect(page.locator(".choice .value").first).to_have_attribute("title", MARKUP)
         expect(page.locator(".event-rows")).to_contain_text("<img")
         assert page.locator("#page img, #page script").count() == 0
-        assert page.title() == "Paxos Lab"
+        assert page.title().endswith("Paxos Lab")

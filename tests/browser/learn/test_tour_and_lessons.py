@@ -184,11 +184,17 @@ def test_on_a_phone_nothing_covers_the_answers(phone: Page, hash_: str) -> None:
     page = go(phone, hash_)
     expect(page.locator("#ring .node").first).to_be_visible()
     expect(stage(page).locator(".guess")).to_have_count(3)
+    answers = stage(page).locator(".guess")
     for height in (667, 844):
         page.set_viewport_size({"width": 390, "height": height})
         awaited(page, f"innerHeight === {height}")
+        page.locator(".says").evaluate("text => text.scrollTo(0, 0)")
         settled(page)
-        assert stage(page).locator(".guess").evaluate_all(ON_TOP) == [True] * 3
+        if height < 800:
+            # The ring stays legible, so the text below it scrolls. The first answer shows that.
+            assert answers.evaluate_all(ON_TOP)[0]
+            answers.last.evaluate("answer => answer.scrollIntoView({ block: 'nearest' })")
+        assert answers.evaluate_all(ON_TOP) == [True] * 3
 
 
 UNCOVERED = """ring => {

@@ -129,5 +129,5 @@ def test_the_latest_run_is_offered_only_if_there_is_one(browser: Browser, tmp_pa
         expect(page.locator(".chooser")).to_contain_text("make demo")
         expect(page.get_by_role("button", name="Latest run")).to_have_count(0)
         write_run(tmp_path, "mine", recorded("local-crash-after-promise"), title=MARKUP)
-        page.reload()
+        page.goto(address)
         expect(page.locator(".latest-run button")).to_have_text(MARKUP)

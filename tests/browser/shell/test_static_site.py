@@ -1,49 +1,27 @@
 """The site that ``paxos-lab site`` builds, opened in a browser."""
 
-import functools
 import re
-import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Final
 
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.web import static_site
 from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import run
 from tests.support.core.exercise_answers import SOLUTIONS
 from tests.support.core.sandbox_recipes import MANY
-from tests.support.web.lessons import expect_lesson, replace_code
+from tests.support.web.lessons import replace_code
 from tests.support.web.page import action, choose, expect_verdict, hear, visiting
 from tests.support.web.python_alone import hide_pyodide
 from tests.support.web.sandbox import packed, recipe
-from tests.support.web.static_site import made
+from tests.support.web.static_site import folder_of, made, served, small_site
 
 __all__ = ["made"]
 
 TOUR: Final = "A chosen value survives rivals, a partition and a crash"
-
-
-@contextmanager
-def served(folder: Path) -> Iterator[str]:
-    """Serve a folder as ``python -m http.server`` does, and yield its URL."""
-
-    class Quiet(SimpleHTTPRequestHandler):
-        def log_message(self, *_args: object) -> None:
-            pass
-
-    handler = functools.partial(Quiet, directory=str(folder))
-    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
-        thread = threading.Thread(target=server.serve_forever, daemon=True)
-        thread.start()
-        yield f"http://127.0.0.1:{server.server_address[1]}/"
-        server.shutdown()
-        thread.join(timeout=20)
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,14 +61,6 @@ def opened(made: Path, browser: Browser) -> Iterator[Published]:
         context.close()
 
 
-_ENGINE_AT_HAND: Final = """async () => {
-    const { Engine } = await import(new URL("sandbox/engine.js", document.baseURI));
-    const { start } = Engine;
-    Engine.start = (...settings) => window.engine = start.apply(Engine, settings);
-}"""
-"""Exposes the engine that the page starts, so that a later test can use it."""
-
-
 @pytest.mark.timeout(600)
 class TestInTheBrowser:
     def test_the_site_opens_with_a_story(self, opened: Published) -> None:
@@ -99,11 +69,13 @@ class TestInTheBrowser:
         expect(page.locator(".say")).not_to_be_empty()
         expect(action(page, "tour")).to_be_visible()
         assert any("/stories/tour/" in url for url, _ in opened.asked)
+        page.wait_for_load_state("networkidle")
+        assert len(opened.asked) <= 20
 
     def test_a_lesson_opens_and_advances(self, opened: Published) -> None:
         opened.follow("#exhibit=binding")
         page = opened.page
-        expect_lesson(page, "binding")
+        expect(page.locator(".guide[data-arrived] .question")).to_be_visible()
         # It asks first: an answer, then on.
         page.keyboard.press("A")
         page.keyboard.press("n")
@@ -124,7 +96,6 @@ class TestInTheBrowser:
         # The welcome card is shown only if the URL has no link.
         opened.follow("#variants")
         opened.follow("#")
-        page.evaluate(_ENGINE_AT_HAND)
         action(page, "sandbox").click()
         # Python starts in a tab of a busy machine.
         expect(page.locator(".run-title")).to_contain_text("sandbox", timeout=180_000)
@@ -141,26 +112,29 @@ class TestInTheBrowser:
         page.locator(".tool-nodes").get_by_role("button", name="n1").click()
         expect(page.locator("#ring .result-chosen")).to_contain_text("x=")
 
-    def test_the_engine_gives_the_bytes_of_cpython(self, opened: Published) -> None:
-        told = opened.page.evaluate(
-            """async (recipe) => {
-              const { Engine } = await import(new URL("sandbox/engine.js", document.baseURI));
-              // Another start would take seconds.
-              const engine = await (window.engine ?? Engine.start());
-              const { sha256 } = await engine.run(recipe);
-              return sha256;
-            }""",
-            MANY["fork of a scenario"],
+    def test_the_worker_gives_the_bytes_of_cpython(self, opened: Published) -> None:
+        (worker,) = [one for one in opened.page.workers if "sandbox/" in one.url]
+        answer = worker.evaluate(
+            """(request) => new Promise((resolve) => {
+              const send = globalThis.postMessage;
+              globalThis.postMessage = ({ answer }) => {
+                globalThis.postMessage = send;
+                resolve(JSON.parse(answer));
+              };
+              globalThis.onmessage({ data: { id: 0, request: JSON.stringify(request) } });
+            })""",
+            {"do": "run", "recipe": MANY["fork of a scenario"]},
         )
-        assert told == run(MANY["fork of a scenario"], scenario_data())["sha256"]
+        expected = run(MANY["fork of a scenario"], scenario_data())
+        assert answer["result"]["sha256"] == expected["sha256"]
 
-    def test_sandbox_link_opens_below_the_sub_path(self, opened: Published) -> None:
+    def test_sandbox_link_opens_below_the_sub_path(self, opened: Published, made: Path) -> None:
         """The worker, Pyodide and the core archive must be loaded by relative URLs."""
-        made = recipe({"propose": {"at": "n1", "value": "linked"}}, seed=41)
-        opened.follow(f"#sandbox={packed(made)}")
+        linked = recipe({"propose": {"at": "n1", "value": "linked"}}, seed=41)
+        opened.follow(f"#sandbox={packed(linked)}")
         expect(opened.page.locator("#ring .result-chosen")).to_contain_text("linked")
-        for name in ("sandbox/worker.js", "pyodide/pyodide.asm.wasm", "core.zip"):
-            assert (f"{opened.url}{name}", 200) in opened.asked
+        for kind, name in ("pyodide", "pyodide.asm.wasm"), ("app", "core.zip"):
+            assert (f"{opened.url}{folder_of(made, kind).name}/{name}", 200) in opened.asked
 
     def test_an_exercise_is_checked(self, opened: Published) -> None:
         page = opened.page
@@ -186,7 +160,7 @@ class TestInTheBrowser:
         """This test must be the last in its class, because it checks what the others have caused."""
         assert opened.complaints == []
         assert [entry for entry in opened.asked if entry[1] >= 400] == []
-        assert len(opened.asked) > 100
+        assert len(opened.asked) > 40
         assert [url for url, _ in opened.asked if not url.startswith(opened.url)] == []
 
 
@@ -195,11 +169,21 @@ def test_site_without_pyodide_says_what_is_missing(
 ) -> None:
     """A static site has no server that could compute the sandbox instead."""
     hide_pyodide(monkeypatch)
-    entries = [one for one in static_site.stories.list_stories() if one["name"] == "basic"]
-    monkeypatch.setattr(static_site.stories, "list_stories", lambda: entries)
-    static_site.make_site(tmp_path / "lab", tmp_path / "logs")
+    small_site(tmp_path / "lab", "basic")
     with served(tmp_path) as url, visiting(browser, f"{url}lab/") as visit:
         page = visit("#story=basic")
         choose(page, "Sandbox")
         expect(page.locator("body")).to_contain_text("This site was built without the sandbox.")
         expect(page.locator("body")).to_contain_text("make pyodide")
+
+
+def test_site_that_was_built_without_node_js_works(
+    browser: Browser, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+    assert small_site(tmp_path / "lab", "tour", "multi-leader-crash").why_unbundled is not None
+    with served(tmp_path) as url, visiting(browser, f"{url}lab/") as visit:
+        page = visit("#story=multi-leader-crash")
+        expect(page.locator(".slot-grid")).to_be_visible()
+        page.evaluate(f"location.hash = '#sandbox={packed(recipe(seed=41))}'")
+        expect(page.locator(".run-bar")).to_contain_text("Seed 41", timeout=180_000)

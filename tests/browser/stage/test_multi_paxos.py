@@ -8,12 +8,12 @@ from playwright.sync_api import expect
 
 from orchestrator.web import static_site
 from tests.browser.live.test_violations_and_untrusted_text import going, judge
-from tests.browser.shell.test_static_site import served
 from tests.support.web.multi_runs import steady, violating, with_gap, with_second_epoch
 from tests.support.web.page import MARKUP, choose, drop, expect_verdict, visiting
 from tests.support.web.sandbox import nothing_ran
 from tests.support.web.server import serving, text_of, write_run
 from tests.support.web.stage import expect_moment, expect_slot
+from tests.support.web.static_site import served
 
 VISIT = {"details": False, "reduced_motion": "reduce"}
 

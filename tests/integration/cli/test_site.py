@@ -19,56 +19,70 @@ from click.testing import CliRunner
 from orchestrator.__main__ import app
 from orchestrator.utils.errors import LabError
 from orchestrator.web import static_site
-from orchestrator.web.assets import _npm, pyodide, pyodide_snapshot
+from orchestrator.web.assets import _bundler, _npm, pyodide, pyodide_snapshot
 from orchestrator.web.assets._background_download import BackgroundDownload
 from orchestrator.web.assets.core_archive import core_zip, scenario_data
 from paxos.sandbox import run
 from tests.support.core.sandbox_recipes import MANY
 from tests.support.web.sandbox import need_engine
-from tests.support.web.static_site import made
+from tests.support.web.server import recorded, write_run
+from tests.support.web.static_site import folder_of, made
 
 __all__ = ["made"]
 
 
 class TestFolder:
     def test_site_has_every_file_the_web_ui_requests(self, made: Path) -> None:
-        for name in (
-            "index.html",
-            "main.js",
-            "catalogue.json",
-            "verbs.json",
-            "runs.json",
-            "stories.json",
-            "variants.json",
-            "algorithm.json",
-            "exercises.json",
-            "scenarios.json",
-            "live.json",
-            "sandbox.json",
-            "core.zip",
-            "pyodide/pyodide.asm.wasm",
-            "runs/20260101-a-run/events.jsonl",
-            "runs/20260101-a-run/columns.bin",
-            "runs/20260101-a-run/why.json",
+        app, runs = folder_of(made, "app"), folder_of(made, "runs")
+        lists = "catalogue", "verbs", "stories", "variants", "algorithm", "exercises", "scenarios"
+        for path in (
+            *(app / f"{name}.json" for name in (*lists, "live", "sandbox")),
+            app / "core.zip",
+            app / "vendor/lit-html/LICENSE",
+            folder_of(made, "pyodide") / "pyodide.asm.wasm",
+            runs / "runs.json",
+            runs / "runs/20260101-a-run/events.jsonl",
+            runs / "runs/20260101-a-run/columns.bin",
+            runs / "runs/20260101-a-run/why.json",
         ):
-            assert (made / name).is_file(), name
+            assert path.is_file(), path
+
+    def test_only_the_pages_have_fixed_names(self, made: Path) -> None:
+        names = {re.sub(r"-[0-9a-f]{12}$", "-*", path.name) for path in made.iterdir()}
+        pages = {"index.html", "questions.html", "README.md", static_site.MARK}
+        assert names == {*pages, "app-*", "runs-*", "pyodide-*"}
+
+    def test_pages_and_bundles_name_only_files_that_exist(self, made: Path) -> None:
+        """A bundle is in another folder than its modules, which can break a relative URL."""
+        link, url = r'<(?:link|script) [^>]*(?:href|src)="([^"]+)"', r'new URL\("([^"]+)",import'
+        named = {
+            (path.parent / name).resolve()
+            for files, pattern in (("*.html", link), ("app-*/**/*.js", url))
+            for path in made.glob(files)
+            for name in re.findall(pattern, path.read_text("utf-8"))
+        }
+        app = folder_of(made, "app").resolve()
+        assert {app / name for name in ("bundle/main.js", *_bundler.WORKERS)} <= named
+        # That is a route of the lab's own server.
+        assert {path for path in named if not path.is_file()} == {app / "sandbox/compute"}
 
     def test_only_selected_runs_are_included(self, made: Path) -> None:
         """A run may contain private data."""
-        runs = json.loads((made / "runs.json").read_bytes())["runs"]
+        runs = json.loads((folder_of(made, "runs") / "runs.json").read_bytes())["runs"]
         assert [entry["run"] for entry in runs] == ["20260101-a-run"]
-        assert not (made / "runs" / "20260102-another").exists()
+        assert not list(made.rglob("20260102-another"))
         assert runs[0]["files"]
 
     def test_site_has_every_file_of_every_story(self, made: Path) -> None:
-        stories = json.loads((made / "stories.json").read_bytes())["stories"]
+        app = folder_of(made, "app")
+        stories = json.loads((app / "stories.json").read_bytes())["stories"]
         assert len(stories) > 40
         for story in stories:
             for name in story["files"]:
-                assert (made / "stories" / story["name"] / name).is_file(), (story["name"], name)
+                assert (app / "stories" / story["name"] / name).is_file(), (story["name"], name)
 
     def test_site_reports_that_live_runs_are_unavailable(self, made: Path) -> None:
-        live = json.loads((made / "live.json").read_bytes())
+        live = json.loads((folder_of(made, "app") / "live.json").read_bytes())
         assert live["available"] is False
         assert "make web" in live["why"]
 
@@ -82,7 +96,7 @@ class TestFolder:
         """The site is meant to be published."""
         home = str(pyodide.FOLDER.parent.parent).encode()
         for path in made.rglob("*"):
-            if path.is_file() and path.parent.name != "pyodide":
+            if path.is_file() and not path.parent.name.startswith("pyodide-"):
                 assert home not in path.read_bytes(), path
 
     def test_every_url_is_relative(self, made: Path) -> None:
@@ -118,9 +132,10 @@ class TestBuild:
         monkeypatch.setattr(static_site, "sandbox_json", lambda: state)
         made = static_site.make_site(bare, bare.parent / "logs")
         why = f"This site was built without the sandbox. {why} Then run `make site` again."
-        assert json.loads((bare / "sandbox.json").read_bytes()) == {**state, "why": why}
-        assert not (bare / "core.zip").exists()
-        assert not (bare / "pyodide" / "pyodide.mjs").exists()
+        app = folder_of(bare, "app")
+        assert json.loads((app / "sandbox.json").read_bytes()) == {**state, "why": why}
+        assert not (app / "core.zip").exists()
+        assert not list(bare.glob("pyodide*"))
         text = (bare / "README.md").read_text("utf-8")
         assert f"no sandbox.\n{why}" in text
         assert "Mozilla" not in text
@@ -132,6 +147,35 @@ class TestBuild:
         static_site.make_site(bare, bare.parent / "logs")
         assert not (bare / "old.js").exists()
         assert (bare / "index.html").exists()
+
+    def test_only_a_folder_whose_content_changes_gets_a_new_name(self, bare, monkeypatch):
+        def build(*runs):
+            static_site.make_site(bare, logs, runs)
+            return {path.name for path in bare.iterdir()}
+
+        logs = bare.parent / "logs"
+        write_run(logs, "a-run", recorded("local-crash-after-promise"))
+        first = build()
+        assert build() == first
+        assert build("a-run") - first == {folder_of(bare, "runs").name}
+        monkeypatch.setattr(static_site, "CATALOGUE", {})
+        assert build() - first == {folder_of(bare, "app").name}
+
+    def test_failed_build_leaves_the_old_site(self, bare, monkeypatch):
+        static_site.make_site(bare, bare.parent / "logs")
+        before = {path: path.is_file() and path.read_bytes() for path in bare.rglob("*")}
+        monkeypatch.setattr(_bundler, "WORKERS", ("missing.js",))
+        with pytest.raises(LabError, match=r"(?s)esbuild could not bundle.*missing\.js"):
+            static_site.make_site(bare, bare.parent / "logs")
+        assert {path: path.is_file() and path.read_bytes() for path in bare.rglob("*")} == before
+
+    def test_command_says_that_it_cannot_bundle_without_node_js(self, bare, monkeypatch):
+        monkeypatch.setenv("PAXOS_LAB_LOGS", str(bare.parent / "logs"))
+        monkeypatch.setenv("PATH", str(bare.parent))
+        done = CliRunner().invoke(app, ["site", "--out", str(bare)])
+        assert done.exit_code == 0, done.output
+        assert "not bundled, because Node.js is not installed" in done.output
+        assert (folder_of(bare, "app") / "app/page.js").is_file()
 
     def test_other_directory_is_never_emptied(self, bare: Path) -> None:
         bare.mkdir()

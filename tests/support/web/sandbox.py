@@ -227,4 +227,4 @@ def branches(page: Page) -> Locator:
 def nothing_ran(page: Page) -> None:
     """Assert that no untrusted text became an element."""
     assert page.locator("#page img, #page script").count() == 0
-    assert page.title() == "Paxos Lab"
+    assert page.title().endswith("Paxos Lab")

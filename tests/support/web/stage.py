@@ -37,7 +37,9 @@ _FLAWS: Final = """() => {
     const full = document.fullscreenElement !== null;
     const floor = one => full || innerWidth > innerHeight || one.closest("#ring") ? innerHeight : document.documentElement.scrollHeight;
     const cut = [...texts, ...all(full ? ".says :is(h2, p, button, legend, tr)" : ".say .value")].filter(({ one, box }) => {
-        const around = one.closest(".guide, .more")?.getBoundingClientRect() ?? { top: -scrollY, bottom: Infinity };
+        // A guide's Back and Next are at the bottom of the column, outside the guide's box.
+        const frame = one.closest(".guide > .guide-ways") ? ".says" : ".guide, .more";
+        const around = one.closest(frame)?.getBoundingClientRect() ?? { top: -scrollY, bottom: Infinity };
         return box.left < -1 || box.right > innerWidth + 1
             || box.top < Math.max(around.top, -scrollY) - 1 || box.bottom > Math.min(around.bottom, floor(one)) + 1;
     }).map(({ text }) => `${text} is cut`);

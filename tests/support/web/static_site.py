@@ -1,5 +1,10 @@
-"""A fixture that builds the static site, for tests with and without a browser."""
+"""Builds and serves the static site, for tests with and without a browser."""
 
+import functools
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
@@ -9,6 +14,38 @@ from tests.support.core.sandbox_recipes import need_pyodide
 from tests.support.thorough import THOROUGH
 from tests.support.web.latency import write_chart
 from tests.support.web.server import recorded, write_run
+
+
+@contextmanager
+def served(folder: Path) -> Iterator[str]:
+    """Serve a folder as ``python -m http.server`` does, and yield its URL."""
+
+    class Quiet(SimpleHTTPRequestHandler):
+        def log_message(self, *_args: object) -> None:
+            pass
+
+    handler = functools.partial(Quiet, directory=str(folder))
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        thread = threading.Thread(target=server.serve_forever, daemon=True)
+        thread.start()
+        yield f"http://127.0.0.1:{server.server_address[1]}/"
+        server.shutdown()
+        thread.join(timeout=20)
+
+
+def folder_of(site: Path, kind: str) -> Path:
+    """Return a site's folder ``app``, ``runs`` or ``pyodide``, whatever its content is."""
+    (folder,) = site.glob(f"{kind}-*")
+    return folder
+
+
+def small_site(out: Path, *names: str) -> static_site.Site:
+    """Build a site with only these stories, because each takes time."""
+    entries = [one for one in static_site.stories.list_stories() if one["name"] in names]
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(static_site.stories, "list_stories", lambda: entries)
+        patch.setattr(static_site.stories, "stories_json", lambda: {"v": 1, "stories": entries})
+        return static_site.make_site(out, out.parent / "logs")
 
 
 @pytest.fixture(scope="module")
