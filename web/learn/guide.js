@@ -42,13 +42,14 @@ export function guide(app, acts) {
         ${here.beatCount > 1 ? html`<span class="muted small">${words.beat(here.beatNumber, here.beatCount)}</span>` : nothing}
         <button class="guide-close" aria-label=${page === "tour" ? words.leaveTour : words.leaveLesson} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
+      ${lacksStory(app) ? loadError(app, acts) : nothing}
       <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite">${withDefinitions(headline, marked)}</h2>
       <div class="guide-text" id="guide-text">
         ${caption === "" ? nothing : html`<p class="caption" aria-live="polite">${body}</p>`} ${here.beat.figure === "durable" ? durable() : nothing}
         ${operationsInGuide(app, acts)} ${hasClients ? nothing : gridInGuide(app, acts)}
         ${here.beat.question === undefined || asked === undefined ? nothing : question(app, acts, here, asked)}
         <div role="status">
-          ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${trouble(app, acts)} ${page === "tour" ? nothing : brokenSoFar(app)}
+          ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${lacksStory(app) ? nothing : trouble(app)} ${page === "tour" ? nothing : brokenSoFar(app)}
         </div>
         ${hasClients ? gridInGuide(app, acts) : nothing}
         ${here.beat.open === undefined ? nothing : opening(acts, here, text, guideId)}
@@ -147,9 +148,8 @@ function revealed(here, asked, answer) {
   </p>`;
 }
 
-/** Show why the scene could not be opened, if so. @param {App} app @param {Acts} acts */
-function trouble(app, acts) {
-  if (lacksStory(app)) return loadError(app, acts);
+/** Show why the scene could not be opened, if so. @param {App} app */
+function trouble(app) {
   const { trouble: sentence } = app.learn;
   return sentence === null ? nothing : html`<p class="reveal warn">${sentence}</p>`;
 }
