@@ -161,6 +161,15 @@ class TestBuild:
         monkeypatch.setattr(static_site, "CATALOGUE", {})
         assert build() - first == {folder_of(bare, "app").name}
 
+    def test_rebuild_keeps_an_unchanged_folder_in_place_and_repairs_it(self, bare):
+        static_site.make_site(bare, bare.parent / "logs")
+        folder = folder_of(bare, "app")
+        inode = folder.stat().st_ino
+        (folder / "catalogue.json").unlink()
+        static_site.make_site(bare, bare.parent / "logs")
+        assert folder.stat().st_ino == inode
+        assert (folder / "catalogue.json").is_file()
+
     def test_failed_build_leaves_the_old_site(self, bare, monkeypatch):
         static_site.make_site(bare, bare.parent / "logs")
         before = {path: path.is_file() and path.read_bytes() for path in bare.rglob("*")}
