@@ -66,7 +66,8 @@ Inconclusive |
 | `fuzz` | No seed failed | A seed failed | No seed chose a value, or a seed was not completely checked, or a Multi-Paxos variant only stalled |
 | `fuzz` on real nodes | Safety held, and every node learned every instance (Multi-Paxos: answered and applied the last slot) | A rule was violated, an instance stayed undecided or unlearned, a Multi-Paxos node did not answer or catch up or garbled a message, a node exited by itself, or a fault could not be injected or healed | The log cannot show whether safety held, a step timed out, or no fault was injected |
 | `variants`, `variant` | Each bug was caught, and correct Paxos was not flagged | Otherwise | |
-| `try` | Every part that could be checked passed | A part failed | \
+| `try` | Every part that could be checked passed | \
+A part failed. With several files or `--csv`: a file did not pass, for any reason | \
 Time ran out, or a required part was not checked. With `--kv`, also: the store answered too \
 little, or the search reached its limit, in a part other than `kv.elections` |
 | `down` | The cluster has stopped, also if the verdict is unknown | \
