@@ -49,6 +49,8 @@ class Clients:
         # they were resubmitted. Their clients may have given up meanwhile.
         self._unanswered: set[Name] = set()
         self._detour_count = 0
+        # If a detour began although the log was growing: the highest ballot at that time.
+        self._bypassed_ballot: Ballot | None = None
         # For commands that this node relayed to the leader: the peer that each command came from,
         # and the last slot that each of those peers has applied.
         self._relayed: dict[Name, NodeId] = {}
@@ -172,9 +174,17 @@ class Clients:
     # --- a change of leader -----------------------------------------------------------
 
     def hear_of(self, ballot: Ballot, source: NodeId, *, is_prepare: bool = False) -> None:
-        """If this ballot is the highest so far, follow its owner and resubmit the commands."""
-        if self.elector.hear_of(ballot, source, is_prepare=is_prepare):
-            self._detour_count = 0
+        """If this ballot is the highest so far, follow its owner and resubmit the commands.
+
+        A new ballot also ends a detour. But if the log was growing, the detour may be the only route
+        to a working leader. A Prepare does not end it, because the candidate may have no majority.
+        """
+        is_higher = ends_detour = self.elector.hear_of(ballot, source, is_prepare=is_prepare)
+        if self._bypassed_ballot is not None:
+            ends_detour = not is_prepare and ballot > self._bypassed_ballot
+        if ends_detour:
+            self._detour_count, self._bypassed_ballot = 0, None
+        if is_higher:
             self.resign(f"it heard of the higher ballot {ballot}")
 
     def take_over(self) -> None:
@@ -237,6 +247,7 @@ class Clients:
             leader.enqueue(overdue, context.node_id)
         elif is_overdue and (not should_elect or leader.has_peer_promise):
             self.take_detour(self.waiting.values() if is_stalled else overdue, context.peers)
+            self._bypassed_ballot = None if is_stalled else self.elector.highest
             self.forward(filter(None, held), context.peers, relayed=True)
             for peer in () if should_elect else context.peers:
                 context.send(peer, Have(self.learner.applied, lacks=True))

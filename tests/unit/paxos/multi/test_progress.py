@@ -149,6 +149,27 @@ def test_an_abandoned_command_that_is_applied_causes_no_detour():
     assert [packet.to for packet in cluster.take(Forward)] == [1]
 
 
+def test_a_detour_to_a_working_leader_ends_with_a_new_leader_and_not_with_a_prepare():
+    def forwarded_to():
+        cluster.take()
+        cluster.request(2, "get", "a")
+        return [packet.to for packet in cluster.take(Forward)]
+
+    cluster = led_by_n1()
+    assert forwarded_to() == [1]
+    cluster.request(1, "put", "a", "1")
+    cluster.flush()
+    cluster.fire(1, Timer.RESEND)
+    cluster.flush()
+    cluster.fire(2, Timer.ELECTION)
+    assert forwarded_to() == [1, 3]
+
+    cluster.step(2, Received(3, Prepare(3, Ballot(5, 3))))
+    assert forwarded_to() == [1, 3]
+    cluster.step(2, Received(3, Commit(2, Ballot(5, 3))))
+    assert forwarded_to() == [3]
+
+
 def test_nodes_without_a_vote_do_not_relay_a_command_to_each_other_forever():
     """Both are cut off from the leader, so each has a copy overdue whenever the other sends one."""
     cluster = led_by_n1(5)

@@ -1,7 +1,7 @@
 """Clients get answers whenever their node, or a neighbour of it, reaches a majority."""
 
 import random
-from itertools import combinations
+from itertools import combinations, pairwise
 
 import pytest
 
@@ -69,6 +69,14 @@ def test_candidates_without_a_majority_starve_no_client(seed):
         keep_trying(node)
         run_for(world, 30_000)
     assert 4 in answered
+
+
+@pytest.mark.parametrize("seed", range(8 if THOROUGH else 3))
+def test_candidate_without_a_majority_reaches_a_distant_leader_through_its_neighbour(seed):
+    """n5 leads, three links from n1. n1 starts a ballot whenever n2 brings it chosen values."""
+    links = [(1, 2), (2, 4), (3, 4), (3, 5), (4, 5)]
+    answers = serve(seed, 5, links, [5, 1], deadline_ms=300, seconds=60).answers[1]
+    assert max(later - earlier for earlier, later in pairwise([0, *answers, 60_000])) < 20_000
 
 
 def test_clients_with_short_deadlines_replace_a_silent_leader():
