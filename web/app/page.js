@@ -7,7 +7,7 @@
 
 import { comparePanel } from "../compare/index.js";
 import { latencySheet } from "../latency/index.js";
-import { lacksStory } from "../learn/drawn.js";
+import { lacksStory } from "../learn/wanted_story.js";
 import { learnStage } from "../learn/index.js";
 import { isList } from "../learn/list.js";
 import { gridPlace } from "../learn/multi_figures.js";

@@ -8,7 +8,8 @@ import { cursorIn, framed, isShown, refitted, staged } from "./scenes.js";
 import { moveFocus } from "./focus.js";
 import { atPendingPlace, learned, sceneOf } from "../state/learn.js";
 import { isList } from "./list.js";
-import { aspectShown, storyOf } from "./variants.js";
+import { aspectShown } from "./variants.js";
+import { lacksStory, variantKey, wantedStory } from "./wanted_story.js";
 import { words } from "./words.js";
 import { loadCourse, prepareExercises } from "./write.js";
 
@@ -41,20 +42,6 @@ export function learnDrawn(app, acts) {
   if (page === "variant" && app.learn.repair.open) return loadCourse(app.learn, acts);
   // A story may have arrived since this frame began.
   showWanted(acts.get(), acts);
-}
-
-/** Return the story that the open guide or variant still has to show, or null. @param {App} app */
-function wantedStory(app) {
-  const { page, arrived, repair } = app.learn;
-  if (page === "variant") return repair.open || isList(app) || arrived === variantKey(app) ? null : storyOf(app);
-  const wanted = sceneOf(app);
-  return wanted === null || wanted.key === arrived ? null : wanted.scene.story;
-}
-
-/** Return whether the text on the screen is about a story that has not loaded. @param {App} app */
-export function lacksStory(app) {
-  const story = wantedStory(app);
-  return story !== null && !isShown(app, story);
 }
 
 /** @param {App} app @param {Acts} acts */
@@ -149,9 +136,6 @@ function glide(acts, key, from, to) {
   };
   gliding = requestAnimationFrame(step);
 }
-
-/** @param {App} app */
-const variantKey = (app) => `variant/${app.learn.variant}/${storyOf(app) ?? ""}`;
 
 /** Show a newly opened variant at its harm. @param {App} app @param {Acts} acts */
 function showVariant(app, acts) {

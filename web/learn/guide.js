@@ -8,7 +8,6 @@
 import { violationsUpTo } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { CHALLENGES } from "../state/challenges.js";
-import { lacksStory } from "./drawn.js";
 import { durable } from "./figure.js";
 import { skippedTerms } from "./glossary.js";
 import { leadsToWriting, lessonAfter, placeIndex, placesOf, stepsOf } from "../lessons/guides.js";
@@ -16,6 +15,7 @@ import { loadError, openVariant, openVariants } from "./list.js";
 import { gridInGuide, operationsInGuide } from "./multi_figures.js";
 import { learned, left, mayGoOn, movedTo, placeOf, predicted, sceneOf, turned, wentOn } from "../state/learn.js";
 import { withTerms } from "./terms.js";
+import { lacksStory } from "./wanted_story.js";
 import { words } from "./words.js";
 
 const LETTERS = ["A", "B", "C", "D"];
