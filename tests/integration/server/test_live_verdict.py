@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 
 import pytest
@@ -111,9 +112,12 @@ def test_run_on_kept_disks_omits_only_the_earlier_slots(
         assert live_verdict(run, lambda one: one["operation_count"])["not_checked"] == []
         parts = run.end()["parts"]
     assert [(one["verdict"], one["linearizable"]) for one in parts] == [("ok", "ok")] * 2
+    omitted = [r"the earlier events of [1-6] slots? that began before this log"]
+    if checkpoint_slot_count < 6:
+        # Each node applies its marked slots at once, so the run begins after its stored checkpoint.
+        omitted.append(r"the content of [1-3] checkpoints?, because .*")
     for omission in parts[0]["not_checked"]:
-        count, _, rest = omission["reason"].removeprefix("the earlier events of ").partition(" ")
-        assert (int(count) <= 6, rest.endswith("began before this log")) == (True, True)
+        assert re.fullmatch("|".join(omitted), omission["reason"])
     assert parts[1]["not_checked"] == []
 
 
