@@ -25,7 +25,6 @@ from tests.released.played_multi import recipe_outcome, scenario_outcome, served
 from tests.support.multi.etcdctl import etcdctl, need_etcd
 from tests.support.multi.nodes import get, multi_cluster, put, state, verdict_of
 from tests.support.paths import RELEASED
-from tests.support.thorough import THOROUGH
 from tests.support.web.nodejs import ask_node
 
 FOLDERS = sorted(RELEASED.glob("[0-9]*/multi/"))
@@ -34,10 +33,7 @@ since_0_5 = pytest.mark.parametrize("release", FOLDERS[2:], ids=lambda path: pat
 since_0_6 = pytest.mark.parametrize("release", FOLDERS[3:], ids=lambda path: path.parent.name)
 since_0_7 = pytest.mark.parametrize("release", FOLDERS[4:], ids=lambda path: path.parent.name)
 since_0_8 = pytest.mark.parametrize("release", FOLDERS[5:], ids=lambda path: path.parent.name)
-# The short list opens every release's disks, but starts nodes only on the oldest and the newest.
-on_nodes = pytest.mark.parametrize(
-    "release", FOLDERS if THOROUGH else [FOLDERS[0], FOLDERS[-1]], ids=lambda path: path.parent.name
-)
+since_0_9 = pytest.mark.parametrize("release", FOLDERS[6:], ids=lambda path: path.parent.name)
 COMPLETE_LIVE_RUNS = ("live-new", "live-leases", "live-revisions", "live-outside-docker")
 
 
@@ -70,6 +66,11 @@ def unpack_disks(release, name, root):
     return root
 
 
+def written_tag(release, tag):
+    """Return a tag as a release wrote it. Since 0.9.0, the chosen mark's tag replaces a vote's."""
+    return b'"acceptor_v8"' if release in FOLDERS[6:] and tag.startswith(b'"acceptor_v') else tag
+
+
 def test_state_directories_open_with_the_same_contents(release, tmp_path):
     for archive in (release / "disks").iterdir():
         unpack_disks(release, archive.stem, tmp_path / archive.stem)
@@ -84,7 +85,6 @@ def test_state_directories_open_with_the_same_contents(release, tmp_path):
 
 
 @pytest.mark.parametrize("name", ["new", "checkpoint", "replaced"])
-@on_nodes
 def test_nodes_serve_the_stored_keys_and_commit_a_write(release, name, tmp_path):
     """Without n2, every request needs the vote of n3, which may have a replacement disk."""
     then, disk = recorded(release, "stores")[name], recorded(release, "disks")[f"{name}/n3"]
@@ -107,7 +107,6 @@ def test_nodes_serve_the_stored_keys_and_commit_a_write(release, name, tmp_path)
         assert verdict_of(made).violations == ()
 
 
-@on_nodes
 def test_up_continues_from_a_cluster_with_a_replaced_disk(release, tmp_path):
     then = recorded(release, "stores")["replaced"]
     unpack_disks(release, "replaced", tmp_path / "state" / "local" / "3-multi")
@@ -140,7 +139,9 @@ def assert_nodes_serve_keys_and_leases(release, name, tag, tmp_path):
     need_etcd()
     then = recorded(release, "served")[name]
     disks = unpack_disks(release, name, tmp_path / "state" / "local" / "3-multi")
-    assert any(tag in segment.read_bytes() for segment in disks.glob("n1/segment-*"))
+    assert any(
+        written_tag(release, tag) in segment.read_bytes() for segment in disks.glob("n1/segment-*")
+    )
     with live_cluster(tmp_path, "--protocol", "multi", down_exit_codes=(0, 3)) as port:
         assert served_store(port) == then
         for lease in then["leases"]:
@@ -226,7 +227,9 @@ def test_library_nodes_continue_from_packs_and_an_admitted_disk(release, tmp_pat
     unpack_disks(release, "node-rejoined", tmp_path)
     assert recorded(release, "disks")["node-rejoined/n3"]["disk"] != "original"
     stored = b"".join(one.read_bytes() for one in tmp_path.glob("n3/segment-*"))
-    assert all(tag in stored for tag in (b'"version":7', b'"acceptor_v7"', b"/pack/"))
+    assert all(
+        written_tag(release, tag) in stored for tag in (b'"version":7', b'"acceptor_v7"', b"/pack/")
+    )
     digest = sha256(b"".join(2 * library_nodes.PACKED)).hexdigest().encode()
 
     async def main():
@@ -234,6 +237,22 @@ def test_library_nodes_continue_from_packs_and_an_admitted_disk(release, tmp_pat
             for node in nodes.values():
                 reply = await node.submit(b"", timeout_ms=library_nodes.TIMEOUT_MS)
                 assert (reply.result, node.votes) == (digest, True)
+
+    asyncio.run(main())
+
+
+@since_0_9
+def test_library_nodes_continue_from_a_chosen_mark_with_learned_values(release, tmp_path):
+    unpack_disks(release, "node-caught-up", tmp_path)
+    stored = b"".join(one.read_bytes() for one in tmp_path.glob("n3/segment-*"))
+    assert all(tag in stored for tag in (b'"acceptor_v8"', b'"learned":[{"slot"'))
+    commands = b"".join(map(b"".join, library_nodes.CATCH_UP_STARTS.values()))
+
+    async def main():
+        async with library_nodes.running(tmp_path, (3, 2), has_machine=True) as nodes:
+            for node in nodes.values():
+                reply = await node.submit(b"", timeout_ms=library_nodes.TIMEOUT_MS)
+                assert reply.result == sha256(commands).hexdigest().encode()
 
     asyncio.run(main())
 

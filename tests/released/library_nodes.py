@@ -14,6 +14,12 @@ from tests.released.library import CHECKPOINT_SLOT_COUNTS, MACHINE_STARTS, NODES
 TIMEOUT_MS: Final = 60_000
 PACKED: Final = (b"fig",) * 40
 """Commands that are submitted at once, so that a node packs them. Their order does not matter."""
+CATCH_UP_STARTS: Final = {
+    (1, 2, 3): (b"apple",),
+    (1, 2): (b"pear", b"plum", b"lime"),
+    (1, 3): (b"kiwi", b"date"),
+}
+"""The nodes that run after each start, and the commands that they get."""
 
 
 @asynccontextmanager
@@ -44,6 +50,20 @@ def write_node_data(made: Path) -> None:
     rejoined = made / "disks" / "node-rejoined"
     rejoined.mkdir()
     asyncio.run(_rejoin(rejoined))
+    caught_up = made / "disks" / "node-caught-up"
+    caught_up.mkdir()
+    asyncio.run(_catch_up(caught_up))
+
+
+async def _catch_up(root: Path) -> None:
+    """Let n3 miss commands and then vote, so that its chosen mark holds their values."""
+    for numbers, commands in CATCH_UP_STARTS.items():
+        async with running(
+            root, numbers, create=numbers == tuple(NODES), has_machine=True
+        ) as nodes:
+            for command in commands:
+                reply = await nodes[numbers[-1]].submit(command, timeout_ms=TIMEOUT_MS)
+                assert reply.status == "ok", reply
 
 
 async def _rejoin(root: Path) -> None:

@@ -36,6 +36,7 @@ from paxos.judging import judge_path
 from paxos.scenario.steps import VERBS
 from paxos.simulator.fuzz import rare_collections
 from tests.released import stored
+from tests.released.grades import write_grades
 from tests.released.lab_home import lab, live_cluster
 from tests.released.played import (
     Fields,
@@ -107,6 +108,7 @@ def main() -> None:
         _write_recovered_cluster(made, home / "recovered")
         _write_upgraded_disk(made, home / "upgraded")
         _write_trials(made, home)
+        write_grades(made / "grades", home / "grades")
         write_disk_contents(made)
         write_multi_data(made / "multi", home / "multi", arguments.containers / "multi")
         _replace_schema_paths(made)
