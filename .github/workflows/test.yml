@@ -13,6 +13,19 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  static:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "24"
+      - run: make lint types imports stubs-check page-types
+
   test:
     strategy:
       fail-fast: false
@@ -33,14 +46,15 @@ jobs:
         with:
           node-version: "24"
       - run: make setup-dev pyodide examples
-      - run: make lint types imports stubs-check page-types
       # GitHub sets CI=true, so a test that lacks its tool fails.
       - if: runner.os == 'Linux'
         run: |
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends etcd-client etcd-server strace
           make test
-          make test-slow PYTEST_ARGS=tests/unit
+      # .ci/run runs these tests with the oldest Python.
+      - if: runner.os == 'Linux' && matrix.python == '3.15'
+        run: make test-slow PYTEST_ARGS=tests/unit
       # On macOS, the tests that need Chromium or etcd may be skipped.
       - if: runner.os == 'macOS'
         run: env -u CI make test

@@ -43,5 +43,7 @@ def clock_name() -> str:
 def _boot_id() -> bytes:
     if sys.platform == "darwin":
         command = ["/usr/sbin/sysctl", "-n", "kern.bootsessionuuid"]
-        return subprocess.run(command, capture_output=True, timeout=5, check=True).stdout.strip()
-    return _BOOT_ID.read_bytes().strip()
+        identity = subprocess.run(command, capture_output=True, timeout=5, check=True).stdout
+    else:
+        identity = _BOOT_ID.read_bytes()
+    return identity.strip()

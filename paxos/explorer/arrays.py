@@ -249,7 +249,7 @@ class ArrayTables:
     def most_used(self, words: Words) -> list[int]:
         """Return the most ballots, crashes and disk faults that any of these states has used."""
         counts = _unpacked(words, self.layout.counter_shifts, self.counters)
-        return [int(used.max()) for used in counts]
+        return [int(np.max(used)) for used in counts]
 
     def budget(self, words: Words) -> Words:
         """Return the reserved bits of the availability mask: one for each affordable cost."""
@@ -443,7 +443,7 @@ class ArraySearch(Search):
     ) -> None:
         for position, _, origin, flat in following:
             broken = self._arrays.nodes[position].broken.ravel().take(flat)
-            for rule in rules_of(int(np.bitwise_or.reduce(broken, initial=0))):
+            for rule in rules_of(np.bitwise_or.reduce(broken, initial=0, keepdims=True).item()):
                 if rule in self.traces:
                     continue
                 first = int(np.flatnonzero(broken & 1 << RULES.index(rule))[0])
