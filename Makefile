@@ -156,11 +156,11 @@ mutants: $(mutmut)/ready ## Judge Multi-Paxos mutants (SEED= COUNT= JOBS= ONLY=)
 
 quick_folders := $(addprefix tests/unit/paxos/,protocol multi storage checker simulator)
 update_pyodide := [ ! -d web/pyodide/node_modules/pyodide ] || $(PY) -m orchestrator.web.assets.pyodide || true
-# tests/support/tiers.py defines the tiers. A -m in PYTEST_ARGS replaces the tier.
-tier = $(if $(filter -m%,$(PYTEST_ARGS)),,--tier=$(1))
-# Tests that PYTEST_ARGS selects by path or by -k run whatever their tier.
-named := $(filter tests% ./tests% -k%,$(PYTEST_ARGS))$(findstring /tests/,$(PYTEST_ARGS))
-selection := $(if $(named),,$(call tier,default))
+# tests/support/selection.py defines the groups of test files. Tests that PYTEST_ARGS selects
+# by path, -k or -m run whatever their group.
+named := $(filter tests% ./tests% -k% -m%,$(PYTEST_ARGS))$(findstring /tests/,$(PYTEST_ARGS))
+selection := $(if $(named),,--groups=quick)
+slow_selection := $(if $(filter -m%,$(PYTEST_ARGS)),,--without=quick)
 
 .PHONY: test
 test: setup-dev ## Test every part, without the slow tests (PYTEST_ARGS=)
@@ -174,27 +174,34 @@ test-quick: setup-dev ## Test only the cores, storage, checker and simulator
 .PHONY: test-slow
 test-slow: setup-dev ## Run the tests that `make test` leaves out
 	@$(update_pyodide)
-	@$(paced) $(call tier,slow) $(PYTEST_ARGS)
+	@$(paced) $(slow_selection) $(PYTEST_ARGS)
 
-# pytest exits with 5 if the selected files have no slow test.
 .PHONY: test-changed
-test-changed: setup-dev ## Run the slow tests of changed packages (SINCE=HEAD)
+test-changed: setup-dev ## Run test-slow if any file has changed (SINCE=HEAD)
 	@$(update_pyodide)
-	@paths=$$($(PY) -m tests.support.changed '$(or $(SINCE),HEAD)') || exit 2; \
-		echo "Slow tests in: $${paths:-none, because no package has changed}"; \
-		[ -z "$$paths" ] || $(paced) $(call tier,slow) $$paths $(PYTEST_ARGS) || [ $$? = 5 ]
+	@changed=$$(git diff --name-only --end-of-options '$(or $(SINCE),HEAD)' -- && \
+		git ls-files --others --exclude-standard) || exit 2; \
+		[ -n "$$changed" ] || { echo "No file has changed."; exit 0; }; \
+		$(paced) $(slow_selection) $(PYTEST_ARGS)
 
 .PHONY: test-all
 test-all: setup-dev ## Run all tests, with their full lists of cases
 	@$(update_pyodide)
 	@$(paced) --thorough $(PYTEST_ARGS)
 
-# tests/support/shares.py defines the shares. By default, run those that CI runs on this commit.
-ci_shares = always,$(shell cat .ci/share)
+# By default, run what CI runs on this commit. A process has either the short or the full lists,
+# so there are two. pytest exits with 5 if PYTEST_ARGS leaves one of them without tests.
+comma := ,
+shares := $(subst $(comma), ,$(or $(SHARE),always $(shell cat .ci/share 2>/dev/null)))
+numbered := $(filter-out always,$(shares))
+run_groups = $(paced) $(1) || [ $$? = 5 ] || status=1;
 .PHONY: test-share
 test-share: setup-dev ## Run one share of test-all (SHARE=2; default: as in CI)
 	@$(update_pyodide)
-	@$(paced) --thorough --share='$(or $(SHARE),$(ci_shares))' $(PYTEST_ARGS)
+	@status=0; \
+		$(if $(filter always,$(shares)),$(call run_groups,--groups=always --without='$(numbered)' $(PYTEST_ARGS))) \
+		$(if $(numbered),$(call run_groups,--thorough --groups='$(numbered)' $(PYTEST_ARGS))) \
+		exit $$status
 
 .PHONY: lint
 lint: setup-dev ## Check style and format

@@ -14,7 +14,7 @@ from hypothesis import settings
 from playwright.sync_api import Browser, Page, Playwright, expect
 
 from orchestrator.results._gc import collect_rarely
-from tests.support import pace, shares, skips, thorough, tiers, transcripts
+from tests.support import pace, selection, skips, thorough, transcripts
 from tests.support.machine import browser_path, no_browser_reason, no_docker_reason
 from tests.support.paths import ROOT
 from tests.support.web import quiet_browser
@@ -38,8 +38,7 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     parser.addoption("--thorough", action="store_true", help="run the full lists of cases")
     parser.addoption("--rewrite", action="store_true", help="regenerate the stored transcripts")
     pace.add_options(parser)
-    pluginmanager.register(tiers)
-    pluginmanager.register(shares)
+    pluginmanager.register(selection)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -60,7 +59,7 @@ def pytest_xdist_auto_num_workers(config: pytest.Config) -> Generator[None, int,
     """Use one worker per core, plus one for the Docker tests, which mostly wait."""
     workers = yield
     everything = config.args_source is pytest.Config.ArgsSource.TESTPATHS
-    has_docker_tests = everything and config.getoption("--tier") != "default"
+    has_docker_tests = everything and config.getoption("--groups") != {selection.QUICK}
     return workers + (has_docker_tests and no_docker_reason() is None)
 
 

@@ -23,7 +23,7 @@ from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.harness.legacy_faults import Faults
 from orchestrator.harness.session import Session
 from orchestrator.results.journal import Journal
-from orchestrator.scenarios.files import FOLDER, read_scenario, scenario_names
+from orchestrator.scenarios.files import FOLDER, read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import LAB_LOCK
 from orchestrator.utils.paths import Places
@@ -57,6 +57,16 @@ sizes.
 
 Other tests here cover the engine's remaining faults, and test_live_run.py covers disk faults.
 """
+OTHER_FAULTS: Final = (
+    "bridge",
+    "isolate-proposer",
+    "pause",
+    "restart-all",
+    "power-loss",
+    "disk-faults",
+    "lossy",
+)
+"""The full list adds these. All scenarios run on local processes, which differ only in faults."""
 
 WAITS: Final = """\
 version: 1
@@ -439,7 +449,7 @@ def session(lab: Lab) -> Iterator[Session]:
         yield found
 
 
-@pytest.mark.parametrize("name", scenario_names() if THOROUGH else SAMPLE)
+@pytest.mark.parametrize("name", SAMPLE + OTHER_FAULTS if THOROUGH else SAMPLE)
 def test_scenario_meets_its_expectations_on_containers(session: Session, name: str) -> None:
     scenario = read_scenario(FOLDER / f"{name}.yaml")
     result = session.play(scenario, "docker", 5)

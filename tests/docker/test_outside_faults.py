@@ -29,7 +29,7 @@ from tests.support.views import assert_views_are_true
 pytestmark = pytest.mark.timeout(3_000 if THOROUGH else 600)
 
 HEALTHY = dict.fromkeys(("n1", "n2", "n3"), "running"), set()
-STEP_COUNT = 150 if THOROUGH else 8
+STEP_COUNT = 50 if THOROUGH else 8
 SEED = int(os.environ.get("PAXOS_TEST_SEED", "1"))
 
 

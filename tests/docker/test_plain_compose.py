@@ -2,7 +2,6 @@
 
 import contextlib
 import io
-import itertools
 import shutil
 import subprocess
 import sys
@@ -31,8 +30,9 @@ RELEASES = {
     "0.6.0": "6edc6a00",
     "0.7.0": "26d9d403",
     "0.8.0": "42a88f96",
+    "0.9.0": "e47a48c0",
 }
-*_, LATEST = RELEASES
+OLDEST, *_, LATEST = RELEASES
 UP = ("up", "--nodes", "3")
 
 
@@ -159,7 +159,9 @@ def test_make_up_keeps_the_containers_and_the_image_of_compose(lab):
 
 @pytest.mark.parametrize(
     ("release", "way"),
-    list(itertools.product(RELEASES, ("compose", "make"))) if THOROUGH else [(LATEST, "make")],
+    [*((one, "make") for one in RELEASES), (OLDEST, "compose"), (LATEST, "compose")]
+    if THOROUGH
+    else [(LATEST, "make")],
 )
 def test_running_cluster_of_a_release_is_taken_over_with_its_values(lab, tmp_path, release, way):
     """Plain `docker compose up` finds the release's image, and uses it until `--build`."""

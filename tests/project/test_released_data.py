@@ -40,7 +40,6 @@ from tests.released.played import (
 )
 from tests.support.node_cluster import accept, cluster, prepare
 from tests.support.paths import RELEASED
-from tests.support.thorough import THOROUGH
 from tests.support.web.nodejs import ask_node
 from tests.support.web.server import Page, serving
 
@@ -51,8 +50,6 @@ SINCE_0_8: Final = RELEASES[7:]
 """The releases that have ``--classes`` and stops."""
 MULTI: Final = sorted(RELEASED.glob("[0-9]*/multi/"))
 """The folders with Multi-Paxos data, which have the same layout as a release's folder."""
-SIMULATED: Final = RELEASES if THOROUGH else RELEASES[-1:]
-"""The releases whose seeds, stories and recipes run again. The last one covers the others."""
 SHOWN: Final = 10
 """The number of differences that a failure lists. Most share one cause."""
 HIGHER: Final = 1_000
@@ -85,7 +82,6 @@ def assert_unchanged(release: Path, kind: str, played: Played) -> None:
 # --- simulated runs ------------------------------------------------------------------------
 
 
-@only(SIMULATED)
 def test_seeds_produce_the_same_events_and_disks(release: Path) -> None:
     """Events may gain fields. Their count and order, and the bytes on disk, must not change."""
     names = recorded(release, "seeds")
@@ -94,7 +90,6 @@ def test_seeds_produce_the_same_events_and_disks(release: Path) -> None:
     assert_unchanged(release, "seeds", played.items())
 
 
-@only(SIMULATED)
 def test_stories_produce_the_same_events(release: Path) -> None:
     """Stored links refer to the events of a story by their IDs."""
     with rare_collections():
@@ -103,7 +98,6 @@ def test_stories_produce_the_same_events(release: Path) -> None:
         )
 
 
-@only(SIMULATED)
 def test_recipes_produce_the_same_events_and_command_positions(release: Path) -> None:
     """A recipe positions commands by event count, so an extra event would shift them."""
     links = {
@@ -307,7 +301,7 @@ def test_recovered_node_keeps_learned_values_and_does_not_vote(
             accept(node, 1, HIGHER, "plum")
 
 
-@only(SINCE_0_2 if THOROUGH else SINCE_0_2[:1])
+@only(SINCE_0_2)
 def test_recovered_cluster_starts_and_chooses_a_new_value(release: Path, tmp_path: Path) -> None:
     """``up`` continues from the released state, despite the stale record of a live run."""
     state = shutil.copytree(release / "disks" / "recovered", tmp_path / "state" / "local" / "3")

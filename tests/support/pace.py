@@ -15,10 +15,10 @@ from typing import Any, Final
 import pytest
 
 TIMES: Final = Path(__file__).with_name("times.json")
-"""Seconds per test file, recorded by ``--keep-times``. Only the ratios matter."""
-QUICK: Final = "test"
-FULL: Final = "test-all"
-"""The two tables of times, each named after the make target that records it."""
+"""Seconds per test file, recorded by ``--keep-times``. ``selection.py`` reads them too."""
+SHORT: Final = "short"
+FULL: Final = "full"
+"""The two tables of times: with the short and with the full lists of cases."""
 NEW_TEST_S: Final = 0.1
 """Assumed duration of a test whose file has no recorded time."""
 REPORT_INTERVAL_S: Final = 20.0
@@ -75,7 +75,7 @@ def stored_times() -> dict[str, dict[str, float]]:
 
 
 def _table_of(config: pytest.Config) -> str:
-    return QUICK if config.getoption("--tier") == "default" else FULL
+    return FULL if config.getoption("--thorough") else SHORT
 
 
 def _file_of(test: str) -> str:

@@ -4,7 +4,7 @@ THOROUGH = False
 """Whether to run the cases that take seconds and repeat a smaller case.
 
 ``pytest --thorough`` sets it before the test modules are imported.
-``make test-all`` and ``make test-share`` pass it.
+``make test-all`` and the numbered shares of ``make test-share`` pass it.
 """
 
 

@@ -10,7 +10,6 @@ from paxos._exercises.file import assembled
 from paxos._exercises.texts import EXERCISES
 from tests.released.lab_home import lab
 from tests.support.paths import RELEASED
-from tests.support.thorough import THOROUGH
 from tests.support.web.page import visiting
 
 FOLDERS = sorted(RELEASED.glob("[0-9]*/exercises/"))
@@ -55,6 +54,5 @@ def test_saved_answers_are_downloaded_without_pyodide(visit, folder):
 
 def test_downloaded_file_passes_try(folder, tmp_path):
     shutil.copy(folder / "my_paxos.py.txt", tmp_path / "my_paxos.py")
-    only = () if THOROUGH else ("--only", "class.rules")
-    report = lab(tmp_path, "try", "my_paxos.py", *only, "--json", "--time", "600", cwd=tmp_path)
+    report = lab(tmp_path, "try", "my_paxos.py", "--json", "--time", "600", cwd=tmp_path)
     assert {part["outcome"] for part in json.loads(report)["parts"]} == {"kept"}

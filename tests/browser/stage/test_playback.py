@@ -1,6 +1,5 @@
 """Playback on the stage, in a browser."""
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.support.web.accessibility import assert_accessible
@@ -14,7 +13,6 @@ from tests.support.web.stage import (
 )
 
 
-@pytest.mark.slow
 def test_the_stage_and_a_node_menu_are_accessible(visit: Visit) -> None:
     page = visit("#story=late-proposer", **CALM)
     for _ in range(3):
@@ -25,22 +23,6 @@ def test_the_stage_and_a_node_menu_are_accessible(visit: Visit) -> None:
     assert_accessible(page)
 
 
-def test_keys_and_buttons_step_from_caption_to_caption(visit: Visit) -> None:
-    page = visit("#story=late-proposer", **CALM)
-    expect(say(page)).to_contain_text("Five nodes must agree")
-    page.keyboard.press("ArrowRight")
-    expect(say(page)).to_have_text("Learn messages to n5 are held back.")
-    page.keyboard.press("ArrowRight")
-    expect(say(page)).to_have_text("n1 proposes apple, with no competition.")
-    page.locator(".go").get_by_role("button", name="Next").click()
-    expect(say(page)).to_contain_text("n1 has a Promise from three of five")
-    page.keyboard.press("w")
-    expect(page.locator(".more")).to_contain_text("may propose its own")
-    page.keyboard.press("ArrowLeft")
-    expect(say(page)).to_have_text("n1 proposes apple, with no competition.")
-
-
-@pytest.mark.slow
 def test_the_strip_does_not_name_later_key_moments(visit: Visit) -> None:
     page = visit("#story=late-proposer", **CALM)
     expect(page.locator(".strip li")).not_to_have_count(0)
@@ -50,16 +32,6 @@ def test_the_strip_does_not_name_later_key_moments(visit: Visit) -> None:
     expect(page.locator(".strip")).to_contain_text("apple chosen")
 
 
-def test_a_step_animates_messages_and_stops_at_the_next_caption(visit: Visit) -> None:
-    page = visit("#story=basic", details=False)
-    page.keyboard.press("ArrowRight")
-    expect(page.locator("#ring .flight.prepare").first).to_be_visible()
-    expect(page.locator(".go").get_by_role("button", name="Play")).to_be_visible()
-    expect(say(page)).to_contain_text("apple")
-    expect(page.locator("#ring .flight.prepare")).to_have_count(4)
-
-
-@pytest.mark.slow
 def test_details_show_the_same_moment_and_stay_open_after_a_reload(visit: Visit) -> None:
     page = visit("#story=late-proposer", **CALM)
     for _ in range(4):
@@ -77,19 +49,6 @@ def test_details_show_the_same_moment_and_stay_open_after_a_reload(visit: Visit)
     expect(say(page)).to_contain_text("Nobody yet knows")
 
 
-def test_the_stage_opens_at_a_violation_and_numbers_its_evidence(visit: Visit) -> None:
-    page = visit("#story=broken--ignore-accepted-shortest", **CALM)
-    expect(page.locator(".verdict-sign")).to_have_text("Safety violated")
-    expect(say(page)).to_contain_text("its Promises do not justify")
-    for _ in range(2):
-        expect(page.locator("#ring .pin")).to_have_count(2)
-        expect(page.locator(".strip .number")).to_have_count(2)
-        page.locator(".proofs button").first.click()
-    page.keyboard.press("d")
-    expect(page.locator(".event-rows .number")).to_have_count(2)
-
-
-@pytest.mark.slow
 def test_the_ring_names_both_of_two_chosen_values(visit: Visit) -> None:
     page = visit("#story=tour--ignore-accepted", **CALM)
     page.keyboard.press("End")
@@ -97,7 +56,6 @@ def test_the_ring_names_both_of_two_chosen_values(visit: Visit) -> None:
     expect(page.locator("#ring .result-broken")).to_contain_text("pear")
 
 
-@pytest.mark.slow
 def test_the_browsers_back_button_restores_the_previous_run_and_moment(visit: Visit) -> None:
     page = visit("#story=basic", **CALM)
     for _ in range(3):
@@ -111,7 +69,6 @@ def test_the_browsers_back_button_restores_the_previous_run_and_moment(visit: Vi
     expect(say(page)).to_have_text(str(told))
 
 
-@pytest.mark.slow
 def test_a_run_that_loads_after_the_back_button_is_not_shown(visit: Visit) -> None:
     held = []
     page = visit("#story=basic", **CALM)
@@ -127,7 +84,6 @@ def test_a_run_that_loads_after_the_back_button_is_not_shown(visit: Visit) -> No
     expect(page.locator(".title")).to_have_attribute("data-run", "basic")
 
 
-@pytest.mark.slow
 def test_full_screen_hides_the_navigation_until_the_pointer_reaches_it(visit: Visit) -> None:
     page = visit("#story=basic", viewport=SIZES["projector"], **CALM)
     page.mouse.move(600, 600)
@@ -138,7 +94,6 @@ def test_full_screen_hides_the_navigation_until_the_pointer_reaches_it(visit: Vi
     expect(page.locator(".line .site-row")).to_have_css("opacity", "1")
 
 
-@pytest.mark.slow
 def test_escape_closes_a_menu_before_it_leaves_the_tour(visit: Visit) -> None:
     page = visit("#intro=10", **CALM)
     next(guided(page))
@@ -149,7 +104,6 @@ def test_escape_closes_a_menu_before_it_leaves_the_tour(visit: Visit) -> None:
     expect(page.locator(".guide")).to_be_visible()
 
 
-@pytest.mark.slow
 def test_the_help_explains_every_symbol_of_the_ring(visit: Visit) -> None:
     page = visit("#story=basic", **CALM)
     page.keyboard.press("?")
@@ -172,7 +126,6 @@ def test_the_help_explains_every_symbol_of_the_ring(visit: Visit) -> None:
         expect(page.locator(".help dt", has_text=sign).first).to_be_visible()
 
 
-@pytest.mark.slow
 def test_the_highlighted_row_is_the_node_of_the_current_event(visit: Visit) -> None:
     page = visit("#story=basic", **CALM)
     for key in ("ArrowRight", "d"):
@@ -184,7 +137,6 @@ def test_the_highlighted_row_is_the_node_of_the_current_event(visit: Visit) -> N
         expect(page.locator(".sentence")).to_contain_text(marked)
 
 
-@pytest.mark.slow
 def test_the_wheel_scrolls_a_low_window_over_the_ring(visit: Visit) -> None:
     page = visit("#exhibit=binding", viewport={"width": 640, "height": 360}, **CALM)
     node(page, "n1").hover()

@@ -4,7 +4,7 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator
-from itertools import product
+from itertools import cycle, product
 
 import pytest
 from playwright.sync_api import Page, expect
@@ -31,10 +31,16 @@ from tests.support.web.stage import (
     walk,
 )
 
-STORIES = [story["name"] for story in single_decree_stories()] if THOROUGH else ["tour"]
-"""The short list has only the story with the most kinds of events."""
-SHARES = min(len(STORIES), 19)
+STORIES = [story["name"] for story in single_decree_stories()] if THOROUGH else []
+BATCH_COUNT = min(len(STORIES), 19)
 """The stories are split over this many tests, to keep each test short."""
+WALKS = [pytest.param(["tour"], size, id=f"tour-{size}") for size in sizes("small", "phone")]
+"""The tour has the most kinds of events. Other stories get the tightest size and one more."""
+WALKS += [
+    pytest.param(STORIES[batch::BATCH_COUNT], size, id=f"{batch}-{size}")
+    for batch, larger in zip(range(BATCH_COUNT), cycle(("laptop", "small", "projector")))
+    for size in ("phone", larger)
+]
 LONG = ("W" * 200, "a wish of very many words " * 7)
 
 
@@ -71,12 +77,10 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         yield url
 
 
-@pytest.mark.parametrize("share", range(SHARES))
-@pytest.mark.parametrize("size", sizes("small", "phone"))
+@pytest.mark.parametrize(("names", "size"), WALKS)
 def test_no_text_is_covered_or_clipped_at_any_stop_of_a_story(
-    visit: Visit, size: str, share: int
+    visit: Visit, names: list[str], size: str
 ) -> None:
-    names = STORIES[share::SHARES]
     page = visit(f"#story={names[0]}", viewport=SIZES[size], **CALM)
     for name in names:
         page.evaluate("name => { location.hash = `story=${name}`; }", name)

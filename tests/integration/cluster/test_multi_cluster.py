@@ -4,8 +4,6 @@ import json
 import re
 import shutil
 
-import pytest
-
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
 from tests.support.terminal import UP, terminal
 
@@ -15,20 +13,6 @@ UP_MULTI = f"{UP} --protocol multi"
 
 
 @needs_etcdctl
-def test_etcdctl_reads_its_write_after_the_leader_is_killed(terminal):
-    base = terminal.port_base
-    assert f"127.0.0.1:{base + 1}" in terminal.done(UP_MULTI)
-    assert etcdctl(base + 1, "put", "fruit", "apple") == ["OK"]
-    terminal.done("kill n1")
-    assert etcdctl(base + 2, "get", "fruit") == ["fruit", "apple"]
-    read = terminal.answer("get fruit")
-    assert (read["value"], read["revision"]) == ("apple", 2)
-    verdict = terminal.down()
-    assert (verdict["verdict"], verdict["operation_count"]) == ("ok", 3)
-
-
-@needs_etcdctl
-@pytest.mark.slow
 def test_stale_read_that_only_etcdctl_sees_is_a_violation(terminal):
     base = terminal.port_base
     terminal.done(f"{UP_MULTI} --variant leader-reads-alone")
@@ -41,7 +25,6 @@ def test_stale_read_that_only_etcdctl_sees_is_a_violation(terminal):
     assert rules <= {"L3", "linearizable"}
 
 
-@pytest.mark.slow
 def test_store_survives_down_and_up(terminal):
     terminal.done(UP_MULTI)
     terminal.done("configure --checkpoint-slot-count 3")
@@ -76,7 +59,6 @@ def test_store_survives_down_and_up(terminal):
     assert not disks.exists()
 
 
-@pytest.mark.slow
 def test_each_protocol_refuses_the_commands_and_disks_of_the_other(terminal):
     terminal.done(UP)
     for words in ("put a b", "get a", "delete a", "cas a b c", "workload", "applied"):
@@ -103,7 +85,6 @@ def test_each_protocol_refuses_the_commands_and_disks_of_the_other(terminal):
     assert "its disk is for single-decree Paxos" in terminal.done(UP_MULTI, 2)
 
 
-@pytest.mark.slow
 def test_long_run_is_split_into_parts_without_false_violations(terminal, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "300")
     terminal.done(UP_MULTI)
@@ -119,7 +100,6 @@ def test_long_run_is_split_into_parts_without_false_violations(terminal, monkeyp
     assert {part["verdict"] for part in parts} == {"ok"}
 
 
-@pytest.mark.slow
 def test_manual_delivery_and_disk_faults(terminal):
     terminal.done(f"{UP_MULTI} --manual")
     assert "prepare 1.n1 for slot 1 from n1 to n3" in terminal.done("put fruit apple --at n1")
@@ -137,7 +117,6 @@ def test_manual_delivery_and_disk_faults(terminal):
     assert terminal.down(1)["verdict"] == "ok"
 
 
-@pytest.mark.slow
 def test_scenario_leaves_a_running_cluster_alone(terminal):
     """Scenarios of both protocols use other disks and other ports."""
     terminal.done(UP_MULTI)

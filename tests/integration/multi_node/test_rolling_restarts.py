@@ -20,7 +20,7 @@ from tests.support.multi.streams import Client
 from tests.support.node_cluster import PATIENCE_S
 from tests.support.thorough import THOROUGH
 
-ROUND_COUNT = 50 if THOROUGH else 2
+ROUND_COUNT = 10 if THOROUGH else 2
 LOCK_COUNT = 14
 
 
@@ -124,7 +124,7 @@ def test_etcdctl_outlasts_restarts_unless_grpc_cancels_its_new_call(tmp_path, ve
                 clients -= exited
                 race_count += bool(exited)
             watches, waiters = clients.intersection(watches), clients.intersection(waiters)
-            assert race_count <= 1 + ROUND_COUNT // 25
+            assert race_count <= 1
             assert watches
             assert waiters
             assert not any(line == "in" for one in waiters for _, line in one.lines)

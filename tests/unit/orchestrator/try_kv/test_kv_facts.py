@@ -34,7 +34,6 @@ def test_a_description_names_exactly_its_links():
         assert named_links(described(links)) == links
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_the_recorded_faults_explain_which_messages_were_held_and_delivered(protocol):
     [cluster] = try_virtually([], 1, protocol=protocol, names=["kv.elections"], time_s=30).clusters

@@ -47,7 +47,6 @@ def hanging_at(hang_s):
     return lambda *given: Hanging(*given, options_of([]))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("style", STYLES)
 @pytest.mark.parametrize(("mistake", "name"), FOUND_BY.items())
 def test_mistake_is_found_by_its_part(mistake, name, style):
@@ -57,12 +56,10 @@ def test_mistake_is_found_by_its_part(mistake, name, style):
     assert any(report.outcome is Outcome.BROKEN for report in reports)
 
 
-@pytest.mark.slow
 def test_unsynced_promise_survives_a_kill():
     assert run("--mistake promise-not-synced", "kv.kills").report.outcome is Outcome.KEPT
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("node_count", [3, 5] if THOROUGH else [3])
 @pytest.mark.parametrize("style", list(ALL_STYLES.values())[:: 1 if THOROUGH else 4])
 def test_correct_node_passes_every_part(style, node_count):
@@ -70,7 +67,6 @@ def test_correct_node_passes_every_part(style, node_count):
     assert [one.outcome for one in results.values()] == [Outcome.KEPT] * len(parts.PLANS)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("hang_s", [3, 8])
 def test_store_that_hangs_during_the_elections_is_not_checked(hang_s):
     report = run("", "kv.quiet", "kv.elections", create=hanging_at(hang_s)).report
@@ -85,7 +81,6 @@ def test_wait_that_the_deadline_cuts_short_does_not_prevent_a_pass():
     assert report.exit_code == 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("earlier", [[], ["kv.kills"]])
 def test_advice_to_skip_restarts_is_given_only_until_a_part_with_restarts_has_passed(earlier):
     words = ["--mistake", "forgets-vote"]

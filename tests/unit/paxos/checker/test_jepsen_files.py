@@ -217,7 +217,6 @@ def from_appends(text):
         yield f"{{:process {process} :type {row[':type']} :f {f} :value {pair}}}"
 
 
-@pytest.mark.slow
 @needs_histories
 def test_public_histories_get_their_known_answers():
     rows = known_histories()

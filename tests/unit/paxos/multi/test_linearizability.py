@@ -73,7 +73,6 @@ def outcomes_of_kv(text):
 
 @needs_histories
 @pytest.mark.parametrize(("file", "model", "linearizable"), known_histories())
-@pytest.mark.slow
 def test_public_history_gets_its_known_answer(file, model, linearizable):
     """The answers are those that Porcupine expects."""
     text = (FOLDER / file).read_text()

@@ -23,8 +23,6 @@ from tests.support.core.exercise_answers import (
 )
 from tests.support.thorough import THOROUGH, if_thorough
 
-pytestmark = pytest.mark.slow
-
 
 def respond(name, source, solutions=None):
     request = {"do": "exercise", "exercise": name, "source": source, "solutions": solutions or {}}

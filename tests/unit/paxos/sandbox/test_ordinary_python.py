@@ -212,7 +212,6 @@ def test_each_call_has_its_own_limit():
         assert [pick(roles.proposer) for _ in range(5)] == [1_500] * 5
 
 
-@pytest.mark.slow
 def test_released_answers_pass_together_and_fail_without_their_shared_helper():
     saved = json.loads((RELEASED / "0.7.0/exercises/local-storage.json").read_bytes())
     sources = {name: saved[f"code-of-passed-{name}"] for name in SOLUTIONS}
@@ -223,7 +222,6 @@ def test_released_answers_pass_together_and_fail_without_their_shared_helper():
     assert error.startswith("In exercise 2 (on_accept), line ")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "change", [("pick_value", "max(", "min("), ("find_chosen", "self.config.quorum", "1")]
 )

@@ -11,8 +11,6 @@ from tests.support.core.answer_mutants import failed_call, mutants, outcome
 from tests.support.core.exercise_answers import OTHER_STYLE, SOLUTIONS, UNSAFE, edited
 from tests.support.thorough import THOROUGH
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.mark.parametrize("name", SOLUTIONS)
 def test_exactly_the_harmless_mutants_survive(name):

@@ -1,13 +1,9 @@
 """The simulator's fuzzer finds mistakes in leases and watches that only their clients notice."""
 
-import pytest
-
 from paxos._multi.effects import Timer
 from paxos._multi.lease_clock import TICK_MS, LeaseClock
 from paxos._multi.watches import Watch
 from paxos.simulator._multi.fuzz import find
-
-pytestmark = pytest.mark.slow
 
 LOCK_SEEDS = range(3, 31, 3)
 

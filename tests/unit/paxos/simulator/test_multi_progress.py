@@ -34,7 +34,8 @@ def test_partial_connectivity(case, how, seed):
     assert served.ballot_count <= 20
 
 
-@pytest.mark.parametrize("seed", range(150 if THOROUGH else 6))
+# In seed 120, a candidate without a majority is next to the only route to the leader.
+@pytest.mark.parametrize("seed", range(150) if THOROUGH else [*range(6), 120])
 def test_any_links_that_connect_one_node_to_a_majority(seed):
     rng, clients = random.Random(seed), []
     while not clients:

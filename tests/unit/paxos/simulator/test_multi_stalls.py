@@ -68,7 +68,6 @@ def patch(monkeypatch):
     return monkeypatch
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("plant", FIRST_SEEDS)
 def test_planted_stall_violates_liveness(patch, plant):
     with patch.context() as planted:
@@ -86,7 +85,6 @@ def test_backstop_turns_a_mistake_in_the_accounts_into_a_delay(patch):
     assert run_seed(seed).rule is None
 
 
-@pytest.mark.slow
 def test_transfers_are_safe_and_live_under_faults(monkeypatch):
     """The fuzzer's stores are small, so here every catch-up counts as large."""
     start, starts = Transfer.start, []

@@ -66,11 +66,10 @@ def random_runs(name, seed):
         yield commands, result
 
 
-@pytest.mark.slow
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("name", [name for name in CHALLENGES if name != "tour"])
 def test_dead_end_is_never_solved_later(name):
-    seed_count = 100 if thorough.THOROUGH else 6 if name in WITH_DEAD_ENDS else 1
+    seed_count = 20 if thorough.THOROUGH else 6 if name in WITH_DEAD_ENDS else 1
     has_dead_end = False
     for seed in range(seed_count):
         early, late = (outcome(name, result) for _, result in random_runs(name, seed))

@@ -11,8 +11,6 @@ from tests.support.multi.transcripts import events_of, run_of
 from tests.support.paths import ROOT
 from tests.support.web.nodejs import ask_node
 
-pytestmark = pytest.mark.slow
-
 NODES = r"(?P<nodes>n\d(?:(?:, | and )n\d)*)"
 CLAIMS = {
     rf"{NODES} proposes?\b": {"propose_received", "accept_sent", "slot_opened"},

@@ -19,7 +19,7 @@ LIMIT_S = 60
 PATIENT = {"timeout_ms": LIMIT_S * 1000}
 
 
-@pytest.fixture(params=["asyncio", pytest.param("uvloop", marks=pytest.mark.slow)])
+@pytest.fixture(params=["asyncio", "uvloop"])
 def each_loop(request, monkeypatch):
     """Choose the event loop that ``asyncio.run`` creates."""
     if request.param == "uvloop":

@@ -39,13 +39,11 @@ def summary(seed):
     return cluster.checker.seen, cluster.traffic_checksum
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(50 if THOROUGH else 4))
 def test_random_faults_break_no_rule(seed):
     assert summary(seed)[0]["ok"] > 10
 
 
-@pytest.mark.slow
 def test_random_faults_reach_every_situation():
     """A change to the node changes each seed's run, so this takes as many seeds as it needs."""
     seen = Counter()
@@ -55,7 +53,6 @@ def test_random_faults_reach_every_situation():
     assert not SITUATIONS - set(seen)
 
 
-@pytest.mark.slow
 def test_same_seed_sends_the_same_messages():
     assert run_seed(2).traffic_checksum == summary(2)[1] != summary(0)[1]
 
@@ -188,7 +185,6 @@ def test_scenario_breaks_no_rule(scenario):
     simulate(scenario)
 
 
-@pytest.mark.slow
 def test_snapshot_with_many_kept_results_fits_in_a_message():
     simulate(many_kept_results, checkpoint_slot_count=500)
 
@@ -220,13 +216,11 @@ def simulate_mistake(name):
         simulate(scenario, seed, size=5 if seed % 4 == 3 else 3)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", MISTAKES)
 def test_mistake_of_an_operator_breaks_no_rule(name):
     simulate_mistake(name)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["volume needed", "wrong number"])
 def test_admit_without_a_probe_is_caught(monkeypatch, name):
     skipped = property(lambda _: True, lambda *_: None)
@@ -235,7 +229,6 @@ def test_admit_without_a_probe_is_caught(monkeypatch, name):
         simulate_mistake(name)
 
 
-@pytest.mark.slow
 def test_node_that_follows_its_path_to_another_directory_is_caught(monkeypatch):
     def directory_at_path(files):
         descriptor = os.open(files._folder, os.O_RDONLY)
@@ -315,7 +308,6 @@ def test_segment_that_stays_open_in_a_deleted_directory_is_caught(monkeypatch):
         simulate(deleted_directory)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "limit", ["_packs.MAX_PACK_SUBMIT_COUNT", "_open_requests.MAX_OPEN_PACK_COUNT"]
 )

@@ -22,25 +22,21 @@ def test_quick_seeds_stay_within_their_limits(seed):
     assert run_plan(draw(seed)).outages.longest_s > 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(7, 80 if THOROUGH else 20))
 def test_random_faults_stay_within_their_limits(seed):
     assert run_plan(draw(seed)).outages.longest_s > 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", [98, 133, 195], ids=["duel", "unsent commands", "large Promises"])
 def test_seed_that_has_found_a_stall_stays_within_its_limits(seed):
     assert run_plan(draw(seed)).outages.longest_s > 0
 
 
-@pytest.mark.slow
 def test_same_seed_sends_the_same_messages():
     first, second, other = (run_plan(draw(seed)).traffic_checksum for seed in (2, 2, 3))
     assert first == second != other
 
 
-@pytest.mark.slow
 @pytest.mark.timeout(900)
 def test_every_rule_of_flow_control_fires(monkeypatch):
     """A change to the node changes each seed's run, so this takes as many seeds as it needs."""
@@ -81,7 +77,6 @@ def never_end_the_back_off(patch):
     patch.setattr(Elector, "shorten_timeout", lambda _: False)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("plant", "plan"),
     [
@@ -98,13 +93,11 @@ def test_planted_cause_of_a_slow_recovery_is_caught(monkeypatch, plant, plan):
         run_plan(plan)
 
 
-@pytest.mark.slow
 def test_restart_of_all_nodes_with_a_full_log_on_slow_links_takes_under_two_seconds():
     plan = Plan(state_bytes=6_000_000, log_share=0.95, mbit_s=5, faults=(Fault("restart all"),))
     assert run_plan(plan).outages.longest_s < 2
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("node_count", [3, 5])
 def test_flapping_link_deposes_the_leader_at_most_once_from_each_end(monkeypatch, node_count):
     def candidacy_count(*faults):

@@ -29,7 +29,6 @@ def has_voted_for_admission(cluster, node):
     return b'\\"admit\\"' in b"".join(files_in(cluster.paths[node]).values())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("has_machine", [True, False], ids=["machine", "store"])
 def test_released_code_refuses_the_records_of_a_rejoin(released, tmp_path, has_machine):
     def copy(name, node):
@@ -55,7 +54,6 @@ def test_released_code_refuses_the_records_of_a_rejoin(released, tmp_path, has_m
     assert [files_in(path) for path in refused if path.is_dir()] == before
 
 
-@pytest.mark.slow
 def test_released_code_refuses_a_new_directory_and_the_first_message(released, tmp_path):
     with multi.Disk(tmp_path / "n1", 1, 3, create=True) as disk:
         replica = multi.Replica(1, 3, disk.records)
@@ -76,7 +74,6 @@ def submit_together(root, *commands, **settings):
     return root / "n1"
 
 
-@pytest.mark.slow
 def test_released_code_refuses_packs_and_their_results(released, tmp_path):
     def upgraded(name, *commands, **settings):
         root = shutil.copytree(tmp_path / "old", tmp_path / name)

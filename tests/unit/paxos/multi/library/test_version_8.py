@@ -61,7 +61,6 @@ def test_listing_describes_the_mark(tmp_path):
     assert last["text"].endswith("chosen up to slot 2")
 
 
-@pytest.mark.slow
 def test_released_code_refuses_a_mark_and_leaves_the_directory_unchanged(tmp_path):
     (folder := tmp_path / "released").mkdir()
     released = unpack_release("42a88f96", folder)
