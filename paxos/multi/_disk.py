@@ -113,11 +113,15 @@ class Disk:
         else:
             numbered = enumerate(write.records, self._record_count + 1)
             records = tuple(self._decode(data, number) for number, data in numbered)
-        if records and isinstance(records[0], Checkpoint):
-            self._storage.checkpoint(records[0])
-        if rest := [one for one in records if isinstance(one, AcceptorRecord | RoundRecord)]:
-            self._storage.append(rest)
-            self._storage.sync()
+        try:
+            if records and isinstance(records[0], Checkpoint):
+                self._storage.checkpoint(records[0])
+            if rest := [one for one in records if isinstance(one, AcceptorRecord | RoundRecord)]:
+                self._storage.append(rest)
+                self._storage.sync()
+        except StorageError as error:
+            reword(error)
+            raise
         self._record_count += len(records)
         # This comes last, so that no reply relies on records that a restart would not find.
         with located(self._files):

@@ -1,9 +1,11 @@
 """A locked directory on a real disk. Unlike ``node/state/files.py``, it injects no faults."""
 
+import errno
 import os
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
+from typing import Final, TypeVar
 
 from paxos.storage import StorageError
 from paxos.storage._directory import check_same_directory
@@ -13,17 +15,27 @@ from paxos.storage._fsync import sync_content, sync_names
 with suppress(ImportError):
     import fcntl
 
+_Result = TypeVar("_Result")
+
+_SPARE_COUNT: Final = 8
+"""A new segment needs two descriptors. The others allow for threads that take a freed one first."""
+
 
 class LockedFiles:
     """Implements :class:`paxos.storage.Files` between :meth:`lock` and :meth:`close`.
 
     Files are reached through the locked directory's descriptor, never through its path. The path
     can come to name another directory, for example when a volume is mounted there.
+
+    The service's own clients can use up the process's descriptors, which must not stop the node.
+    So the last file that was written stays open, and spare descriptors are kept for the next one.
     """
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._lock: int | None = None
+        self._open: dict[str, int] = {}
+        self._spares: list[int] = []
 
     def __str__(self) -> str:
         return str(self._folder)
@@ -33,12 +45,12 @@ class LockedFiles:
         missing = [one for one in (self._folder, *self._folder.parents) if not one.exists()]
         self._folder.mkdir(parents=True, exist_ok=True)
         for folder in missing:
-            _sync(folder.parent, sync_names)
+            _sync_folder(folder.parent)
         if not missing:
             # An earlier start may have crashed before its sync. But a parent that this process
             # cannot read is an administrator's, who has then created the directory.
             with suppress(PermissionError):
-                _sync(self._folder.parent, sync_names)
+                _sync_folder(self._folder.parent)
 
     def lock(self) -> None:
         """Lock the directory, because two writers would overwrite each other's promises."""
@@ -53,7 +65,10 @@ class LockedFiles:
             ) from None
 
     def close(self) -> None:
-        """Release the lock."""
+        """Close all descriptors, and release the lock."""
+        self._close_file()
+        while self._spares:
+            os.close(self._spares.pop())
         if self._lock is not None:
             os.close(self._lock)
             self._lock = None
@@ -64,35 +79,72 @@ class LockedFiles:
 
     def names(self) -> list[str]:
         # A new ext4 volume already holds lost+found, and tools leave files such as .keep.
-        names = os.listdir(self._directory)  # noqa: PTH208 - a Path cannot hold a descriptor
+        # A Path cannot hold a descriptor.
+        names = self._with_spares(lambda: os.listdir(self._directory))  # noqa: PTH208
         return [name for name in names if name != "lost+found" and not name.startswith(".")]
 
     def read(self, name: str) -> bytes:
-        with os.fdopen(os.open(name, os.O_RDONLY, dir_fd=self._directory), "rb") as file:
+        with os.fdopen(self._open_file(name, os.O_RDONLY), "rb") as file:
             return file.read()
 
     def write(self, name: str, offset: int, data: bytes) -> None:
-        # Each write and sync opens its file by name, so that it fails if the file was deleted.
-        flags = os.O_WRONLY if offset else os.O_WRONLY | os.O_CREAT
-        descriptor = os.open(name, flags, 0o644, dir_fd=self._directory)
-        try:
-            while data:
-                count = os.pwrite(descriptor, data, offset)
-                data, offset = data[count:], offset + count
-        finally:
-            os.close(descriptor)
+        descriptor = self._writable(name, create=not offset)
+        while data:
+            count = os.pwrite(descriptor, data, offset)
+            data, offset = data[count:], offset + count
 
     def rename(self, old: str, new: str) -> None:
+        self._close_file()
         os.replace(old, new, src_dir_fd=self._directory, dst_dir_fd=self._directory)
 
     def remove(self, name: str) -> None:
+        self._close_file()
         os.unlink(name, dir_fd=self._directory)
 
     def sync(self, name: str) -> None:
-        _sync(name, sync_content, self._directory)
+        descriptor = self._writable(name, create=False)
+        sync_content(descriptor)
+        self._check_name(name, descriptor)
+        self._reserve_spares()
 
     def sync_directory(self) -> None:
         sync_names(self._directory)
+        self._reserve_spares()
+
+    def _check_name(self, name: str, descriptor: int) -> None:
+        """Raise ``OSError`` if an open file has lost its name, so that no restart would read it."""
+        if not os.path.samestat(os.stat(name, dir_fd=self._directory), os.fstat(descriptor)):
+            raise OSError(f"another program replaced {name} while the node was using it")
+
+    def _writable(self, name: str, *, create: bool) -> int:
+        if name not in self._open:
+            for old in self._open.items():
+                self._check_name(*old)
+            self._close_file()
+            self._open[name] = self._open_file(name, os.O_WRONLY | (os.O_CREAT if create else 0))
+        return self._open[name]
+
+    def _open_file(self, name: str, flags: int) -> int:
+        return self._with_spares(lambda: os.open(name, flags, 0o644, dir_fd=self._directory))
+
+    def _close_file(self) -> None:
+        if self._open:
+            os.close(self._open.popitem()[1])
+
+    def _with_spares(self, action: Callable[[], _Result]) -> _Result:
+        """Run an action that needs a new descriptor, and free spare ones until it gets one."""
+        while True:
+            try:
+                return action()
+            except OSError as error:
+                if error.errno != errno.EMFILE or not self._spares:
+                    raise
+                os.close(self._spares.pop())
+
+    def _reserve_spares(self) -> None:
+        with suppress(OSError):
+            while len(self._spares) < _SPARE_COUNT:
+                self._spares.append(os.dup(self._directory))
 
     @property
     def _directory(self) -> int:
@@ -100,9 +152,9 @@ class LockedFiles:
         return self._lock
 
 
-def _sync(path: Path | str, sync: Callable[[int], None], directory: int | None = None) -> None:
-    descriptor = os.open(path, os.O_RDONLY, dir_fd=directory)
+def _sync_folder(folder: Path) -> None:
+    descriptor = os.open(folder, os.O_RDONLY)
     try:
-        sync(descriptor)
+        sync_names(descriptor)
     finally:
         os.close(descriptor)

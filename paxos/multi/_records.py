@@ -32,7 +32,8 @@ _FRESH_NAME: Final = (
 _REJOIN: Final = (
     "Do not repair or restore the records: an acceptor that forgets a promise can let two values "
     "be chosen. Keep them, and start this node once on a new, empty directory with rejoin=True. If "
-    "the other nodes are no majority, copy your data to a new cluster"
+    "the other nodes are no majority, copy your data to a new cluster, as "
+    "docs/how-to/back-up-a-service.md describes"
 )
 
 

@@ -3,9 +3,12 @@
 import gzip
 import json
 import os
+import resource
 import runpy
+import shutil
 import subprocess
 import sys
+from contextlib import ExitStack, suppress
 
 import pytest
 
@@ -107,6 +110,49 @@ def test_error_of_a_damaged_disk_asks_for_a_fresh_cluster_name(tmp_path):
     with pytest.raises(StorageError, match="fresh name") as caught:
         multi.Disk(tmp_path, 1, 3)
     assert "format all" not in str(caught.value)
+
+
+def test_copy_of_a_segment_fails_a_checkpoint_with_the_advice_for_the_library(tmp_path):
+    with multi.Disk(tmp_path, 1, 1, create=True) as disk:
+        replica = multi.Replica(1, 1, disk.records, checkpoint_slot_count=1)
+        copy = shutil.copy(tmp_path / "segment-000001.jsonl", tmp_path / "segment-000001.jsonl.bak")
+        replica.put(0, "k", "v")
+        with pytest.raises(StorageError, match=r"\.bak .*move it away") as caught:
+            replies(replica, disk)
+    assert "format all" not in str(caught.value)
+    copy.unlink()
+    multi.Disk(tmp_path, 1, 1).close()
+
+
+def test_segment_that_is_replaced_by_a_copy_fails_the_sync(tmp_path):
+    with multi.Disk(tmp_path, 1, 1, create=True) as disk:
+        replica = multi.Replica(1, 1, disk.records)
+        for _ in range(2):
+            replica.put(0, "k", "v")
+            replies(replica, disk)
+        segment = max(tmp_path.iterdir())
+        shutil.copy(segment, tmp_path / "copy").replace(segment)
+        replica.put(0, "k", "w")
+        with pytest.raises(StorageFailed):
+            replies(replica, disk)
+
+
+def test_votes_and_checkpoints_are_stored_while_clients_take_every_free_descriptor(tmp_path):
+    limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with multi.Disk(tmp_path, 1, 1, create=True) as disk, ExitStack() as stack:
+        replica = multi.Replica(1, 1, disk.records, checkpoint_slot_count=3)
+        stack.callback(resource.setrlimit, resource.RLIMIT_NOFILE, limits)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(limits[0], 1024), limits[1]))
+        for number in range(100):
+            with suppress(OSError):
+                while True:
+                    stack.callback(os.close, os.open(os.devnull, os.O_RDONLY))
+            replica.put(0, "k", str(number))
+            assert replies(replica, disk)[0].status == "ok"
+    with multi.Disk(tmp_path, 1, 1) as disk:
+        replica = multi.Replica(1, 1, disk.records)
+        replica.get(0, "k")
+        assert replies(replica, disk)[0].value == "99"
 
 
 def contents(folder):
