@@ -73,6 +73,7 @@ OTHERS: dict[str, tuple[Callable[[], bytes], str]] = {
     "text": (lambda: b"All went well.\n", "it is plain text \\('All went well.'\\)"),
     "picture": (lambda: b"\x89PNG\r\n\x1a\n\0\0", "it is not text"),
     "cut off": (lambda: gzip.compress(PLAIN)[:900], "truncated gzip file: fetch it again"),
-    "damaged": (lambda: gzip.compress(PLAIN)[:400] + b"x" * 900, "is a damaged gzip file"),
+    # After the header comes an invalid block type. Other damage can look like a truncated file.
+    "damaged": (lambda: gzip.compress(PLAIN)[:10] + b"\xff" * 900, "is a damaged gzip file"),
     "packed twice": (lambda: gzip.compress(gzip.compress(PLAIN)), "gzip twice: unpack it once"),
 }
