@@ -16,25 +16,76 @@ unexport PYTHONPATH PYTHONHOME PYTHONOPTIMIZE CDPATH
 LAB := .venv/bin/paxos-lab
 PY := .venv/bin/python
 
+# The variables that each target passes on. PYTHON applies to all targets.
+takes.demo := NODES PROTOCOL
+takes.scenario-NAME := WORLD NODES VARIANT SEED PROTOCOL STEP CLASSES
+takes.scenarios := WORLD NODES SEED PROTOCOL
+takes.web := PORT WORLD NODES DISK_FAULTS PROTOCOL
+takes.site := OUT RUNS RUN
+takes.check := RUN WHY
+takes.fuzz := WORLD SEED SEEDS NODES VARIANT TIME PROTOCOL CLASSES JOBS
+takes.explore := MODEL EXPLORE_ARGS PROTOCOL VARIANT NODES DISK_FAULTS JOBS
+takes.variants := PROTOCOL VARIANT JOBS
+takes.up := WORLD NODES PROTOCOL CLASSES VARIANT DISK_FAULTS
+takes.down := WORLD NODES
+takes.recover := NODE WORLD NODES
+takes.replace := NODE WORLD NODES
+takes.clean := NODES FORCE
+takes.compose := NODES
+takes.state := WORLD NODES PROTOCOL RECORDS
+takes.logs := WORLD NODES PROTOCOL
+takes.status := WORLD NODES PROTOCOL
+takes.bench := WORLD NODES PROTOCOL
+takes.mutants := SEED COUNT JOBS EXCLUDE ONLY MUTANTS_ARGS
+takes.test := PYTEST_ARGS
+takes.test-quick := PYTEST_ARGS
+takes.test-slow := PYTEST_ARGS
+takes.test-changed := PYTEST_ARGS SINCE
+takes.test-all := PYTEST_ARGS
+takes.test-share := PYTEST_ARGS SHARE
+takes.lock := UPGRADE
+
+# Expand to $(2) if the variable $(1) has a value from the command line, not from the environment.
+if_given = $(if $(and $(findstring command,$(origin $(1))),$($(1))),$(2))
+taken_by = $(sort $(foreach goal,$(patsubst scenario-%,scenario-NAME,$(1)),$(takes.$(goal))))
+takers_of = $(strip $(foreach one,$(table_targets),$(if $(filter $(1),$(takes.$(one))),$(one))))
+table_targets := $(sort $(patsubst takes.%,%,$(filter takes.%,$(.VARIABLES))))
+goals := $(or $(MAKECMDGOALS),$(.DEFAULT_GOAL))
+# Stop if one of the variables $(2) is on the command line, and none of the targets $(1) takes it.
+refuse = $(foreach name,$(filter-out $(call taken_by,$(1)),$(2)),$(if $(call if_given,$(name),yes),\
+	$(error `make $(1)` does not take $(name). Leave it out or use one of: $(call takers_of,$(name)))))
+
+# These targets report on the code that they run, so it is not enough that another goal takes it.
+$(foreach target,$(filter demo scenarios explore variants bench,$(goals)),\
+	$(call refuse,$(target),CLASSES VARIANT))
+# A nested make cannot distinguish its own command line from that of the make that called it.
+ifeq ($(MAKELEVEL),0)
+$(call refuse,$(goals),$(call taken_by,$(table_targets)))
+endif
+
 # Each flag is passed only if its make variable is set; otherwise paxos-lab's default applies.
 nodes := $(if $(NODES),--nodes '$(NODES)')
 world := $(if $(WORLD),--world '$(WORLD)')
 real_world := $(if $(filter-out sim,$(WORLD)),$(world))
+# WORLD=sim in the environment is meant for scenarios, so the targets for a cluster ignore it.
+cluster_world := $(or $(real_world),$(call if_given,WORLD,$(world)))
 force := $(if $(filter-out 0,$(FORCE)),--force)
 step := $(if $(filter-out 0,$(STEP)), --step)
 port := $(if $(PORT),--port '$(PORT)')
 seed := $(if $(SEED),--seed '$(SEED)')
 variant := $(if $(VARIANT),--variant '$(VARIANT)')
-# `demo` and `scenarios` get this flag too, so that they fail instead of silently running our code.
+given_variant := $(call if_given,VARIANT, $(variant))
+given_jobs := $(call if_given,JOBS, --jobs '$(JOBS)')
+# `demo` and `scenarios` get this flag too, so that they also fail if it is in the environment.
 classes := $(if $(CLASSES), --classes '$(CLASSES)')
 # A WORLD from the environment does not move `make fuzz` out of the simulator.
-fuzz_world := $(if $(and $(real_world),$(findstring command,$(origin WORLD))),$(real_world) $(seed) )
+fuzz_world := $(if $(call if_given,WORLD,$(real_world)),$(real_world) $(seed) ,$(call if_given,SEED,$(seed) ))
 # Run on all cores, report progress and list the slowest files. Bytecode caching must be on,
 # because the tests start hundreds of interpreters, and each would recompile everything.
 paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace
 cluster_protocol := $(if $(PROTOCOL), --protocol '$(PROTOCOL)')
 # A scenario names its own protocol, so a PROTOCOL from the environment does not apply to it.
-scenario_protocol := $(if $(findstring command,$(origin PROTOCOL)),$(cluster_protocol))
+scenario_protocol := $(call if_given,PROTOCOL,$(cluster_protocol))
 disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
 
 ##@ Get started
@@ -61,7 +112,7 @@ pyodide: setup ## Download Pyodide for the web sandbox (needs npm)
 .PHONY: site
 site: setup ## Export the web UI as a static site (OUT=site RUNS=)
 	@$(PY) -m orchestrator.web.assets.pyodide --no-summary || true
-	@$(LAB) site $(if $(OUT),--out '$(OUT)') $(foreach run,$(RUNS),--run '$(run)')
+	@$(LAB) site $(if $(OUT),--out '$(OUT)') $(foreach run,$(RUNS),--run '$(run)')$(call if_given,RUN, --run '$(RUN)')
 
 .PHONY: check
 check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
@@ -71,25 +122,26 @@ check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
 
 .PHONY: fuzz
 fuzz: setup ## Fuzz (SEEDS= VARIANT= CLASSES= TIME= WORLD= PROTOCOL=)
-	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)$(classes)
+	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)$(classes)$(given_jobs)
 
+explore_bounds := $(call if_given,NODES, $(nodes))$(call if_given,DISK_FAULTS, --disk-faults '$(DISK_FAULTS)')
 .PHONY: explore
 explore: setup ## Run the model checker (MODEL= PROTOCOL= EXPLORE_ARGS=)
-	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)$(cluster_protocol)
+	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)$(cluster_protocol)$(given_variant)$(explore_bounds)$(given_jobs)
 
 .PHONY: variants
 variants: setup ## Check that each broken variant is caught (PROTOCOL=)
-	@$(LAB) variants$(cluster_protocol)
+	@$(LAB) variants$(call if_given,VARIANT, '$(VARIANT)')$(cluster_protocol)$(given_jobs)
 
 ##@ Manage a live cluster
 
 .PHONY: up
 up: setup ## Start a cluster (WORLD= NODES=5 PROTOCOL=multi CLASSES=)
-	@$(LAB) up $(real_world) $(nodes)$(cluster_protocol)$(classes)
+	@$(LAB) up $(cluster_world) $(nodes)$(cluster_protocol)$(classes)$(given_variant)$(call if_given,DISK_FAULTS, $(disk_faults))
 
 .PHONY: down
 down: setup ## Stop the cluster and check the live run; keeps the disks
-	@$(LAB) down $(real_world) $(nodes)
+	@$(LAB) down $(cluster_world) $(nodes)
 
 .PHONY: recover
 recover: setup ## Bring back a node that lost its disk (NODE=n3)
@@ -97,7 +149,7 @@ recover: setup ## Bring back a node that lost its disk (NODE=n3)
 
 .PHONY: replace
 replace: setup ## Give a Multi-Paxos node a new disk that votes (NODE=n3)
-	@$(LAB) replace $(if $(NODE),'$(NODE)') $(real_world) $(nodes)
+	@$(LAB) replace $(if $(NODE),'$(NODE)') $(cluster_world) $(nodes)
 
 .PHONY: clean
 clean: setup ## Delete containers, volumes and local disks (FORCE=1)

@@ -23,6 +23,11 @@ generates it from the help texts; do not edit it.
 In a clone, `. .venv/bin/activate` puts `paxos-lab` on your path, and `make help-all` lists \
 shortcuts. Every command takes `-h` or `--help`, and `paxos-lab --version` prints the version.
 
+`make` passes a variable such as `NODES=3` on as the option of the same name. It refuses a \
+variable on its command line if none of the given targets takes it, but ignores such a variable in \
+the environment. When another `make` calls it, it refuses only `CLASSES` and `VARIANT`, for targets \
+that would report on other code.
+
 ## Shared options
 
 Each command lists the shared options that it takes.
