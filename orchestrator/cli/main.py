@@ -279,6 +279,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
         from orchestrator.utils.paths import Places
         from orchestrator.utils.pipes import kept
         from paxos.checker import OK, VIOLATED, LogFormatError
+        from paxos.events._subject import subject_of, subject_sentence
         from paxos.events._wording import unmet_text
         from paxos.judging import judge_path
 
@@ -322,8 +323,9 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
 
                 print(why_text(paths, why, text_width()), end="\n\n")
             print(verdict.as_text("(--json shows all)", text_width(), _brief=not verbose))
-            for classes in filter(None, map(classes_of_run, paths)):
-                print(classes.verdict_sentence)
+            files = filter(None, map(classes_of_run, paths))
+            subjects = [subject_of(None, file) for file in files] or [verdict.subject]
+            print(*wrapped(subject_sentence(*subjects), text_width()), sep="\n")
     unmet = [one for one in verdict.expectations if not one["met"]]
     for one in () if as_json else unmet:
         text = unmet_text(one["expectation"], one["evidence"])

@@ -35,6 +35,7 @@ from paxos._protocols import MULTI
 from paxos._renamed import RenamedMethods, old_method
 from paxos.events import Line, line_id, narrate
 from paxos.events._faults import OUTSIDE
+from paxos.events._subject import subject_of, subject_sentence
 from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import RunRecord
 from paxos.scenario import Scenario
@@ -494,7 +495,8 @@ def show_end(session: Session, again: str | None = None) -> int:
                 with_table = session.name_width == 0 and not session.is_demo
                 report.show_results(console, results, with_table=with_table)
             report.show_places(console, results, session.state_places)
-            if not session.is_demo:
+            has_details = session.in_full or any(result.exit_code for result in results)
+            if has_details and not session.is_demo:
                 console.print()
         if session.alone:
             report.show_verdict(
@@ -502,8 +504,10 @@ def show_end(session: Session, again: str | None = None) -> int:
             )
         else:
             report.show_sum(console, results)
+        subjects = [result.verdict.subject for result in results]
         if session.classes is not None:
-            report.paragraph(console, session.classes.verdict_sentence)
+            subjects = [subject_of(None, session.classes)]
+        report.paragraph(console, subject_sentence(*subjects))
         if is_printed and session._outdated:
             # Repeated, because the verdict is about that older code.
             session._warn(session._outdated)

@@ -25,6 +25,7 @@ from orchestrator.live.commands import Situation
 from orchestrator.results.writer import collect
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
+from paxos.events._subject import subject_of
 
 if TYPE_CHECKING:
     from orchestrator.harness._outside.reconciler import Reconciler
@@ -142,7 +143,8 @@ class Ending(Runner):
         return outcome
 
     def _result(self, outcomes: Sequence[Outcome]) -> dict[str, Any]:
-        result = summary(self._recorder.part.folder, outcomes)
+        subject = subject_of(self._record.scenario.variant, self._recorder.classes)
+        result = summary(self._recorder.part.folder, outcomes, subject)
         failure, stays = self._record.failure, self._record.left
         if self._may_serve():
             result["sentence"] += f" {_STILL_SERVING}"

@@ -147,10 +147,9 @@ class SharedWorld:
         with self._noting:
             ended = self._run.end()
         classes = self.plan.classes if self.plan else None
-        if classes and not all(part.get("is_empty") for part in ended["parts"]):
-            ended["sentence"] += f" {classes.verdict_sentence}"
-            if is_edited(classes):
-                ended["sentence"] += " The nodes ran an earlier version of that file."
+        is_empty = all(part.get("is_empty") for part in ended.get("parts", ()))
+        if classes and not is_empty and is_edited(classes):
+            ended["sentence"] += f" The nodes ran an earlier version of {classes.name}."
         if errors := self._run.class_errors.describe():
             return ended | {"warning": f"During this run, {errors}.", "exit_code": 1}
         return ended | (self._warning() if ended["exit_code"] == 1 else {})

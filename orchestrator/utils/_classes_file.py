@@ -43,11 +43,6 @@ class ClassesFile:
         """A sentence that says whose code runs."""
         return f"Every node runs your classes from {self.name} (SHA-256 {self.sha256[:8]})."
 
-    @property
-    def verdict_sentence(self) -> str:
-        """A sentence that says whose code a verdict is about."""
-        return f"This verdict is about your classes in {self.name} (SHA-256 {self.sha256[:8]})."
-
     def as_json(self) -> dict[str, str]:
         """Return the value of ``classes`` in a run's record."""
         return {"name": self.name, "sha256": self.sha256, "text": self.text}

@@ -37,6 +37,7 @@ from orchestrator.verification.limits import STATE_LIMIT as LIMIT
 from orchestrator.verification.parallel.base import go_on
 from paxos import explorer
 from paxos._quorums import overlap_warning
+from paxos.events._subject import BUILT_IN, SPECIFICATION, subject_of, subject_sentence
 from paxos.events.rules import rule_label
 from paxos.explorer import messages
 from paxos.explorer._coverage import untested
@@ -122,7 +123,7 @@ def _run_default() -> int:
     """Check the default models up to the first violation, and return the worst exit code."""
     console, accused = make_console(), accused_by(parts_of(None))
     count = len(_DEFAULT_MODELS)
-    paragraph(console, f"Checking every interleaving of the protocol in {count} models.", "bold")
+    paragraph(console, f"Checking every interleaving of {BUILT_IN} in {count} models.", "bold")
     undecided = []
     for name in _DEFAULT_MODELS:
         model = explorer.MODELS[name]
@@ -145,6 +146,7 @@ def _run_default() -> int:
     paragraph(
         console, "Within these bounds, all rules hold: R1 to R7, agreement, validity.", "bold green"
     )
+    paragraph(console, subject_sentence(BUILT_IN))
     paragraph(
         console,
         "Not tested: a proposer's choice between two different reported proposals, which takes "
@@ -155,7 +157,7 @@ def _run_default() -> int:
 
 def _print_subject(search: Search) -> None:
     console = make_console(quiet=search.as_json)
-    subject = f"the broken variant {search.accused.name}" if search.accused.name else "the protocol"
+    subject = subject_of(search.accused.name)
     paragraph(
         console, f"Checking every interleaving of {subject} with {search.model.bounds}.", "bold"
     )
@@ -166,6 +168,7 @@ def _print_subject(search: Search) -> None:
 def _report(search: Search, found: explorer.Explored, cost: dict[str, float]) -> int:
     console = make_console(quiet=search.as_json)
     _show(console, found)
+    paragraph(console, subject_sentence(subject_of(search.accused.name)))
     replay = _play_counterexample(console, found, search)
     if search.as_json:
         click.echo(json.dumps(_as_json(found, search) | cost | replay))
@@ -199,6 +202,7 @@ def _report_messages(found: messages.Explored, *, as_json: bool) -> int:
     for name, verdict in shown_verdicts(found.verdicts, missing).items():
         console.print(f"  {rule_label(name):<26} {verdict}")
     explain_untested(console, found.verdicts, missing)
+    paragraph(console, subject_sentence(SPECIFICATION))
     verdicts = set(found.verdicts.values())
     if verdicts & {"violated", "never"}:
         return 1

@@ -28,6 +28,7 @@ from orchestrator.verification._fuzz_output import (
     shrinking,
 )
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
+from paxos.events._subject import subject_of, subject_sentence
 from paxos.events.rules import rule_label
 from paxos.scenario import parse
 from paxos.simulator._sizes import with_sizes
@@ -212,6 +213,7 @@ def _print_conclusion(
     console: Console, order: FuzzOrder, found: FuzzResult, saved: dict[str, Any] | None
 ) -> None:
     tally = found.tally
+    subject = subject_sentence(subject_of(order.variant, order.classes))
     if found.interrupted:
         paragraph(console, "Interrupted: the results so far are shown.", "yellow")
     if tally.unknown_count:
@@ -239,6 +241,7 @@ def _print_conclusion(
                     f" Progress was checked only with {max(order.quorums)} or more voting nodes up."
                 )
             paragraph(console, text, "bold green")
+        paragraph(console, subject)
         whole(console, f"Again: {command(repeat_command(order, tally.seed_count))}")
         return
     console.print()
@@ -252,6 +255,7 @@ def _print_conclusion(
         console.print(f"  {step}", soft_wrap=True, markup=False)
     console.print()
     console.print(saved["evidence"], soft_wrap=True, style="red", markup=False)
+    paragraph(console, subject)
     console.print()
     if not saved["reproduces"]:
         paragraph(console, "The saved scenario does NOT reproduce this, which is a Paxos Lab bug.")

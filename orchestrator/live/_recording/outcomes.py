@@ -7,6 +7,7 @@ from typing import Any, Final
 from orchestrator.utils.paths import Places
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
 from paxos.checker._multi.summary import ANOMALIES
+from paxos.events._subject import subject_sentence
 
 _VERDICTS: Final = (OK, UNKNOWN, VIOLATED)
 _EXIT_CODES: Final = (0, 3, 2, 1)
@@ -54,14 +55,15 @@ def worst_verdict(outcomes: Sequence[Outcome]) -> str:
     return max((one["verdict"] for one in outcomes), key=_VERDICTS.index, default=OK)
 
 
-def summary(last: Path, outcomes: Sequence[Outcome]) -> dict[str, Any]:
-    """Return the result of a run, given the directory of its last part."""
+def summary(last: Path, outcomes: Sequence[Outcome], subject: str) -> dict[str, Any]:
+    """Return the result of a run, given the directory of its last part and the code that ran."""
     verdict, extras = worst_verdict(outcomes), {}
     where = f"in {Places.shown(last)}"
     if len(outcomes) > 1:
         where = f"in {len(outcomes)} parts, the last {where}"
     sentences = [f"The run has ended and is saved {where}.", _SAFETY[verdict]]
-    if all(one.get("is_empty") for one in outcomes):
+    is_empty = all(one.get("is_empty") for one in outcomes)
+    if is_empty:
         sentences[1] = "No value was proposed, so there was nothing to check."
     reasons = [one["reason"] for one in outcomes if "reason" in one and not one.get("is_empty")]
     sentences += [f"Reason: {reason}." for reason in reasons[:1] if verdict == UNKNOWN]
@@ -75,6 +77,8 @@ def summary(last: Path, outcomes: Sequence[Outcome]) -> dict[str, Any]:
     sentences += [f"{one['run']}: {one['note']}." for one in outcomes if "note" in one][
         :_SHOWN_COUNT
     ]
+    if not is_empty:
+        sentences.append(subject_sentence(subject))
     if named := [one for one in outcomes if "headline" in one]:
         extras["headline"] = min(named, key=_rank)["headline"]
         sentences.insert(0, extras["headline"])

@@ -38,6 +38,7 @@ from orchestrator.verification._explore_output import (
 from orchestrator.verification.parallel.base import go_on
 from paxos._multi.replica import Replica
 from paxos.checker import check_lines
+from paxos.events._subject import subject_of, subject_sentence
 from paxos.explorer import Ended, ModelError, Watch
 from paxos.explorer._coverage import Untested
 from paxos.explorer._multi.models import DEFAULT_MODELS, EXPOSED_BY, MODELS, Model
@@ -93,7 +94,7 @@ def run_multi_explore(names: Sequence[str], options: Options) -> int:
     is_default = not names and options.variant is None
     models = [_model(name, options) for name in names or _default_names(options.variant)]
     console, codes = make_console(quiet=options.as_json), []
-    subject = f"the broken variant {options.variant}" if options.variant else "Multi-Paxos"
+    subject = subject_of(options.variant) if options.variant else "Multi-Paxos"
     count = f"{len(models)} models" if models[1:] else f"the model {models[0].name}"
     paragraph(console, f"Checking every interleaving of {subject} in {count}.", "bold")
     reached: set[str] = set()
@@ -121,6 +122,7 @@ def run_multi_explore(names: Sequence[str], options: Options) -> int:
             console, f"Within these bounds, all properties hold: {', '.join(ALWAYS)}.", "bold green"
         )
         paragraph(console, "`paxos-lab explore --protocol multi --list` shows the bounds.")
+    paragraph(console, subject_sentence(subject_of(options.variant)))
     return 1 if 1 in codes else max(codes)
 
 

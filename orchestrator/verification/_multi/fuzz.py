@@ -24,6 +24,7 @@ from orchestrator.verification.fuzz import EXIT_INTERRUPTED
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
 from paxos._multi.context import Settings
 from paxos.events import Line
+from paxos.events._subject import subject_of, subject_sentence
 from paxos.events.rules import rule_label
 from paxos.simulator._multi.coverage import COUNTED, SUMMARY
 from paxos.simulator._multi.fuzz import (
@@ -175,6 +176,7 @@ def _print_no_failure(
             "under lasting faults and after healing."
         )
         paragraph(console, text, "bold green")
+    paragraph(console, subject_sentence(subject_of(order.variant)))
     _print_repeat(console, order, tally.seed_count)
 
 
@@ -197,6 +199,7 @@ def _print_failure(console: Console, order: FuzzOrder, saved: dict[str, Any]) ->
     )
     if saved["difference"]:
         console.print(saved["difference"], style="red", markup=False)
+    paragraph(console, subject_sentence(subject_of(order.variant)))
     console.print()
     paragraph(console, f"Log: {Places.shown(Path(saved['folder']))}")
     _print_repeat(console, replace(order, first=saved["seed"]), 1)

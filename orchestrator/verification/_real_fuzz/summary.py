@@ -19,6 +19,7 @@ from orchestrator.verification._real_fuzz.rare_events import RARE_EVENTS
 from orchestrator.verification._real_fuzz.runner import Outcome
 from paxos.checker import OK, VIOLATED, Verdict
 from paxos.checker._multi.summary import counted
+from paxos.events._subject import subject_of, subject_sentence
 
 _WIDTH: Final = 80
 _LABEL_WIDTH: Final = 10
@@ -229,6 +230,7 @@ class Summary:
             unmet = f"NOT met: {one['expectation']}: {one['evidence']}."
             sentences.append(f"{one['expectation'].capitalize()}." if one["met"] else unmet)
         sentences.append(verdict.sentence())
+        sentences.append(subject_sentence(subject_of(self.options.variant, self.options.classes)))
         rows = [row for sentence in sentences for row in wrapped(sentence, width)]
         return [*(text + "\n" for text in evidence if text), *rows]
 

@@ -17,6 +17,7 @@ from paxos.checker.sight import why_not_judged
 from paxos.events import line_id
 from paxos.events._multi.rules import LOG_RULES
 from paxos.events._quorums import majority
+from paxos.events._subject import BUILT_IN, EXTERNAL, UNIDENTIFIED, subject_of
 from paxos.events.witnessed import NOT_JUDGED
 
 _EMPTY: Final = "the log is empty"
@@ -97,6 +98,7 @@ def single_verdict(log: Log, judged: Judged, totals: Totals) -> Verdict:
         world=started["world"],
         names={number: name for name, number in started["instances"].items()},
         expectations=_expectations(history.order),
+        subject=_subject(log, history.order),
         _omissions=tuple(totals.omissions),
     )
 
@@ -132,6 +134,7 @@ def multi_verdict(log: Log, checked: Checked) -> Verdict:
         title=started["title"],
         world=started["world"],
         expectations=_expectations(checked.order),
+        subject=_subject(log, checked.order),
         _multi=checked.summary,
     )
 
@@ -141,6 +144,20 @@ def _expectations(order: Order) -> tuple[Mapping[str, Any], ...]:
         {name: line[name] for name in ("expectation", "met", "evidence")}
         for line in order.of_event("expectation_checked")
     )
+
+
+def _subject(log: Log, order: Order) -> str:
+    """Name the code that wrote a log."""
+    starts = list(order.of_events("run_started", "node_started"))
+    if any(event.get("witnessed") for event in starts):
+        return EXTERNAL
+    variants = [log.run and log.run.variant, *(event.get("variant") for event in starts)]
+    if variant := next(filter(None, variants), None):
+        return subject_of(str(variant))
+    # Any program can write a log without a variant. The orchestrator records settings in a run's
+    # description only for its own nodes.
+    has_settings = log.run is not None and any(log.run.settings.values())
+    return BUILT_IN if has_settings and not log.strangers else UNIDENTIFIED
 
 
 def _run_started(log: Log, order: Order) -> Mapping[str, Any]:

@@ -17,6 +17,7 @@ from paxos.checker.rules import Violation
 from paxos.events import line_id, node_key, show
 from paxos.events._multi.slots import slot_name
 from paxos.events._quorums import sizes_field
+from paxos.events._subject import UNIDENTIFIED
 from paxos.events.rules import rule_label
 from paxos.events.witnessed import NOT_JUDGED
 
@@ -73,6 +74,7 @@ class Verdict:
             run, which were not checked.
         quorums: the run's quorum sizes for phase 1 and phase 2, if it has its own. ``quorum`` is
             then the size for phase 2.
+        subject: a few words that say which code ran, as far as the log shows it.
 
     For Multi-Paxos, read *slot* for *instance*. Such a verdict has more rules and JSON fields.
     """
@@ -100,6 +102,7 @@ class Verdict:
     _multi: Summary | None = field(default=None, repr=False)
     quorums: tuple[int, int] | None = field(default=None, repr=False, kw_only=True)
     _omissions: tuple[dict[str, Any], ...] = field(default=(), repr=False, kw_only=True)
+    subject: str = field(default=UNIDENTIFIED, repr=False, compare=False, kw_only=True)
 
     @property
     def ok(self) -> bool:

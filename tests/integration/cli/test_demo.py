@@ -134,7 +134,8 @@ def test_demo_is_short_and_ends_with_the_verdict_and_a_next_step(
     """A slow machine adds a few timeouts and retries to the usual 110 to 115 rows."""
     rows = first.stdout.splitlines()
     assert len(rows) <= 135
-    assert rows[-3].startswith("Safety held: 9 rules checked over ")
+    assert rows[-4].startswith("Safety held: 9 rules checked over ")
+    assert rows[-3] == "This verdict is about the built-in code."
     assert rows[-2].startswith("Next: ")
     assert "`make demo PROTOCOL=multi`" in rows[-1]
     # Without WORLD=local, `make state` would show the containers if they are up.

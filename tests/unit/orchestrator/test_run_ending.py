@@ -21,6 +21,7 @@ from orchestrator.results.store import kept_runs
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 from paxos.checker import check_lines
+from paxos.events._subject import BUILT_IN
 from tests.support.multi.logs import steady_run
 
 CLIENT = LiveClient("run", "local", 3, None, True, 1, 1, "")
@@ -28,7 +29,7 @@ CLIENT = LiveClient("run", "local", 3, None, True, 1, 1, "")
 
 def down(outcomes, monkeypatch, capsys):
     """Return the exit code and the standard output for a run with these parts."""
-    ended = {"ok": True, **summary(Path(outcomes[-1]["run"]), outcomes)}
+    ended = {"ok": True, **summary(Path(outcomes[-1]["run"]), outcomes, BUILT_IN)}
     monkeypatch.setattr(LiveClient, "ask", lambda *_: ended)
     code = live_session.end(Places(Path("home")), CLIENT)
     return code, " ".join(capsys.readouterr().out.split())
@@ -88,7 +89,7 @@ EMPTY = {"run": "run", "verdict": "unknown", "exit_code": 3, "is_empty": True}
 def test_borrowing_a_cluster_prints_one_line_unless_its_run_had_a_problem(
     tmp_path, monkeypatch, capsys, outcomes, extras, problem
 ):
-    ended = {"ok": True, **summary(Path("run"), outcomes), **extras}
+    ended = {"ok": True, **summary(Path("run"), outcomes, BUILT_IN), **extras}
     monkeypatch.setattr(LiveClient, "ask", lambda *_: ended)
     monkeypatch.setattr(live_session, "run_owners", lambda *_: [replace(CLIENT, world="docker")])
     with live_session.borrowed(Places(tmp_path), [("docker", 3)]):

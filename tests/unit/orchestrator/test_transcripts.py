@@ -21,6 +21,7 @@ from orchestrator.live._recording.outcomes import outcome_of, summary
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.paths import Places
 from paxos.checker import check_lines
+from paxos.events._subject import BUILT_IN
 from paxos.variants._multi import VARIANTS
 from tests.support.multi.logs import check_part, edited, first, steady_run
 from tests.support.paths import DATA, ROOT
@@ -181,7 +182,7 @@ def test_down_of_a_multi_paxos_run_matches_its_transcript(shell, tmp_path, monke
     for parts, code in (([correct], 0), ([wrong], 1), ([later], 0), ([with_gap, correct], 0)):
         names = [RUN, f"{RUN}-part-2"][: len(parts)]
         outcomes = [outcome_of(name, *part) for name, part in zip(names, parts, strict=True)]
-        ended = {"ok": True, **summary(tmp_path / "logs" / names[-1], outcomes)}
+        ended = {"ok": True, **summary(tmp_path / "logs" / names[-1], outcomes, BUILT_IN)}
         monkeypatch.setattr(LiveClient, "ask", lambda *_, ended=ended: ended)
         with noted(Places(tmp_path), daemon("multi")):
             shell.run("down", code)
