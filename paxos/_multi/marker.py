@@ -28,7 +28,7 @@ class Marker:
     """
 
     def __init__(self, stored: Checkpoint) -> None:
-        self.stored_values = list(_marked_values(stored))
+        self.stored_values = list(marked_values(stored))
         self.unstored_slot = 0
         self.unstored_values: list[tuple[int, str]] = []
 
@@ -62,7 +62,7 @@ class Marker:
                 return effect
 
 
-def _marked_values(stored: Checkpoint) -> Iterator[tuple[int, str]]:
+def marked_values(stored: Checkpoint) -> Iterator[tuple[int, str]]:
     """Yield the slots that a disk marks as chosen after its checkpoint, with their values."""
     values = {slot: vote.value for slot, vote in stored.accepted} | dict(stored.chosen.learned)
     slot = stored.slot + 1

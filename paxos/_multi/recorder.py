@@ -209,7 +209,7 @@ def _persisted(record: Record) -> Line:
             }
             line = {"slot": slot, "promised": str(promised), "accepted": proposal}
             if isinstance(record, MarkedRecord):
-                line |= _mark_fields(record.chosen)
+                line |= _mark_fields(record.chosen) | _learned_fields(record.chosen)
             return {"event": "multi_persisted", **line}
         case Checkpoint():
             return {"event": "checkpoint_persisted", **_checkpoint_fields(record)}
@@ -217,6 +217,11 @@ def _persisted(record: Record) -> Line:
 
 def _mark_fields(mark: ChosenMark) -> Line:
     return {"chosen": mark.slot} if mark.slot else {}
+
+
+def _learned_fields(mark: ChosenMark) -> Line:
+    values = [{"slot": slot, "value": logged_value(value)} for slot, value in mark.learned]
+    return {"learned_values": values} if values else {}
 
 
 def _checkpoint_fields(stored: Checkpoint) -> Line:

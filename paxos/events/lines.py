@@ -421,6 +421,7 @@ KINDS: Final[dict[str, Callable[[Any], bool]]] = {
     "numbers": lambda value: isinstance(value, dict) and all(map(_is_instance, value.values())),
     "slot": lambda value: _is_int(value) and value >= 0,
     "pairs": _lists(_is_pair),
+    "slot_values": _lists(_object({"slot": _is_instance, "value": _is_value})),
     "expected": _is_expected,
     "txn": _is_txn,
     "commands": _lists(_is_command),

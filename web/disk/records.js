@@ -91,7 +91,7 @@ function rowOf(timeline, line, at, restart) {
     case "state_persisted":
     case "multi_round_persisted":
     case "multi_persisted":
-      return record(...described(timeline, line), ...(line.chosen ? [words.chosenUpTo(slotName(line.chosen))] : []));
+      return record(...described(timeline, line), ...chosenMark(timeline, line));
     case "checkpoint_persisted":
       return record(words.checkpoint, words.replica(line, slotName(line.slot)));
     case "value_learned":
@@ -101,7 +101,8 @@ function rowOf(timeline, line, at, restart) {
         parts: [words.instance(line.instance), ...words.learned(line)],
       };
     case "multi_recovered":
-      return line.incarnation === 1 ? null : note(words.recovered, words.replica(line, slotName(line.slot)));
+      if (line.incarnation === 1) return null;
+      return note(words.recovered, words.replica(line, slotName(line.slot)), ...chosenMark(timeline, line));
     case "node_ready":
       return line.incarnation === 1 || line.guessed || timeline.multi ? null : note(...recovery(timeline, at));
     case "power_lost":
@@ -125,6 +126,15 @@ function described({ multi }, record) {
   }
   const value = multi.run.log.replicas.nameOf(slot, accepted.value);
   return [words.slot(slotName(slot)), ...words.vote({ ...record, accepted: { ...accepted, value } })];
+}
+
+/** Describe a chosen mark, with the values that it stores. @param {Timeline} timeline @param {Line} line @returns {Part[]} */
+function chosenMark({ multi }, { chosen, learned_values = [] }) {
+  if (multi === null || !chosen) return [];
+  const learned = learned_values.flatMap((/** @type {Line} */ { slot, value }) =>
+    words.learnedInSlot(multi.run.log.replicas.nameOf(slot, value), slotName(slot)),
+  );
+  return [...learned, words.chosenUpTo(slotName(chosen))];
 }
 
 /** Return the `state_recovered` events before a `node_ready`, newest first. @param {Timeline} timeline @param {number} ready */

@@ -55,6 +55,8 @@ export const diskWords = {
   powerFailed: "Power loss. The log does not say how much was discarded.",
   instance: (/** @type {number} */ number) => `instance ${number}: `,
   slot: (/** @type {string} */ name) => `slot ${name}: `,
+  /** @param {string} value @param {string} name @returns {Part[]} */
+  learnedInSlot: (value, name) => ["; learned ", { value }, ` in slot ${name}`],
   chosenUpTo: (/** @type {string} */ name) => `; chosen up to slot ${name}`,
   started: (/** @type {number} */ incarnation) => `started (incarnation ${incarnation})`,
   round: (/** @type {number} */ round) => [`reserved round ${round} for its own ballot`],

@@ -207,6 +207,7 @@ const KINDS = {
   numbers: (field) => isObject(field) && Object.values(field).every(KINDS.instance),
   slot: (field) => KINDS.int(field) && field >= 0,
   pairs: lists(objects({ slot: "instance", ballot: "ballot", value: "value" })),
+  slot_values: lists(objects({ slot: "instance", value: "value" })),
   expected: (field) => KINDS.value(field) || KINDS.int(field),
   key: (field) => isText(field) || isBinary(field),
   data: (field) => KINDS.value(field) || isBinary(field),

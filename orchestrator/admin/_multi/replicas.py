@@ -9,9 +9,11 @@ from node.wire import control_pb2
 from orchestrator.backends._multi.reports import Data, leader_of, lease_fields
 from paxos._multi.commands import Entry, decode_batch
 from paxos._multi.data import InvalidCommand, bytes_of, packed
-from paxos._multi.records import ORIGINAL_DISK
+from paxos._multi.marker import marked_values
+from paxos._multi.records import NO_MARK, ORIGINAL_DISK, Checkpoint
 from paxos._multi.store import Store
-from paxos.protocol import majority
+from paxos.protocol import Proposal, majority
+from paxos.storage._fields import read_ballot, read_chosen_mark
 
 KEY_LIMIT: Final = 1000
 """The most keys of a store that are read."""
@@ -92,27 +94,38 @@ def slots_on_disks(disks: Mapping[str, Mapping[str, Any]], member_count: int) ->
     ``chosen`` is ``None`` unless a majority of the disks hold the same proposal, or a disk marks the
     slot as chosen. Even then a value may have been chosen: a majority may have accepted it, and on
     some of their disks a later ballot or a checkpoint has since replaced the proposal.
+    ``learned_by`` lists the nodes whose mark holds the chosen value, because their vote does not.
     """
     accepted: dict[int, dict[str, tuple[str, str]]] = {}
     marked: dict[int, str] = {}
+    learners: dict[int, list[str]] = {}
     for node, disk in disks.items():
-        marked |= _marked_values(disk["recovered"])
-        for one in disk["recovered"]["accepted"]:
-            accepted.setdefault(one["slot"], {})[node] = one["ballot"], one["value"]
+        stored = _recovered_state(disk["recovered"])
+        marked.update(marked_values(stored))
+        for slot, vote in stored.accepted:
+            accepted.setdefault(slot, {})[node] = str(vote.ballot), vote.value
+        for slot, _ in stored.chosen.learned:
+            learners.setdefault(slot, []).append(node)
     slots = []
-    for slot, proposals in sorted(accepted.items()):
-        (_, value), count = Counter(proposals.values()).most_common(1)[0]
+    for slot in sorted(accepted.keys() | marked.keys()):
+        proposals, chosen = accepted.get(slot, {}), marked.get(slot)
+        for (_, value), count in Counter(proposals.values()).items():
+            if count >= majority(member_count):
+                chosen = value
         nodes = {node: {"ballot": one[0], "value": one[1]} for node, one in proposals.items()}
-        chosen = value if count >= majority(member_count) else marked.get(slot)
-        slots.append({"slot": slot, "chosen": chosen, "accepted": nodes})
+        learned = {"learned_by": learners[slot]} if slot in learners and slot in marked else {}
+        slots.append({"slot": slot, "chosen": chosen, "accepted": nodes, **learned})
     return slots
 
 
-def _marked_values(recovered: Mapping[str, Any]) -> dict[int, str]:
-    stored = [*recovered["accepted"], *recovered.get("learned", ())]
-    return {
-        one["slot"]: one["value"] for one in stored if one["slot"] <= recovered.get("chosen", 0)
-    }
+def _recovered_state(recovered: Data) -> Checkpoint:
+    """Return a disk's votes and its mark in the form that a node starts from."""
+    votes = tuple(
+        (one["slot"], Proposal(read_ballot(one, "ballot"), one["value"]))
+        for one in recovered["accepted"]
+    )
+    mark = read_chosen_mark(recovered) if "chosen" in recovered else NO_MARK
+    return Checkpoint(recovered.get("slot", 0), accepted=votes, chosen=mark)
 
 
 def rebuild_store(
@@ -123,6 +136,7 @@ def rebuild_store(
     store = Store.load(json.dumps(newest["store"]) if newest["store"] else "")
     last, epoch = newest["slot"], store.epoch
     chosen = {one["slot"]: one["chosen"] for one in slots if one["chosen"] is not None}
+    # A slot that admits a new disk ends the epoch. No later slot of that epoch is applied.
     while last + 1 in chosen and store.epoch == epoch:
         try:
             commands = decode_batch(chosen[last + 1])
@@ -130,9 +144,7 @@ def rebuild_store(
             break
         last += 1
         for command in commands:
-            # A command that replaces a node's disk ends the epoch. No later command is applied.
-            if store.epoch == epoch:
-                store.run(command)
+            store.run(command)
     return last, store
 
 

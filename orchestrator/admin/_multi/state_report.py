@@ -112,6 +112,9 @@ def _show_slots(console: Console, data: Data) -> None:
         for (ballot, value), nodes in holders.items():
             by = " ".join(nodes) + (" (chosen)" if value == slot["chosen"] else "")
             table.add_row(slot_name(slot["slot"]), ballot, by, Text(batch_summary(value)))
+        if learners := slot.get("learned_by"):
+            by = f"(learned by {' '.join(learners)})"
+            table.add_row(slot_name(slot["slot"]), "-", by, Text(batch_summary(slot["chosen"])))
     show_table(console, table)
 
 

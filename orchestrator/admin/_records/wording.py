@@ -4,6 +4,7 @@ from typing import Final
 
 from node.state._multi.disk_swap import with_replace_advice
 from orchestrator.admin._multi.state_report import batch_summary
+from paxos._multi.marker import marked_values
 from paxos._multi.records import Checkpoint, MarkedRecord, recover
 from paxos._protocols import MULTI
 from paxos.events._multi.slots import slot_name
@@ -50,7 +51,11 @@ def entry(record: Entry, protocol: str) -> str:
 def _mark(record: AcceptorRecord) -> str:
     if not isinstance(record, MarkedRecord):
         return ""
-    return f"; chosen up to slot {slot_name(record.chosen.slot)}"
+    learned = "".join(
+        f"; learned {batch_summary(value)} in slot {slot_name(slot)}"
+        for slot, value in record.chosen.learned
+    )
+    return f"{learned}; chosen up to slot {slot_name(record.chosen.slot)}"
 
 
 def replica(state: Checkpoint) -> str:
@@ -64,8 +69,8 @@ def restored(found: Recovered) -> list[str]:
     if found.protocol == MULTI.name:
         state = recover(found.checkpoint, found.instances, found.chosen)
         items = [replica(state)]
-        if state.chosen.slot:
-            items.append(f"the chosen values up to slot {slot_name(state.chosen.slot)}")
+        if marked := dict(marked_values(state)):
+            items.append(f"the chosen values up to slot {slot_name(max(marked))}")
         items.append("(the node applies later slots to the store as it learns them again)")
     else:
         latest = list(found.instances.items())[-_RESTORED_COUNT:]

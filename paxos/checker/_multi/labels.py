@@ -93,8 +93,8 @@ def with_batch_labels(sentence: str, opened: Iterable[Line]) -> str:
     """Replace a slot's values in a sentence with their commands, such as ``[get 'a']``.
 
     Args:
-        opened: the slot's ``slot_opened`` events. Values that would look alike are told apart
-            by the event that first proposed each.
+        opened: the slot's events that list commands. Values that would look alike are told apart
+            by the first event that lists each.
     """
     first: dict[str, Line] = {}
     for line in opened:
@@ -103,7 +103,8 @@ def with_batch_labels(sentence: str, opened: Iterable[Line]) -> str:
     for text, line in first.items():
         label = _label(line["commands"])
         if counts[label] > 1:
-            label = f"{label[:-1]}, proposed in {line_id(line)}]"
+            verb = "replayed" if "from_disk" in line else "proposed"
+            label = f"{label[:-1]}, {verb} in {line_id(line)}]"
         sentence = sentence.replace(text, label)
     return sentence
 

@@ -32,6 +32,7 @@ class Slot:
             log does not show who counted its quorum.
         began_earlier: whether some of the slot's events are from before the log began.
         opened: the real ``slot_opened`` events.
+        replayed: the real ``slot_learned`` events that list the commands read from a disk.
         proposed: maps each ballot at which a value was proposed to that value.
     """
 
@@ -39,6 +40,7 @@ class Slot:
     events: list[Line] = field(default_factory=list)
     began_earlier: bool = False
     opened: list[Line] = field(default_factory=list)
+    replayed: list[Line] = field(default_factory=list)
     proposed: dict[str, Any] = field(default_factory=dict)
 
 
@@ -282,6 +284,8 @@ class _Projection:
     def _on_learned(self, place: int, line: Line) -> None:
         if (slot := self._slots.get(line["slot"])) is None:
             return
+        if "commands" in line:
+            slot.replayed.append(line)
         fields, quorum = {"value": line["value"]}, None
         if "ballot" in line and "acceptors" in line:
             quorum = line["ballot"], line["acceptors"]

@@ -116,7 +116,7 @@ class SlotHistory(History):
 
     def reworded(self, sentence: str) -> str:
         """Return a rule's sentence with this slot's batches in their short form."""
-        return with_batch_labels(sentence, self._slot.opened)
+        return with_batch_labels(sentence, self._slot.opened + self._slot.replayed)
 
     def trigger_of(self, rule: str, at: Line) -> tuple[str, str] | None:
         """Return the message that made a node propose (R4) or learn (R5), if the log shows it.

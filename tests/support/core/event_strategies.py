@@ -128,6 +128,9 @@ KINDS: dict[str, st.SearchStrategy[Any]] = {
     "numbers": st.dictionaries(st.sampled_from(("fruit", "")), st.integers(1, 3)),
     "slot": st.integers(0, 3),
     "pairs": st.lists(_pairs, max_size=2),
+    "slot_values": st.lists(
+        st.fixed_dictionaries({"slot": st.integers(1, 3), "value": _values}), max_size=2
+    ),
     "expected": _values | _ints,
     "commands": st.lists(_commands, max_size=2),
     "results": st.lists(_results, max_size=2),

@@ -47,8 +47,14 @@ def compare_with_disks(lines, disks):
                 record = json.loads(stored[row["number"]]["raw"])["record"]
                 pair = record["accepted"] | {"value": logged_value(record["accepted"]["value"])}
                 assert (record["instance"], pair) == (line["slot"], line["accepted"])
+                learned = record.get("learned", [])
+                logged = [one | {"value": logged_value(one["value"])} for one in learned]
+                assert line.get("learned_values", []) == logged
+                for text in (row["text"], stored[row["number"]]["text"]):
+                    assert text.count("; learned ") == len(learned), (node, row)
+                seen["value in a mark"] += len(learned)
             elif "number" in row:
-                assert stored[row["number"]]["text"] == row["text"], (node, row)
+                assert _key(stored[row["number"]]["text"]) == _key(row["text"]), (node, row)
             elif row["status"] in {"synced", "survived"}:
                 assert _key(row["text"]) in set(map(_key, texts)), (node, row)
     return seen
@@ -56,6 +62,7 @@ def compare_with_disks(lines, disks):
 
 def _key(text):
     """Drop a slot's batch, which the panel and the terminal abbreviate differently."""
+    text = re.sub(r"; learned .*? in slot", "; learned in slot", text)
     return re.sub(r"^(slot .*?accepted \S+) .*", r"\1", text)
 
 

@@ -136,6 +136,7 @@ _OF_KIND: dict[str, Any] = {
     "rules": [{"name": "slow", "action": "delay", "source": "n1", "delay_ms": 50}],
     "numbers": {"fruit": 3},
     "slot": 4,
+    "slot_values": [{"slot": 4, "value": "[]"}],
     "pairs": [{"slot": 5, "ballot": "1.n1", "value": "[]"}],
     "expected": "it's <b>old</b>",
     "commands": [{"session": "s", "number": 1, "op": "put", "key": "it's\n", "value": "v"}] * 2,

@@ -18,7 +18,11 @@ from tests.support.web.disks import compare_with_disks, panels
     [
         ("single", range(20), {"survived row", "lost row", "unsynced row", "recovered"}),
         # In seeds 23 and 26, a node crashes before it answers a Prepare.
-        ("multi", [*range(6), 23, 26], {"checkpoint_persisted", "multi_persisted", "replaced"}),
+        (
+            "multi",
+            [*range(6), 23, 26],
+            {"checkpoint_persisted", "multi_persisted", "replaced", "value in a mark"},
+        ),
     ],
 )
 def test_every_record_shown_as_synced_survives_a_power_loss(protocol, seeds, expected, monkeypatch):

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from orchestrator.admin._multi.replicas import slots_on_disks
+from orchestrator.admin._multi.replicas import rebuild_store, slots_on_disks
 from paxos._multi.effects import Requested, Timer
 from paxos._multi.messages import Accept
 from paxos._multi.records import ORIGINAL_DISK
@@ -12,6 +12,7 @@ from paxos._multi.replica import Replica
 from paxos.checker import check_lines
 from paxos.explorer._multi.models import MODELS
 from paxos.explorer._multi.scenario import Script
+from tests.support.multi.disk_contents import contents_of
 from tests.support.multi.logs import edited, violated
 from tests.support.multi.schedules import (
     among,
@@ -125,6 +126,16 @@ def test_state_takes_a_marked_slot_for_chosen_without_a_majority_of_votes():
     recovered = {"accepted": votes, "chosen": 2, "learned": [{"slot": 2, "value": "learned"}]}
     slots = slots_on_disks({"n1": {"recovered": recovered}}, 3)
     assert [one["chosen"] for one in slots] == ["vote", "learned", None]
+
+
+def test_state_rebuilds_from_one_disk_what_its_node_recovers():
+    cluster = with_a_missed_slot()
+    cluster.start(3)
+    disks = {"n3": contents_of(cluster.disks[3])}
+    slots = slots_on_disks(disks, 3)
+    assert [one.get("learned_by") for one in slots] == [None, ["n3"], None, None]
+    last, store = rebuild_store(disks, slots)
+    assert (last, store.dump()) == (3, cluster[3].learner.store.dump())
 
 
 def test_counterexample_may_go_on_after_a_restart_from_a_marked_disk():
