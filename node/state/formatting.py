@@ -9,7 +9,7 @@ from typing import Any
 
 from node.state.files import RealFiles, sync_folder
 from node.state.inspection import Health, Survey, read_steadily, survey
-from paxos._multi.records import recover
+from paxos._multi.records import Pairs, recover
 from paxos.protocol import NodeId, node_name
 from paxos.recorder import stored_fields
 from paxos.storage import (
@@ -157,8 +157,8 @@ def _format(
 def read_directory(folder: Path) -> dict[str, Any]:
     """Return the contents of a state directory as JSON data, without changing it.
 
-    A Multi-Paxos disk has the further keys ``protocol``, ``disk``, ``epoch``, ``checkpoint``
-    and ``recovered``; see ``docs/reference/disk-format.md``.
+    A Multi-Paxos disk has the further keys ``protocol``, ``disk``, ``epoch``, ``checkpoint``,
+    ``stored`` and ``recovered``; see ``docs/reference/disk-format.md``.
 
     Raises:
         StorageError: the directory is missing or does not hold a readable state.
@@ -187,26 +187,32 @@ def read_directory(folder: Path) -> dict[str, Any]:
 
 
 def _multi_fields(found: Recovered) -> dict[str, Any]:
-    """Return the last checkpoint's store, and the acceptor state that a start would recover."""
+    """Return the stored checkpoint, votes and mark, and what a start would recover."""
     state = recover(found.checkpoint, found.instances, found.chosen)
+    # The checker tests recovery against the other fields, so only "recovered" may use ``state``.
+    checkpoint = found.checkpoint
+    later = ((slot, one.accepted) for slot, one in found.instances.items() if one.accepted)
+    votes = (*(checkpoint.accepted if checkpoint else ()), *later)
     return {
         "protocol": found.protocol,
         "disk": found.disk,
         "epoch": found.epoch,
         "checkpoint": None
-        if found.checkpoint is None
-        else {"slot": state.slot, "store": json.loads(state.store or "null")},
+        if checkpoint is None
+        else {"slot": checkpoint.slot, "store": json.loads(checkpoint.store or "null")},
+        "stored": {"accepted": _vote_fields(votes), **chosen_mark_fields(found.chosen)},
         "recovered": {
             "slot": state.slot,
             "round": state.round,
             "promised": str(state.promised),
-            "accepted": [
-                {"slot": slot, "ballot": str(proposal.ballot), "value": proposal.value}
-                for slot, proposal in state.accepted
-            ],
+            "accepted": _vote_fields(state.accepted),
             **chosen_mark_fields(state.chosen),
         },
     }
+
+
+def _vote_fields(votes: Pairs) -> list[dict[str, Any]]:
+    return [{"slot": slot, "ballot": str(vote.ballot), "value": vote.value} for slot, vote in votes]
 
 
 def names_of(nodes: Iterable[NodeId]) -> str:

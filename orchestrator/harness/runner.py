@@ -9,7 +9,6 @@ from typing import Final
 
 from node.wire.control_pb2 import InfoReply
 from orchestrator.backends._connectivity import is_reachable
-from orchestrator.backends._multi.client import current_stores
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition, Follower, Sink
@@ -18,6 +17,7 @@ from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.console._stops import Stop
 from orchestrator.harness._errors import RunAborted
 from orchestrator.harness._lost_log import write_log_lost
+from orchestrator.harness._multi.initial_state import initial_state
 from orchestrator.harness._outside.polled_world import PolledWorld
 from orchestrator.harness._step_limits import steps_for_real_nodes
 from orchestrator.harness._stops import stop_on_real_nodes
@@ -224,8 +224,10 @@ class Runner(RenamedMethods):
         if protocol is MULTI and _is_first_run(record.watch, starts):
             starts = {node: (incarnation, 1) for node, (incarnation, _) in starts.items()}
         if protocol is MULTI:
-            # The checker's model starts from these, because the log lacks the earlier commands.
-            record.initial_stores = current_stores(self._clients, self._present)
+            initial = initial_state(self._cluster, self._clients, self._present)
+            record.initial_stores = dict(initial.stores)
+            if initial.chosen or initial.memories:
+                record.kept_disks = {"chosen": initial.chosen, "memories": initial.memories}
         # A replay needs the settings, and the run may not include the event that lists them.
         record.settings = dict(zip(self._present, settings, strict=True))
         roster = self._cluster.roster

@@ -13,8 +13,8 @@ from orchestrator.backends._multi.client import replica_state
 from orchestrator.backends._multi.reports import Data
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.harness._multi.initial_state import readable_disks
 from orchestrator.harness.runner import RealRun
-from orchestrator.utils.errors import LabError
 from paxos._multi.data import packed, to_json
 from paxos._multi.store import Store
 from paxos.events import logged_value
@@ -29,8 +29,7 @@ def earlier_log(cluster: Cluster, clients: Clients, nodes: Sequence[str], run: R
     replies = at_once(partial(replica_state, clients), nodes)
     if not any(one.promised.node_id or one.applied_slot for one in replies):
         return {}
-    contents = at_once(partial(_read_disk, cluster), nodes)
-    disks = {node: disk for node, disk in zip(nodes, contents, strict=True) if disk}
+    disks = readable_disks(cluster, nodes)
     slots = slots_on_disks(disks, len(cluster.members))
     held: dict[str, Data] = {}
     for node, reply in zip(nodes, replies, strict=True):
@@ -72,14 +71,6 @@ def store_fields(slot: int, store: Store) -> Data:
         "epoch": store.epoch,
         "disks": store.disks,
     }
-
-
-def _read_disk(cluster: Cluster, node: str) -> Data | None:
-    try:
-        return cluster.read_disk(node)
-    except LabError:
-        # The run does not depend on the display. The web UI's disk panel reports the error.
-        return None
 
 
 def _proposals(node: str, slots: Sequence[Data]) -> list[Data]:

@@ -177,8 +177,8 @@ def _write_folder(
     rows: dict[str, Figures],
     event_count: int,
 ) -> Verdict:
-    if record.initial_stores:
-        Start(record.initial_stores).write(folder, record.run)
+    if record.initial_stores or record.kept_disks:
+        Start(record.initial_stores, **record.kept_disks).write(folder, record.run)
     history = record.operations.history()
     _write_bytes(folder / "history.jsonl", (compact(entry) + b"\n" for entry in history))
     if rows:

@@ -155,7 +155,8 @@ class RunRecord:
         left: a short description of each user-injected fault that is still active.
         is_interrupted: the user interrupted the run. The part before that is still recorded.
         elapsed_s: the time from the first event to the last.
-        initial_stores: the stores that Multi-Paxos nodes began the run with, by their last slot.
+        initial_stores: the stores that a Multi-Paxos run began with, by their last slot.
+        kept_disks: ``chosen`` and ``memories`` for ``start.json``, if the disks were not empty.
     """
 
     scenario: Scenario
@@ -170,6 +171,7 @@ class RunRecord:
     is_interrupted: bool = False
     elapsed_s: float = 0.0
     initial_stores: dict[int, str] = field(default_factory=dict)
+    kept_disks: dict[str, Any] = field(default_factory=dict)
 
     @property
     def world(self) -> World:

@@ -31,16 +31,16 @@ def replica_state(
     return reply
 
 
-def current_stores(clients: NodeCalls, nodes: Iterable[str]) -> dict[int, str]:
-    """Return the nodes' stores by their last applied slot, without those that are still empty.
+def current_stores(clients: NodeCalls, nodes: Iterable[str]) -> dict[str, tuple[int, str]]:
+    """Return each node's last applied slot and its store.
 
     Raises:
         NodeSilent: a node did not answer in time.
     """
     request = control_pb2.ReplicaStateRequest(with_store=True)
-    replies = [clients.call_control(node, "ReplicaState", request) for node in nodes]
+    replies = {node: clients.call_control(node, "ReplicaState", request) for node in nodes}
     # A node of release 0.3.0 does not return its store.
-    return {one.applied_slot: one.store for one in replies if one.applied_slot and one.store}
+    return {node: (one.applied_slot, one.store) for node, one in replies.items() if one.store}
 
 
 def admit_disk(

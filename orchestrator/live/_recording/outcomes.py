@@ -18,7 +18,7 @@ _SAFETY: Final = {
     UNKNOWN: "Safety could not be fully checked.",
 }
 _SHOWN_COUNT: Final = 3
-"""The most notes, and the most omissions, that the summary quotes."""
+"""The most notes, omissions, and rules of an omission that the summary quotes."""
 
 Outcome = dict[str, Any]
 """An entry of ``parts`` in the response to ``live/end``; see docs/reference/http-api.md."""
@@ -106,11 +106,16 @@ def _linearizability(outcomes: Sequence[Outcome]) -> list[str]:
     return [f"{sum(counts):,} client {noun} checked for linearizability."]
 
 
+def _rules_text(rules: Sequence[str]) -> str:
+    """List a few rules in parentheses. A long list is left to ``paxos-lab check``."""
+    return f" ({', '.join(rules)})" if len(rules) <= _SHOWN_COUNT else ""
+
+
 def _omissions(outcomes: Sequence[Outcome]) -> list[str]:
     """Quote the checker's own reason for each check that it left out."""
     found = [
-        f"Not checked{' in ' + one['run'] if len(outcomes) > 1 else ''} "
-        f"({', '.join(omission['rules'])}): {omission['reason']}."
+        f"Not checked{' in ' + one['run'] if len(outcomes) > 1 else ''}"
+        f"{_rules_text(omission['rules'])}: {omission['reason']}."
         for one in outcomes
         for omission in one.get("not_checked", ())
     ]

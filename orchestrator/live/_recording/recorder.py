@@ -100,8 +100,9 @@ class Recorder:
 
         ``highest_instance`` is the highest instance that any node has seen so far.
         """
-        if self.record.initial_stores:
-            InitialState(self.record.initial_stores).write(self.part.folder, self.part.live.run)
+        if self.record.initial_stores or self.record.kept_disks:
+            initial = InitialState(self.record.initial_stores, **self.record.kept_disks)
+            initial.write(self.part.folder, self.part.live.run)
         self.part.instances = dict(self._situation.instances)
         self.part.pieces = self.record.pieces
         self.part.checker.notice()

@@ -20,6 +20,7 @@ from paxos.checker._multi.kinds import OF_CLIENTS, PHASE_1, SINGLE_DECREE, USED,
 from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.node_rules import NodeRules
 from paxos.checker._multi.projection import Placed, Slot, project, slots_named
+from paxos.checker._multi.recovery_rules import MEMORIES, RecoveryRules
 from paxos.checker._multi.shards import Shards, SpooledOrder
 from paxos.checker._multi.slot_history import (
     SLOT_RULES,
@@ -59,6 +60,11 @@ _OMISSIONS: Final = {
     _BALLOTS: ("slot", "", "the Promises for {} whose leader's election " + _EARLIER),
     store_rules.STORES: ("checkpoint", "", "the content of {}, because " + _NO_MODEL),
     store_rules.ANSWERS: ("answer", "", "the results in {}, because " + _NO_MODEL),
+    MEMORIES: (
+        "node",
+        "",
+        "the initial store of {}, because the readable disks did not show all of its slots",
+    ),
     REAL_TIME: (
         "operation",
         "",
@@ -181,6 +187,7 @@ class _Check:
         self._calls = CallLog()
         self._store = StoreRules(self._tally, self._log_facts, self._calls, start)
         self._nodes = NodeRules(self._tally, self._log_facts, start.carried)
+        self._recovery = RecoveryRules(self._tally, self._log_facts, start)
         shared = self._tally, self._nodes, self._store, start.carried
         self._expiries, self._watches = ExpiryRule(*shared), WatchRule(*shared)
         self._api = ApiRules(self._tally, self._nodes, self._store, self._log_facts)
@@ -252,7 +259,9 @@ class _Check:
                 *headline_of(violations, tally.anomalies if violations else ()),
                 self._counts(),
             ),
-            None if handover is None else self._next_start(handover, first, stores),
+            None
+            if handover is None
+            else self._recovery.carry(self._next_start(handover, first, stores)),
         )
 
     def _arrived_earlier(self, command: Line) -> bool | None:
@@ -286,7 +295,7 @@ class _Check:
         """Split the merged log into shards, and apply the rules that span slots on the way."""
         shards = Shards(file)
         own = shards, self._nodes, self._calls, self._expiries, self._watches, self._api
-        adds = [one.add for one in (*own, *readers)]
+        adds = [one.add for one in (*own, self._recovery, *readers)]
         stray: Line | None = None
         for placed in self._merged():
             place, line = placed

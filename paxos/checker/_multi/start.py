@@ -1,14 +1,14 @@
 """What is known at the beginning of a log that does not start with an empty cluster.
 
-A run directory keeps this in ``start.json``. A run on kept disks has the stores that its nodes
-began with. A later part of a long run has what ``handover`` took from the part before it.
+A run directory keeps this in ``start.json``. A run on kept disks has what ``kept_disks`` derived
+from them. A later part of a long run has what ``handover`` took from the part before it.
 """
 
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from paxos._limits import check_json, read_bytes
 from paxos.checker._multi.carried import Carried
@@ -25,6 +25,21 @@ Position = tuple[int, int]
 """An incarnation and a ``seq`` in a node's log."""
 
 
+class Memory(NamedTuple):
+    """How a node's store compared with the disks when the run began.
+
+    Attributes:
+        slot: the last slot that the node had applied.
+        checkpoint_slot: the slot of its disk's checkpoint; 0 if none was read.
+        difference: the first thing in the store that differs from the model's, or "" if nothing
+            does. ``None`` if the disks do not determine the store after ``slot``.
+    """
+
+    slot: int
+    checkpoint_slot: int
+    difference: str | None
+
+
 @dataclass(frozen=True, slots=True)
 class Start:
     """The state before a log's first event.
@@ -39,6 +54,8 @@ class Start:
         has_all_writes: whether ``events`` has the arrival of every write that may yet run.
         changes: the latest changes up to the first of ``stores``.
         carried: the state of the rules for leases and watches.
+        chosen: by slot, the digest of the value that was chosen according to the kept disks.
+        memories: by node, the comparison with the kept disks, unless an earlier part reported it.
     """
 
     stores: Mapping[int, str] = field(default_factory=dict)
@@ -50,6 +67,8 @@ class Start:
     has_all_writes: bool = True
     changes: SavedChanges = field(default_factory=SavedChanges)
     carried: Carried = field(default_factory=Carried)
+    chosen: Mapping[int, str] = field(default_factory=dict)
+    memories: Mapping[str, Memory] = field(default_factory=dict)
 
     def leads_to(self, log: Log) -> bool:
         """Return whether each node's log continues exactly where the earlier parts ended."""
@@ -119,4 +138,11 @@ def _parsed(data: Any) -> Start:
     # Release 0.3.0 wrote neither of these two.
     changes = SavedChanges.parsed(data.get("changes", SavedChanges()))
     carried = Carried.parsed(data.get("carried", ()))
-    return Start(stores, ends, begins, events, int(data["first_slot"]), *flags, changes, carried)
+    # Releases up to 0.9.0 wrote neither of these two.
+    chosen = {int(slot): str(digest) for slot, digest in data.get("chosen", {}).items()}
+    memories = {
+        node: Memory(int(slot), int(checkpoint), None if difference is None else str(difference))
+        for node, (slot, checkpoint, difference) in data.get("memories", {}).items()
+    }
+    first = int(data["first_slot"])
+    return Start(stores, ends, begins, events, first, *flags, changes, carried, chosen, memories)

@@ -1,14 +1,17 @@
 """The verdict on a live Multi-Paxos run of real processes with external clients."""
 
+import contextlib
 import json
 import os
-import re
 import signal
 
 import pytest
 
 from orchestrator.admin.live_client import run_owners
 from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.readiness import make_whole
+from orchestrator.backends.rpc import Clients
+from orchestrator.harness._multi.initial_state import initial_state
 from orchestrator.live._recording import recorder
 from orchestrator.utils.paths import Places
 from paxos.judging import judge_path
@@ -112,13 +115,30 @@ def test_run_on_kept_disks_omits_only_the_earlier_slots(
         assert live_verdict(run, lambda one: one["operation_count"])["not_checked"] == []
         parts = run.end()["parts"]
     assert [(one["verdict"], one["linearizable"]) for one in parts] == [("ok", "ok")] * 2
-    omitted = [r"the earlier events of [1-6] slots? that began before this log"]
-    if checkpoint_slot_count < 6:
-        # Each node applies its marked slots at once, so the run begins after its stored checkpoint.
-        omitted.append(r"the content of [1-3] checkpoints?, because .*")
     for omission in parts[0]["not_checked"]:
-        assert re.fullmatch("|".join(omitted), omission["reason"])
+        count, _, rest = omission["reason"].removeprefix("the earlier events of ").partition(" ")
+        assert (int(count) <= 6, rest.endswith("began before this log")) == (True, True)
     assert parts[1]["not_checked"] == []
+
+
+def test_nodes_that_write_while_their_disks_are_read_cause_no_violation(tmp_path):
+    places, memories = Places(tmp_path), []
+    with (
+        contextlib.closing(opened(places)) as cluster,
+        contextlib.closing(Clients(cluster)) as clients,
+    ):
+        make_whole(cluster, clients)
+        with (
+            writing([port_of(cluster, node) for node in cluster.members]) as writers,
+            recording(places, cluster) as run,
+        ):
+            run.command({"configure": {"checkpoint_slot_count": 5}})
+            for _ in range(30):
+                writers.await_more(1)
+                memories += initial_state(cluster, clients, cluster.members).memories.values()
+            assert run.end()["verdict"] == "ok"
+    assert {one.difference for one in memories} - {None} == {""}
+    assert all(one.slot >= one.checkpoint_slot for one in memories)
 
 
 @pytest.mark.parametrize("step_s", [-3600, 3600])
