@@ -12,8 +12,8 @@ from paxos._multi.replica import Replica
 from paxos.checker import check_lines
 from paxos.explorer._multi.models import MODELS
 from paxos.explorer._multi.scenario import Script
-from tests.support.multi.disk_contents import contents_of
 from tests.support.multi.logs import edited, violated
+from tests.support.multi.recovery.disk_contents import contents_of
 from tests.support.multi.schedules import (
     among,
     campaign,

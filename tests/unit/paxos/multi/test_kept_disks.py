@@ -8,9 +8,9 @@ from paxos._multi.messages import Accept
 from paxos.checker._multi.kept_disks import KeptDisks
 from paxos.checker._multi.start import read_start
 from tests.support.multi.cluster import Cluster
-from tests.support.multi.disk_contents import contents_of
 from tests.support.multi.logs import violated
 from tests.support.multi.parts import check_in_parts
+from tests.support.multi.recovery.disk_contents import contents_of
 
 MEMBERS = ["n1", "n2", "n3"]
 

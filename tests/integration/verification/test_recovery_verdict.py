@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
-from tests.support.multi.recovery_bugs import plant
+from tests.support.multi.recovery.bugs import plant
 from tests.support.terminal import UP, latest_verdict, terminal, terminal_in
 
 __all__ = ["terminal"]

@@ -3,7 +3,7 @@
 import shutil
 from pathlib import Path
 
-ROOT = Path(__file__).parents[3]
+ROOT = Path(__file__).parents[4]
 
 BUGS = {
     # Each value is a file of paxos/_multi, a piece of its source, and the replacement.
