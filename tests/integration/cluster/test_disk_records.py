@@ -121,7 +121,8 @@ def test_released_disks_are_listed_and_left_unchanged(release, tmp_path):
         if state["torn"]:
             assert found["records"].pop()["status"] == "torn"
         # A node cannot start from the checkpoint of a state machine that is not the store.
-        has_machine = "-machine-" in folder.parent.name or folder.parent.name == "node-rejoined"
+        name = folder.parent.name
+        has_machine = "-machine-" in name or name in {"node-rejoined", "node-caught-up"}
         is_store = not (has_machine and state["checkpoint"])
         assert (found["can_start"], set(column(found, "status"))) == (is_store, {"ok"}), folder
         assert column(found, "number")[-1] == state["record_count"]
