@@ -59,11 +59,10 @@ LABEL lab.paxos=1
 ENV PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=/app
 # The node's user owns the mount points, because a volume inherits its owner
 # from the directory where it is first mounted: /state for a node, /states/nX
-# and /identity for the service that formats the disks. /run/paxos is created
-# here because runc gives a tmpfs the mode of the directory under it, which
-# would otherwise be root's with mode 0755 from the second start on.
+# and /identity for the service that formats the disks. The mode of /tmp is set
+# here because runc gives a tmpfs the mode of the directory under it.
 RUN set -eu; \
-    mkdir -p /run/paxos; chmod 1777 /run/paxos; \
+    mkdir -p /tmp; chmod 1777 /tmp; \
     echo 'paxos:x:10001:' >> /etc/group; \
     echo 'paxos:x:10001:10001:Paxos node:/nonexistent:/usr/sbin/nologin' >> /etc/passwd; \
     for place in /state /identity /states/n1 /states/n2 /states/n3 /states/n4 \

@@ -39,7 +39,8 @@ x-node: &node
   command: [serve]
   depends_on:
     format: {condition: service_completed_successfully}
-  tmpfs: ["/run/paxos:size=1m,mode=1777"]
+  # Not below /run, where Podman can make the mount writable only for root.
+  tmpfs: ["/tmp:size=1m,mode=1777"]
   # Lets a node that starts while a link is disconnected bind that link's address,
   # so that it is reachable as soon as the link is reconnected.
   sysctls: {net.ipv4.ip_nonlocal_bind: "1"}
@@ -52,8 +53,8 @@ x-node: &node
       - CMD-SHELL
       - >-
         new() { test $$(( $$(date +%s) - $$(stat -c %Y "$$1" || echo 0) )) -le 3; };
-        new /run/paxos/healthy.seen && sleep 8;
-        new /run/paxos/healthy && touch /run/paxos/healthy.seen
+        new /tmp/healthy.seen && sleep 8;
+        new /tmp/healthy && touch /tmp/healthy.seen
     interval: 1s
     timeout: 12s
     retries: 3
@@ -109,7 +110,7 @@ services:
       PAXOS_CONTROL_LISTEN: 10.213.59.2:7000
       PAXOS_CONTROL_REFUSES: 10.213.50.0/23,10.213.59.3,10.213.59.4,10.213.59.5,10.213.59.6
       PAXOS_PEERS: n2=10.213.50.3:7100,n3=10.213.50.11:7100,n4=10.213.50.19:7100,n5=10.213.50.27:7100
-      PAXOS_HEALTH_FILE: /run/paxos/healthy
+      PAXOS_HEALTH_FILE: /tmp/healthy
     volumes:
       - n1:/state
       - identity:/identity:ro
@@ -117,7 +118,7 @@ services:
       - "127.0.0.1:7001:7000"
       - "127.0.0.1:7101:7100"
     networks:
-      control: {ipv4_address: 10.213.59.2}
+      control: {ipv4_address: 10.213.59.2, priority: 1}
       cable-n1-n2: {ipv4_address: 10.213.50.2}
       cable-n1-n3: {ipv4_address: 10.213.50.10}
       cable-n1-n4: {ipv4_address: 10.213.50.18}
@@ -139,7 +140,7 @@ services:
       PAXOS_CONTROL_LISTEN: 10.213.59.3:7000
       PAXOS_CONTROL_REFUSES: 10.213.50.0/23,10.213.59.2,10.213.59.4,10.213.59.5,10.213.59.6
       PAXOS_PEERS: n1=10.213.50.2:7100,n3=10.213.50.35:7100,n4=10.213.50.43:7100,n5=10.213.50.51:7100
-      PAXOS_HEALTH_FILE: /run/paxos/healthy
+      PAXOS_HEALTH_FILE: /tmp/healthy
     volumes:
       - n2:/state
       - identity:/identity:ro
@@ -147,7 +148,7 @@ services:
       - "127.0.0.1:7002:7000"
       - "127.0.0.1:7102:7100"
     networks:
-      control: {ipv4_address: 10.213.59.3}
+      control: {ipv4_address: 10.213.59.3, priority: 1}
       cable-n1-n2: {ipv4_address: 10.213.50.3}
       cable-n2-n3: {ipv4_address: 10.213.50.34}
       cable-n2-n4: {ipv4_address: 10.213.50.42}
@@ -169,7 +170,7 @@ services:
       PAXOS_CONTROL_LISTEN: 10.213.59.4:7000
       PAXOS_CONTROL_REFUSES: 10.213.50.0/23,10.213.59.2,10.213.59.3,10.213.59.5,10.213.59.6
       PAXOS_PEERS: n1=10.213.50.10:7100,n2=10.213.50.34:7100,n4=10.213.50.59:7100,n5=10.213.50.67:7100
-      PAXOS_HEALTH_FILE: /run/paxos/healthy
+      PAXOS_HEALTH_FILE: /tmp/healthy
     volumes:
       - n3:/state
       - identity:/identity:ro
@@ -177,7 +178,7 @@ services:
       - "127.0.0.1:7003:7000"
       - "127.0.0.1:7103:7100"
     networks:
-      control: {ipv4_address: 10.213.59.4}
+      control: {ipv4_address: 10.213.59.4, priority: 1}
       cable-n1-n3: {ipv4_address: 10.213.50.11}
       cable-n2-n3: {ipv4_address: 10.213.50.35}
       cable-n3-n4: {ipv4_address: 10.213.50.58}
@@ -199,7 +200,7 @@ services:
       PAXOS_CONTROL_LISTEN: 10.213.59.5:7000
       PAXOS_CONTROL_REFUSES: 10.213.50.0/23,10.213.59.2,10.213.59.3,10.213.59.4,10.213.59.6
       PAXOS_PEERS: n1=10.213.50.18:7100,n2=10.213.50.42:7100,n3=10.213.50.58:7100,n5=10.213.50.75:7100
-      PAXOS_HEALTH_FILE: /run/paxos/healthy
+      PAXOS_HEALTH_FILE: /tmp/healthy
     volumes:
       - n4:/state
       - identity:/identity:ro
@@ -207,7 +208,7 @@ services:
       - "127.0.0.1:7004:7000"
       - "127.0.0.1:7104:7100"
     networks:
-      control: {ipv4_address: 10.213.59.5}
+      control: {ipv4_address: 10.213.59.5, priority: 1}
       cable-n1-n4: {ipv4_address: 10.213.50.19}
       cable-n2-n4: {ipv4_address: 10.213.50.43}
       cable-n3-n4: {ipv4_address: 10.213.50.59}
@@ -229,7 +230,7 @@ services:
       PAXOS_CONTROL_LISTEN: 10.213.59.6:7000
       PAXOS_CONTROL_REFUSES: 10.213.50.0/23,10.213.59.2,10.213.59.3,10.213.59.4,10.213.59.5
       PAXOS_PEERS: n1=10.213.50.26:7100,n2=10.213.50.50:7100,n3=10.213.50.66:7100,n4=10.213.50.74:7100
-      PAXOS_HEALTH_FILE: /run/paxos/healthy
+      PAXOS_HEALTH_FILE: /tmp/healthy
     volumes:
       - n5:/state
       - identity:/identity:ro
@@ -237,7 +238,7 @@ services:
       - "127.0.0.1:7005:7000"
       - "127.0.0.1:7105:7100"
     networks:
-      control: {ipv4_address: 10.213.59.6}
+      control: {ipv4_address: 10.213.59.6, priority: 1}
       cable-n1-n5: {ipv4_address: 10.213.50.27}
       cable-n2-n5: {ipv4_address: 10.213.50.51}
       cable-n3-n5: {ipv4_address: 10.213.50.67}

@@ -2,12 +2,13 @@
 
 Commands use this module to choose their default cluster. ``state/current.json`` records only
 the order and the settings of the ``up`` commands. Whether a cluster still runs is checked each
-time, so an outdated record does no harm.
+time, so an outdated record does no harm. The Docker engine says which containers exist, and whose
+code they run.
 """
 
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import asdict, dataclass
 from functools import cache
 from pathlib import Path
@@ -72,12 +73,17 @@ def started_clusters(places: Places) -> list[DaemonPlan]:
 
 def container_sizes(places: Places) -> list[int]:
     """List all sizes of the ordinary container clusters, in the order in which they are used."""
-    started = [plan.node_count for plan in started_clusters(places) if needs_no_daemon(plan)]
+    started = [plan.node_count for plan in started_clusters(places) if is_ordinary_docker(plan)]
     return list(dict.fromkeys([*started, DEFAULT_NODE_COUNT, *NODE_COUNTS]))
 
 
 def needs_no_daemon(plan: DaemonPlan) -> bool:
-    """Return whether the nodes keep running without a daemon, as the ordinary containers do."""
+    """Return whether the nodes keep running without a daemon, as containers do."""
+    return plan.world == "docker"
+
+
+def is_ordinary_docker(plan: DaemonPlan) -> bool:
+    """Return whether a plan is for the containers whose volumes ``down`` keeps."""
     return plan.world == "docker" and not plan.unsafe
 
 
@@ -97,17 +103,64 @@ def running_clusters(
         known = plans.get(key)
         if known is None or (known.unsafe, known.protocol) != (daemon.unsafe, daemon.protocol):
             plans[key] = plan_of(daemon)
-    for plan in (DaemonPlan("docker", count) for count in container_sizes(places)):
-        plans.setdefault(_key(plan), plan)
+    for flag in ("disk-faults", ""):
+        for plan in (DaemonPlan("docker", count, unsafe=flag) for count in container_sizes(places)):
+            plans.setdefault(_key(plan), plan)
 
-    containers = cache(_running_containers)
+    ordinary = cache(_running_containers)
+    throwaway = cache(lambda: throwaway_containers(places))
     for key, plan in plans.items():
         if world not in {None, plan.world} or node_count not in {None, plan.node_count}:
             continue
-        if key in daemons or is_borrowed(places, plan):
+        is_throwaway = plan.world == "docker" and plan.unsafe
+        if is_throwaway and (found := throwaway().get(plan.node_count)):
+            # Prefer an equal record, because it also has the path of the user's file.
+            yield RunningCluster(plan if plan == found else found, daemons.get(key))
+        elif key in daemons or is_borrowed(places, plan):
             yield RunningCluster(plan, daemons.get(key))
-        elif needs_no_daemon(plan) and plan.node_count in containers():
-            yield RunningCluster(containers()[plan.node_count])
+        elif is_ordinary_docker(plan) and plan.node_count in ordinary():
+            yield RunningCluster(ordinary()[plan.node_count])
+
+
+def throwaway_containers(places: Places) -> dict[int, DaemonPlan]:
+    """Ask the engine for the throwaway containers of this lab directory's ``up``, by size.
+
+    They count even if all have exited, so that a restart of Docker does not make the next
+    scenario run the built-in code instead of the user's.
+    """
+    from orchestrator.backends.docker.context import engine_address, other_machine
+    from orchestrator.backends.selection import engine_answers
+
+    if other_machine(engine_address()) is not None or not engine_answers():
+        return {}
+    from orchestrator.backends.docker._throwaway import layout_for, settings_of_up
+    from orchestrator.backends.docker.engine import connect
+    from orchestrator.backends.docker.ownership import other_owner
+
+    plans = {}
+    with connect() as api:
+        for count in NODE_COUNTS:
+            found = settings_of_up(api, count)
+            if found and not other_owner(api, places, layout_for(count, found)):
+                flag = throwaway_flag(found.variant, found.snapshot, manual=found.manual)
+                plans[count] = DaemonPlan(
+                    "docker", count, unsafe=flag, protocol=found.protocol, classes=found.snapshot
+                )
+    return plans
+
+
+def throwaway_flag(variant: str | None, classes: ClassesFile | None, *, manual: bool) -> str:
+    """Return the value of ``DaemonPlan.unsafe`` for nodes with throwaway disks."""
+    if classes:
+        return "manual --classes" if manual else "classes"
+    return ("manual" if manual else "disk-faults") + (f" --variant {variant}" if variant else "")
+
+
+def current_throwaway(places: Places, is_wanted: Callable[[DaemonPlan], bool]) -> DaemonPlan | None:
+    """Return the first running cluster that is wanted, if it consists of throwaway containers."""
+    plans = (cluster.plan for cluster in running_clusters(places, tidies=False))
+    plan = next(filter(is_wanted, plans), None)
+    return plan if plan and plan.world == "docker" and plan.unsafe else None
 
 
 def current_cluster(
@@ -126,8 +179,8 @@ def plan_of(daemon: LiveClient) -> DaemonPlan:
 def mark_borrowed(places: Places, plan: DaemonPlan) -> IO[bytes]:
     """Mark a daemon's cluster as borrowed by this process, until the returned file is closed.
 
-    The cluster then stays current without its daemon. A daemon that ends meanwhile keeps its
-    throwaway containers and disks, and one that starts continues with them.
+    The cluster then stays current without its daemon. A daemon that starts meanwhile continues
+    with its throwaway disks.
 
     Raises:
         LabError: another command has borrowed the cluster.

@@ -258,9 +258,9 @@ def inside(
     """
     from orchestrator.backends.docker import engine
     from orchestrator.backends.docker._containers import as_named, protocol_of
+    from orchestrator.backends.docker._throwaway import layout_for
 
-    layout = engine.unsafe_layout_of(node_count, unsafe) if unsafe else engine.layout_of(node_count)
-    layout = layout if unsafe else replace(layout, protocol=protocol)
+    layout = layout_for(node_count, unsafe, protocol)
     with engine.connect() as api:
         there = engine.containers_of(api, layout)
         if protocol_of(layout, there) != layout.protocol:

@@ -120,7 +120,7 @@ def borrowed(
 ) -> Iterator[None]:
     """End the live runs on these clusters for the block, and restart them afterwards.
 
-    The ordinary containers keep running without a live run, so theirs is not restarted.
+    Containers keep running without a live run, so theirs is not restarted.
     A live run's result is printed only if it has a problem, so that it does not distract from
     the result of the block.
 
@@ -143,9 +143,10 @@ def borrowed(
     }
     if throwaway is not None:
         owners = run_owners(places, throwaway.world, throwaway.node_count)
-        if not (owner := next((one for one in owners if one.unsafe), None)):
+        if owner := next((one for one in owners if one.unsafe), None):
+            daemons[owner] = throwaway
+        elif not needs_no_daemon(throwaway):
             raise borrowed_error(throwaway)
-        daemons[owner] = throwaway
     about_node = f"{but_for} is down", f"{but_for} has no container"
     for daemon in daemons:
         # A run that has lost the Docker engine cannot list its faults, and must still be ended.
@@ -156,7 +157,8 @@ def borrowed(
     with contextlib.ExitStack() as afterwards:
         for daemon, plan in daemons.items():
             restarts = not needs_no_daemon(plan)
-            if restarts:
+            # Without the mark, a daemon of release 0.9.0 removes its throwaway containers.
+            if restarts or plan.unsafe:
                 afterwards.enter_context(mark_borrowed(places, plan))
             tell(f"Ending the live run on {daemon.cluster} to free the cluster.", aside=True)
             ended = end_with_progress(daemon, is_quiet=True)
@@ -190,6 +192,4 @@ def _restart_daemon(places: Places, plan: DaemonPlan) -> None:
         # This error must not replace the verdict of the run that used the cluster.
         tell(f"The {cluster} could not be restarted: {error}.", aside=True)
     else:
-        tell(
-            f"The {cluster} are {'up again' if plan.world == 'local' else 'still up'}.", aside=True
-        )
+        tell(f"The {cluster} are up again.", aside=True)

@@ -31,7 +31,7 @@ from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
-from paxos._protocols import MULTI, SINGLE, protocol_info
+from paxos._protocols import SINGLE, protocol_info
 from paxos.events import node_key
 from paxos.events._multi.slots import slot_name
 
@@ -61,7 +61,7 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
     if found.daemon is None:
         if found.world != "docker":
             return _of_local(places, found)
-        return _of_docker(places, found) | ({} if found.unsafe else _code_warning(found))
+        return _of_docker(places, found) | _code_warning(found)
     seen = _look(found.daemon)
     live = {"run": seen.get("run", found.daemon.run), "standing": seen["standing"]}
     live |= {key: seen[key] for key in ("log_failure", "warning") if key in seen}
@@ -84,7 +84,7 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
 def _code_warning(found: FoundCluster) -> dict[str, str]:
     from orchestrator.backends.docker._container_code import containers_warning
 
-    warning = containers_warning(found.node_count)
+    warning = containers_warning(found.node_count, found.unsafe)
     return {"warning": warning} if warning else {}
 
 
@@ -129,7 +129,6 @@ def _of_roster(roster: Membership, nodes: list[dict[str, Any]]) -> dict[str, Any
 
 def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
     from orchestrator.backends.docker._containers import published_endpoints
-    from orchestrator.backends.docker._disk_commands import membership_by_disks
     from orchestrator.backends.docker.cluster import DockerCluster
     from orchestrator.backends.docker.networks import DockerCables
     from orchestrator.backends.docker.volumes import survey_volumes
@@ -146,10 +145,6 @@ def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
         for node in nodes:
             if node["node"] in cluster.containers and not cables.has_control(node["node"]):
                 node["off_control"] = True
-        # `muster` does not inspect throwaway disks, but only the disks show which nodes vote.
-        by_disks = None
-        if found.protocol == MULTI.name:
-            by_disks = membership_by_disks(cluster.api, cluster.layout, cluster.removed)
     # In the lab container, too, show the ports that are published on the host, not the addresses
     # on the control network that this process calls.
     for node in nodes:
@@ -158,7 +153,7 @@ def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
     with contextlib.closing(
         DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout)
     ) as asked:
-        return _of_running(asked, name, nodes, by_disks or asked.muster(), unplugged)
+        return _of_running(asked, name, nodes, asked.muster(), unplugged)
 
 
 def _of_running(

@@ -1,6 +1,7 @@
 """Detection of a disk that a node may not use, because its files belong to another user."""
 
 import os
+import re
 import shlex
 from collections.abc import Mapping
 from pathlib import Path
@@ -41,14 +42,16 @@ def volume_advice(volume: str, image: str) -> str:
 
 
 def volume_problem(error_output: str, container: Mapping[str, Any], folder: str) -> str:
-    """Return the advice for a node that has ended with a permission error, and otherwise ""."""
-    if PERMISSION_DENIED not in error_output:
+    """Return a node's last error and advice if it was denied access to ``folder``, or else ""."""
+    error = error_output.rpartition("\n")[2]
+    paths = re.findall(r"/[\w./-]+", error)
+    if PERMISSION_DENIED not in error or not any(Path(it).is_relative_to(folder) for it in paths):
         return ""
     mounts = {mount["Destination"]: mount.get("Name") for mount in container["Mounts"]}
     if not mounts.get(folder) or container["Config"]["User"] != _OWNER:
         return ""  # An override file has changed the mount or the user.
     advice = volume_advice(mounts[folder], container["Config"]["Image"])
-    return f"it last stopped because it had no permission to use {folder}; {advice}"
+    return f"{error.removeprefix('error: ').rstrip('.')}; {advice}"
 
 
 def _problem(path: str, owner: int, user: int, fix: str) -> str:

@@ -18,3 +18,7 @@ MANUAL_LIMIT_S: Final = 24 * 3600.0
 
 class LabTimeout(LabError, TimedOut):
     """A node or the Docker engine did not do something in time."""
+
+
+class NodesIsolated(LabTimeout):
+    """Containers answer the orchestrator, but none of them has connected to another."""

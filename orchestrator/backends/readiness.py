@@ -6,7 +6,7 @@ from functools import partial
 from typing import Final
 
 from orchestrator.backends._connectivity import RealNetworks, disconnected_links, is_reachable
-from orchestrator.backends._timeouts import LabTimeout
+from orchestrator.backends._timeouts import LabTimeout, NodesIsolated
 from orchestrator.backends.base import Cluster, Condition, Pair
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.utils.errors import LabError
@@ -124,10 +124,25 @@ def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit
         cut = {*cut, *disconnected_links(cluster)}
         waited_s = time.monotonic() - began
         if waited_s > limit_s:
+            if isinstance(cluster.cables, RealNetworks) and _are_isolated(clients, nodes):
+                raise NodesIsolated(
+                    f"the nodes answer, but none has reached another within {limit_s:g} s. The "
+                    "likely cause is a firewall that drops traffic on Docker's bridges; see "
+                    '"Docker requirements" in docs/reference/clusters.md, or use local processes '
+                    "(WORLD=local)"
+                )
             named = ", ".join(lacking)
             raise LabTimeout(f"these links were not ready within {limit_s:g} s: {named}")
         # Poll less often over time, because the calls take CPU time from slow nodes.
         time.sleep(min(_ASK_EVERY_S + waited_s / 20, _LONGEST_PAUSE_S))
+
+
+def _are_isolated(clients: Clients, nodes: list[str]) -> bool:
+    """Return whether all these nodes answer, and none has a link to a peer."""
+    try:
+        return bool(nodes) and not any(info.links_up for info in at_once(clients.info, nodes))
+    except NodeSilent:
+        return False
 
 
 def _call_limit_s(began: float) -> float:

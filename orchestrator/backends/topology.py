@@ -45,7 +45,7 @@ IDENTITY_VARIABLE: Final = "PAXOS_LAB_IDENTITY"
 STATES_FOLDER: Final = "/states"
 """The mount point of all volumes in the container that formats and inspects the disks."""
 
-HEALTH_FILE: Final = "/run/paxos/healthy"
+HEALTH_FILE: Final = "/tmp/healthy"  # noqa: S108 - each container has its own tmpfs
 
 _PROJECT: Final = re.compile(r"[a-z][a-z0-9-]{0,30}[a-z0-9]")
 _CABLE_PREFIX_BITS: Final = 29

@@ -435,32 +435,30 @@ class Session(RenamedMethods):
         return self._make_containers(node_count, unsafe)
 
     def _make_containers(self, node_count: int, unsafe: Unsafe) -> Cluster:
-        from orchestrator.backends.docker import _container_code, engine  # noqa: PLC0415
+        from orchestrator.backends.docker import _container_code, _throwaway  # noqa: PLC0415
         from orchestrator.backends.docker import _tracked_cluster as tracked  # noqa: PLC0415
 
         cluster: tracked.TrackedCluster
-        if isinstance(unsafe, ReusedDisks):
-            layout = engine.unsafe_layout_of(node_count, unsafe)
-            cluster = tracked.TrackedCluster(self.places, node_count, layout=layout)
-        elif unsafe:
+        if unsafe and not isinstance(unsafe, ReusedDisks):
             kind = "new disks" if unsafe.protocol == MULTI.name else "unsafe settings"
             kind = self.classes.name if self.classes else kind
             self.say(f"Starting {node_count} temporary containers with {kind}, for this run only.")
             cluster = tracked.TrackedUnsafeCluster(self.places, node_count, unsafe, self._show)
         else:
-            if containers_protocol(node_count) == MULTI.name:
+            if not unsafe and containers_protocol(node_count) == MULTI.name:
                 need_single(
                     "a single-decree scenario",
                     MULTI.name,
                     "run it on local processes (WORLD=local)",
                 )
-            if (outdated := _container_code.containers_warning(node_count)) not in {
+            if (outdated := _container_code.containers_warning(node_count, unsafe)) not in {
                 "",
                 self._outdated,
             }:
                 self._outdated = outdated
                 self._warn(outdated)
-            cluster = tracked.TrackedCluster(self.places, node_count)
+            layout = _throwaway.layout_for(node_count, unsafe)
+            cluster = tracked.TrackedCluster(self.places, node_count, layout=layout)
         cluster.track()
         return cluster
 

@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple, Protocol, runtime_checkable
 
+from orchestrator.admin.live_client import DaemonPlan
+from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.live._refusal import Refusal
 from orchestrator.utils.command_hints import typed
@@ -56,9 +58,19 @@ def check_containers_run(node_count: int, choice: Choice | None) -> None:
     if choice is not None and choice != Choice(
         running := containers_protocol(node_count) or SINGLE.name
     ):
-        raise LabError(
-            typed(
-                f"the containers that are up run correct {protocol_info(running).title}; "
-                "to choose another protocol or a variant, use `make web WORLD=local`"
-            )
+        raise _cannot_choose(f"run correct {protocol_info(running).title}")
+
+
+def check_throwaway_runs(plan: DaemonPlan, choice: Choice | None) -> None:
+    """Do the same as :func:`check_containers_run` for the throwaway containers of ``up``."""
+    if choice not in {None, Choice(plan.protocol, Unsafe.live(plan.unsafe).variant)}:
+        raise _cannot_choose(f"were started with --{plan.unsafe}")
+
+
+def _cannot_choose(reason: str) -> LabError:
+    return LabError(
+        typed(
+            f"the containers that are up {reason}; "
+            "to choose another protocol or a variant, use `make web WORLD=local`"
         )
+    )

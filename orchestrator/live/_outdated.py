@@ -5,6 +5,7 @@ from functools import cache, partial
 
 from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends._node_code import current_code, outdated_warning
+from orchestrator.backends.base import Unsafe
 from orchestrator.utils._cluster_hints import ClusterHints
 
 # All local nodes of this process are forks of one server, which loads the code only once.
@@ -13,10 +14,12 @@ _local_code = cache(current_code)
 
 def code_check(owner: LiveClient) -> Callable[[], str]:
     """Return a function that gives the warning, or "", for a run that has just started."""
-    if owner.world == "docker" and owner.is_daemon and not owner.unsafe:
+    if owner.world == "docker" and owner.is_daemon:
         from orchestrator.backends.docker import _container_code  # noqa: PLC0415 - slow to load
 
-        return partial(_container_code.containers_warning, owner.node_count)
+        return partial(
+            _container_code.containers_warning, owner.node_count, Unsafe.live(owner.unsafe)
+        )
     hints = ClusterHints(owner.world, owner.node_count, owner.protocol)
     start = f"repeat your `up --{owner.unsafe}`" if owner.unsafe else f"`{hints.up}`"
     remedy = f"run `{hints.make('down')}` and then {start}"

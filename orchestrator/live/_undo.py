@@ -32,7 +32,7 @@ def undo_faults(faults: Faults, conditions: Conditions, disks: Mapping[str, str]
     """
     try:
         faults.undo_all()
-        # undo_all() does not restart nodes on a cluster that ends with its run.
+        # undo_all() does not restart nodes on a cluster that ends with its run or allows disk faults.
         _start_those_down(faults, conditions, disks)
     except (LabError, NodeSilent) as error:
         return str(error)

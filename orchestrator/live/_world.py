@@ -15,6 +15,13 @@ _EXIT_LIMIT_S: Final = 1.0
 class LiveWorld(RealWorld):
     """A world that logs every refused start, with the node's error message."""
 
+    allows_disk_faults = False
+
+    @property
+    def outlives_run(self) -> bool:
+        # The undo log would restart every node. `undo_faults` skips those that lost their disks.
+        return super().outlives_run and not self.allows_disk_faults
+
     def write(self, event: str, **fields: Any) -> str:
         is_refusal = event == "node_exited" and fields["exit_code"] == REFUSED
         if is_refusal and (text := self.complaint(fields["of"])):

@@ -2,14 +2,14 @@
 
 A run either uses the containers that ``make up`` started, or creates its own local processes or
 containers. Unless the user chooses with ``--world``, a run uses the ``make up`` containers if they
-are up, and local processes otherwise. Disk faults are allowed only on a cluster that was created
-for the run.
+are up, and local processes otherwise. Disk faults are allowed only on a cluster with throwaway
+disks.
 """
 
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from orchestrator.admin._current import container_sizes, is_borrowed
+from orchestrator.admin._current import container_sizes, is_borrowed, throwaway_containers
 from orchestrator.admin.live_client import DaemonPlan, LiveClient
 from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends.base import SAFE, Cluster, Unsafe
@@ -21,7 +21,7 @@ from orchestrator.live.controller import Offer
 from orchestrator.live.feed import Bells
 from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils._cluster_hints import ClusterHints
-from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.utils._container import IN_CONTAINER, need_host
 from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -71,9 +71,12 @@ class LabWorld:
         is_made = disk_faults or (world != "docker" and port_base is None)
         # This applies only to nodes that a run creates, never to the containers of `make up`.
         flag = unsafe or ("disk-faults" if is_made else "")
-        plan = DaemonPlan(world, node_count, unsafe=unsafe) if world and node_count else None
+        count = node_count or DEFAULT_NODE_COUNT
+        self._plan = DaemonPlan(
+            world or "docker", count, unsafe=unsafe, protocol=protocol, classes=classes
+        )
         # The daemon that a scenario starts after borrowing a cluster continues on the same disks.
-        kind = ReusedDisks if unsafe and plan and is_borrowed(places, plan) else Unsafe
+        kind = ReusedDisks if unsafe and is_borrowed(places, self._plan) else Unsafe
         self._unsafe = kind.live(flag, protocol=protocol).with_classes(classes)
         self._protocol = protocol
         self._is_strict = is_strict
@@ -202,8 +205,15 @@ class LabWorld:
 
             return OwnContainers(self._places, containers_up)
         if self._world != "local" and self._disk_faults:
-            from orchestrator.live.containers import MadeContainers
+            from orchestrator.live.containers import MadeContainers, OwnContainers
 
+            if self._plan in throwaway_containers(self._places).values():
+                need_host(
+                    "a live run on throwaway containers",
+                    "its daemon runs on the host",
+                    "repeat this command there",
+                )
+                return OwnContainers(self._places, count, unsafe)
             return MadeContainers(self._places, count, unsafe)
         from orchestrator.backends.local.cluster import LocalCluster
 

@@ -1,19 +1,20 @@
 """The containers of a live run."""
 
-from orchestrator.backends.base import Unsafe
+from orchestrator.backends.base import SAFE, Unsafe
+from orchestrator.backends.docker._throwaway import layout_for
 from orchestrator.backends.docker._tracked_cluster import TrackedCluster, TrackedUnsafeCluster
 from orchestrator.utils.paths import Places
 
 
 class OwnContainers(TrackedCluster):
-    """The containers of `make up`.
+    """The containers of `make up`, or with ``unsafe``, its throwaway containers.
 
     Raises:
         LabError: there is no such cluster, or another run uses it.
     """
 
-    def __init__(self, places: Places, node_count: int) -> None:
-        super().__init__(places, node_count)
+    def __init__(self, places: Places, node_count: int, unsafe: Unsafe = SAFE) -> None:
+        super().__init__(places, node_count, layout=layout_for(node_count, unsafe))
         self.track()
 
 

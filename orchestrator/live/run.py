@@ -157,6 +157,7 @@ class LiveRun(Runner):
         self._world = LiveWorld(
             self._cluster, self._clients, self._watch, manual=self._situation.manual
         )
+        self._world.allows_disk_faults = self._situation.hurts_disks
         self.class_errors = self._watch.class_errors
         if self._replacing is not None:
             self._replacing.on_join = self._add_node

@@ -12,8 +12,9 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
-from orchestrator.admin._current import is_borrowed
+from orchestrator.admin._current import RunningCluster, current_throwaway
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
+from orchestrator.backends.topology import Layout
 from orchestrator.live._kv_commands import CLIENT_VERBS
 from orchestrator.live._not_sent import was_not_sent
 from orchestrator.live._outdated import code_check
@@ -75,6 +76,12 @@ class SharedWorld:
 
     def offer(self) -> Offer:
         """Describe the available cluster."""
+        # The world's own offer reports an engine that fails.
+        with contextlib.suppress(LabError):
+            if not self.plan and (plan := current_throwaway(self.places, self.world.means)):
+                why = f"A cluster of {RunningCluster(plan).description} is up."
+                members = Layout(plan.node_count).members
+                return Offer(True, why, plan.world, members, protocol=plan.protocol)
         return self.world.offer()
 
     def choose_implementation(self, protocol: str = "", variant: str = "") -> None:
@@ -141,8 +148,6 @@ class SharedWorld:
         """Undo every fault, and write the run directory."""
         if self.plan:
             self.controller.stop()
-            if self.plan.world == "docker" and is_borrowed(self.places, self.plan):
-                self._run.keep_containers_at_end()
         self._run._is_cluster_stopped = self._is_cluster_stopped
         with self._noting:
             ended = self._run.end()

@@ -1,10 +1,18 @@
 """Containers run a user's classes, on volumes of their own."""
 
 import os
+import signal
 
 import pytest
 
+from orchestrator.admin._current import current_cluster
+from orchestrator.admin.live_client import run_owners
+from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker.engine import containers_of, layouts_of, volumes_of
+from orchestrator.backends.docker.provision import UnsafeDockerCluster
+from orchestrator.utils._classes_file import read_snapshot
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
 from paxos._exercises.file import assembled
 from tests.support.core.exercise_answers import SOLUTIONS, edited
 from tests.support.docker_lab import lab_of
@@ -43,6 +51,41 @@ def test_scenario_and_state_use_the_containers_of_up_with_classes(tmp_path):
             assert container_ids() == started != set()
             assert "learned by 3 of 3" in terminal.done("state")
             assert terminal.answer("propose n1 fig")["instance"] > 1
+        finally:
+            terminal.done("down")
+        assert not volumes_of(lab.api, own)
+        assert not volumes_of(lab.api, ordinary)
+
+
+@pytest.mark.timeout(600)
+def test_containers_of_classes_are_found_repaired_and_removed_without_their_daemon(tmp_path):
+    file = tmp_path / "mine.py"
+    file.write_text(assembled(SOLUTIONS)[0], newline="\r\n")
+    with lab_of(3, tmp_path) as lab:
+        terminal = Terminal(lab.home, int(os.environ["PAXOS_LAB_PORT_BASE"]), has_engine=True)
+        places, (ordinary, own) = Places(lab.home), layouts_of(3)
+        names = [own.container_name(number) for number in own.node_ids]
+        try:
+            terminal.done(f"up --nodes 3 --classes {file}")
+            terminal.done("propose n1 fig")
+            (daemon,) = run_owners(places)
+            os.kill(daemon.process, signal.SIGKILL)
+            for name in names:
+                lab.api.stop(name)
+            (places.state / "current.json").unlink()
+            assert current_cluster(places).plan.classes == read_snapshot(file)
+
+            terminal.done("up --nodes 3 --disk-faults", 2)
+            with pytest.raises(LabError, match="make down"):
+                UnsafeDockerCluster(places, 3, Unsafe(manual=True), print)
+
+            terminal.done(f"up --nodes 3 --classes {file}")
+            assert {containers_of(lab.api, own)[name]["State"] for name in names} == {"running"}
+            assert "fig" in terminal.done("state")
+
+            terminal.done("kill n3")
+            terminal.done("disk-fault n3 lose")
+            assert "down" in lab.json("status")["out"][0]["next"]
         finally:
             terminal.done("down")
         assert not volumes_of(lab.api, own)

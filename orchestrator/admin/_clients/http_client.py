@@ -30,7 +30,7 @@ class DaemonPlan:
         port_base: local node *i* listens on port ``port_base + i``.
         lender: the key of :attr:`session_owner` in the plan's JSON.
         unsafe: ``disk-faults`` or ``manual``, perhaps followed by `` --variant NAME``. If this is
-            set, nodes and disks are created for this run only.
+            set, the nodes have throwaway disks.
         protocol: the protocol of the nodes that the daemon starts. Containers that are already
             up keep their protocol.
         classes: the user's classes. ``unsafe`` is then ``classes`` or ``manual --classes``.

@@ -9,9 +9,11 @@ import docker
 from docker.errors import NotFound
 
 from orchestrator.backends._node_code import Checksums, is_module, outdated_warning
+from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker._containers import as_named, protocol_of
 from orchestrator.backends.docker._sources import CHECKSUMS_FILE
+from orchestrator.backends.docker._throwaway import layout_for
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import IN_CONTAINER, START_MULTI_NODES, START_NODES
 from orchestrator.utils.errors import LabError
@@ -22,11 +24,11 @@ _KEPT_IMAGE_COUNT: Final = 16
 _by_image: dict[str, Checksums] = {}
 
 
-def containers_warning(node_count: int) -> str:
+def containers_warning(node_count: int, unsafe: Unsafe = SAFE) -> str:
     """Return a warning if the containers of `make up` have outdated code, and otherwise ""."""
     # The caller's own work reports an engine that does not answer.
     with contextlib.suppress(LabError), engine.connect(_ENGINE_LIMIT_S) as api:
-        layout = engine.layout_of(node_count)
+        layout = layout_for(node_count, unsafe)
         there = engine.containers_of(api, layout)
         names = there.keys() & map(as_named(layout, there).container_name, layout.node_ids)
         code = [_code_of(api, name, there[name]["ImageID"]) for name in names]
@@ -34,7 +36,7 @@ def containers_warning(node_count: int) -> str:
         up = ClusterHints("docker", node_count, protocol).up
         if IN_CONTAINER:
             up = f"{START_NODES if protocol == SINGLE.name else START_MULTI_NODES} --build"
-        return outdated_warning(code, f"run `{up}`")
+        return outdated_warning(code, "repeat your `up` command" if unsafe else f"run `{up}`")
     return ""
 
 

@@ -23,6 +23,7 @@ from docker.types import LogConfig
 from node.state.files import LOCK
 from node.state.inspection import Finding, Health, Survey, survey
 from orchestrator.backends._disk_owner import PERMISSION_DENIED, volume_advice, volume_problem
+from orchestrator.backends._throwaway_membership import ThrowawayMembership
 from orchestrator.backends._uninspected import Uninspected
 from orchestrator.backends.docker.engine import COUNT_LABEL, LABEL, doing, inspect, volumes_of
 from orchestrator.backends.membership import Membership
@@ -58,7 +59,8 @@ def membership_by_disks(
 
     disks = survey_with(api, layout, image_for(api, layout, nodes[0]))
     disks = disks or survey_copies(layout, [*map(node_key, nodes)], copy)
-    return Membership.of("docker", disks, removed, protocol=layout.protocol)
+    kind = ThrowawayMembership if layout.unsafe else Membership
+    return kind.of("docker", disks, removed, protocol=layout.protocol)
 
 
 def survey_with(api: docker.APIClient, layout: Layout, image: str) -> Survey | None:

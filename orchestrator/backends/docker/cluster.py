@@ -36,6 +36,7 @@ from orchestrator.backends.docker._disk_commands import STATE_FOLDER as STATE_FO
 from orchestrator.backends.docker._disk_commands import copy_state as copy_state
 from orchestrator.backends.docker._disk_commands import error_output, image_for, membership_by_disks
 from orchestrator.backends.docker._lab import lab_service
+from orchestrator.backends.docker._throwaway import is_temporary
 from orchestrator.backends.docker._wiring import inspect_if_exists
 from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.logs import ContainerFollower
@@ -148,9 +149,9 @@ class DockerCluster:
         Asking the nodes is fastest. If a node does not answer, or if the nodes report different
         cluster IDs, their volumes are inspected instead.
         """
-        # An "unsafe" cluster is one that allows disk faults. Its disks are not checked here,
-        # because a scenario may damage a disk on purpose to see how the node reacts at start-up.
-        if not self._layout.unsafe:
+        # The disks of temporary containers are not checked here, because a scenario may damage a
+        # disk on purpose to see how the node reacts at start-up.
+        if not is_temporary(self._layout):
             # A Multi-Paxos node does not serve the call that reports its identity.
             asked = self._by_nodes() if self._layout.protocol == SINGLE.name else None
             self.roster = asked or membership_by_disks(self._api, self._layout, self._removed)
@@ -237,7 +238,8 @@ class DockerCluster:
                 return "its container was removed"
             container = self._container(node)
             text = error_output(self._api, container, started)
-            text = volume_problem(text, engine.inspect(self._api, container), STATE_FOLDER) or text
+            if problem := volume_problem(text, engine.inspect(self._api, container), STATE_FOLDER):
+                return problem
             # Start at the beginning of a line, because that is where an error names its cause.
             return shortened(text[text[:-500].rfind("\n") + 1 :])
         return ""

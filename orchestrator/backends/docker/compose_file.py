@@ -238,8 +238,10 @@ def _node_service(layout: Layout, node_id: int) -> dict[str, Any]:
             Quoted(f"127.0.0.1:{layout.paxos_port(node_id)}:{port}"),
         ],
         "networks": {
-            network: flow_mapping({"ipv4_address": str(address)})
-            for network, address in {names.CONTROL_NETWORK: control, **ends}.items()
+            # Compose makes the network with the highest priority the container's primary one. That
+            # must not be a link, because an engine may publish the ports through it.
+            names.CONTROL_NETWORK: flow_mapping({"ipv4_address": str(control), "priority": 1}),
+            **{name: flow_mapping({"ipv4_address": str(end)}) for name, end in ends.items()},
         },
     }
 

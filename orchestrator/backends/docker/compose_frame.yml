@@ -19,7 +19,8 @@ x-node: &node
   command: [serve]
   depends_on:
     format: {condition: service_completed_successfully}
-  tmpfs: ["/run/paxos:size=1m,mode=1777"]
+  # Not below /run, where Podman can make the mount writable only for root.
+  tmpfs: ["/tmp:size=1m,mode=1777"]
   # Lets a node that starts while a link is disconnected bind that link's address,
   # so that it is reachable as soon as the link is reconnected.
   sysctls: {net.ipv4.ip_nonlocal_bind: "1"}

@@ -158,7 +158,8 @@ def unsafe_layout_of(node_count: int, unsafe: Unsafe) -> Layout:
         environment |= {
             "PAXOS_UNSAFE_CLASSES": unsafe.snapshot.name,
             "PAXOS_UNSAFE_CLASSES_BASE64": base64.b64encode(unsafe.snapshot.source()).decode(),
-            "TMPDIR": "/run/paxos",
+            # The user's file may have other line endings than this copy, and so another hash.
+            "PAXOS_LAB_CLASSES_SHA256": unsafe.snapshot.sha256,
         }
     variables = tuple(sorted(environment.items()))
     return replace(layout_of(node_count), unsafe=variables, protocol=unsafe.protocol)

@@ -1,16 +1,14 @@
-"""Start-up of container clusters: a persistent one, or an unsafe one for a single run."""
+"""Start-up of container clusters: those of ``up``, and temporary ones for a single run."""
 
 import contextlib
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import Final
 
 import docker
 
 from node.state.inspection import Health, Survey
-from orchestrator.backends._reused_disks import ReusedDisks
-from orchestrator.backends._timeouts import LabTimeout
-from orchestrator.backends.base import Unsafe
+from orchestrator.backends._timeouts import LabTimeout, NodesIsolated
+from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.docker import engine, teardown
 from orchestrator.backends.docker._containers import (
     as_named,
@@ -19,6 +17,7 @@ from orchestrator.backends.docker._containers import (
 from orchestrator.backends.docker._disk_commands import parse_survey
 from orchestrator.backends.docker._override import override_notices
 from orchestrator.backends.docker._start_lock import own_for_start
+from orchestrator.backends.docker._throwaway import layout_for, settings_of_up, temporary_layout
 from orchestrator.backends.docker.cluster import DockerCluster, need_answer
 from orchestrator.backends.docker.compose_cli import Compose, compose_up, find_compose, need_ports
 from orchestrator.backends.docker.images import Say, build_images
@@ -26,7 +25,7 @@ from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
 from orchestrator.backends.docker.volumes import answer_of
 from orchestrator.backends.membership import Membership
-from orchestrator.backends.readiness import await_serving, make_whole
+from orchestrator.backends.readiness import await_links, await_serving, make_whole
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._cluster_hints import ClusterHints
@@ -38,6 +37,9 @@ from paxos._protocols import SINGLE
 
 _ANSWER_LIMITS_S: Final = (2.0, 15.0, 160.0)
 """The lengths of successive waits for the nodes. Between waits, their ports are checked."""
+
+_LINK_NOTICE_S: Final = 10.0
+"""If no link is ready after this time, the likely cause is printed while the wait continues."""
 
 
 # If the error from formatting the disks contains this text, only new disks can repair the cluster.
@@ -51,21 +53,42 @@ def bring_up(places: Places, node_count: int, say: Say) -> Layout:
 
 
 def start_majority(
-    places: Places, node_count: int, say: Say, *, protocol: str = SINGLE.name
+    places: Places, node_count: int, say: Say, *, protocol: str = SINGLE.name, unsafe: Unsafe = SAFE
 ) -> Membership:
     """Start the nodes that have usable disks, and wait until they and their links are ready.
+
+    Args:
+        unsafe: the settings of a separate cluster with throwaway disks, from ``Unsafe.live``.
 
     Raises:
         LabError: there is no engine or no image, too many disks are lost, or a node does not
             start. The containers are kept for inspection, unless Compose failed to create a
             cluster that did not exist before.
     """
-    layout = replace(engine.layout_of(node_count), protocol=protocol)
+    layout = layout_for(node_count, unsafe, protocol)
     with own_for_start(places, layout, say), engine.connect() as api:
+        if unsafe and settings_of_up(api, node_count) != unsafe:
+            _need_no_cluster_of_up(api, node_count)
+            # A killed run may have left containers, or disks that other code has written.
+            teardown.remove_with_disks(api, layout)
         _need_same_protocol(api, layout)
         _need_supported_engine(api)
         build_images(PROJECT, say, [layout.target])
         return start_cluster(api, places, layout, say)
+
+
+def _need_no_cluster_of_up(api: docker.APIClient, node_count: int) -> None:
+    """Check that new throwaway containers would not replace those of ``up``.
+
+    Raises:
+        LabError: they would.
+    """
+    if settings_of_up(api, node_count):
+        raise LabError(
+            f"cannot create {node_count} throwaway containers, because those of an earlier `up` "
+            f"have their names; remove those with `{ClusterHints('docker', node_count).make('down')}`, "
+            "or use local processes (WORLD=local)"
+        )
 
 
 def _need_same_protocol(api: docker.APIClient, layout: Layout) -> None:
@@ -100,8 +123,14 @@ def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Sa
             say(f"the link {low}-{high} was reconnected")
     _start(api, places, layout, say)
     say("waiting until every link is ready")
-    cluster = DockerCluster(places, layout.node_count, only_look=True)
+    cluster = DockerCluster(places, layout.node_count, only_look=True, layout=layout)
     with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
+        try:
+            await_links(cluster, clients, (), _LINK_NOTICE_S)
+        except NodesIsolated as isolated:
+            say(f"still waiting: {isolated}")
+        except LabTimeout:
+            say("still waiting for some links")
         for done in make_whole(cluster, clients):
             say(done)
     return cluster.roster
@@ -181,7 +210,7 @@ def make_disks_ready(
         return parse_survey(answer_of(api, maker), layout)
     except LabError as error:
         if _LOST in str(error):
-            clean = f"make clean NODES={layout.node_count}"
+            clean = f"make {'down' if layout.unsafe else 'clean'} NODES={layout.node_count}"
             raise LabError(f"{error}. `{clean}` deletes all disks") from error
         message = f"cannot prepare the disks of {layout.project}: {error}"
         if "Fix those disks" in message:
@@ -229,17 +258,20 @@ class UnsafeDockerCluster(DockerCluster):
             "it needs Compose and an image build",
             "add `--world local` to use local processes",
         )
-        layout = engine.unsafe_layout_of(node_count, unsafe)
+        layout = temporary_layout(node_count, unsafe)
         self._places = places
-        self._held = own_for_start(places, layout, say)
+        with contextlib.ExitStack() as held:
+            held.enter_context(own_for_start(places, layout, say))
+            with engine.connect() as api:
+                _need_no_cluster_of_up(api, node_count)
+            self._held = held.pop_all()
         try:
-            if not isinstance(unsafe, ReusedDisks):
-                with engine.connect() as api:
-                    _need_supported_engine(api)
-                    build_images(PROJECT, say, [layout.target])
-                    need_own(api, places, layout)
-                    teardown.remove_with_disks(api, layout)
-                    _start(api, places, layout, say)
+            with engine.connect() as api:
+                _need_supported_engine(api)
+                build_images(PROJECT, say, [layout.target])
+                need_own(api, places, layout)
+                teardown.remove_with_disks(api, layout)
+                _start(api, places, layout, say)
             super().__init__(places, node_count, only_look=True, layout=layout)
         except BaseException:
             # Also on Ctrl-C: leave nothing behind.

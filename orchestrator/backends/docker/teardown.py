@@ -89,6 +89,8 @@ def take_over(node_counts: Sequence[int]) -> None:
 def take_down(places: Places, node_counts: Sequence[int], say: Say) -> Belongings:
     """Remove the containers and networks of these clusters, whatever their state.
 
+    Throwaway volumes are removed too, unless a user's container mounts one.
+
     Args:
         places: the lab directory. Clusters that another lab directory owns are left alone.
 
@@ -114,6 +116,10 @@ def take_down(places: Places, node_counts: Sequence[int], say: Say) -> Belonging
             containers += found
             networks += cables
             disks = engine.volumes_of(api, layout)
+            if layout.unsafe and disks and not volume_users(api, disks):
+                say(f"{layout.project}: removing {len(disks)} throwaway volumes")
+                _remove_volumes(api, disks)
+                disks = []
             volumes += disks
             if not disks:
                 release(api, layout)
@@ -189,7 +195,11 @@ def _has_volume(api: docker.APIClient, name: str) -> bool:
 def remove_with_disks(api: docker.APIClient, layout: Layout) -> None:
     """Remove a cluster's containers, networks and volumes, without progress messages."""
     _take_down(api, layout, lambda _sentence: None)
-    for name in engine.volumes_of(api, layout):
+    _remove_volumes(api, engine.volumes_of(api, layout))
+
+
+def _remove_volumes(api: docker.APIClient, names: Iterable[str]) -> None:
+    for name in names:
         with engine.doing(f"removing the volume {name}"):
             api.remove_volume(name)
 
@@ -288,7 +298,7 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
         if in_use(folder):
             raise LabError(f"a run uses {Places.shown(folder)}: {WAIT_FOR_IT}")
     if found.containers or found.networks or found.volumes or found.notes:
-        take_down(places, node_counts, say)
+        kept = take_down(places, node_counts, say).volumes
         say(f"removing {len(found.volumes)} volumes")
         with engine.connect() as api:
             left = abandoned(api)
@@ -299,9 +309,7 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
                     "the nodes' volumes were kept, because other containers mount them: "
                     f"remove those with `docker rm -f {users}`, and repeat this command"
                 )
-            for name in sorted({*found.volumes} - {*left.volumes}):
-                with engine.doing(f"removing the volume {name}"):
-                    api.remove_volume(name)
+            _remove_volumes(api, sorted({*found.volumes} & {*kept}))
             for layout in _layouts(node_counts):
                 if note_of(layout) in found.notes:
                     release(api, layout)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from orchestrator.admin._current import (
     RunningCluster,
     current_cluster,
-    needs_no_daemon,
+    is_ordinary_docker,
     running_clusters,
     started_clusters,
 )
@@ -76,10 +76,14 @@ class Placement:
         """Choose a scenario's world and cluster sizes.
 
         Raises:
-            LabError: the scenario needs temporary containers, and a live run has their names.
+            LabError: the scenario needs temporary containers, and those of ``up`` have their names.
         """
         cluster, world = self.cluster, self._world
-        if cluster and not self._obstacle(cluster, scenario) and not needs_no_daemon(cluster.plan):
+        if (
+            cluster
+            and not self._obstacle(cluster, scenario)
+            and not is_ordinary_docker(cluster.plan)
+        ):
             plan = cluster.plan
             # Local processes of a scenario's other sizes need no `up`, so they run too.
             counts = self._counts or ([plan.node_count] if plan.world == "docker" else [])

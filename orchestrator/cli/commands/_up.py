@@ -1,15 +1,14 @@
-"""The parts of ``up``: starting a live run, and printing ports and next commands."""
+"""The parts of ``up``: its checks, the start of local processes, and its summary."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin import live_client, live_session
-from orchestrator.admin._current import make_current
-from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
+from orchestrator.admin._current import RunningCluster, make_current, throwaway_containers
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT, ComposeSettings, Layout
 from orchestrator.console.spinner import waiting
-from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils._protocol_errors import other_is_running
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
@@ -22,22 +21,40 @@ if TYPE_CHECKING:
 # Slow imports are deferred, to keep the other commands fast.
 # ruff: noqa: PLC0415
 
+_THROWAWAY: Final = "The disks are used only until `make down`."
 
-def variant_flag(variant: str | None, protocol: str) -> str:
-    """Return the ``--variant`` suffix for ``DaemonPlan.unsafe``, or "" if ``variant`` is None.
+
+def need_variant(variant: str, protocol: str) -> None:
+    """Check the value of ``--variant``.
 
     Raises:
         LabError: there is no such Multi-Paxos variant.
     """
-    if variant is None:
-        return ""
     if protocol != MULTI.name:
         raise LabError("`up --variant` needs --protocol multi; `scenario --variant` does not")
     from paxos.variants._multi import VARIANTS
 
     if variant not in VARIANTS:
         raise LabError(f"there is no Multi-Paxos variant {variant!r}; use {', '.join(VARIANTS)}")
-    return f" --variant {variant}"
+
+
+def need_same_nodes(places: Places, plan: live_client.DaemonPlan) -> None:
+    """Check that existing containers have a plan's settings, before their live run is ended.
+
+    Raises:
+        LabError: they have other settings or other classes.
+    """
+    for owner in live_client.run_owners(places, plan.world, plan.node_count):
+        has_same_names = bool(owner.unsafe) == bool(plan.unsafe)
+        if owner.is_daemon and has_same_names and owner.protocol != plan.protocol:
+            raise other_is_running(owner.cluster, owner.protocol, plan.protocol)
+    if plan.unsafe and (found := throwaway_containers(places).get(plan.node_count, plan)) != plan:
+        is_edited = found.classes and plan.classes and found.classes != plan.classes
+        raise LabError(
+            f"{RunningCluster(found).description} already exist, and have other "
+            f"{'code' if is_edited else 'options'} than you asked for; remove them with "
+            "`make down`, and repeat this command"
+        )
 
 
 def _print_endpoints(ports: Sequence[int], running: Sequence[str], *, flag: str = "") -> None:
@@ -80,73 +97,32 @@ def _print_hints(hints: Mapping[str, str]) -> None:
         print(f"  {command(hint):<{width}}  {meaning}")
 
 
-def up_local(places: Places, count: int, port_base: int | None, protocol: str) -> None:
+def up_local(places: Places, plan: live_client.DaemonPlan) -> None:
     """Start local processes and their live run, and print how to use them."""
     from orchestrator.backends.local.cluster import CONTROL_ABOVE, PORT_BASE
 
+    count = plan.node_count
     was_up = live_client.daemon_of(places, "local", count) is not None
-    plan = live_client.DaemonPlan("local", count, port_base or PORT_BASE, protocol=protocol)
+    plan = replace(plan, port_base=ComposeSettings.from_environment().port_base or PORT_BASE)
     with waiting(f"Starting {count} processes ..."):
         daemon = live_client.ensure_daemon(places, plan)
-    make_current(places, plan)
+    make_current(places, replace(plan, port_base=daemon.port_base))
     base, seen = daemon.port_base or PORT_BASE, daemon.look()
     orders, running = seen["standing"], _running(seen)
     live_session.tell(
         f"The cluster is up{' already' if was_up else ''}. {daemon.state()['why']}",
+        *([_THROWAWAY] if plan.unsafe else []),
         *([f"Active faults: {'; '.join(orders)}."] if orders else []),
         *([seen["warning"]] if "warning" in seen else []),
     )
-    if protocol == MULTI.name:
-        _print_endpoints(range(base + 1, base + count + 1), running)
+    if plan.protocol == MULTI.name:
+        _print_endpoints(range(base + 1, base + count + 1), running, flag=plan.unsafe)
         return
     live_session.tell(
         f"Client ports of n1 to n{count}: 127.0.0.1:{base + 1} to {base + count}. Control ports: "
         f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
     )
-    _print_next_commands(running)
-
-
-def up_unsafe(
-    places: Places,
-    world: str,
-    count: int,
-    flag: str,
-    protocol: str,
-    classes: ClassesFile | None = None,
-) -> None:
-    """Start nodes on throwaway disks; ``flag`` is the value of ``DaemonPlan.unsafe``."""
-    from orchestrator.backends.base import Unsafe
-    from orchestrator.backends.docker._override import override_notices
-    from orchestrator.backends.docker.engine import layout_of, unsafe_layout_of
-    from orchestrator.backends.local.cluster import PORT_BASE
-
-    if world == "docker":
-        # The daemon starts the containers, and its progress is not shown.
-        for notice in override_notices(PROJECT, unsafe_layout_of(count, Unsafe.live(flag)), ()):
-            print(notice)
-    base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
-    if classes:
-        # The daemon watches the file for edits, and has another working directory.
-        classes = replace(classes, path=str(Path(classes.path).absolute()))
-    plan = live_client.DaemonPlan(
-        world, count, base, unsafe=flag, protocol=protocol, classes=classes
-    )
-    with waiting(f"Starting {count} nodes ..."):
-        daemon = live_client.ensure_daemon(places, plan)
-    make_current(places, replace(plan, port_base=daemon.port_base))
-    live_session.tell(f"{daemon.state()['why']} Their disks are used only until `make down`.")
-    seen = daemon.look()
-    if "warning" in seen:
-        live_session.tell(seen["warning"])
-    if protocol == MULTI.name:
-        first = (
-            unsafe_layout_of(count, Unsafe.live(flag)).paxos_port(1)
-            if base is None
-            else (daemon.port_base or base) + 1
-        )
-        _print_endpoints(range(first, first + count), _running(seen), flag=flag)
-        return
-    _print_next_commands(_running(seen), flag)
+    _print_next_commands(running, plan.unsafe)
 
 
 def _print_next_commands(running: Sequence[str], flag: str = "") -> None:
@@ -187,7 +163,9 @@ def _describe_ports(layout: Layout) -> str:
     )
 
 
-def print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float) -> None:
+def print_docker_summary(
+    plan: live_client.DaemonPlan, layout: Layout, roster: "Membership", elapsed_s: float
+) -> None:
     """Print the state and the ports of a cluster of containers, and commands to try."""
     count = layout.node_count
     sized = "" if count == DEFAULT_NODE_COUNT else f" NODES={count}"
@@ -200,10 +178,20 @@ def print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float)
         f"\n{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
     )
     live_session.tell(*roster.sentences())
+    if plan.unsafe:
+        code = f"run {plan.classes.name}" if plan.classes else f"run with --{plan.unsafe}"
+        live_session.tell(
+            f"These nodes are separate from the ordinary ones. They {code}. {_THROWAWAY}"
+        )
     if roster.protocol == MULTI.name:
-        _print_endpoints([layout.paxos_port(number) for number in layout.node_ids], roster.present)
+        ports = [layout.paxos_port(number) for number in layout.node_ids]
+        _print_endpoints(ports, roster.present, flag=plan.unsafe)
         return
-    print(f"{_describe_ports(layout)}\n\nTry next:")
+    print(_describe_ports(layout))
+    if plan.unsafe:
+        _print_next_commands(roster.present, plan.unsafe)
+        return
+    print("\nTry next:")
     commands = {
         f"scenario-{scenario}": "",
         "state": "show each acceptor's state, on disk and in memory",

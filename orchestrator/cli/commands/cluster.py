@@ -3,24 +3,31 @@
 import sys
 import time
 from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self
 
 import click
 
 from orchestrator.admin import live_client, live_session
-from orchestrator.admin._current import make_current, need_not_borrowed
+from orchestrator.admin._current import make_current, need_not_borrowed, throwaway_flag
 from orchestrator.backends import topology as names
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.cli._classes_option import CLASSES, read_classes
 from orchestrator.cli._slot_option import SLOT
 from orchestrator.cli.commands._kept_volumes import describe_kept_volumes
-from orchestrator.cli.commands._up import print_docker_summary, up_local, up_unsafe, variant_flag
+from orchestrator.cli.commands._up import (
+    need_same_nodes,
+    need_variant,
+    print_docker_summary,
+    up_local,
+)
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.utils._classes_warning import classes_warning
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import REMOVE_ALL, need_host
-from orchestrator.utils._protocol_errors import need_single, other_is_running
+from orchestrator.utils._protocol_errors import need_single
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
@@ -112,43 +119,54 @@ def up(
 
     Returns when every node and link is ready. The cluster runs until `paxos-lab down`.
     """
-    from orchestrator.backends.docker import provision, teardown
-    from orchestrator.backends.docker.engine import layout_of
-
     count = int(nodes or DEFAULT_NODE_COUNT)
     on_host = ClusterHints("docker", count, protocol).up
     need_host("`up`", "Compose runs on the host", f"run `{on_host}` there")
     places = Places.from_environment()
     need_not_borrowed(places, world or "docker", count)
     if snapshot := read_classes(classes, protocol=protocol, variant=variant):
-        flag = "manual --classes" if manual else "classes"
-        up_unsafe(places, world or "docker", count, flag, protocol, snapshot)
-        return
-    if manual or disk_faults or variant is not None:
-        flag = ("manual" if manual else "disk-faults") + variant_flag(variant, protocol)
-        up_unsafe(places, world or "docker", count, flag, protocol)
-        return
+        # Later commands check the file for edits, and may have another working directory.
+        snapshot = replace(snapshot, path=str(Path(snapshot.path).absolute()))
+    if variant is not None:
+        need_variant(variant, protocol)
+    is_throwaway = snapshot or variant or manual or disk_faults
+    flag = throwaway_flag(variant, snapshot, manual=manual) if is_throwaway else ""
+    plan = live_client.DaemonPlan(
+        world or "docker", count, unsafe=flag, protocol=protocol, classes=snapshot
+    )
     if world == "local":
-        up_local(places, count, layout_of(count).settings.port_base, protocol)
-        return
-    free = live_session.borrowed(places, [("docker", count)], protocol=protocol)
-    for owner in live_client.run_owners(places, "docker", count):
-        if owner.is_daemon and not owner.unsafe and owner.protocol != protocol:
-            raise other_is_running(owner.cluster, owner.protocol, protocol)
+        up_local(places, plan)
+    else:
+        _up_docker(places, plan, take_over=take_over)
+
+
+def _up_docker(places: Places, plan: live_client.DaemonPlan, *, take_over: bool) -> None:
+    """Create or repair a cluster of containers, and print how to use it."""
+    from orchestrator.backends.base import Unsafe
+    from orchestrator.backends.docker import provision, teardown
+    from orchestrator.backends.docker._throwaway import layout_for
+
+    count, protocol = plan.node_count, plan.protocol
+    unsafe = Unsafe.live(plan.unsafe, protocol=protocol).with_classes(plan.classes)
+    need_same_nodes(places, plan)
+    if unsafe:
+        free = live_session.borrowed(places, [], throwaway=plan)
+    else:
+        free = live_session.borrowed(places, [("docker", count)], protocol=protocol)
     with free, _Progress() as progress:
         if take_over:
             teardown.take_over([count])
-        roster = provision.start_majority(places, count, progress.say, protocol=protocol)
+        roster = provision.start_majority(
+            places, count, progress.say, protocol=protocol, unsafe=unsafe
+        )
         if protocol == MULTI.name:
             # Normally the first lab command starts the live run. An external client such as etcdctl
             # cannot do that, so start the run now.
             progress.say("starting the live run, which records all events")
-            live_client.ensure_daemon(
-                places, live_client.DaemonPlan("docker", count, protocol=protocol)
-            )
+            live_client.ensure_daemon(places, plan)
         elapsed_s = progress.elapsed_s
-    make_current(places, live_client.DaemonPlan("docker", count, protocol=protocol))
-    print_docker_summary(layout_of(count), roster, elapsed_s)
+    make_current(places, plan)
+    print_docker_summary(plan, layout_for(count, unsafe), roster, elapsed_s)
 
 
 @click.command()
@@ -178,8 +196,8 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
     print(typed(found.why))
     if found.unsafe:
         raise LabError(
-            "cannot recover a node of this live run, because it uses throwaway disks; "
-            "end the run with `make down`"
+            "cannot recover a node of this cluster, because it uses throwaway disks; "
+            "remove it with `make down`"
         )
     if found.daemon is not None:
         recovery.need_cause(places, found, node)

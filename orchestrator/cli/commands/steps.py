@@ -14,8 +14,13 @@ from typing import Any, Final
 
 import click
 
-from orchestrator.admin._current import borrowed_error, current_cluster, needs_no_daemon
-from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon, run_owners
+from orchestrator.admin._current import (
+    borrowed_error,
+    current_cluster,
+    is_borrowed,
+    needs_no_daemon,
+)
+from orchestrator.admin.live_client import LiveClient, ensure_daemon, run_owners
 from orchestrator.admin.live_session import tell
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli._slot_option import SLOT
@@ -398,8 +403,8 @@ def _connect(
     if current.daemon is not None:
         return current.daemon
     plan = current.plan
-    if not needs_no_daemon(plan):
+    if not needs_no_daemon(plan) or is_borrowed(places, plan):
         raise borrowed_error(plan)
     # Refuse now, so that a command for the other protocol does not start a run.
     _need_protocol(verb, values, ClusterHints("docker", plan.node_count, plan.protocol))
-    return ensure_daemon(places, DaemonPlan("docker", plan.node_count))
+    return ensure_daemon(places, plan)

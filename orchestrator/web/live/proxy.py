@@ -7,6 +7,7 @@ import asyncio
 import contextlib
 import os
 from collections.abc import AsyncIterator, Mapping
+from dataclasses import replace
 from typing import Any, Final
 from urllib.parse import urlencode
 
@@ -14,10 +15,10 @@ from starlette.concurrency import run_in_threadpool
 from starlette.requests import Request
 from starlette.responses import Response, StreamingResponse
 
-from orchestrator.admin._current import running_clusters
+from orchestrator.admin._current import current_throwaway, running_clusters
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon, run_owners
 from orchestrator.admin.live_session import as_seen_here
-from orchestrator.live._choice import check_containers_run, read_choice
+from orchestrator.live._choice import check_containers_run, check_throwaway_runs, read_choice
 from orchestrator.live.feed import BATCH_BYTES
 from orchestrator.live.terminal_api import SharedWorld
 from orchestrator.utils import json_io
@@ -107,13 +108,15 @@ class Relay:
     def _begin(self, data: Mapping[str, Any] | None) -> Response | None:
         """Start a daemon for the ``make up`` cluster, whose faults may outlive this server."""
         try:
-            count = self._shared.world.containers_up()
-            if count is None:
+            places, world = self._shared.places, self._shared.world
+            if plan := current_throwaway(places, world.means):
+                check_throwaway_runs(plan, read_choice(data or {}))
+            elif count := world.containers_up():
+                check_containers_run(count, read_choice(data or {}))
+                plan = DaemonPlan("docker", count)
+            else:
                 return None
-            check_containers_run(count, read_choice(data or {}))
-            self._begun = ensure_daemon(
-                self._shared.places, DaemonPlan("docker", count, lender=os.getpid())
-            )
+            self._begun = ensure_daemon(places, replace(plan, lender=os.getpid()))
             state, run = self._begun.state(), self._begun.run
         except LabError as error:
             raise Refusal(503, sentence(f"Cannot start a live run: {error}")) from error

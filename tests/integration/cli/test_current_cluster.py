@@ -9,8 +9,8 @@ import pytest
 from click.testing import CliRunner
 
 from node.state.formatting import make_ready
-from orchestrator.admin import discovery
-from orchestrator.admin._current import make_current, mark_borrowed, needs_no_daemon
+from orchestrator.admin import _current, discovery
+from orchestrator.admin._current import is_ordinary_docker, make_current, mark_borrowed
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
 from orchestrator.backends import selection
 from orchestrator.backends._reused_disks import ReusedDisks
@@ -72,7 +72,7 @@ class Lab:
     def up(self, *names):
         for name in names:
             plan = PLANS[name]
-            if needs_no_daemon(plan):
+            if is_ordinary_docker(plan):
                 self.containers[plan.node_count] = name
             else:
                 self.stack.enter_context(noted(self.places, client_of(name)))
@@ -249,3 +249,23 @@ def test_state_reads_the_disks_of_the_last_cluster_after_it_has_stopped(lab):
     lab.up("local:classes")
     lab.stack.close()
     assert "mine.py have stopped" in discovery.find(lab.places, None, None).why
+
+
+@pytest.mark.parametrize("recorded", [[], ["docker:classes"], ["docker:disk-faults"]])
+def test_engine_says_whose_code_containers_run_without_their_daemon(lab, monkeypatch, recorded):
+    lab.up("docker:plain", *recorded)
+    lab.stack.close()
+    if not recorded:
+        (lab.places.state / "current.json").unlink()
+    plan = PLANS["docker:classes"]
+    monkeypatch.setattr(_current, "throwaway_containers", lambda _: {5: plan})
+    monkeypatch.setattr(steps, "ensure_daemon", reach)
+    monkeypatch.setattr("orchestrator.web.live.proxy.ensure_daemon", reach)
+    assert lab.inspected_by("state") == "docker:classes"
+    assert lab.scenario("partition") == "docker 5 of-up mine.py"
+    assert lab.run("kill n1")[1] == plan
+    shared = SharedWorld(lab.places, backend.LabWorld(lab.places, None, None))
+    assert "mine.py" in shared.offer().why
+    with pytest.raises(Reached) as reached:
+        Relay(shared)._begin({})
+    assert reached.value.args[1].classes == MINE

@@ -18,6 +18,7 @@ from orchestrator.backends.docker._compose_parts import multi_override
 from orchestrator.backends.docker.compose_file import compose_document, compose_file, document_of
 from orchestrator.backends.topology import (
     DEFAULT_SETTINGS,
+    HEALTH_FILE,
     NODE_COUNTS,
     PAXOS_PORT,
     ComposeError,
@@ -264,6 +265,13 @@ def test_no_key_that_one_of_the_two_composes_lacks(document: dict[str, Any]) -> 
         assert all("restart" not in value for value in body.get("depends_on", {}).values())
 
 
+def test_control_is_the_primary_network_of_each_node():
+    services = parse(compose_document(3))["services"]
+    for node in ("n1", "n2", "n3"):
+        networks = services[node]["networks"]
+        assert [name for name in networks if networks[name].get("priority", 0) > 0] == ["control"]
+
+
 class TestHealth:
     """The health check, run by a shell in which ``sleep`` only prints its argument."""
 
@@ -271,7 +279,7 @@ class TestHealth:
     def visit(tmp_path: Path) -> tuple[bool, bool]:
         """Whether the node was found healthy, and whether it was watched for a while before."""
         check = parse(compose_document(3))["services"]["n1"]["healthcheck"]["test"]
-        script = check[1].replace("$$", "$").replace("/run/paxos", str(tmp_path))
+        script = check[1].replace("$$", "$").replace(HEALTH_FILE, str(tmp_path / "healthy"))
         done = subprocess.run(
             ["sh", "-c", f"sleep() {{ echo slept; }}; {script}"],
             capture_output=True,

@@ -426,6 +426,7 @@ def test_start_waits_for_answers_and_not_for_health_checks(
         engine.add("containers", f"{NAME}_{name}", labels())
     monkeypatch.setattr(provision, "_ANSWER_LIMITS_S", (0.0, 0.0))
     monkeypatch.setattr(provision, "make_whole", lambda *_: [])
+    monkeypatch.setattr(provision, "await_links", lambda *_: 3)
     assert "n1 did not start answering requests" in refusal(tmp_path)
     for call in ("info", "connect"):
         monkeypatch.setattr(Clients, call, lambda *_: None)
