@@ -86,6 +86,8 @@ def test_containers_of_classes_are_found_repaired_and_removed_without_their_daem
             terminal.done("kill n3")
             terminal.done("disk-fault n3 lose")
             assert "down" in lab.json("status")["out"][0]["next"]
+            # The exit code says that a fault remains. No attempt is made to start the node.
+            assert "n3 stays down" in " ".join(terminal.done("down", 1).split())
         finally:
             terminal.done("down")
         assert not volumes_of(lab.api, own)
