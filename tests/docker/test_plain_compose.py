@@ -5,7 +5,7 @@ import io
 import shutil
 import subprocess
 import sys
-import tarfile
+import zipfile
 
 import grpc
 import pytest
@@ -165,15 +165,15 @@ def test_make_up_keeps_the_containers_and_the_image_of_compose(lab):
 )
 def test_running_cluster_of_a_release_is_taken_over_with_its_values(lab, tmp_path, release, way):
     """Plain `docker compose up` finds the release's image, and uses it until `--build`."""
-    words = ["git", "archive", RELEASES[release]]
+    words = ["git", "archive", "--format=zip", RELEASES[release]]
     archive = shutil.which("git") and subprocess.run(
         words, cwd=PROJECT, capture_output=True, check=False
     )
     if not archive or archive.returncode != 0:
         pytest.skip("the git history with the releases is not available")
     old = tmp_path / "release"
-    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
-        files.extractall(old)  # noqa: S202 - our own history
+    with zipfile.ZipFile(io.BytesIO(archive.stdout)) as files:
+        files.extractall(old)
     shutil.copytree(PROJECT / "wheelhouse", old / "wheelhouse", dirs_exist_ok=True)
     # Just after a release, its nodes have the current code, and would get the same image.
     with (old / "node" / "__init__.py").open("a") as module:

@@ -4,7 +4,7 @@ import io
 import shutil
 import subprocess
 import sys
-import tarfile
+import zipfile
 
 import pytest
 
@@ -36,12 +36,12 @@ def unpack_release(commit, folder):
         argv = [sys.executable, "-c", RELEASED_START, *paths]
         return subprocess.check_output(argv, cwd=folder, text=True).split()
 
-    words = ["git", "archive", commit, "paxos"]
+    words = ["git", "archive", "--format=zip", commit, "paxos"]
     archive = shutil.which("git") and subprocess.run(
         words, cwd=ROOT, capture_output=True, check=False
     )
     if not archive or archive.returncode != 0:
         pytest.skip("the git history with the releases is not available")
-    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
-        files.extractall(folder)  # noqa: S202 - our own history
+    with zipfile.ZipFile(io.BytesIO(archive.stdout)) as files:
+        files.extractall(folder)
     return start

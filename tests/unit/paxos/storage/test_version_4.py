@@ -4,7 +4,7 @@ import io
 import shutil
 import subprocess
 import sys
-import tarfile
+import zipfile
 from contextlib import suppress
 from itertools import count
 from pathlib import Path
@@ -173,14 +173,17 @@ for folder in sys.argv[1:]:
 def test_released_code_refuses_exactly_the_disks_with_new_content(
     tmp_path, release, sources, least_count
 ):
-    words, project = ["git", "archive", release, "paxos", "node"], Path(__file__).parents[4]
+    words, project = (
+        ["git", "archive", "--format=zip", release, "paxos", "node"],
+        Path(__file__).parents[4],
+    )
     archive = shutil.which("git") and subprocess.run(
         words, cwd=project, capture_output=True, check=False
     )
     if not archive or archive.returncode != 0:
         pytest.skip("the git history with the releases is not available")
-    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as released:
-        released.extractall(tmp_path)  # noqa: S202 - our own history
+    with zipfile.ZipFile(io.BytesIO(archive.stdout)) as released:
+        released.extractall(tmp_path)
     expected = {}
     for number, (files, is_new) in enumerate(one for source in sources for one in source()):
         (folder := tmp_path / f"disk-{number}").mkdir()
