@@ -12,6 +12,7 @@ In reading order:
 ``world``     a simulated world that can be interrupted at an event;
 ``takeover``  the switch to manual delivery in the middle of a run;
 ``_multi``    the world and the switch for Multi-Paxos;
+``_releases`` Multi-Paxos recipes of earlier releases (``_message_ids`` renumbers their messages);
 ``play``      execution of a recipe;
 ``possible``  precondition checks for commands;
 ``held``      messages and timers that wait for manual delivery;

@@ -3,6 +3,7 @@
 from paxos.lab._multi.replace_procedure import Replacement
 from paxos.lab.errors import NotPossible
 from paxos.lab.stage import Stage
+from paxos.sandbox._releases import parts_of_release
 from paxos.sandbox.recipe import OnMessage, Recipe
 from paxos.sandbox.takeover import RememberingNetwork
 from paxos.sandbox.world import CutWorld, SandboxWorld
@@ -44,9 +45,9 @@ class MultiSandboxWorld(SandboxWorld, MultiWorld):
     remembering: _RememberingMultiNetwork  # type: ignore[mutable-override]
 
     def _create_cluster(self, recipe: Recipe) -> None:
-        MultiWorld.__init__(
-            self, recipe.seed, recipe.node_count, recipe.parts, manual=recipe.manual
-        )
+        parts = parts_of_release(recipe.parts, recipe.release)
+        self.lacks_optimizations = parts is not recipe.parts
+        MultiWorld.__init__(self, recipe.seed, recipe.node_count, parts, manual=recipe.manual)
 
     def _new_network(self) -> Network:
         return _RememberingMultiNetwork(self)

@@ -15,6 +15,7 @@ from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.run import Player
 from paxos.lab.script import LONGEST_WAIT_S
 from paxos.lab.world import MS, SECOND
+from paxos.sandbox._message_ids import renumbered
 from paxos.sandbox._multi import MultiCutWorld, MultiSandboxWorld, MultiStage
 from paxos.sandbox.possible import Possible
 from paxos.sandbox.recipe import OnMessage, Recipe, RecipeCommand
@@ -119,6 +120,11 @@ class Play(Player):
         self.is_early = False
         self.failure: str | None = None
         self.told = Transcript()
+        if isinstance(world, MultiSandboxWorld) and world.lacks_optimizations:
+            self.told.inexact = (
+                "The export is not exact: this run turns off the optimizations that were added "
+                f"after release {recipe.release}, but a scenario uses them."
+            )
         self._possible = Possible(self._virtual, self.stage.faults)
         self._known_down: set[str] = set()
         self._noticed = 0
@@ -282,13 +288,22 @@ class Play(Player):
         self.world.tick()
         self._note_act(number)
         try:
-            self.world.on_message(on_message)
+            self.world.on_message(self._with_current_id(on_message))
         except NotPossible:
             # The refused command advanced the clock. Export a wait step, which advances the
             # clock of the exported scenario by the same amount.
             self._note_wait()
             raise
         self._note_link_only("cannot refer to a single message in flight")
+
+    def _with_current_id(self, command: OnMessage) -> OnMessage:
+        """Renumber a command's message under manual delivery, if no message has the stored ID."""
+        world = self.world
+        if not world.manual or any(sent.name == command.message for sent in world.network.sent):
+            return command
+        stored = (one.after for one in self.recipe.commands)
+        positions = list(zip(stored, self.given, strict=False))
+        return replace(command, message=renumbered(command.message, positions, self.lines))
 
     def _do(self, number: int, step: Step, data: Mapping[str, Any]) -> None:
         action = self._possible.spelt_out(step.action)

@@ -4,6 +4,7 @@ A recipe may come from an untrusted link, so every size is bounded and the whole
 validated before anything runs.
 """
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
@@ -125,6 +126,7 @@ class Recipe:
         most_lines: the maximum number of events in the log.
         most_ms: the maximum virtual time after the last command.
         protocol: ``single`` or ``multi``. A Multi-Paxos recipe has no instances.
+        release: the release that wrote the recipe, such as ``0.10.0``, if the recipe names it.
     """
 
     seed: int
@@ -139,6 +141,7 @@ class Recipe:
     most_lines: int = DEFAULT_LINES
     most_ms: int = DEFAULT_MS
     protocol: str = field(default=SINGLE.name, kw_only=True)
+    release: str | None = field(default=None, kw_only=True)
 
     @property
     def members(self) -> tuple[str, ...]:
@@ -247,6 +250,7 @@ def _measure(data: object) -> None:
 def _read(node: DataNode, stories: Stories) -> Recipe:
     fields = node.fields(
         "v",
+        "release",
         "seed",
         "nodes",
         "quorums",
@@ -315,7 +319,15 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         most_lines=most_lines,
         most_ms=most_ms,
         protocol=protocol,
+        release=_release(fields),
     )
+
+
+def _release(fields: Fields) -> str | None:
+    release = _text_or_none(fields, "release")
+    if release is not None and not re.fullmatch(r"[0-9]+\.[0-9]+\.[0-9]+", release):
+        raise fields["release"].error(f"must be a version such as 0.10.0, not {quoted(release)}")
+    return release
 
 
 def _settings(fields: Fields, names: Names) -> tuple[tuple[str, Any], ...]:

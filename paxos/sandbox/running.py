@@ -5,10 +5,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
+from paxos._protocols import MULTI
 from paxos._quorums import overlap_warning
 from paxos.checker import merge
 from paxos.events import Line, encode, line_id
 from paxos.judging import verdict_and_why
+from paxos.sandbox._releases import LAST_UNNAMED, LAST_WITHOUT_MARK
 from paxos.sandbox.export import as_scenario
 from paxos.sandbox.held import waiting
 from paxos.sandbox.logs import table_of
@@ -71,6 +73,7 @@ def run(recipe: object, stories: Stories) -> tuple[dict[str, Any], bytes]:
         "scenario": scenario,
         "scenario_why": why_not_exact,
         "seed": checked.seed,
+        **_inferred_release(play),
     }
     if warning := overlap_warning(checked.parts.roles.quorums, checked.node_count):
         result["warning"] = warning
@@ -82,10 +85,38 @@ def fork(
 ) -> dict[str, Any]:
     """Return a fork's recipe, like :func:`paxos.sandbox.fork` but with explicit stories."""
     play = played(read_recipe(recipe, stories))
-    return forked(recipe, commanded(play, merge(play.lines)), at, step)
+    return forked(
+        {**recipe, **_inferred_release(play)}, commanded(play, merge(play.lines)), at, step
+    )
 
 
 def played(recipe: Recipe) -> Play:
+    """Run a recipe. If a Multi-Paxos recipe names no release, infer it from the commands."""
+    if recipe.protocol != MULTI.name or recipe.release is not None:
+        return _run_with_reachable_positions(recipe)
+    newer = _run_with_reachable_positions(replace(recipe, release=LAST_UNNAMED))
+    # The chosen mark is read only at a restart.
+    has_restart = any(node.incarnation > 1 for node in newer.world.nodes.values())
+    # One shifted command proves nothing: the user may have given it in the middle of a node's step.
+    if not has_restart or (not newer.refused and _shifted_count(recipe, newer) <= 1):
+        return newer
+    older = _run_with_reachable_positions(replace(recipe, release=LAST_WITHOUT_MARK))
+    fits_exactly = not older.refused and _shifted_count(recipe, older) == 0
+    return older if fits_exactly or len(older.refused) < len(newer.refused) else newer
+
+
+def _shifted_count(recipe: Recipe, play: Play) -> int:
+    """Count the commands that were not given exactly at their ``after``."""
+    pairs = zip(recipe.commands, play.given, strict=False)
+    return len(recipe.commands) - sum(command.after == given for command, given in pairs)
+
+
+def _inferred_release(play: Play) -> dict[str, str]:
+    """Return the field that a fork needs, because it may drop the commands that show the release."""
+    return {"release": LAST_WITHOUT_MARK} if play.recipe.release == LAST_WITHOUT_MARK else {}
+
+
+def _run_with_reachable_positions(recipe: Recipe) -> Play:
     """Run a recipe, correcting any command whose ``after`` the log never reaches.
 
     Such a command should run right after the last event. But the run finds out that no more events

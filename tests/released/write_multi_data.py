@@ -4,6 +4,7 @@ import json
 import shutil
 import sys
 from collections.abc import Iterator
+from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Final
 
@@ -21,6 +22,7 @@ from tests.released.library import write_library_data
 from tests.released.library_nodes import write_node_data
 from tests.released.played import lines_of
 from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
+from tests.released.random_recipes import FILE_NAME, write_random_recipes
 from tests.released.recording import (
     copy_container_runs,
     copy_latest_run,
@@ -63,6 +65,7 @@ def write_multi_data(made: Path, home: Path, containers: Path) -> None:
     outcomes = {path.name: scenario_outcome(path, home / "played") for path in files}
     write_rows(made / "scenarios.json", outcomes)
     _write_recipes_and_links(made, home / "linked")
+    write_random_recipes(version("paxos-lab"), made / FILE_NAME)
 
 
 def _verbs(steps: list[dict[str, Any]]) -> Iterator[str]:

@@ -8,6 +8,7 @@
 
 import { narrate } from "../log/narration.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { recipe as usualRecipe } from "../recipe/recipes.js";
 import { intoSandbox } from "./guide.js";
 import { facts, loadError, offered, openVariants, openVariant } from "./list.js";
 import { repair, repairButton } from "./repair.js";
@@ -158,17 +159,14 @@ function recipeOf(app, variant, shown) {
   const story = app.stories?.find((one) => one.name === shown);
   const scenario = story?.scenario ?? (shown === null ? null : shown.replace("--", "/"));
   const manual = /** @type {any} */ (story)?.manual ?? shown?.match(/-(shortest|by-hand)$/) !== null;
-  return {
-    v: 1,
+  return usualRecipe({
     seed: story?.seed ?? 7,
     nodes: story?.nodes ?? (variant.protocol === "multi" ? undefined : variant.bounds?.nodes) ?? 5,
     ...(variant.protocol === "multi" ? { protocol: variant.protocol } : {}),
     variant: variant.name,
     manual: scenario === null ? false : manual,
     scenario,
-    settings: {},
-    commands: [],
-  };
+  });
 }
 
 /** Return a numbered rule with its name, such as "R1 (promise kept)". @param {Timeline} timeline @param {string} rule */

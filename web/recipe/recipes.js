@@ -16,10 +16,13 @@ const CONDITIONS = {
 export const CONDITION_NAMES = Object.keys(CONDITIONS);
 export const SIZES = [3, 4, 5, 7, 9];
 const SEED_MOST = 999_999;
+/** The version in pyproject.toml. Only Multi-Paxos recipes name it, because single-decree runs never change. */
+const RELEASE = "0.10.0";
 
 /** @param {Partial<Recipe>} part @returns {Recipe} */
 export function recipe(part) {
-  return { v: 1, seed: 7, nodes: 5, variant: null, manual: false, scenario: null, settings: {}, commands: [], ...part };
+  const version = part.protocol === "multi" ? { release: RELEASE } : {};
+  return { v: 1, ...version, seed: 7, nodes: 5, variant: null, manual: false, scenario: null, settings: {}, commands: [], ...part };
 }
 
 /** Three nodes leave the most room for the replicated log. @param {Record<string, string>} form */

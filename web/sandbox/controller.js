@@ -91,6 +91,8 @@ export function makeSandbox(acts, catalogue, give) {
   const attempts = new WeakSet();
   /** The recipes of "Show me". @type {WeakSet<Recipe>} */
   const solutions = new WeakSet();
+  /** The parts of an opened recipe or link that could not be applied. @type {WeakMap<Branch, string>} */
+  const openingNotices = new WeakMap();
 
   /** @param {Partial<Sandbox>} part */
   const set = (part) => update((now) => ({ ...now, sandbox: { ...now.sandbox, ...part } }));
@@ -123,7 +125,9 @@ export function makeSandbox(acts, catalogue, give) {
       const { lines: text, stopped_why: stopped, held, closing, scenario, faults, given, stood, refused } = result;
       nextId += 1;
       const branch = {
-        ...{ id: nextId, name, parent, at, recipe, timeline: read.timeline, meta: read.meta },
+        ...{ id: nextId, name, parent, at, timeline: read.timeline, meta: read.meta },
+        // The engine infers the release of an old link. Forks and new links must keep it.
+        recipe: result.release && !recipe.release ? { ...recipe, release: result.release } : recipe,
         ...{ text, stopped, held, closing, scenario, faults, given, stood, scenarioWhy: result.scenario_why ?? "" },
         divergence: old === undefined ? -1 : divergence(old.text, text),
       };
@@ -145,7 +149,8 @@ export function makeSandbox(acts, catalogue, give) {
       slots && multi ? multi.viewAt(slots, position, slot) : { timeline: branch.timeline, cursor: position };
     const here = change.modeChanged(now, "sandbox");
     const source = { kind: /** @type {const} */ ("sandbox"), name: branch.name };
-    const run = { timeline, name: branch.name, source, notice: null, meta: branch.meta, recipe: branch.recipe };
+    const notice = openingNotices.get(branch) ?? null;
+    const run = { timeline, name: branch.name, source, notice, meta: branch.meta, recipe: branch.recipe };
     const { left, scale, panel, instance, node } = here;
     const opened = change.moved(change.opened(here, run), cursor);
     const view = keepView ? { left, scale, panel, instance, node } : { panel: /** @type {const} */ ("do") };
@@ -209,13 +214,20 @@ export function makeSandbox(acts, catalogue, give) {
     set({ making: false, opening: recipe, help: null, needsAnswers: null, answersError: null });
     if (recipe.variant === OWN_CLASSES && !answersOf(recipe)) return set({ opening: null, needsAnswers: recipe });
     try {
-      const { branch } = await computeBranch(recipe, texts.running, { parent: null, at: -1, name: texts.first });
+      const root = { parent: null, at: -1, name: texts.first };
+      const { branch, refused } = await computeBranch(recipe, texts.running, root);
       // A later request has replaced this one.
       if (ticket !== latest) return;
       const { mode } = get();
       const left = positionOf(mode === "sandbox" ? get() : (get().parked.sandbox ?? { timeline: null, cursor: 0 }));
       set({ ...replaced(get().sandbox, branch, left), challenge: offersFirstChallenge(recipe) });
-      const place = typeof at === "string" ? Math.max(positionOfEvent(branch.timeline, at), 0) : at;
+      const notices = refused.length > 0 ? [texts.skipped(refused, recipe.commands.length)] : [];
+      let place = typeof at === "string" ? positionOfEvent(branch.timeline, at) : at;
+      if (typeof at === "string" && place === -1) {
+        notices.push(texts.noSuchEvent(at));
+        place = lengthOf(branch) - 1;
+      }
+      if (notices.length > 0) openingNotices.set(branch, notices.join(" "));
       // A challenge starts after its set-up, even if that already violates a rule.
       const isSetUp = equal(recipe, shownChallenge(get())?.recipe);
       const isResumed = isStored(recipe);

@@ -148,6 +148,14 @@ export const sandbox = {
   noWay: "The sandbox cannot reproduce this counterexample.",
   /** @param {number} count */
   states: (count) => counted(count, "state"),
+  /** @param {{command: number, sentence: string}[]} refused @param {number} count the number of all commands */
+  skipped([first, ...others], count) {
+    const numbers = others.slice(0, 10).map((one) => one.command + 1);
+    const more = others.length > numbers.length ? ` and ${others.length - numbers.length} more` : "";
+    const also = others.length > 0 ? ` Also skipped: ${numbers.join(", ")}${more}.` : "";
+    return `Command ${first.command + 1} of ${count} was skipped: ${first.sentence}${also} The rest of the run is shown.`;
+  },
+  noSuchEvent: (/** @type {string} */ id) => `The run has no event ${id}, so it is shown at its end.`,
   tooManyBranches: "This run has too many branches. Delete one in Details first.",
   /** @param {number} commands */
   tooLong: (commands) => `A link cannot hold ${counted(commands, "command")}: it would be too long. Export the scenario file instead.`,

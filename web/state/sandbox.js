@@ -10,6 +10,7 @@ import { eventCount, positionOf } from "../recipe/positions.js";
 /**
  * @typedef {object} Recipe the inputs from which the engine computes a run, deterministically
  * @property {1} v
+ * @property {string} [release] the release that wrote a Multi-Paxos recipe
  * @property {number} seed
  * @property {number} nodes
  * @property {"single" | "multi"} [protocol] by default that of the scenario, or else single

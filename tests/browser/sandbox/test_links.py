@@ -1,11 +1,14 @@
 """Sandbox links contain the whole recipe, and a damaged link shows an error."""
 
 import base64
+import json
 import re
 
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from orchestrator.utils.paths import PROJECT
+from tests.released.random_recipes import FILE_NAME
 from tests.support.web.page import action, settled, visiting
 from tests.support.web.sandbox import link_of, open_recipe, packed, propose, recipe
 from tests.support.web.tools import follow
@@ -33,6 +36,28 @@ class TestLinks:
         other.evaluate("link => { location.hash = link; }", link)
         expect(other.locator(".run-bar")).to_contain_text("Seed 75")
         expect(other.locator(".sentence")).to_have_text(said, use_inner_text=True)
+
+    def test_a_link_names_a_skipped_command_and_a_missing_event(self, sandbox: Page) -> None:
+        steps = [{"start": "n2"}, {"put": {"key": "x", "value": "1", "at": "n1"}}]
+        made = recipe(nodes=3, protocol="multi", commands=[{"after": 4, "do": s} for s in steps])
+        link = f"#sandbox={packed(made)}&at=n1/9/9"
+        sandbox.evaluate("link => { location.hash = link; }", link)
+        notice = sandbox.locator(".card.notice")
+        expect(notice).to_contain_text("Command 1 of 2 was skipped: n2 is already running")
+        expect(notice).to_contain_text("no event n1/9/9")
+        open_recipe(sandbox, recipe(seed=77))
+        expect(notice).to_have_count(0)
+
+    def test_an_old_link_is_shared_with_its_inferred_release(self, sandbox: Page) -> None:
+        recorded = json.loads((PROJECT / "tests/released/0.8.0/multi" / FILE_NAME).read_text())
+        old = recipe(**recorded["handed-back-restart-all"]["recipe"])
+        page = open_recipe(sandbox, old)
+        shared = page.evaluate(
+            """async (text) => (await import("./sandbox/recipe.js")).unpackRecipe(text)""",
+            link_of(page).split("#sandbox=")[1].split("&")[0],
+        )
+        assert shared == {**old, "release": "0.8.0"}
+        expect(page.locator(".card.notice")).to_have_count(0)
 
     def test_a_link_shows_progress_while_its_run_is_computed(
         self, browser: Browser, sandbox_address: str

@@ -1,0 +1,63 @@
+"""The random Multi-Paxos recipes of each release keep all their commands and replies."""
+
+import json
+import tomllib
+
+import pytest
+
+from orchestrator.utils.paths import PROJECT
+from paxos import sandbox
+from tests.released.random_recipes import FILE_NAME, random_recipe, replies
+
+RECORDED = {
+    f"{folder.parent.name}-{name}": row
+    for folder in sorted(PROJECT.glob("tests/released/*/multi"))
+    for name, row in json.loads((folder / FILE_NAME).read_text()).items()
+}
+WITHOUT_MARK = RECORDED["0.8.0-handed-back-restart-all"]["recipe"]
+VERSION = tomllib.loads((PROJECT / "pyproject.toml").read_text())["project"]["version"]
+
+
+@pytest.mark.parametrize("name", RECORDED)
+def test_recipe_keeps_its_commands_and_replies(name):
+    recipe = RECORDED[name]["recipe"]
+    result = sandbox.run(recipe, {})
+    assert result["refused"] == []
+    assert len(result["given"]) == len(recipe["commands"])
+    assert replies(map(json.loads, result["lines"].splitlines())) == RECORDED[name]["replies"]
+    assert result["verdict"]["verdict"] == "ok"
+    if name.startswith("0.9.0"):
+        assert "release" not in result
+
+
+def test_drop_finds_its_message_after_the_sender_logged_more_events():
+    """In 0.3.0, the last drop named the Entries message that n4 sent to itself."""
+    result = sandbox.run(RECORDED["0.3.0-taken-over-outages"]["recipe"], {})
+    lines = map(json.loads, result["lines"].splitlines())
+    last = [line for line in lines if line["event"] == "message_dropped"][-1]
+    assert (last["kind"], last["to"]) == ("entries", "n4")
+
+
+def test_named_release_is_not_replaced_by_one_that_fits_better():
+    assert sandbox.run({**WITHOUT_MARK, "release": "0.10.0"}, {})["refused"]
+
+
+def test_fork_keeps_the_inferred_release():
+    assert sandbox.fork(WITHOUT_MARK, 10, {"kill": "n1"}, {})["release"] == "0.8.0"
+
+
+def test_export_without_later_optimizations_is_marked_as_not_exact():
+    recipe = RECORDED["0.5.0-automatic-restart-all"]["recipe"]
+    assert sandbox.run(recipe, {})["scenario_why"]
+    assert not sandbox.run({**recipe, "release": VERSION}, {})["scenario_why"]
+
+
+@pytest.mark.parametrize("release", ["", "0.9", "latest", "0.9.²", 9, []])
+def test_malformed_release_is_rejected(release):
+    with pytest.raises(sandbox.SandboxError, match=r"^release: "):
+        sandbox.run({**WITHOUT_MARK, "release": release}, {})
+
+
+def test_new_recipes_name_the_current_release():
+    assert f'const RELEASE = "{VERSION}";' in (PROJECT / "web/recipe/recipes.js").read_text()
+    assert random_recipe(VERSION, "automatic", "no-fault")["recipe"]["release"] == VERSION
