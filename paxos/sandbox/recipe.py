@@ -250,7 +250,6 @@ def _measure(data: object) -> None:
 def _read(node: DataNode, stories: Stories) -> Recipe:
     fields = node.fields(
         "v",
-        "release",
         "seed",
         "nodes",
         "quorums",
@@ -262,6 +261,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         "instances",
         "limits",
         "commands",
+        "release",
     )
     if (version := fields["v"].data) != VERSION or isinstance(version, bool):
         raise fields["v"].error(f"the sandbox reads recipes of version {VERSION}, not {version!r}")
