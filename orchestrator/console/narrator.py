@@ -25,7 +25,8 @@ from orchestrator.console._event_stream import CauseWait, sentences
 from orchestrator.console._fault_phases import ENDING, LEAKING, STARTING, TRANSITIONS, FaultPhases
 from orchestrator.utils.wrapping import WIDTH as WIDTH
 from orchestrator.utils.wrapping import wrapped
-from paxos.checker import merge
+from paxos.checker._order.merging import Merge, Relations
+from paxos.checker.order import by_writer
 from paxos.events import Line, bundled, level_of, line_id
 
 _WAIT_S: Final = 0.06
@@ -90,6 +91,7 @@ class Narrator:
         # Each entry is an arrival time and a copy of the event.
         self._waiting: list[tuple[float, Line]] = []
         self._causes = CauseWait()
+        self._relations = Relations()
         self._phases = FaultPhases()
         self._changed = threading.Condition()
         self._flushing = 0
@@ -106,11 +108,13 @@ class Narrator:
             self._began_ns = time.monotonic_ns() if began_ns is None else began_ns
             self._latest_ns = self._began_ns
             self._causes, self._phases = CauseWait(), FaultPhases()
+            self._relations = Relations()
 
     def put(self, lines: list[Line]) -> None:
         """Queue events for printing. Any thread may call this."""
         came_ns = time.monotonic_ns()
         with self._changed:
+            self._relations.learn(lines)
             for line in lines:
                 if line["event"] == "run_started":
                     self._is_multi = line.get("protocol") == "multi"
@@ -190,7 +194,7 @@ class Narrator:
     def _take(self, came_s: dict[str, float]) -> Iterator[Line]:
         """Yield the events that have waited long enough, with their causes and broadcasts."""
         now_s = time.monotonic()
-        merged = merge(line for _, line in self._waiting)
+        merged = Merge(by_writer(line for _, line in self._waiting), self._relations).run()
         end = self._causes.ready_count(merged, now_s)
         while end and came_s[line_id(merged[end - 1])] > now_s - _TAKEN_S:
             end -= 1

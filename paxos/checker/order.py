@@ -9,6 +9,9 @@ No message links the orchestrator's events to those of the nodes. Each orchestra
 therefore lists, in ``behind``, the last event that the orchestrator had read from each node. The
 orchestrator event is placed after the listed events, and before all events that were read later.
 
+The end of a client's call follows the node's reply. Only a simulated single-decree log, whose order
+is the same in every release, has it first among the events with the same timestamp.
+
 ``web/log/order.js`` is the JavaScript port; a test checks that both agree.
 """
 

@@ -3,7 +3,7 @@
 
 /** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Moment, Pattern} from "../log/moments.js" */
+/** @import {Moment} from "../log/moments.js" */
 
 import { SCALE_LEAST, SCALE_MOST, laneWidth, layout } from "../spacetime/layout.js";
 import { find, findInLog, numberOf } from "../log/moments.js";
@@ -76,7 +76,7 @@ export function staged(app, scene) {
 export function located(shown, { slot, at }) {
   if (shown.multi === null || slot === undefined) return { timeline: shown, cursor: find(shown, at) };
   const { run } = shown.multi;
-  const position = findInLog(run.log, /** @type {Pattern} */ (at));
+  const position = findInLog(run.log, at);
   if (position < 0) return { timeline: shown, cursor: -1 };
   const timeline = run.openNow(slot, null, position);
   return { timeline, cursor: timeline.multi?.cursorAt(position) ?? -1 };

@@ -126,7 +126,7 @@ export const lessons = {
       "A partition separates n4 and n5 from the other three. On the minority side, a client asks n5 to propose pear.",
       "The partition heals, and n5 learns apple. It tells its client that apple is chosen and pear is not. The minority accepted nothing, so it has nothing to undo.",
       "With a bug, a learner treats two of five as a quorum. n1 learns apple after Accepted from n1 and n2. apple is not chosen, because no majority has accepted it.",
-      "n1 learned apple, but n5 learns pear. n5's Promises came from n3, n4 and n5, which had accepted nothing, so it was free to propose pear. A learner must wait for a majority in one ballot.",
+      "n1 learned apple, but now pear is chosen. n5's Promises came from n3, n4 and n5, which had accepted nothing, so it was free to propose pear. A learner must wait for a majority in one ballot.",
     ],
     question: {
       ask: "How far does n5 get during the partition?",

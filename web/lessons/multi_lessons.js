@@ -51,8 +51,11 @@ const locking = (slot, at, A, B, showsTokens = false) => ({
 /** @param {number} operation */
 const called = (operation) => ({ event: "command_invoked", operation });
 
+/** The moment at which a client receives a node's reply. @param {Record<string, unknown>} conditions on the reply */
+const replied = (conditions) => [{ event: "commands_answered", ...conditions }, { event: "command_completed" }];
+
 /** @param {number} slot */
-const answered = (slot) => ({ event: "commands_answered", slot });
+const answered = (slot) => replied({ slot });
 
 const { idle, adds, paused, wrote150, writes110, wrote110, refused } = activities;
 
@@ -138,9 +141,9 @@ export const MULTI_LESSONS = [
         slot: 2,
         at: { event: "command_invoked", op: "get" },
         hides: ["moments"],
-        ...asking(1, { at: { event: "commands_answered", node: "n1", nth: 2 } }),
+        ...asking(1, { at: replied({ node: "n1", nth: 2 }) }),
       },
-      { ...CLIENTS, story: LOCAL_READS, slot: 2, at: { event: "commands_answered", node: "n1", nth: 2 } },
+      { ...CLIENTS, story: LOCAL_READS, slot: 2, at: replied({ node: "n1", nth: 2 }) },
       {
         ...CLIENTS,
         story: OLD_LEADER,
@@ -153,7 +156,7 @@ export const MULTI_LESSONS = [
         ...CLIENTS,
         story: OLD_LEADER,
         slot: 3,
-        at: { event: "commands_answered", node: "n1", slot: 3 },
+        at: replied({ node: "n1", slot: 3 }),
         open: { story: LOCAL_READS },
       },
     ],

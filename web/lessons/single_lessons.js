@@ -143,7 +143,7 @@ export const SINGLE_LESSONS = [
       { story: "broken--small-quorum", at: { event: "value_learned", node: "n1" } },
       {
         story: "broken--small-quorum",
-        at: { event: "value_learned", value: "pear" },
+        at: { point: "chosen" },
         open: { story: "broken--small-quorum" },
       },
     ],

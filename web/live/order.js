@@ -5,7 +5,7 @@
 /** @import {Line} from "../log/types.d.ts" */
 
 import { ORCHESTRATOR } from "../log/lines.js";
-import { Needs, isOpen, keyOf, merge } from "../log/order.js";
+import { CALL_ENDS, Needs, isOpen, keyOf, merge } from "../log/order.js";
 
 /** After this time a missing cause counts as lost, because its node may have been killed. */
 const CAUSE_TIMEOUT_MS = 800;
@@ -57,7 +57,7 @@ export class CausalOrder {
       // An event that the orchestrator read later must follow the orchestrator's waiting event.
       if (held.has(ORCHESTRATOR)) return false;
       // A client's reply may arrive before the node's event that logs it.
-      if (line.event === "propose_completed" && line.outcome === "ok" && needs.answerOf(line.operation) === undefined) return false;
+      if (CALL_ENDS.has(line.event) && line.outcome === "ok" && needs.answerOf(line.operation) === undefined) return false;
     }
     return needs.of(line).every(([node, key]) => node === line.node || (!held.has(node) && (isOpen(key) || (this.last.get(node) ?? 0) >= key)));
   }

@@ -8,7 +8,7 @@
 
 import { LINE_BYTES, LineLimits, exceeded, rowsOf } from "./limits.js";
 import { lineId, lineOf, problem } from "./lines.js";
-import { merge } from "./order.js";
+import { hasEarlyReply, merge } from "./order.js";
 import { logWords } from "./words.js";
 import { words } from "../words.js";
 
@@ -118,7 +118,7 @@ export function openFiles(catalogue, files, name) {
   const rows = logs.map((file) => limitedRows(file, /** @type {string} */ (files.get(file))));
   const read = logs.map((file, at) => readLog(catalogue, file, rows[at]));
   const all = read.flatMap((log) => log.lines);
-  const lines = logs.length > 1 || isJumbled(all) ? merge(all) : all;
+  const lines = logs.length > 1 || isJumbled(all) || hasEarlyReply(all) ? merge(all) : all;
   if (lines.length === 0) throw new LogError(words.emptyLog(name));
   return {
     lines,

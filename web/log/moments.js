@@ -33,9 +33,17 @@ const NO_CONDITIONS = new Set(["nth", "only"]);
  * @returns {number} the position of its event; -1 when the story has no such moment
  */
 export function find(timeline, moment) {
+  return lastOfSequence(moment, (pattern, from) => after(timeline, pattern, from));
+}
+
+/**
+ * Match a moment's patterns one after another, and return the position of the last, or -1.
+ * @param {Moment} moment @param {(pattern: Pattern | Turn, from: number) => number} findAfter
+ */
+function lastOfSequence(moment, findAfter) {
   let at = -1;
   for (const pattern of Array.isArray(moment) ? moment : [moment]) {
-    at = after(timeline, pattern, at);
+    at = findAfter(pattern, at);
     if (at < 0) return -1;
   }
   return at;
@@ -43,12 +51,14 @@ export function find(timeline, moment) {
 
 /**
  * Find an event in the real log of a Multi-Paxos run that is in memory.
- * @param {import("../multi/log.js").MultiLog} log @param {Pattern} pattern
+ * @param {import("../multi/log.js").MultiLog} log @param {Moment} moment
  * @returns {number} its position; -1 when the run has no such event
  */
-export function findInLog(log, pattern) {
-  const positions = [...Array(log.length).keys()].filter((at) => fits(log.event(at), pattern, () => 0));
-  return nthOf(positions, pattern);
+export function findInLog(log, moment) {
+  return lastOfSequence(moment, (pattern, from) => {
+    const positions = [...Array(log.length).keys()].filter((at) => at > from && fits(log.event(at), pattern, () => 0));
+    return nthOf(positions, pattern);
+  });
 }
 
 /** @param {number[]} positions of the matches @param {Pattern | Turn} pattern */

@@ -53,15 +53,30 @@ function readBy({ event, of, behind }) {
   });
 }
 
+const CALL_STARTS = new Set(["propose_invoked", "command_invoked"]);
+/** The events that end a client's call. */
+export const CALL_ENDS = new Set(["propose_completed", "command_completed"]);
+
+/**
+ * Return whether an event ends a call with a definite outcome. With the outcome `unknown`, the
+ * client may have received no reply.
+ * @param {Line} line
+ */
+const isDefiniteEnd = ({ event, outcome }) => CALL_ENDS.has(event) && outcome !== "unknown";
+
 /** Finds the dependencies of events, from their own fields and from related events. */
 export class Needs {
   constructor() {
     /** Whether the orchestrator's events say how far it had read. If they do not, timestamps decide. */
     this.tellsRead = false;
-    /** For each client operation, the ID of its `propose_invoked` event. @type {Map<number, string>} */
+    /** Whether a client has sent a Multi-Paxos command. */
+    this.hasCommands = false;
+    /** For each client operation, the ID of the event that started it. @type {Map<number, string>} */
     this.asked = new Map();
     /** The same IDs, by node, incarnation and the node's request number. @type {Map<string, string>} */
     this.requests = new Map();
+    /** The same IDs for unanswered commands, by node, incarnation, session and number. @type {Map<string, string[]>} */
+    this.calls = new Map();
     /** For each of those IDs, the event in which the node replied. @type {Map<string | undefined, Need>} */
     this.answers = new Map();
     /** For each held message, by ID, the event that released it. @type {Map<string, Need>} */
@@ -73,9 +88,12 @@ export class Needs {
     const writers = byWriter(lines);
     for (const line of writers.get(ORCHESTRATOR) ?? []) {
       this.tellsRead ||= line.behind !== undefined;
-      if (line.event === "propose_invoked" && !this.asked.has(line.operation)) this.asked.set(line.operation, lineId(line));
+      this.hasCommands ||= line.event === "command_invoked";
+      if (CALL_STARTS.has(line.event) && !this.asked.has(line.operation)) this.asked.set(line.operation, lineId(line));
     }
-    if (this.tellsRead) for (const own of writers.values()) for (const line of own) this.#learnOf(line);
+    // A simulated single-decree log is merged without these relations, because its order is released.
+    if (!this.tellsRead && !this.hasCommands) return;
+    for (const own of writers.values()) for (const line of own) this.#learnOf(line);
   }
 
   /** @param {Line} line */
@@ -90,6 +108,21 @@ export class Needs {
       if (asked !== undefined && !this.answers.has(asked)) this.answers.set(asked, [node, keyOf(line)]);
     } else if (event === "message_released" && message !== null && !this.released.has(message)) {
       this.released.set(message, [node, keyOf(line)]);
+    } else if (event === "commands_received" || event === "commands_answered") {
+      this.#followCommands(line);
+    }
+  }
+
+  /** Note the Multi-Paxos calls that an event receives, or link it to the calls that it answers. @param {Line} line */
+  #followCommands(line) {
+    const nameOf = (/** @type {Line} */ { session, number }) => `${line.node}/${line.incarnation}/${session}/${number}`;
+    if (line.event === "commands_received") {
+      for (const command of line.commands) if (command.cause !== undefined) addTo(this.calls, nameOf(command), command.cause);
+      return;
+    }
+    for (const name of line.results.map(nameOf)) {
+      for (const asked of this.calls.get(name) ?? []) if (!this.answers.has(asked)) this.answers.set(asked, [line.node, keyOf(line)]);
+      this.calls.delete(name);
     }
   }
 
@@ -104,12 +137,22 @@ export class Needs {
     const found = [cause, message].filter((name) => typeof name === "string").map(named);
     if (event === "disk_read") found.push([line.of, keyAt(line.incarnation_read + 1, 0)]);
     if (node === ORCHESTRATOR) found.push(...readBy(line));
-    // A definite outcome must have come from the node's reply. With the outcome `unknown`, the
-    // client may have received no reply.
-    const isDefinite = event === "propose_completed" && line.outcome !== "unknown";
-    const more = isDefinite ? this.answerOf(line.operation) : this.released.get(cause);
+    const more = isDefiniteEnd(line) ? this.answerOf(line.operation) : this.released.get(cause);
     return more === undefined ? found : [...found, more];
   }
+}
+
+/** Return whether a client's call ends before the node's reply that `merge` puts first. @param {Line[]} lines */
+export function hasEarlyReply(lines) {
+  const needs = new Needs();
+  needs.learn(lines);
+  /** The key of each node's latest event so far. @type {Map<string, number>} */
+  const latest = new Map();
+  return lines.some((line) => {
+    latest.set(line.node, keyOf(line));
+    const answer = isDefiniteEnd(line) ? needs.answerOf(line.operation) : undefined;
+    return answer !== undefined && (latest.get(answer[0]) ?? 0) < answer[1];
+  });
 }
 
 /** One node's events, and how many of them have been merged. */

@@ -13,7 +13,7 @@ import { quorum } from "../log/quorums.js";
 import { reworded } from "../log/quorum_wording.js";
 import { route } from "./geometry.js";
 import { messageRows, valueIn } from "./labels.js";
-import { violationAt, provedBy } from "./proofs.js";
+import { mistakesOf, violationAt, violationLabel, provedBy } from "./proofs.js";
 import { ring as texts } from "./ring_words.js";
 
 /**
@@ -90,7 +90,8 @@ export function evidenceOf(app, geo) {
     }
     const isRepeat =
       flights.length > 0 && evidence.some((other) => other.node === node && other.rows[0]?.text === rows[0].text);
-    const note = timeline.groundless.has(at) ? texts.wrongAccept : isRepeat ? texts.sentAgain : "";
+    const repeatNote = isRepeat ? texts.sentAgain : "";
+    const note = timeline.groundless.has(at) ? violationLabel(timeline, at, violation) : repeatNote;
     evidence.push({
       node,
       spot,
@@ -98,7 +99,7 @@ export function evidenceOf(app, geo) {
       routes,
       flights,
       rows: note === "" ? rows : [...rows, { text: note, minor: true }],
-      isFault: chosen.length > 0 || at === violation?.at,
+      isFault: chosen.length > 0 || (violation !== null && mistakesOf(timeline, violation).includes(at)),
     });
   }
   return { majorities: majorities.filter(({ nodes }) => nodes.length > 0), evidence };

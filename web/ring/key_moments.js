@@ -180,6 +180,7 @@ function joined(timeline, settled, found) {
   for (const turn of found) {
     if (timeline.faults !== null && isRepeated(timeline, turns, turn)) continue;
     const last = turns[turns.length - 1];
+    if (interruptsLaterInstance(timeline, last, turn)) continue;
     const sameNode = last.at >= 0 && timeline.nodeOf(last.at) === timeline.nodeOf(turn.at);
     if (stepsAnnounce && announces(timeline, last, turn)) turns[turns.length - 1] = { ...turn, say: last.say };
     else if (last.at === turn.at)
@@ -206,6 +207,15 @@ function joined(timeline, settled, found) {
     else turns.push(turn);
   }
   return turns;
+}
+
+/**
+ * Return whether a turn only says that the last node has learned, while a later instance is being decided.
+ * @param {Timeline} timeline @param {Turn} last the previous turn @param {Turn} turn
+ */
+function interruptsLaterInstance(timeline, last, { kind, at }) {
+  if (kind !== "all_learned" || last.at < 0 || RESULTS.has(last.kind)) return false;
+  return timeline.instanceOf(last.at) > timeline.instanceOf(at);
 }
 
 /**

@@ -32,6 +32,27 @@ export function provedBy(timeline, violation) {
 }
 
 /**
+ * Return the positions of the events to mark as wrong. If a learned value conflicts with the chosen one, agreement may be
+ * violated at a legal acceptance. The mistake is then the event of the proof that violates another rule.
+ * @param {Timeline} timeline @param {Violation} violation
+ */
+export function mistakesOf(timeline, violation) {
+  if (violation.rule !== "agreement") return [violation.at];
+  const others = (timeline.verdict?.violations ?? []).filter(({ rule }) => rule !== "agreement");
+  const mistakes = provedBy(timeline, violation).filter(({ at }) => others.some((one) => one.at === at));
+  return mistakes.length > 0 ? mistakes.map(({ at }) => at) : [violation.at];
+}
+
+/**
+ * Return the label of the rule that an event violates.
+ * @param {Timeline} timeline @param {number} at @param {Violation | null} shown preferred if the event violates several rules
+ */
+export function violationLabel({ catalogue, verdict }, at, shown) {
+  const rule = [shown, ...(verdict?.violations ?? [])].find((one) => one?.at === at)?.rule;
+  return catalogue.turns.kinds.violation.find(({ when }) => when === undefined || when.rule === rule)?.label ?? "";
+}
+
+/**
  * Prove that two values are chosen by both majorities and the mistake that allowed the second one.
  * The checker's own first two events are the two acceptances of one acceptor, which are legal.
  * @param {Timeline} timeline @param {Violation} violation @returns {Evidence[] | null} null for any other violation

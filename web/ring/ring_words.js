@@ -113,7 +113,6 @@ export const ring = {
   /** @param {string} value @param {string[]} acceptors @param {string} ballot @param {boolean} hasSizes */
   choice: (value, acceptors, ballot, hasSizes) =>
     `${value} is chosen: the ${hasSizes ? "phase 2 quorum" : "majority"} ${list(acceptors)} accepted it at ballot ${ballot}.`,
-  wrongAccept: "unjustified Accept",
   /** @param {string} node */
   restarts: (node) => `${node} crashes and restarts.`,
   /** @param {string} node @param {string} ballot */

@@ -12,11 +12,11 @@ import { diskCondition } from "../log/disk_conditions.js";
 import { isAsking, sceneOf } from "../state/learn.js";
 import { instanceOf } from "../log/reducer.js";
 import { stateAt } from "../log/timeline.js";
-import { currentInstance } from "../state/app.js";
 import { attentionOf } from "./attention.js";
 import { badgesOf, placeProgress } from "./badges.js";
 import { placeClients } from "./clients.js";
 import { evidenceOf } from "./evidence.js";
+import { shownInstance } from "./shown_instance.js";
 import { along, centreOf, gapTo, route, towards } from "./geometry.js";
 import { measured, messageRows } from "./labels.js";
 import { lossesOf, messagesOf } from "./messages.js";
@@ -41,7 +41,7 @@ const DOT_SHIFTS = Array.from({ length: 41 }, (_, index) => Math.ceil(index / 2)
  */
 export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const instance = earlierInstance(app) ?? currentInstance(app);
+  const instance = earlierInstance(app) ?? shownInstance(app);
   const state = stateAt(timeline, app.cursor, instance);
   const view = instanceOf(state, instance);
   const moving = app.playing || Math.abs(clock.now - restMs(clock.ms, app.cursor)) > 60;

@@ -1,7 +1,8 @@
 """The merge of the writers' events into one sequence. See :func:`paxos.checker.order.merge`."""
 
 import heapq
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from itertools import chain
 from operator import itemgetter
 from typing import Final
 
@@ -24,7 +25,7 @@ def _by_time(writers: dict[str, list[Line]]) -> list[Line] | None:
     The orders agree if no event has an earlier time than an event that it depends on, which
     holds when there is a single clock. Checking that is cheaper than merging.
     """
-    if any("behind" in line for line in writers.get(_LAB, ())):
+    if _has_unnamed_dependencies(writers):
         return None
     lines: list[Line] = []
     for node in sorted(writers, key=lambda node: (node_key(node), node)):
@@ -48,6 +49,16 @@ def _by_time(writers: dict[str, list[Line]]) -> list[Line] | None:
             if rest and other != node and key_of(rest[-1]) <= key:
                 return None
     return lines
+
+
+def _has_unnamed_dependencies(writers: dict[str, list[Line]]) -> bool:
+    """Return whether the merge must follow the dependencies of :class:`Relations`.
+
+    A simulated single-decree log is merged without them, because its order is released.
+    """
+    return any(
+        "behind" in line or line["event"] == "command_invoked" for line in writers.get(_LAB, ())
+    )
 
 
 def _dependencies(line: Line) -> list[tuple[str, Key]]:
@@ -76,7 +87,7 @@ def _read_by(line: Line) -> Iterator[tuple[str, Key]]:
             yield node, key
 
 
-class _Known:
+class Relations:
     """The dependencies that events do not name themselves.
 
     Attributes:
@@ -85,57 +96,64 @@ class _Known:
         released: maps the ID of a message that a filter held to the event that released it.
     """
 
-    def __init__(self, writers: dict[str, list[Line]]) -> None:
+    def __init__(self) -> None:
         self.asked: dict[int, str] = {}
-        for line in writers[_LAB]:
-            if line["event"] in {"propose_invoked", "command_invoked"}:
-                self.asked.setdefault(line["operation"], line_id(line))
-        requests: dict[tuple[str, int, int], str] = {}
-        calls: dict[tuple[str, str, int], list[str]] = {}
         self.answers: dict[str, tuple[str, Key]] = {}
         self.released: dict[str, tuple[str, Key]] = {}
-        for node, own in writers.items():
-            for line in own:
-                event = line["event"]
-                if event == "propose_received" and "cause" in line:
-                    requests[node, line["incarnation"], line["request"]] = line["cause"]
-                elif event == "propose_answered":
-                    cause = requests.get((node, line["incarnation"], line["request"]))
-                    if cause is not None:
-                        self.answers.setdefault(cause, (node, key_of(line)))
-                elif event == "message_released" and line["message"] is not None:
-                    self.released.setdefault(line["message"], (node, key_of(line)))
-                elif event in {"commands_received", "commands_answered"}:
-                    self._follow_commands(line, calls)
+        self._requests: dict[tuple[str, int, int], str] = {}
+        self._calls: dict[tuple[str, str, int], list[str]] = {}
 
-    def _follow_commands(self, line: Line, calls: dict[tuple[str, str, int], list[str]]) -> None:
+    def learn(self, lines: Iterable[Line]) -> None:
+        """Record the relations of further events, which must be in each writer's order."""
+        for line in lines:
+            node, event = line["node"], line["event"]
+            if node == _LAB and event in {"propose_invoked", "command_invoked"}:
+                self.asked.setdefault(line["operation"], line_id(line))
+            elif event == "propose_received" and "cause" in line:
+                self._requests[node, line["incarnation"], line["request"]] = line["cause"]
+            elif event == "propose_answered":
+                cause = self._requests.get((node, line["incarnation"], line["request"]))
+                if cause is not None:
+                    self.answers.setdefault(cause, (node, key_of(line)))
+            elif event == "message_released" and line["message"] is not None:
+                self.released.setdefault(line["message"], (node, key_of(line)))
+            elif event in {"commands_received", "commands_answered"}:
+                self._follow_commands(line)
+
+    def _follow_commands(self, line: Line) -> None:
         """Note the Multi-Paxos calls that an event receives, or link it to the calls it answers."""
         node = line["node"]
         for command in line.get("commands", ()):
             if "cause" in command:
                 name = f"{node}/{line['incarnation']}", command["session"], command["number"]
-                calls.setdefault(name, []).append(command["cause"])
+                self._calls.setdefault(name, []).append(command["cause"])
         for result in line.get("results", ()):
             name = f"{node}/{line['incarnation']}", result["session"], result["number"]
-            for cause in calls.pop(name, ()):
+            for cause in self._calls.pop(name, ()):
                 self.answers.setdefault(cause, (node, key_of(line)))
 
 
 class Merge:
-    """Kahn's algorithm over the writers' queues, with a heap of the writers that are ready."""
+    """Kahn's algorithm over the writers' queues, with a heap of the writers that are ready.
 
-    def __init__(self, writers: dict[str, list[Line]]) -> None:
+    Args:
+        known: the relations of these events and of earlier ones, for a log that arrives in parts.
+    """
+
+    def __init__(self, writers: dict[str, list[Line]], known: Relations | None = None) -> None:
+        if known is None and _has_unnamed_dependencies(writers):
+            known = Relations()
+            known.learn(chain.from_iterable(writers.values()))
         self._queues = writers
         self._next = dict.fromkeys(writers, 0)
         self._rank = {node: node_key(node) for node in writers}
         self._ready: list[tuple[int, int, int, str]] = []
         # By awaited writer: (awaited key, waiting writer, index of the waiting event).
         self._waiting: dict[str, list[tuple[Key, str, int]]] = {node: [] for node in writers}
-        self._known: _Known | None = None
+        self._known = known
         # For each event of a writer: how many orchestrator events are known to precede it.
         self._rounds: dict[str, list[int]] = {}
         if any("behind" in line for line in writers.get(_LAB, ())):
-            self._known = _Known(writers)
             self._rounds = self._find_rounds()
 
     def _find_rounds(self) -> dict[str, list[int]]:

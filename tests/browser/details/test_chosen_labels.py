@@ -20,7 +20,7 @@ class TestTheMomentOfChoice:
         expect(page.locator(".choice")).not_to_contain_text("+")
 
     def test_differing_learned_values_are_shown_per_node(self, shared: Page) -> None:
-        page = reopened(shared, "#exhibit=minority.4")
+        page = reopened(shared, "#story=broken--small-quorum&at=n5/1/52")
         expect(page.locator(".choice .chosen")).to_contain_text("pear at 1.n5")
         learned = page.locator(".choice .moments li:not(.chosen)")
         expect(learned.filter(has_text="n1")).to_contain_text("apple")

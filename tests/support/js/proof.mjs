@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 
 // What the templates ask of a browser when they are loaded; none is drawn here.
 globalThis.document = { createTreeWalker: () => ({}), createComment: () => ({}), addEventListener() {}, documentElement: {} };
+document.createElement = () => ({ getContext: () => ({}) });
 globalThis.window = globalThis;
 
 const { buildTimeline } = await import("../../../web/log/timeline.js");
@@ -12,6 +13,8 @@ const { FIRST, opened } = await import("../../../web/state/app.js");
 const { verdictPanel } = await import("../../../web/details/verdict_panel.js");
 const { currentSentence } = await import("../../../web/details/event_panel.js");
 const { provedBy } = await import("../../../web/ring/proofs.js");
+const { evidenceOf } = await import("../../../web/ring/evidence.js");
+const { geometry } = await import("../../../web/ring/geometry.js");
 const { LEARN_FIRST } = await import("../../../web/state/learn.js");
 const { variantStage } = await import("../../../web/learn/variant.js");
 
@@ -42,12 +45,20 @@ const app = { ...opened({ ...FIRST, welcome: null }, { timeline, name, source, n
 const beside = { ...app, learn: { ...LEARN_FIRST, page: "variant", variant: variant.name, variants: [variant], story: name } };
 const marked = timeline.points.filter(({ kind }) => kind === "violation").map(({ at }) => at);
 
+/** Return the events that the ring marks as wrong at a violation, each with the rows of its label. */
+function faultsAt(cursor) {
+  const proof = provedBy(timeline, timeline.verdict.violations.find(({ at }) => at === cursor));
+  const { evidence } = evidenceOf({ ...app, cursor }, geometry(800, 600, timeline.lanes));
+  return evidence.filter(({ isFault }) => isFault).map(({ pin, rows }) => [timeline.nameOf(proof[pin - 1].at), rows.map(({ text }) => text)]);
+}
+
 process.stdout.write(
   JSON.stringify({
     tab: quotes(verdictPanel(app, { go() {} })),
     variant: quotes(variantStage(beside, { go() {} })),
     steps: timeline.verdict.violations.map((one) => provedBy(timeline, one).map(({ at }) => timeline.eventOf(at))),
     marked: marked.map((at) => timeline.nameOf(at)),
+    faults: marked.flatMap(faultsAt),
     headlines: marked.map((cursor) => currentSentence({ ...app, cursor })),
     duties: timeline.points.filter(({ kind }) => kind === "yield").map(({ at }) => timeline.nameOf(at)),
   }),

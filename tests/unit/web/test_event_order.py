@@ -30,11 +30,19 @@ class TestPythonAndJavaScript:
         nodes = [LAB, "n1", "n2"]
         names = st.builds("{}/{}/{}".format, *map(st.sampled_from, (nodes, (1, 2), range(1, 7))))
         few = st.integers(1, 2)
+        commands = st.lists(
+            st.fixed_dictionaries({"session": st.just("a"), "number": few, "cause": names}),
+            max_size=2,
+        )
         fields: dict[str, dict[str, st.SearchStrategy[Any]]] = {
             "propose_invoked": {"operation": few},
             "propose_received": {"request": few, "cause": names},
             "propose_answered": {"request": few},
             "propose_completed": {"operation": few, "outcome": st.sampled_from(["ok", "unknown"])},
+            "command_invoked": {"operation": few},
+            "commands_received": {"commands": commands},
+            "commands_answered": {"results": commands},
+            "command_completed": {"operation": few, "outcome": st.sampled_from(["ok", "unknown"])},
             "message_released": {"message": st.none() | names},
             "learned_received": {"cause": names},
             "disk_read": {"of": st.sampled_from(nodes), "incarnation_read": few},
@@ -124,6 +132,20 @@ def test_clients_answer_is_shown_after_its_nodes_even_if_it_arrives_first() -> N
         line("n1", 1, 2, event="propose_received", request=1, cause=f"{LAB}/1/1"),
         line(LAB, 2, 3, event="propose_completed", operation=1, outcome="ok", behind=["n1/1/1"]),
         line("n1", 2, 2, event="propose_answered", request=1),
+    ]
+    assert [named(part) for part in shown(lines[:3], lines[3:])] == [
+        [f"{LAB}/1", "n1/1"],
+        ["n1/2", f"{LAB}/2"],
+    ]
+
+
+def test_reply_to_a_command_is_shown_after_its_nodes_even_if_it_arrives_first() -> None:
+    command = {"session": "a", "number": 1}
+    lines = [
+        line(LAB, 1, 1, event="command_invoked", operation=1, behind=[]),
+        line("n1", 1, 2, event="commands_received", commands=[command | {"cause": f"{LAB}/1/1"}]),
+        line(LAB, 2, 3, event="command_completed", operation=1, outcome="ok", behind=["n1/1/1"]),
+        line("n1", 2, 2, event="commands_answered", results=[command]),
     ]
     assert [named(part) for part in shown(lines[:3], lines[3:])] == [
         [f"{LAB}/1", "n1/1"],

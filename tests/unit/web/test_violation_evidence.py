@@ -9,7 +9,7 @@ import pytest
 from orchestrator.scenarios.files import broken_names
 from orchestrator.web.assets.stories import story_files, variants_json
 from paxos.checker import Verdict, check_lines, merge
-from paxos.events import Line, decode, line_id
+from paxos.events import CATALOGUE, Line, decode, line_id
 from tests.support.web.nodejs import ask_node
 
 SHOWN = 5
@@ -68,6 +68,20 @@ def test_rule_and_web_ui_describe_an_event_in_the_same_words(name: str) -> None:
         ]
     assert not any("must propose" in headline for headline in page["headlines"])
     assert not set(page["duties"]) & set(page["marked"])
+
+
+@pytest.mark.parametrize("name", broken_names())
+def test_ring_marks_only_mistakes_and_labels_an_accept_with_its_rule(name: str) -> None:
+    _, verdict, page = judged(name)
+    captions = CATALOGUE["turns"]["kinds"]["violation"]
+    labels = {one["when"]["rule"]: one["label"] for one in captions if "when" in one}
+    assert page["faults"]
+    for event, rows in page["faults"]:
+        violations = [one for one in verdict.violations if line_id(one.at) == event]
+        # The acceptance at which agreement is violated may be legal.
+        assert {one.rule for one in violations} - {"agreement"}, event
+        if violations[0].at["event"] == "accept_sent":
+            assert rows[-1] in {labels[one.rule] for one in violations}
 
 
 def test_higher_of_two_reports_had_to_be_proposed() -> None:

@@ -73,7 +73,8 @@ const afterTour = {
   title: "A chosen value survives two crashes",
   goal:
     "Kill two of n1, n2 and n3, then use Propose to get a proposer with a new value through phase 1. " +
-    "You start with correct Paxos: apple is chosen with the votes of those three, and only n1 knows it, because its Learn is held.",
+    "In the sandbox, Paxos is correct, and those three have chosen apple. Only n1 knows it. " +
+    "Its Accepts to n4 and n5 are held, as are all Learns.",
   hint: "Kill n1 and n2, and propose at n5. See which value its Accept carries.",
   solved:
     "The proposer had to propose apple instead of its client's value, " +

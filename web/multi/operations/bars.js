@@ -59,11 +59,13 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
 
   /** @param {Operation} operation */
   const bar = (operation) => {
-    const { start, end, node } = operation;
-    const state = start > moment ? "future" : end > moment ? "pending" : operation.outcome;
+    const { start, answered, end, node } = operation;
+    // As on the ring, a result is shown once the node has sent it, because a violation may be at that event.
+    const hasResult = end <= moment || (operation.outcome === "ok" && answered >= 0 && answered <= moment);
+    const state = start > moment ? "future" : hasResult ? operation.outcome : "pending";
     // Letters, because the events of a proof have numbers.
     const letter = "ABCDEFGH".charAt(conflict?.operations.indexOf(operation) ?? -1);
-    const text = `${letter ? `${words.conflicting(letter)} ` : ""}${described(operation, end <= moment)}`;
+    const text = `${letter ? `${words.conflicting(letter)} ` : ""}${described(operation, hasResult)}`;
     const result =
       state === "future" ? "" : resultLabel(state === "pending" ? { ...operation, outcome: state } : operation);
     return html`<button
