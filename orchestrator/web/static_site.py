@@ -71,8 +71,7 @@ This directory is a complete static web site. To view it, run
     python3 -m http.server --bind 127.0.0.1 --directory {name} 8000
 
 and open <http://127.0.0.1:8000/>. To publish it, copy the directory to any path
-on a static web server; all its URLs are relative. The server should send
-`.wasm` as `application/wasm` and `.mjs` as `text/javascript`, which most do.
+on a static web server; all its URLs are relative.
 The site does not work if you open it as a file, without a server.
 
 It contains {stories} simulated runs (stories), {runs}, and {sandbox}
@@ -281,7 +280,8 @@ def _write_sandbox(out: Path, pyodide: Path) -> Mapping[str, Any]:
     if not isinstance(files, str):
         _place(out, "core.zip").write_bytes(core_zip())
         for name, path in files.items():
-            shutil.copyfile(path, _place(pyodide, name))
+            # Some servers have no media type for .mjs, and a browser then refuses the module.
+            shutil.copyfile(path, _place(pyodide, name.replace(".mjs", ".js")))
         # Leave out the memory snapshot, because downloading it takes longer than starting Python.
         # An empty file tells the web UI that there is no snapshot.
         _place(pyodide, STARTED).write_bytes(b"")

@@ -26,7 +26,10 @@ import { ENGINE_WORDS as WORDS } from "./engine-words.js";
  */
 
 /** Pyodide's folder. On a published site its name depends on its content, so the page passes it in this script's URL. */
-const PYODIDE = new URL(new URL(import.meta.url).searchParams.get("pyodide") ?? "../pyodide/", import.meta.url).href;
+const PUBLISHED = new URL(import.meta.url).searchParams.get("pyodide");
+const PYODIDE = new URL(PUBLISHED ?? "../pyodide/", import.meta.url).href;
+/** A published site renames Pyodide's modules, because some web servers have no media type for `.mjs`. */
+const MODULE_SUFFIX = PUBLISHED === null ? ".mjs" : ".js";
 
 /** An empty WebAssembly module, used to test whether compiling is allowed. */
 const SMALLEST = new Uint8Array([0, 97, 115, 109, 1, 0, 0, 0]);
@@ -95,15 +98,21 @@ function watchFetch(lose) {
 }
 
 /**
- * Wrap the instantiation of Pyodide's module, for two things that Pyodide does not do: enlarge the
- * memory so that the snapshot fits, and send the compiled module to the page, which keeps it.
+ * Wrap the instantiation of Pyodide's module, for things that Pyodide does not do: accept any media
+ * type, report a failure, enlarge the memory so that the snapshot fits, and send the compiled module
+ * to the page, which keeps it.
  *
  * @param {number} snapshotBytes
+ * @param {(error: NotLoaded) => void} fail called for an unusable file, for which Pyodide would wait forever
  */
-function wrapInstantiation(snapshotBytes) {
+function wrapInstantiation(snapshotBytes, fail) {
   const instantiate = WebAssembly.instantiateStreaming;
   WebAssembly.instantiateStreaming = async (source, imports) => {
-    const result = await instantiate(source, imports);
+    const typed = new Response((await source).body, { headers: { "content-type": "application/wasm" } });
+    const result = await instantiate(typed, imports).catch((error) => {
+      fail(new NotLoaded(WORDS.notLoaded("pyodide/pyodide.asm.wasm", reason(error))));
+      throw error;
+    });
     const memory = /** @type {WebAssembly.Memory} */ (result.instance.exports.memory);
     const missingBytes = snapshotBytes - memory.buffer.byteLength;
     if (missingBytes > 0) memory.grow(Math.ceil(missingBytes / WASM_PAGE_BYTES));
@@ -143,20 +152,27 @@ async function start() {
 
 /** @param {Promise<Uint8Array | undefined>} memory @returns {Promise<Python>} */
 async function loadPython(memory) {
-  /** @type {{loadPyodide(options: {indexURL: string, _loadSnapshot?: Uint8Array}): Promise<Python>}} */
-  const pyodide = await import(`${PYODIDE}pyodide.mjs`).catch((error) => {
-    throw new NotLoaded(WORDS.notLoaded("pyodide/pyodide.mjs", reason(error)));
-  });
+  /** @type {{loadPyodide(options: object): Promise<Python>}} */
+  const pyodide = await importModule("pyodide");
   const started = await memory;
-  wrapInstantiation(started?.length ?? 0);
-  if (started !== undefined) {
-    try {
-      return await pyodide.loadPyodide({ indexURL: PYODIDE, _loadSnapshot: started });
-    } catch {
-      // A browser may reject the snapshot, which Node.js created.
-    }
-  }
-  return pyodide.loadPyodide({ indexURL: PYODIDE });
+  /** @type {Promise<never>} */
+  const failed = new Promise((_, reject) => wrapInstantiation(started?.length ?? 0, reject));
+  const options = {
+    indexURL: PYODIDE,
+    createPyodideModule: async (/** @type {object} */ settings) => (await importModule("pyodide.asm")).default(settings),
+  };
+  const fromScratch = () => pyodide.loadPyodide(options);
+  if (started === undefined) return Promise.race([fromScratch(), failed]);
+  // A browser may reject the snapshot, which Node.js created.
+  return Promise.race([pyodide.loadPyodide({ ...options, _loadSnapshot: started }).catch(fromScratch), failed]);
+}
+
+/** Import one of Pyodide's modules. @param {string} stem its file name without the suffix */
+function importModule(stem) {
+  const name = stem + MODULE_SUFFIX;
+  return import(PYODIDE + name).catch((error) => {
+    throw new NotLoaded(WORDS.notLoaded(`pyodide/${name}`, reason(error)));
+  });
 }
 
 /** @param {unknown} error */

@@ -278,6 +278,7 @@ class TestFailedStart:
         ("lost", "named"),
         [
             ("**/pyodide.mjs", "pyodide/pyodide.mjs"),
+            ("**/pyodide.asm.mjs", "pyodide/pyodide.asm.mjs"),
             ("**/core.zip", "core.zip"),
             ("**/pyodide.asm.wasm", "pyodide/pyodide.asm.wasm"),
             ("**/worker.js", "sandbox/worker.js"),
@@ -287,6 +288,13 @@ class TestFailedStart:
         self, browser: Browser, address: str, lost: str, named: str
     ) -> None:
         assert named in self.start(browser, address, lost)
+
+    def test_file_that_is_not_webassembly_is_named(self, browser: Browser, address: str) -> None:
+        """Some servers answer a request for a missing file with their home page."""
+        name = "pyodide.asm.wasm"
+        assert name in self.start(
+            browser, address, f"**/{name}", lambda route: route.fulfill(body="<html>")
+        )
 
     def test_aborted_download_is_retried(self, browser: Browser, address: str) -> None:
         """A browser aborts downloads when the machine's networks change, as when containers start."""

@@ -18,9 +18,11 @@ from tests.support.web.server import recorded, write_run
 
 @contextmanager
 def served(folder: Path) -> Iterator[str]:
-    """Serve a folder as ``python -m http.server`` does, and yield its URL."""
+    """Serve a folder with ``http.server``, but without types for .mjs and .wasm. Yield its URL."""
 
     class Quiet(SimpleHTTPRequestHandler):
+        extensions_map = dict.fromkeys((".mjs", ".wasm"), "application/octet-stream")
+
         def log_message(self, *_args: object) -> None:
             pass
 
