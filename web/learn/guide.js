@@ -20,6 +20,9 @@ import { words } from "./words.js";
 
 const LETTERS = ["A", "B", "C", "D"];
 
+/** The layout of guide_layout.css in which the text scrolls between the ring and the pinned buttons. */
+const phone = matchMedia("(max-width: 760px) and (orientation: portrait)");
+
 /** @param {App} app @param {Acts} acts */
 export function guide(app, acts) {
   const here = placeOf(app);
@@ -33,6 +36,7 @@ export function guide(app, acts) {
   // A term that occurs in both is marked in the body, where an underline is less intrusive.
   const marked = skippedIn(app, here);
   const hasClients = here.beat.operations || here.beat.lock !== undefined;
+  const [inText, forward] = waysOn(app, acts, here);
   const body = withDefinitions(caption, marked);
   return html`
     <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-tour=${page === "tour"} data-hides=${here.beat.hides?.join(" ") ?? nothing} ?data-simplified=${here.beat.simplified} ?data-arrived=${app.learn.pending === null && app.learn.arrived === sceneOf(app)?.key}>
@@ -52,9 +56,9 @@ export function guide(app, acts) {
           ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${lacksStory(app) ? nothing : trouble(app)} ${page === "tour" ? nothing : brokenSoFar(app)}
         </div>
         ${hasClients ? gridInGuide(app, acts) : nothing}
-        ${here.beat.open === undefined ? nothing : opening(acts, here, text, guideId)}
+        ${here.beat.open === undefined ? nothing : opening(acts, here, text, guideId, inText)}
       </div>
-      ${buttons(app, acts, here)}
+      ${buttons(app, acts, forward)}
     </section>
   `;
 }
@@ -165,8 +169,12 @@ function brokenSoFar(app) {
   return html`<p class="broken">${words.brokenSoFar} ${broken.map((rule) => html`<span class="chip violation">✗ ${rule}</span> `)}</p>`;
 }
 
-/** Show the paper's section and the challenge for the sandbox. @param {Acts} acts @param {Place} here @param {import("../lessons/intro_words.js").StepWords} text @param {string} challenge the guide's name */
-function opening(acts, here, text, challenge) {
+/**
+ * Show the paper's section and the challenge for the sandbox.
+ * @param {Acts} acts @param {Place} here @param {import("../lessons/intro_words.js").StepWords} text
+ * @param {string} challenge the guide's name @param {unknown} button the first button below the challenge
+ */
+function opening(acts, here, text, challenge, button) {
   const { recipe, formerRecipe } = CHALLENGES[challenge];
   const { variant } = formerRecipe ?? recipe;
   const { story } = /** @type {import("./scenes.js").Opening} */ (here.beat.open);
@@ -176,7 +184,7 @@ function opening(acts, here, text, challenge) {
     <div class="challenge">
       <p><strong>${words.challenge}:</strong> ${words.challenges[challenge].goal}</p>
       <p class="guide-ways">
-        <button class="primary" data-learn="sandbox" @click=${() => intoSandbox(acts, recipe, challenge)}>${words.openSandbox}</button>
+        ${button}
         ${variant === null
           ? html`<button @click=${() => openWholeRun(acts, story)}>${words.openWhole}</button>`
           : html`<button @click=${() => openVariant(acts, variant)}>${words.seeChange}</button>`}
@@ -209,23 +217,36 @@ export async function intoSandbox(acts, recipe, challenge = "") {
 /** @param {App} app @returns {App} */
 const allRulesOpened = (app) => ({ ...app, algorithm: { ...app.algorithm, dialog: "all" } });
 
+/**
+ * Return the button that goes below a challenge, and the one that goes beside Back. On a phone only the latter is
+ * always in view, so there it starts the challenge.
+ * @param {App} app @param {Acts} acts @param {Place} here
+ */
+function waysOn(app, acts, here) {
+  const { guideId } = app.learn;
+  const forward = forwardButton(app, acts, here);
+  if (here.beat.open === undefined) return [nothing, forward];
+  const start = html`<button class="primary" data-learn="sandbox" @click=${() => intoSandbox(acts, CHALLENGES[guideId].recipe, guideId)}>${words.openSandbox}</button>`;
+  return phone.matches && mayGoOn(app) ? [forward, start] : [start, forward];
+}
+
 /** @param {App} app @param {Acts} acts @param {Place} here */
-function buttons(app, acts, here) {
-  const { page, guideId } = app.learn;
-  const places = placesOf(page ?? "", guideId);
-  const at = places.indexOf(here);
-  const next = places[at + 1];
-  const goesOn = mayGoOn(app);
+function forwardButton(app, acts, here) {
+  const { page, guideId, place } = app.learn;
+  const next = placesOf(page ?? "", guideId)[place + 1];
+  if (!mayGoOn(app)) return html`<button @click=${() => acts.update((now) => predicted(now, -1))}>${words.show}</button>`;
+  if (next === undefined) return endButton(acts, page, guideId);
+  return html`<button class="primary next" aria-disabled=${app.learn.pending === null ? nothing : "true"} @click=${() => acts.update((now) => turned(now, 1))}>
+    ${page === "tour" && next.stepNumber !== here.stepNumber ? words.nextStep(words.tour[next.id].title) : words.next} →
+  </button>`;
+}
+
+/** @param {App} app @param {Acts} acts @param {unknown} forward */
+function buttons(app, acts, forward) {
   return html`
     <div class="guide-ways">
-      <button ?disabled=${at === 0} @click=${() => acts.update((now) => turned(now, -1))}>← ${words.back}</button>
-      ${!goesOn
-        ? html`<button @click=${() => acts.update((now) => predicted(now, -1))}>${words.show}</button>`
-        : next === undefined
-          ? endButton(acts, page, guideId)
-          : html`<button class="primary next" aria-disabled=${app.learn.pending === null ? nothing : "true"} @click=${() => acts.update((now) => turned(now, 1))}>
-              ${page === "tour" && next.stepNumber !== here.stepNumber ? words.nextStep(words.tour[next.id].title) : words.next} →
-            </button>`}
+      <button ?disabled=${app.learn.place === 0} @click=${() => acts.update((now) => turned(now, -1))}>← ${words.back}</button>
+      ${forward}
       <button class="algorithm-python algorithm-all" aria-haspopup="dialog" @click=${() => acts.update(allRulesOpened)}>${words.allRules}</button>
     </div>
   `;

@@ -44,8 +44,21 @@ def test_whole_guide_can_be_clicked_through_without_moving_the_pointer(visit, li
         if screen == "phone":
             assert page.evaluate(IS_RING_SEEN), page.url
             assert page.evaluate(NODE_TEXT_PX) >= 8, page.url
+            if page.locator(f"{FORWARD}[data-learn=sandbox]").count():
+                break
         page.mouse.click(box["x"] + box["width"] - 5, box["y"] + box["height"] / 2)
     assert len(boxes) > 4
+
+
+@pytest.mark.parametrize("lesson", ["binding", "gaps"])
+def test_pinned_button_on_a_phone_starts_the_challenge(visit, lesson):
+    page = open_at(visit, f"#exhibit={lesson}.99", "phone")
+    expect(page.locator("[data-learn=sandbox]")).to_be_in_viewport(ratio=1)
+    page.locator(FORWARD).click()
+    expect(page).to_have_url(re.compile(f"&challenge={lesson}$"))
+    page.go_back()
+    page.locator(".guide .next").click()
+    expect(page).to_have_url(re.compile(f"#exhibit=(?!{lesson})"))
 
 
 def test_tour_continues_where_it_was_left(visit):
