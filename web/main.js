@@ -37,6 +37,7 @@ import { revealRow, announce } from "./app/announce.js";
 import { welcome } from "./app/welcome.js";
 import { touched, welcomed } from "./state/welcome.js";
 import { showTitle } from "./app/title.js";
+import { supportTranslation } from "./app/translation.js";
 import { firstTheme, followSystem } from "./app/theme.js";
 import { makeStage } from "./app/ring_controller.js";
 import { render } from "./vendor/lit-html/lit-html.js";
@@ -68,7 +69,7 @@ const live = makeLive(base, () => catalogue, player.toggle);
 const sandbox = makeSandbox({ ...base, playOn: player.on }, () => catalogue, (step, cursor) => void commands.give(step, cursor));
 /** @type {import("./state/actions.js").Acts} */
 const acts = { ...base, engine: sandbox.engine, fork: sandbox.fork, openSandbox: sandbox.open, judge: () => void sandbox.judge(), link: () => address.link() };
-const address = makeAddress(acts, live, () => offers, () => welcome(store, player.on));
+const address = makeAddress(acts, live, sandbox.returnTo, () => offers, () => welcome(store, player.on));
 const commands = makeCommands(acts, live, sandbox);
 const show = makeStage(store, acts, player, { ...commands, delivers: sandbox.delivers, waits: sandbox.waits });
 
@@ -157,8 +158,9 @@ new ResizeObserver(([{ contentRect }]) => {
   width = contentRect.width;
 }).observe(root);
 
-/** @param {App} app */
-function draw(app) {
+function draw() {
+  live.beforeDraw();
+  const app = get();
   const due = panels.due(app);
   if (due) render(page(app, pageActs), root);
   if (app.timeline !== null) {
@@ -233,13 +235,14 @@ function wear(theme) {
 
 function begin() {
   root.replaceChildren();
+  supportTranslation(document.body);
   document.body.dataset.drop = words.dropHere;
   wear(get().theme);
   followSystem(wear);
   listenToKeys(acts, { obey, node: pageActs.node });
   listenToFiles((transfer) => void elsewhere(() => opener.openDropped(transfer)).then(sandbox.judgeIfReady));
   start();
-  draw(get());
+  draw();
   watchVersion(() => update((now) => ({ ...now, newVersion: now.newVersion ?? "offered" })));
 }
 

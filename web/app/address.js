@@ -24,6 +24,9 @@ const AT_ONCE = 35;
 const COUNTED_MS = 30_000;
 const PAUSE_MS = 500;
 
+/** History entries outlast a reload, but the IDs of branches do not. */
+const PAGE_LOAD = performance.timeOrigin;
+
 const RUNS = "#runs";
 /** These fields name one of many pages. Their value may end with the number of a caption, as in `binding.2`. */
 const NAMED_PAGES = ["exhibit", "write", "variant"];
@@ -34,17 +37,31 @@ function placeOf(hash) {
   // Without a link the first story is shown.
   if (fields.size === 0) return `story ${FIRST_STORY}`;
   if (kind !== null) return `${kind} ${name}`;
+  if (fields.has("sandbox")) return "sandbox";
   const [[field, value]] = fields;
   return NAMED_PAGES.includes(field) ? `${field} ${value.split(".")[0]}` : field;
 }
 
 /**
+ * Return the state to store in a history entry. A sandbox's link lacks the other branches and the student's code,
+ * so its entry also names the branch in memory.
+ * @param {App} app @param {string} hash
+ */
+function entryState({ sandbox }, hash) {
+  return hash.startsWith("#sandbox=") ? { branch: sandbox.current, pageLoad: PAGE_LOAD } : null;
+}
+
+/** Return the branch that the current history entry names, if any. @returns {number | undefined} */
+const branchOfEntry = () => (history.state?.pageLoad === PAGE_LOAD ? history.state.branch : undefined);
+
+/**
  * @param {Acts} acts
  * @param {ReturnType<typeof import("../live/controller.js").makeLive>} live
+ * @param {(branch: number) => boolean} returnTo shows a branch's sandbox run, if it is still in memory
  * @param {() => {runs: Promise<void>, stories: Promise<void>}} lists resolve when each list has loaded
  * @param {() => void} welcome called when the first story is shown because there was no link
  */
-export function makeAddress(acts, live, lists, welcome) {
+export function makeAddress(acts, live, returnTo, lists, welcome) {
   const { get, update } = acts;
   /** The sandbox's hash is cached, because packing a recipe is asynchronous. */
   let packed = { recipe: /** @type {unknown} */ (null), text: "" };
@@ -111,14 +128,7 @@ export function makeAddress(acts, live, lists, welcome) {
     }
     if (!wanting()) return;
     const recipe = fields.get("sandbox");
-    // A story that is still loading must not replace the sandbox afterwards.
-    if (recipe !== null) acts.stay();
-    if (recipe === "") return acts.openSandbox(recipeOfForm({}));
-    if (recipe === "multi") return acts.openSandbox(recipeOfForm({ protocol: "multi" }));
-    if (recipe !== null) {
-      const unpacked = await unpackRecipe(recipe);
-      return wanting() ? acts.openSandbox(unpacked, at, slot) : undefined;
-    }
+    if (recipe !== null) return followSandbox(recipe, { at, slot }, wanting);
     if (fields.has("live")) return live.enter();
     if (kind === null) {
       if (fields.size > 0) update((now) => ({ ...now, trouble: words.brokenLink }));
@@ -144,6 +154,20 @@ export function makeAddress(acts, live, lists, welcome) {
     const shown = get();
     if (shown.trouble !== null) return update((now) => ({ ...now, sheet: "runs" }));
     if (at !== undefined && shown.timeline !== null && (shown.timeline.multi?.run.log.positionOf(at) ?? shown.timeline.at(at)) < 0) update((now) => ({ ...now, notice: words.noSuchMoment(at) }));
+  }
+
+  /** @param {string} text the link's recipe @param {{at?: string, slot?: string}} moment @param {() => boolean} wanting as above */
+  async function followSandbox(text, { at, slot }, wanting) {
+    // A story that is still loading must not replace the sandbox afterwards.
+    acts.stay();
+    const branch = branchOfEntry();
+    if (branch !== undefined && returnTo(branch)) return;
+    const isNew = text === "" || text === "multi";
+    const recipe = isNew ? recipeOfForm(text === "" ? {} : { protocol: text }) : await unpackRecipe(text);
+    if (!wanting()) return;
+    // Other screens are usable while Python loads, and opening one must add to the history.
+    [settled, isFollowed] = [true, false];
+    return isNew ? acts.openSandbox(recipe) : acts.openSandbox(recipe, at, slot);
   }
 
   /**
@@ -182,7 +206,9 @@ export function makeAddress(acts, live, lists, welcome) {
     if (!settled || location.hash !== known) return;
     const hash = wanted(app);
     if (hash === known) isFollowed = false;
-    if (hash === null || hash === known) return;
+    if (hash === null) return;
+    const state = entryState(app, hash);
+    if (hash === known && state?.branch === branchOfEntry()) return;
     const nowMs = performance.now();
     writtenMs = writtenMs.filter((ms) => nowMs - ms < COUNTED_MS);
     const left = writtenMs.length < AT_ONCE ? 0 : writtenMs[writtenMs.length - 1] + PAUSE_MS - nowMs;
@@ -198,7 +224,7 @@ export function makeAddress(acts, live, lists, welcome) {
     const isRedirect = isFollowed || (known === "#write" && app.learn.page === "write");
     const leads = isRedirect || placeOf(known) === placeOf(hash) ? "replaceState" : "pushState";
     isFollowed = false;
-    history[leads](null, "", hash === "" ? location.pathname : hash);
+    history[leads](state, "", hash === "" ? location.pathname : hash);
     known = location.hash;
   }
 
@@ -214,7 +240,8 @@ export function makeAddress(acts, live, lists, welcome) {
     const pageHash = learnHash(app) || compareHash(app);
     if (pageHash !== "") return `#${pageHash}`;
     // A sandbox that is still loading gets its entry in the history now. Its link, if it has one, stays.
-    if (app.timeline === null && app.mode === "sandbox") return known.startsWith("#sandbox") ? null : "#sandbox";
+    const isLoading = app.mode === "sandbox" && (app.timeline === null || app.sandbox.opening !== null);
+    if (isLoading) return placeOf(known) === "sandbox" ? null : "#sandbox";
     if (app.timeline === null) return app.mode === "live" ? "#live" : null;
     // Keep the URL empty on the untouched first screen, so that a reload shows it again.
     if (app.welcome === "fresh") return "";

@@ -5,6 +5,7 @@
 /** @import {Store} from "../state/store.js" */
 
 import { speedChanged } from "../ring/speed.js";
+import { readingMs } from "../ring/time.js";
 import * as change from "../state/app.js";
 import { seesFuture } from "../details/event_panel.js";
 import { laneWidth } from "../spacetime/layout.js";
@@ -18,6 +19,9 @@ const STEP_LEAST_MS = 40;
 
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
+/** With reduced motion, a long caption on the stage extends the delay. @param {App} app */
+const calmPauseMs = (app) => Math.max(PLAY_CALM_MS, change.isStaged(app) && app.timeline !== null ? readingMs(app) : 0);
+
 /** @param {Store} store */
 export function makePlayer({ get, update }) {
   /** @type {number | undefined} */
@@ -25,7 +29,7 @@ export function makePlayer({ get, update }) {
   let pace = PLAY_MS;
 
   function tick() {
-    const wait = (calm.matches ? PLAY_CALM_MS : pace) / get().speed;
+    const wait = (calm.matches ? calmPauseMs(get()) : pace) / get().speed;
     ticking = window.setTimeout(() => {
       if (!get().playing) return;
       // ring/time.js animates the stage, so step here only in the details or with reduced motion.

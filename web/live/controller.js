@@ -23,13 +23,12 @@ import { askLive, post } from "./api.js";
 import { Feed } from "./feed.js";
 import { otherScenarios, scenarioStatus } from "./scenario_view.js";
 import { hasReachedStop, isStepping, makeScenarioFinder, stopAfter } from "./scenarios.js";
+import { makeStopSkipper } from "./stop_skipper.js";
 import { liveBeside, liveStage } from "./view.js";
 import { scenario as scenarioTexts, live as texts } from "./words.js";
 
 /** The polling interval for a run that the CLI or another tab has started. */
 const LOOK_EVERY_MS = 1500;
-/** The time that playback may take to reach the stop at which a scenario waits. */
-const REACH_STOP_MS = 13_000;
 
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
@@ -56,6 +55,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
     refused: () => void again(),
   });
   const finder = makeScenarioFinder(get, set, watch, follow);
+  const skipper = makeStopSkipper(get, goLive);
 
   /** @param {Line[]} lines */
   function arrived(lines) {
@@ -81,21 +81,11 @@ export function makeLive(acts, catalogue, togglePlayback) {
     // The nodes keep retrying during a stop. Playing every retry would leave the picture behind.
     const isSameStop = before.live.stop !== null && before.live.stop === get().live.stop;
     if (isSameStop && hasReachedStop(before) && !isStepping(before)) return goLive();
-    if (!isSameStop && get().live.stop !== null) hurryToStop();
+    if (!isSameStop && get().live.stop !== null) skipper.start();
     // A new timeline opens at its end, from where playback starts at the beginning.
     const isNew = get().source !== before.source;
     const hasMore = change.isAtEnd(before) && !change.isAtEnd(get());
     if (!get().playing && (isNew || hasMore)) togglePlayback();
-  }
-
-  /** Set the time by which the picture shows a new stop. The stage speeds up, and any rest is skipped. */
-  function hurryToStop() {
-    const stopDueMs = performance.now() + REACH_STOP_MS;
-    set({ stopDueMs });
-    window.setTimeout(() => {
-      const { live } = get();
-      if (live.stop !== null && live.stopDueMs === stopDueMs && !isStepping(get())) goLive();
-    }, REACH_STOP_MS);
   }
 
   /**
@@ -354,6 +344,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
     ask,
     enter,
     goLive,
+    beforeDraw: skipper.beforeDraw,
     /** Attach when live mode is entered, and disconnect when it is left. @param {boolean} here */
     modeChanged(here) {
       if (here) void enter();

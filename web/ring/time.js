@@ -42,19 +42,11 @@ function catchingUp(ms, now) {
   return Math.max((ms[ms.length - 1] - now) / BEHIND_MS, 1);
 }
 
-/** @param {App} app @param {import("./key_moments.js").Turn} turn */
-const readingMs = (app, turn) => READ_MS + captionOf(app, turn).parts.join(" ").split(" ").length * WORD_MS;
-
-/**
- * Return the speed factor needed to reach a watched scenario's stop in time, or 0 if there is no such stop.
- * @param {App} app @param {Float64Array} ms @param {number} now @param {number} reading the rest of the current pause
- */
-function speedToStop(app, ms, now, reading) {
-  const leftMs = app.live.stopDueMs - performance.now();
-  if (app.mode !== "live" || app.live.stop === null || app.playTo !== Infinity || leftMs <= 0) return 0;
-  const stop = app.timeline?.steps.at(-1) ?? 0;
-  const unread = turnsOf(app).filter(({ rest }) => rest > app.cursor && rest < stop);
-  return unread.reduce((sum, turn) => sum + readingMs(app, turn), ms[stop] - now + reading) / leftMs;
+/** Return the time that it takes to read the caption at the cursor. @param {App} app */
+export function readingMs(app) {
+  const turns = turnsOf(app);
+  const { parts } = captionOf(app, turns[turnAt(turns, app.cursor)]);
+  return READ_MS + parts.join(" ").split(" ").length * WORD_MS;
 }
 
 /**
@@ -95,7 +87,7 @@ export function makeTime({ get, update }, paint) {
       last = time;
       if (app.timeline === null || shown !== app.timeline.core) return;
       const ms = paceOf(app.timeline);
-      if (isRunning(app)) return play(app, ms, passed * (app.playing ? Math.max(app.speed, speedToStop(app, ms, now, reading)) : catchingUp(ms, now)));
+      if (isRunning(app)) return play(app, ms, passed * (app.playing ? app.speed : catchingUp(ms, now)));
       const target = restMs(ms, app.cursor);
       now += (target - now) * (1 - Math.exp((-passed * app.speed) / GLIDE_MS));
       if (Math.abs(target - now) <= THERE_MS) now = target;
@@ -119,7 +111,7 @@ export function makeTime({ get, update }, paint) {
     // Do not pause for captions on the way to a requested moment.
     if (app.playing && place !== read && app.cursor >= rest && app.playTo === Infinity) {
       read = place;
-      reading = readingMs(app, turns[place]);
+      reading = readingMs(app);
     }
     if (leaves) now = Math.min(now, restMs(ms, app.cursor));
     // Many events take no stage time, so one frame could otherwise pass over a caption.

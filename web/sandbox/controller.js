@@ -5,7 +5,7 @@
 /** @import {Catalogue} from "../log/types.d.ts" */
 /** @import {Acts} from "../state/actions.js" */
 /** @import {Step} from "../state/command.js" */
-/** @import {Branch, Recipe, Sandbox} from "../state/sandbox.js" */
+/** @import {Branch, EarlierRun, Recipe, Sandbox} from "../state/sandbox.js" */
 
 import { answersOf, OWN_CLASSES, withAnswers } from "../recipe/own_code.js";
 import { restOf, withVerdict, withWhy } from "../log/timeline.js";
@@ -281,14 +281,30 @@ export function makeSandbox(acts, catalogue, give) {
     if (guide && !isFormerRun(get())) recordMoves(guide.id, commands);
   }
 
-  /** Go back to the run that was open before this one. */
-  function bringBack() {
-    const { sandbox } = get();
-    const next = broughtBack(sandbox, positionOf(get()));
+  /** Go back to a run that was open before this one. @param {EarlierRun} run */
+  function bringBack(run) {
+    const next = broughtBack(get().sandbox, run, positionOf(get()));
     const branch = currentBranch(next);
     if (branch === null) return;
-    set({ ...next, challenge: false, help: null, needsAnswers: null, answersError: null });
-    show(branch, sandbox.before?.cursor ?? 0);
+    set({ ...next, help: null, needsAnswers: null, answersError: null });
+    show(branch, run.cursor);
+  }
+
+  /**
+   * Show the run that has this branch, as the user left it.
+   * @param {number} id @returns {boolean} whether that run is still in memory
+   */
+  function returnTo(id) {
+    const { earlier, opening, stopAnswers } = get().sandbox;
+    const run = earlier.find(({ branches }) => branches.some((one) => one.id === id));
+    if (run === undefined && branchOf(id) === undefined) return false;
+    // A run that is still being opened must not replace this one.
+    latest += 1;
+    if (opening !== null) stopAnswers?.();
+    update((now) => ({ ...change.modeChanged(now, "sandbox"), trouble: null }));
+    set({ opening: null, needsAnswers: null });
+    if (run !== undefined) bringBack(run);
+    return true;
   }
 
   /**
@@ -661,7 +677,7 @@ export function makeSandbox(acts, catalogue, give) {
       else if (sandbox.form.variant === OWN_CLASSES) viewActs.fill("variant", "");
       set({ making: !sandbox.making });
     },
-    back: bringBack,
+    back: () => bringBack(get().sandbox.earlier[0]),
     /** @param {string} name @param {string} value */
     fill(name, value) {
       const { form } = get().sandbox;
@@ -688,6 +704,7 @@ export function makeSandbox(acts, catalogue, give) {
   return {
     engine,
     open: openOrResume,
+    returnTo,
     fork,
     command,
     go,

@@ -41,9 +41,9 @@ export function sandboxBeside(app, act) {
 }
 
 /** The button that returns to the previous run. @param {App} app @param {SandboxActs} act */
-function back({ sandbox: { before, busy } }, act) {
-  if (before === null) return nothing;
-  const { branches } = before;
+function back({ sandbox: { earlier, busy } }, act) {
+  if (earlier.length === 0) return nothing;
+  const { branches } = earlier[0];
   return html`<button class="back" title=${texts.backHint(branches.length)} ?disabled=${busy !== null} @click=${act.back}>${texts.back}</button>`;
 }
 

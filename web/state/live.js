@@ -64,7 +64,6 @@ export const LIVE_FIRST = {
   /** @type {Announced[]} */ scenarios: [], // those that have run since the user opened this section
   /** @type {Announced | null} */ watched: null, // the scenario that is shown instead of a live run
   /** @type {string | null} */ stop: null, // what to look at, while that scenario waits for Enter
-  stopDueMs: 0, // when playback should reach that stop, on the clock of `performance.now`
   hasNewCommand: false, // whether the live run has had a command since that scenario ended
   token: false, // whether this tab has the token that commands need
 };

@@ -51,6 +51,11 @@ import { eventCount, positionOf } from "../recipe/positions.js";
  * @property {number} given the cursor in the parent when the command was given
  */
 
+/** @typedef {{branches: Branch[], current: number, challenge: boolean, cursor: number}} EarlierRun a run as the user left it */
+
+/** Each earlier run keeps the logs of its branches in memory. */
+const MAX_EARLIER_RUNS = 10;
+
 export const SANDBOX_FIRST = {
   /** @type {"off" | "starting" | "ready" | "missing" | "failed"} */ engine: "off",
   /** @type {"pyodide" | "server" | null} */ runsOn: null, // null until known, or if there is no engine; only Pyodide runs edited code
@@ -65,7 +70,7 @@ export const SANDBOX_FIRST = {
   allControlsIn: "", // the challenge in which the user has asked for all controls
   making: false, // whether the form for a new run is open
   /** @type {Recipe | null} */ opening: null, // the recipe of the run that is being computed
-  /** @type {{branches: Branch[], current: number, cursor: number} | null} */ before: null, // the previous run, which the user can return to
+  /** @type {EarlierRun[]} */ earlier: [], // the runs that the user can return to, the latest first
   /** @type {Recipe | null} */ needsAnswers: null, // a link's recipe that was made with its author's own code
   /** @type {{message: string, recipe: Recipe} | null} */ answersError: null, // why the student's answers failed to run
   /** @type {(() => void) | null} */ stopAnswers: null, // set while the student's answers are running
@@ -138,15 +143,17 @@ export function sharedLines(one, other, most) {
  * @param {Sandbox} now @param {Branch} branch @param {number} cursor the cursor in the previous run @returns {Sandbox}
  */
 export function replaced(now, branch, cursor) {
-  const { branches, current, before } = now;
+  const { branches, current, challenge } = now;
   const worked = branches.length > 1 || branches.some((one) => one.recipe.commands.length > 0);
-  return { ...now, branches: [branch], current: branch.id, whatif: null, naming: null, before: worked ? { branches, current, cursor } : before };
+  const earlier = worked ? [{ branches, current, challenge, cursor }, ...now.earlier].slice(0, MAX_EARLIER_RUNS) : now.earlier;
+  return { ...now, branches: [branch], current: branch.id, whatif: null, naming: null, earlier };
 }
 
-/** Swap the current run with the previous one. @param {Sandbox} now @param {number} cursor @returns {Sandbox} */
-export function broughtBack(now, cursor) {
-  const { branches, current, before } = now;
-  return before === null ? now : { ...now, branches: before.branches, current: before.current, whatif: null, naming: null, before: { branches, current, cursor } };
+/** Swap the current run with an earlier one. @param {Sandbox} now @param {EarlierRun} run @param {number} cursor @returns {Sandbox} */
+export function broughtBack(now, run, cursor) {
+  const { branches, current, challenge } = now;
+  const earlier = [{ branches, current, challenge, cursor }, ...now.earlier.filter((one) => one !== run)];
+  return { ...now, branches: run.branches, current: run.current, challenge: run.challenge, whatif: null, naming: null, earlier };
 }
 
 /** Delete a branch, and attach its children to its parent. @param {Sandbox} now @param {number} id @returns {Sandbox} */

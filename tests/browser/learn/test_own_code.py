@@ -52,6 +52,12 @@ def test_the_sandbox_runs_the_answers_and_only_in_the_tab(browser, sandbox_addre
 
         expect(page).to_have_url(re.compile("#sandbox="))
         assert "my own" not in json.dumps(unpacked(page.url))
+        action(page, "edit-answers").click()
+        expect(page).to_have_url(re.compile("#write"))
+        page.go_back()
+        expect(action(page, "edit-answers")).to_be_visible()
+        expect_verdict(page, "violated")
+        expect(action(page, "run-link")).to_have_count(0)
         page.reload()
         expect(action(page, "run-link")).to_be_visible()
         expect(page.locator("#ring")).to_have_count(0)

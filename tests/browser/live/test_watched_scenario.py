@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 from paxos._exercises.file import assembled
 from tests.support.core.exercise_answers import SOLUTIONS
 from tests.support.terminal import UP, ended, terminal
-from tests.support.web.page import action, visiting
+from tests.support.web.page import action, recorded_texts, recording, visiting
 from tests.support.web.server import lab_web
 from tests.support.web.stage import CALM
 
@@ -87,7 +87,9 @@ def test_page_reaches_a_stop_and_then_follows_live_commands(terminal, browser):
     short.write_text(f"{SHORT}    look: Look at the disks.\n")
     terminal.done(f"{UP} --classes {mine}")
     with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
-        page = visit(f"#live&token={site.token}", details=False)
+        page = visit(
+            f"#live&token={site.token}", details=False, prepare=lambda tab: recording(tab, "#say")
+        )
         watched, own_code = page.locator(".watched"), page.locator(".own-code")
         expect(own_code).to_contain_text("mine.py")
         # At the lowest speed, playback alone would take more than a minute to reach the stop.
@@ -96,7 +98,13 @@ def test_page_reaches_a_stop_and_then_follows_live_commands(terminal, browser):
 
         with stepping(terminal, f"{short} --classes {mine}") as run:
             expect(watched).to_contain_text("waits for Enter", timeout=LIMIT_MS)
+            earlier_count = len(recorded_texts(page))
             expect(page.locator("#say [data-stop]")).to_contain_text("disks", timeout=40_000)
+            # Playback skips the captions for which there is no time, and does not rush through them.
+            assert len(recorded_texts(page)[earlier_count:]) <= 3
+            page.locator(".go .primary").click()
+            expect(page.locator("#say [data-stop]")).to_have_count(0)
+            action(page, "skip-to-now").click()
             expect(own_code).to_contain_text("mine.py")
             run.stdin.write("\n")
             ended(run)
