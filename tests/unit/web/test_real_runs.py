@@ -10,6 +10,7 @@ from typing import Final
 import pytest
 
 from orchestrator.console._fault_phases import IS_LEAKED, LEAKING, FaultPhases
+from paxos.checker import merge
 from paxos.events import Line, line_id
 from tests.support.cut_properties import crossings
 from tests.support.fault_phases import terminal_phases, web_phases
@@ -88,9 +89,14 @@ def test_views_of_released_runs_have_no_violation_and_keep_their_order(tmp_path:
     seen: dict[bool, set[str]] = {True: set(), False: set()}
     for log in logs:
         playback = play(log)
-        assert playback.events == events_of(log), log
+        stored = events_of(log)
+        is_simulated = any(event.get("world") == "sim" for event in stored)
+        # Up to 0.9.0, the simulator stored a command's end before the node's reply.
+        has_early_replies = any(
+            event["event"] == "command_completed" and "behind" not in event for event in stored
+        )
+        assert playback.events == (merge(stored) if has_early_replies else stored), log
         assert violations_in(playback) == [], log
-        is_simulated = any(event.get("world") == "sim" for event in playback.events)
         seen[is_simulated].update(*(one.values() for one in playback.views["ring"] if one))
     assert seen[False] >= {"down", "cut", "healing"}
     assert {"down"} <= seen[True] <= {"down", "paused", "cut"}
