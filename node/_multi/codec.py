@@ -53,11 +53,13 @@ _FIELDS: Final = {
     "have": {"lacks"},
     "entries": {"more"},
     "snapshot": set(),
-    "forward": {"relayed"},
+    "forward": {"hop_count"},
+    "prevote": {"hop_count"},
+    "route": {"ballot", "path", "is_cut_off", "votes"},
     "ping": {"offset", "offered_bytes"},
     "pong": {"offset", "source"},
 }
-_KINDS_WITH_APPLIED_SLOT: Final = ("have", "forward", "ping", "pong")
+_KINDS_WITH_APPLIED_SLOT: Final = ("have", "forward", "ping", "pong", "prevote", "route")
 _LINE_COUNTS: Final = {"accept": 1, "snapshot": 1, "forward": 1}
 _decode_json: Final = json.JSONDecoder().decode
 
@@ -80,7 +82,7 @@ def encode(message: Message) -> bytes:
         case messages.Have():
             header["lacks"] = message.lacks
         case messages.Forward():
-            header["relayed"] = message.relayed
+            header["hop_count"] = message.hop_count
             lines = (encode_batch(message.commands),)
         case messages.Promise():
             accepted = [(slot, _pair(proposal.ballot)) for slot, proposal in message.accepted]
@@ -93,6 +95,11 @@ def encode(message: Message) -> bytes:
             lines = message.values
         case messages.Snapshot():
             lines = (message.store,)
+        case messages.PreVote():
+            header["hop_count"] = message.hop_count
+        case messages.Route():
+            header |= {"ballot": _pair(message.ballot), "path": message.path}
+            header |= {"is_cut_off": message.is_cut_off, "votes": message.votes}
         case messages.Ping():
             header |= {"offset": message.offset, "offered_bytes": message.offered_bytes}
         case messages.Pong():
@@ -132,7 +139,11 @@ class Decoder:
                 message = messages.Have(slot, _flag(header, "lacks"))
             case "forward":
                 commands = decode_batch(_batch(lines[0]))
-                message = messages.Forward(slot, commands, _flag(header, "relayed"))
+                message = messages.Forward(slot, commands, _hop_count(header))
+            case "prevote":
+                message = messages.PreVote(slot, _hop_count(header))
+            case "route":
+                message = self._route(slot, header, source)
             case "prepare":
                 message = messages.Prepare(slot, self._ballot(header["ballot"], source))
             case "promise":
@@ -191,6 +202,19 @@ class Decoder:
             raise WireError("bad ballot", f"the ballot {ballot} should belong to n{owner}")
         return ballot
 
+    def _route(self, slot: int, header: dict[str, Any], source: NodeId) -> messages.Route:
+        pair, path = header["ballot"], header["path"]
+        if (
+            type(path) is not list
+            or not all(type(node) is int and node in self.members for node in path)
+            or len(set(path)) < len(path)
+            or path[:1] not in ([], [source])
+        ):
+            raise WireError("bad values", "a path must list distinct members, the sender first")
+        ballot = Ballot.ZERO if pair == [0, 0] else self._ballot(pair)
+        flags = _flag(header, "is_cut_off"), _flag(header, "votes")
+        return messages.Route(slot, ballot, tuple(path), *flags)
+
     def _promise(
         self, first: int, header: dict[str, Any], values: list[str], applied: int
     ) -> messages.Promise:
@@ -241,6 +265,10 @@ def _number(number: object, what: str, least: int = 1) -> int:
             "bad number", f"{what} must be a whole number from {least} to 2^52 (got {number!r:.40})"
         )
     return number
+
+
+def _hop_count(header: dict[str, Any]) -> int:
+    return _number(header["hop_count"], "hop_count", least=0)
 
 
 def _flag(header: dict[str, Any], name: str) -> bool:

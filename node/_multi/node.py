@@ -68,6 +68,8 @@ class MultiNode(BaseNode):
         settings = Settings(**{one.name: getattr(config, one.name) for one in fields(Settings)})
         limits = Limits(**dict(config.unsafe_limits))
         context = Context(config.node, config.members, settings, recovered.disk, limits)
+        # The scenario of a broken variant needs rival leaders, which a pre-vote would prevent.
+        context.has_pre_vote = replica_class is Replica and not config.unsafe_manual
 
         self._disk = DiskThread(storage, lambda: self._driver.is_calm)
         self._network = Network(

@@ -1,7 +1,7 @@
 """Admission control: how many of its clients' commands a node has on their way at once.
 
 A node admits commands up to one window of bytes, and holds the others back until earlier ones are
-applied. That bounds the leader's queue, and what a change of leader or a detour sends again. A
+applied. That bounds the leader's queue, and what a change of leader or of route sends again. A
 command that is abandoned while it is held back costs nothing, so an overload ends when its clients
 give up.
 
@@ -78,7 +78,7 @@ class Admission:
             self._release_ended([command.name for command in commands])
         if self.held_back and Timer.ELECTION not in self.context.timers:
             # Abandoned commands fill the window. If they are lost, only a timeout releases them.
-            self.clients.elector.restart_timer()
+            self.clients.restart_timer()
 
     def _take_fitting(self) -> list[Command]:
         commands = []
@@ -136,8 +136,13 @@ class Admission:
 
     def on_election_timer(self) -> None:
         """Let the node act on the commands that have no result, unless busy links explain that."""
+        elector = self.clients.elector
+        if self.clients.is_overdue and self.context.has_pre_vote and elector.replies is None:
+            elector.start_pre_vote()
+            return
         if self._excuses_timeout():
-            self.clients.extend_timeout()
+            elector.end_pre_vote()
+            self.clients.restart_timer()
             return
         if self.clients.is_overdue:
             self._shrink()

@@ -5,13 +5,8 @@ command to the leader, and again to each new leader. So a client need not find t
 change of leader loses no command. Reads go through the log too, which makes them linearizable
 without a clock.
 
-If that brings no result, the node takes a *detour*: it sends its commands to all peers. A peer
-relays them, sends back the chosen values, and acts on a timeout as it would for its own clients.
-So the commands reach a working leader, or else a node that can become one.
-
-A new ballot is not progress, because nodes without a majority can start ballots forever. So other
-nodes' ballots postpone a timeout only once, and a candidate that a rival pre-empts sends its
-commands to all peers, as it would after a timeout.
+If the route to the leader is not direct, peers relay the commands and send back the chosen values.
+A node with no route that cannot lead hands a late command to its peers, because one of them may.
 
 Which client gets which result affects safety. The route of a command affects only progress:
 ``election`` says which node is believed to lead, and whether this node should take over.
@@ -25,7 +20,7 @@ from paxos._multi.effects import Answer, Timer
 from paxos._multi.election import Elector
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
-from paxos._multi.messages import Forward, Have
+from paxos._multi.messages import Forward, Have, Ping
 from paxos.protocol import Ballot, NodeId
 
 
@@ -47,18 +42,12 @@ class Clients:
         self.must_resubmit = False
         # The commands that have had no result since the election timer was last started, or since
         # they were resubmitted. Their clients may have given up meanwhile.
-        self._unanswered: set[Name] = set()
-        self._detour_count = 0
-        # If a detour began although the log was growing: the highest ballot at that time.
-        self._bypassed_ballot: Ballot | None = None
+        # Those that came by a relay map to ``None``, so that they are not handed over forever.
+        self._unanswered: dict[Name, Command | None] = {}
         # For commands that this node relayed to the leader: the peer that each command came from,
         # and the last slot that each of those peers has applied.
         self._relayed: dict[Name, NodeId] = {}
         self._relayed_applied: dict[NodeId, int] = {}
-        # The peers' commands that are not applied yet. Those that came straight from their
-        # client's node may be sent again at one timeout; the others map to ``None``, and are
-        # dropped at their timeout.
-        self._held: dict[Name, Command | None] = {}
 
     @property
     def is_overdue(self) -> bool:
@@ -86,7 +75,8 @@ class Clients:
         """Reply to the clients that wait for these results, once each."""
         due = tuple(pair for pair in results if self.waiting.pop(pair[0], None) is not None)
         if due:
-            self._unanswered.difference_update(name for name, _ in due)
+            for name, _ in due if self._unanswered else ():
+                self._unanswered.pop(name, None)
             self.context.emit(Answer(self.learner.applied, due))
 
     def on_applied(self, value: str) -> None:
@@ -95,183 +85,166 @@ class Clients:
         For example, n3 is cut off from the leader n1, so this node relayed n3's command to n1.
         n1's Commit cannot reach n3, so n3 would otherwise not learn the result.
         """
-        if self.leader.leads:
-            self._detour_count = 0
         # An abandoned command gets no answer, so only its slot shows that it is no longer overdue.
-        if not self._relayed and self._unanswered <= self.waiting.keys():
+        if not self._relayed and self._unanswered.keys() <= self.waiting.keys():
             return
         names = [command.name for command in decode_batch(value)]
         for name in names:
-            self._held.pop(name, None)
-            self._unanswered.discard(name)
+            self._unanswered.pop(name, None)
         for peer in sorted({self._relayed.pop(name) for name in names if name in self._relayed}):
             self._relayed_applied[peer] = self.learner.catch_up(peer, self._relayed_applied[peer])
 
     # --- the way to the leader --------------------------------------------------------
 
-    def _submit(
-        self, commands: Sequence[Command], source: NodeId, *, may_detour: bool = True
-    ) -> None:
+    def _submit(self, commands: Sequence[Command], source: NodeId, hop_count: int = 0) -> None:
         """Queue commands here or send them on. ``source`` is this node, or the peer that sent them."""
-        context, elector, is_own = self.context, self.elector, source == self.context.node_id
-        # If a peer forwarded these commands, it found no leader either, so this node may lead.
-        may_lead = self._detour_count == 0 or not is_own
-        if self.leader.ballot is None and may_lead and elector.should_lead():
+        elector = self.elector
+        if self._is_lost and elector.may_lead_now():
             self.take_over()
         if self.leader.ballot is not None:
             self.leader.enqueue(commands, source)
-        is_lost = self.leader.ballot is None and not elector.reaches_leader
-        if may_detour and (self._detour_count > 0 or is_lost):
-            self._detour_count = max(0, self._detour_count - len(commands))
-            self.forward(
-                commands, [one for one in context.peers if one != source], relayed=not is_own
-            )
-        elif self.leader.ballot is None and elector.leading_peer is not None:
-            self.forward(commands, [elector.leading_peer], relayed=not is_own)
+        elif elector.next_hop is not None:
+            path = elector.path if hop_count else ()
+            self.forward(commands, path[1:2] or [elector.next_hop], hop_count)
+        elif self.context.has_pre_vote:
+            self._unanswered |= {one.name: one for one in commands}
+        elif hop_count <= 1:
+            self.forward(commands, [one for one in self.context.peers if one != source], hop_count)
+
+    @property
+    def _is_lost(self) -> bool:
+        return self.elector.next_hop is None and self.leader.ballot is None
+
+    def find_leader(self) -> None:
+        """If commands wait here without a next hop, run a pre-vote, and act as soon as it allows."""
+        if self._is_lost and self.is_overdue and self.context.has_pre_vote:
+            self.elector.start_pre_vote()
+            if self.elector.may_lead_now():
+                self.take_over()
 
     def forward(
-        self, commands: Iterable[Command], peers: Iterable[NodeId], *, relayed: bool = False
+        self, commands: Iterable[Command], peers: Iterable[NodeId], hop_count: int = 0
     ) -> None:
         """Send commands to peers, in messages of one batch each."""
         batches = self.context.batches(commands)
-        messages = [Forward(self.learner.applied, batch, relayed) for batch in batches]
+        messages = [Forward(self.learner.applied, batch, hop_count) for batch in batches]
         for peer in peers:
             for message in messages:
                 self.context.send(peer, message)
 
-    def on_round_trip(self, peer: NodeId) -> None:
-        """End a detour if the link to the leader has just worked in both directions."""
-        if self._detour_count and peer == self.elector.leading_peer:
-            self._detour_count = 0
-
     def on_forward(self, source: NodeId, message: Forward) -> None:
-        """Treat a peer's commands like this node's own, but pass each on only once."""
+        """Treat a peer's commands like this node's own, for one timeout."""
         if self.leader.leads:
             self.leader.enqueue(message.commands, source)
             return
-        # A node passes a relayed command on only once, so none can go round in a circle.
-        new = [
-            one for one in message.commands if not (message.relayed and one.name in self._relayed)
-        ]
-        if not new:
+        # Without routes, commands go to all peers, so each node passes a relayed one on only once.
+        seen = self._relayed if message.hop_count and not self.context.has_pre_vote else {}
+        new = [one for one in message.commands if one.name not in seen]
+        if not new or message.hop_count >= len(self.context.peers):
             self.context.ignore("this node does not lead")
             return
         if len(self._relayed) > self.context.limits.queued_command_count:
-            self._relayed, self._held = {}, {}
+            self._relayed, self._unanswered = {}, dict(self.waiting)
         self._relayed.update({command.name: source for command in new})
-        self._held.update({one.name: None if message.relayed else one for one in new})
         self._relayed_applied[source] = message.slot
-        if not message.relayed:
-            self.elector.on_detour(source)
-        self._submit(new, source, may_detour=not message.relayed)
-        self._time_new_commands()
-
-    def take_detour(self, commands: Iterable[Command], peers: Iterable[NodeId]) -> None:
-        """Send commands to these peers, and the next ``detour_command_count`` to all peers."""
-        self._detour_count = self.context.limits.detour_command_count
-        self.forward(commands, peers)
+        self._submit(new, source, message.hop_count + 1)
+        if Timer.ELECTION not in self.context.timers:
+            self.restart_timer()
+        self._unanswered |= {one.name: None if message.hop_count else one for one in new}
 
     # --- a change of leader -----------------------------------------------------------
 
-    def hear_of(self, ballot: Ballot, source: NodeId, *, is_prepare: bool = False) -> None:
-        """If this ballot is the highest so far, follow its owner and resubmit the commands.
-
-        A new ballot also ends a detour. But if the log was growing, the detour may be the only route
-        to a working leader. A Prepare does not end it, because the candidate may have no majority.
-        """
-        is_higher = ends_detour = self.elector.hear_of(ballot, source, is_prepare=is_prepare)
-        if self._bypassed_ballot is not None:
-            ends_detour = not is_prepare and ballot > self._bypassed_ballot
-        if ends_detour:
-            self._detour_count, self._bypassed_ballot = 0, None
-        if is_higher:
+    def hear_of(self, ballot: Ballot, source: NodeId) -> None:
+        """If this ballot is the highest so far, follow its owner and resubmit the commands."""
+        if ballot > self.elector.highest:
             self.resign(f"it heard of the higher ballot {ballot}")
+            self.elector.follow(ballot)
+            if self.waiting or self.elector.replies is not None:
+                self.restart_timer()
+        if self.elector.next_hop is None:
+            self.elector.use_direct_link(source)
 
     def take_over(self) -> None:
         """Start an election, so that this node can propose its waiting commands itself."""
-        self.elector.start(self.waiting.values())
+        self.elector.follow(self.leader.start_election(self.elector.highest))
+        self.leader.enqueue(self.waiting.values(), self.context.node_id)
         self.must_resubmit = False
-        self._restart_timer()
-
-    def withdraw(self, reason: str, promised: Ballot) -> None:
-        """End this node's election, and follow the owner of the ballot that it has promised."""
-        self.resign(reason)
-        if self.elector.restart_count:
-            # The log grew twice during the election, so its leader is active, but out of reach.
-            self._detour_count = self.context.limits.detour_command_count
-        self.elector.withdraw(promised)
+        self.elector.end_pre_vote()
+        self.restart_timer()
 
     def resign(self, reason: str) -> None:
         """Give up this node's ballot, if any, and resubmit all commands at the end of this step."""
+        if self.leader.ballot is not None:
+            self.elector.next_hop = None
         self.leader.resign(reason)
         self.must_resubmit = True
 
     def resubmit(self) -> None:
-        """Submit the waiting commands again, if the leader may have dropped them."""
-        if self.must_resubmit and self.waiting:
-            self._unanswered = {*self.waiting, *self._held}
-            self.elector.postpone_timer()
+        """Submit the waiting commands again, because the leader may have dropped them."""
+        if self.waiting:
             self._submit(list(self.waiting.values()), self.context.node_id)
         self.must_resubmit = False
-
-    def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
-        """Resubmit the commands if this is the link to the leader. A new link ends a detour."""
-        if is_up:
-            self._detour_count = 0
-        self.must_resubmit |= peer == self.elector.leading_peer
-        # A peer may have noticed the loss of the leader first, and sent its commands here.
-        if self.elector.is_seconded and self._held and self.elector.should_lead():
-            self.take_over()
 
     # --- timeouts ---------------------------------------------------------------------
 
     def on_election_timer(self) -> None:
-        """Act on the commands that have had no result for a full timeout.
-
-        If the log is stalled, a follower or a candidate starts an election. Otherwise this node
-        takes a detour. So does a candidate that got a Promise from a peer but no quorum, because
-        that peer may reach more nodes than it does.
-        """
-        context, leader = self.context, self.leader
-        is_overdue, has_demand = self.is_overdue, bool(self.waiting or self._held)
-        is_stalled = self.elector.on_timeout(is_overdue=is_overdue)
-        overdue = [one for name, one in self.waiting.items() if name in self._unanswered]
-        held = [self._held.pop(name) for name in list(self._held) if name in self._unanswered]
-        self._unanswered = set()
-        should_elect = is_stalled and self.learner.votes and not leader.leads
-        if leader.election is not None and not has_demand:
-            leader.resign("its election timed out, and none of its clients is waiting")
-            self._detour_count = self.context.limits.detour_command_count
-        elif leader.leads and not is_stalled:
-            # The leader may have dropped the commands because its queue was full.
-            leader.enqueue(overdue, context.node_id)
-        elif is_overdue and (not should_elect or leader.has_peer_promise):
-            self.take_detour(self.waiting.values() if is_stalled else overdue, context.peers)
-            self._bypassed_ballot = None if is_stalled else self.elector.highest
-            self.forward(filter(None, held), context.peers, relayed=True)
-            for peer in () if should_elect else context.peers:
-                context.send(peer, Have(self.learner.applied, lacks=True))
-        if should_elect and has_demand:
-            # The peers' commands also justify a second ballot, in case this one is too low.
-            self._held.update({one.name: None for one in held if one is not None})
+        """Act on the commands that have had no result for a full timeout, including its pre-vote."""
+        elector, is_overdue = self.elector, self.is_overdue
+        if elector.on_timeout() and is_overdue:
+            election, peers = self.leader.election, self.context.peers
+            if election is not None and not election.awaited.keys() >= {*peers}:
+                # A peer has promised the failed ballot, and may reach more nodes than this one.
+                self._hand_over(peers)
             self.take_over()
-        elif has_demand:
-            self._restart_timer()
+            return
+        if is_overdue:
+            self._resend()
         else:
-            self.elector.end_back_off()
+            elector.stall_count = 0
+            elector.attempt_count = max(0, elector.attempt_count - 1)
+        if self.leader.election is not None and not (self.waiting or is_overdue):
+            self.resign("its election timed out, and none of its clients is waiting")
+        if elector.leading_peer and elector.next_hop not in (None, elector.leading_peer):
+            # A Pong would show that the direct link works again.
+            self.context.send(elector.leading_peer, Ping(self.learner.applied, 0))
+        elector.end_pre_vote()
+        if self.waiting or self.leader.election:
+            self.restart_timer()
+        else:
+            self._unanswered, elector.attempt_count = {}, 0
 
-    def extend_timeout(self) -> None:
-        """Wait for another timeout instead of acting on this one, because the links are busy."""
-        if not self.is_overdue:
-            self.elector.on_timeout(is_overdue=False)
-        self._restart_timer()
+    def _resend(self) -> None:
+        """Send the late commands again, and ask for their slots, because either may be lost."""
+        context, elector = self.context, self.elector
+        overdue = [one for name, one in self.waiting.items() if name in self._unanswered]
+        if self.leader.ballot is not None:
+            # The leader may have dropped the commands because its queue was full.
+            self.leader.enqueue(overdue, context.node_id)
+        is_leading = self.leader.leads and self.learner.applied > elector.applied_before
+        if is_leading or (elector.replies is not None and elector.path):
+            self.forward(overdue, peers := elector.path[1:2])
+        else:
+            peers = context.peers if elector.replies is None else tuple(sorted(elector.replies))
+            self._hand_over(peers)
+        for peer in peers:
+            context.send(peer, Have(self.learner.applied, lacks=True))
+
+    def _hand_over(self, peers: Sequence[NodeId]) -> None:
+        """Give the late commands to peers, because one of them may be able to lead."""
+        self.forward(self.waiting.values(), peers)
+        # One of the others suffices to cause an election, after which they are sent again.
+        others = [one for name, one in self._unanswered.items() if one and name not in self.waiting]
+        self.forward(others[:1], peers, hop_count=1)
 
     def _time_new_commands(self) -> None:
-        """Start the timer, or replace a long timeout whose commands were all answered in time."""
-        is_running = Timer.ELECTION in self.context.timers
-        if not is_running or (not self.is_overdue and self.elector.shorten_timeout()):
-            self._restart_timer()
+        """Start the timer, or halve a long timeout whose commands were all answered in time."""
+        if Timer.ELECTION in self.context.timers:
+            if self.is_overdue or self.elector.attempt_count <= 1:
+                return
+            self.elector.attempt_count -= 1
+        self.restart_timer()
 
-    def _restart_timer(self) -> None:
-        self._unanswered = {*self.waiting, *self._held}
+    def restart_timer(self) -> None:
+        """Begin a timeout for the commands that wait now."""
+        self._unanswered, self.elector.applied_before = dict(self.waiting), self.learner.applied
         self.elector.restart_timer()

@@ -50,6 +50,11 @@ class Abandoned:
 
 
 @dataclass(frozen=True, slots=True)
+class Campaign:
+    """An order to start phase 1 without a pre-vote, which tests that safety needs none."""
+
+
+@dataclass(frozen=True, slots=True)
 class TimerFired:
     """A timer expired. ``reachable`` lists the peers whose link is up, sorted."""
 
@@ -69,7 +74,7 @@ class LinkChanged:
     is_up: bool
 
 
-Input = Received | Requested | Abandoned | TimerFired | LinkChanged
+Input = Received | Requested | Abandoned | Campaign | TimerFired | LinkChanged
 
 
 # --- effects --------------------------------------------------------------------------

@@ -1,43 +1,42 @@
-"""Leader election: which node this node believes to lead, and when it should try to lead itself.
+"""Leader election: where this node sends commands, and when it tries to lead itself.
 
-There are no heartbeats. A node starts an election when a command waits and either the node knows of
-no leader that it can reach, or the log has not grown for a timeout. So an idle cluster sends
-nothing. These choices affect only progress: any node may run phase 1 at any time ("Paxos Made
-Simple" §2.4). Phase 1 itself is in ``leader``.
+There are no heartbeats, so an idle cluster sends nothing. A node whose command is late runs a
+*pre-vote*: it asks its peers for their route to the leader, and they ask theirs. A leader offers a
+route only while a majority answers it. **The node sends its commands along the shortest route. It
+starts a ballot only if a majority answers and has no route that works.**
+
+Two majorities share a node, so a node that could win finds every leader that has a majority.
+docs/internals/multi-paxos.md has the whole argument. These choices affect only progress: any node
+may run phase 1 at any time ("Paxos Made Simple" §2.4). Phase 1 itself is in ``leader``.
 """
 
 from collections.abc import Iterable
 from typing import Final
 
-from paxos._multi.commands import Command
 from paxos._multi.context import Context
 from paxos._multi.effects import Timer
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
+from paxos._multi.messages import Have, PreVote, Route
 from paxos.protocol import Ballot, NodeId
 
 _MAX_ATTEMPT_COUNT: Final = 4
-_MAX_RESTART_COUNT: Final = 3
-_LONG_TIMEOUT_COUNT: Final = 10
+_MAX_STALL_COUNT: Final = 4
+"""A route does not work if the log has not grown during this many pre-votes in a row."""
 
 
 class Elector:
-    """One node's belief about the leader, and its election timer.
+    """One node's route to the leader, its pre-vote, and its election timer.
 
     Attributes:
-        highest: the highest ballot that this node has heard of. The node assumes that this ballot's
-            owner is the leader.
+        highest: the highest ballot that this node has heard of. Its owner counts as the leader.
         links_down: the peers to which the driver has reported that the link is down.
-        deposed: the peers against which this node has started an election while its link to them
-            was down.
-        is_seconded: whether another follower has sent its commands here instead of only to the
-            leader, since the last new ballot or slot.
-        attempt_count: sets the length of the timeout. While the timer runs, it grows with each
-            election that this node starts or hears of, and shrinks when commands are answered in
-            time. It is 0 while no timer runs.
-        restart_count: how often this candidate has fallen behind since its last timeout.
-        applied_before: the last applied slot when the election timer was last started, or when
-            the commands were last resubmitted.
+        next_hop: the node that gets this node's commands, which may be itself.
+        replies: each peer's latest reply in the running pre-vote; ``None`` if none is running.
+        askers: the peers that have asked during this pre-vote, with the last reply to each.
+        attempt_count: the recent elections. Each one after the first doubles the timeout.
+        stall_count: the pre-votes with a majority since the last new ballot or slot.
+        applied_before: the last applied slot when the timeout began.
     """
 
     def __init__(self, context: Context, learner: Learner, leader: Leader, highest: Ballot) -> None:
@@ -46,151 +45,148 @@ class Elector:
         self.leader = leader
         self.highest = highest
         self.links_down: set[NodeId] = set()
-        self.deposed: set[NodeId] = set()
-        self.is_seconded = False
+        self.next_hop = self.leading_peer
+        self.replies: dict[NodeId, Route] | None = None
+        self.askers: dict[NodeId, Route | None] = {}
         self.attempt_count = 0
-        self.restart_count = 0
+        self.stall_count = 0
         self.applied_before = 0
-        self._has_lost_leader = False
-        self._has_heard_leader = True
-        self._is_timer_moved = False
-        self._has_hurried = False
+
+    # --- the route --------------------------------------------------------------------
 
     @property
     def leading_peer(self) -> NodeId | None:
         """The peer that this node believes to be the leader, if any."""
         return self.highest.node_id if self.highest.node_id in self.context.peers else None
 
-    def should_lead(self) -> bool:
-        """Return whether this node votes and knows of no other leader that it can reach.
-
-        A link that goes down again may be flapping, with a healthy leader behind it. So this node
-        acts on its own only once for each peer. Later, a second node must miss the leader too.
-        """
-        peer = self.leading_peer
-        may_flap = peer in self.deposed and peer in self.links_down and not self.is_seconded
-        return self.learner.votes and (peer is None or (self._has_lost_leader and not may_flap))
-
-    def on_detour(self, peer: NodeId) -> None:
-        """Note that a peer has sent its own commands to this node instead of only to the leader."""
-        self.is_seconded |= self.leading_peer not in (None, peer)
+    @property
+    def path(self) -> tuple[NodeId, ...]:
+        """The nodes from this one to the leader, as the replies show them; empty without a route."""
+        me = self.context.node_id
+        if self.next_hop == me:
+            return (me,)
+        paths = [one.path for one in self._current_replies().values() if me not in one.path]
+        return min(((me, *one) for one in sorted(paths) if one), key=len, default=())
 
     @property
-    def reaches_leader(self) -> bool:
-        """Whether another node leads, and nothing suggests that commands get lost there."""
-        peer = self.leading_peer
-        return peer is not None and peer not in self.links_down and self._has_heard_leader
+    def is_cut_off(self) -> bool:
+        """Whether the link to the leader is known to be down, or the leader has no ballot."""
+        if (peer := self.leading_peer) is None:
+            return self.leader.ballot is None
+        reply = self._current_replies().get(peer)
+        return peer in self.links_down or (reply is not None and reply.is_cut_off)
 
-    def on_timeout(self, *, is_overdue: bool) -> bool:
-        """Return whether the log is stalled: it has not grown, although a command is overdue.
+    def _current_replies(self) -> dict[NodeId, Route]:
+        replies = (self.replies or {}).items()
+        return {peer: one for peer, one in replies if one.ballot == self.highest}
 
-        The leader is then probably gone. If the log has grown, a leader is active, and an election
-        would only disturb it.
-        """
-        has_grown, self.restart_count = self.learner.applied > self.applied_before, 0
-        if has_grown and not is_overdue:
-            self.attempt_count = max(0, self.attempt_count - 1)
-        is_stalled = is_overdue and not has_grown
-        # If the command's client has given up, the next command starts the election.
-        self._has_lost_leader |= is_stalled
-        return is_stalled
-
-    def start(self, commands: Iterable[Command]) -> None:
-        """Become a candidate, with these commands in the queue."""
-        if self.leader.election is None:
-            self.restart_count = 0
-        if self.highest.node_id in self.links_down:
-            self.deposed.add(self.highest.node_id)
-        self.highest = self.leader.start_election(self.highest)
-        self.leader.enqueue(commands, self.context.node_id)
-        self._has_lost_leader = self.is_seconded = False
-        self.attempt_count = min(self.attempt_count + 1, _MAX_ATTEMPT_COUNT)
-
-    def may_restart(self) -> bool:
-        """Return whether a candidate that has fallen behind should try a new ballot."""
-        return self.restart_count < _MAX_RESTART_COUNT
-
-    def withdraw(self, promised: Ballot) -> None:
-        """Forget this node's own ballot, unless its acceptor has promised it."""
-        self.highest, self._has_heard_leader = promised, False
-        # The leader was only slow, so keep the longest timeout for a while.
-        self.attempt_count = _MAX_ATTEMPT_COUNT + _LONG_TIMEOUT_COUNT
-
-    def hear_of(self, ballot: Ballot, source: NodeId, *, is_prepare: bool) -> bool:
-        """Treat a ballot's owner as the leader if it is the highest so far. Return whether it is."""
-        is_higher = ballot > self.highest
-        is_preempted = is_higher and self.leader.election is not None
-        if is_preempted and source != ballot.node_id:
-            self._hurry_timer()
-        if is_higher:
-            self.highest, self._has_lost_leader, self._has_heard_leader = ballot, False, False
-            self.is_seconded = False
-            if Timer.ELECTION in self.context.timers:
-                self.attempt_count += self.attempt_count < _MAX_ATTEMPT_COUNT - 1
-        # A Nack reports another node's ballot, and that node may be out of reach. A rival
-        # candidate is within reach, but may have no majority either.
-        is_rival = is_preempted and is_prepare
-        self._has_heard_leader |= source == self.highest.node_id and not is_rival
-        return is_higher
-
-    def on_applied(self) -> None:
-        """Note that the log has grown, so some leader is active."""
-        self._has_lost_leader &= self.highest.node_id in self.links_down
-        self.is_seconded = False
+    def follow(self, ballot: Ballot) -> None:
+        """Take the owner of a higher ballot, which may be this node, for the leader."""
+        self.highest, self.stall_count = ballot, 0
+        self.next_hop = None if self.leader.ballot is None else self.context.node_id
+        if self.leader.ballot is not None or Timer.ELECTION in self.context.timers:
+            self.attempt_count = min(self.attempt_count + 1, _MAX_ATTEMPT_COUNT)
 
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
-        """Record that the link to a peer came up or went down.
-
-        If the link to the leader goes down, this node may start an election as soon as it has a
-        command, without waiting for the election timeout.
-        """
-        is_leader = peer == self.leading_peer
+        """Record that the link to a peer came up or went down."""
         if is_up:
             self.links_down.discard(peer)
-            self._has_lost_leader &= not is_leader
-        elif peer not in self.links_down:
+            self.use_direct_link(peer)
+        else:
             self.links_down.add(peer)
-            self._has_lost_leader |= is_leader
+            self.next_hop = None if peer == self.next_hop else self.next_hop
+        if self.replies is not None:
+            self.replies.pop(peer, None)
+            if is_up:
+                self.context.send(peer, PreVote(self.learner.applied, 0))
 
-    def _hurry_timer(self) -> None:
-        """Cut a long timeout short, after every second ballot that a Nack showed to be too low.
+    def use_direct_link(self, peer: NodeId) -> None:
+        """Send commands straight to a peer whose link has just worked, if it is the leader."""
+        if peer == self.leading_peer and not self.is_cut_off:
+            self.next_hop = peer
 
-        Candidates that this node cannot hear keep raising its peers' promises. After a long
-        timeout, its next ballot would be too low again.
-        """
-        if self.attempt_count < _MAX_ATTEMPT_COUNT - 1:
-            return
-        self._has_hurried = not self._has_hurried
-        if self._has_hurried:
-            least_ms = self.context.settings.election_timeout_ms
-            self.context.set_timer(Timer.ELECTION, least_ms, 2 * least_ms)
-            self._is_timer_moved = True
+    # --- the pre-vote -----------------------------------------------------------------
 
-    def postpone_timer(self) -> None:
-        """Give a new leader a full timeout, unless the running timeout was already moved.
-
-        Without that limit, candidates that cannot win could keep this node from ever trying.
-        """
-        self.applied_before = self.learner.applied
-        if not self._is_timer_moved or Timer.ELECTION not in self.context.timers:
+    def start_pre_vote(self, hop_count: int = 0) -> None:
+        """Ask all peers, unless a pre-vote is running. The hop count limits a chain of them."""
+        context = self.context
+        if context.has_pre_vote and self.replies is None and hop_count < len(context.members):
+            self.replies = {}
+            if hop_count and Timer.ELECTION not in context.timers:
+                self.applied_before = self.learner.applied
+            for peer in context.peers:
+                context.send(peer, PreVote(self.learner.applied, hop_count))
             self.restart_timer()
-            self._is_timer_moved = True
 
-    def shorten_timeout(self) -> bool:
-        """Take back one step of the back-off, and return whether there was one."""
-        has_grown = self.attempt_count > 1
-        self.attempt_count -= has_grown
-        return has_grown
+    def on_pre_vote(self, peer: NodeId, message: PreVote) -> None:
+        """Look for a route on behalf of a peer."""
+        self.askers[peer] = None
+        self.start_pre_vote(message.hop_count + 1)
 
-    def end_back_off(self) -> None:
-        """Return to the shortest timeout, because no command waits any more."""
-        self.attempt_count = 0
+    def reply(self) -> None:
+        """Send this node's route to each peer that has asked, and again whenever it changes."""
+        for peer, last in self.askers.items():
+            facts = self.highest, self.path, self.is_cut_off, self.learner.votes
+            if last is None or last != Route(last.slot, *facts):
+                self.askers[peer] = route = Route(self.learner.applied, *facts)
+                self.context.send(peer, route)
+
+    def on_route(self, peer: NodeId, reply: Route) -> None:
+        """Record a reply. A node without a next hop takes the first route."""
+        if self.replies is None or peer in self.links_down:
+            self.context.ignore("this node is not waiting for that reply")
+            return
+        if peer not in self.replies and len(self.replies) + 2 == self.context.quorum:
+            # This reply completes a majority, whose nodes now need time to ask their own peers.
+            self.restart_timer()
+        self.replies[peer] = reply
+        if peer == self.next_hop and reply.is_cut_off and not reply.votes:
+            self.next_hop = None
+        if self.leader.ballot is not None and self._is_majority(self.replies.values()):
+            self.next_hop = self.context.node_id
+        elif self.path and (self.next_hop is None or self.path[1:] == (peer,)):
+            self.next_hop = self.path[1]
+        elif self.next_hop is None and reply.slot > self.learner.applied:
+            self.context.send(peer, Have(self.learner.applied, lacks=True))
+
+    def _is_majority(self, replies: Iterable[Route]) -> bool:
+        """Return whether these peers could elect this node. One that is ahead would not promise."""
+        count = sum(one.votes and one.slot <= self.learner.applied for one in replies)
+        return self.learner.votes and 1 + count >= self.context.quorum
+
+    def may_lead_now(self) -> bool:
+        """Return whether no timeout is needed: there never was a leader, or a majority has lost it."""
+        if self.highest == Ballot.ZERO or not self.context.has_pre_vote:
+            return self.is_cut_off and self.learner.votes
+        replies = self._current_replies().values()
+        return self.is_cut_off and self._is_majority(one for one in replies if one.is_cut_off)
+
+    def on_timeout(self) -> bool:
+        """Take the best route that the pre-vote has found. Return whether this node may lead."""
+        is_stalled = self.learner.applied <= self.applied_before
+        if self.replies is None or not self.context.has_pre_vote:
+            return is_stalled and self.learner.votes and not self.leader.leads
+        has_majority = self._is_majority(self.replies.values())
+        if len(self.path) > 1:
+            self.next_hop = self.path[1]
+        elif self.path and is_stalled and not has_majority:
+            self.next_hop = None
+        self.stall_count = self.stall_count + 1 if is_stalled and has_majority else 0
+        limit_count = _MAX_STALL_COUNT if self.path else 1
+        return self.stall_count >= limit_count and not self.leader.leads
+
+    def end_pre_vote(self) -> None:
+        """Send the last replies, and forget the pre-vote."""
+        self.reply()
+        self.replies, self.askers = None, {}
 
     def restart_timer(self) -> None:
-        """Start the election timeout again."""
-        self.applied_before, self._is_timer_moved = self.learner.applied, False
+        """Start the time until a command is late, or else the time for the running pre-vote."""
         # The timeout is random and doubles with each election, so that candidates do not keep
         # pre-empting each other, even if their disks are slow.
-        doubling_count = min(max(self.attempt_count, 1), _MAX_ATTEMPT_COUNT) - 1
-        least_ms = self.context.settings.election_timeout_ms << doubling_count
-        self.context.set_timer(Timer.ELECTION, least_ms, 2 * least_ms)
+        least_ms = self.context.settings.election_timeout_ms << max(0, self.attempt_count - 1)
+        most_ms = 2 * least_ms
+        if self.context.has_pre_vote:
+            least_ms = (least_ms + 1) // 2
+            most_ms = least_ms if self.replies is None else 2 * least_ms
+        self.context.set_timer(Timer.ELECTION, least_ms, most_ms)

@@ -90,14 +90,6 @@ class Leader:
         """Whether this node has completed phase 1 of its current ballot."""
         return self.ballot is not None and self.election is None
 
-    @property
-    def has_peer_promise(self) -> bool:
-        """Whether this node is a candidate, and another node has promised its ballot."""
-        election = self.election
-        return election is not None and any(
-            one not in election.awaited for one in self.context.peers
-        )
-
     # --- phase 1 ----------------------------------------------------------------------
 
     def start_election(self, highest: Ballot) -> Ballot:

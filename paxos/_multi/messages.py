@@ -8,7 +8,7 @@ from paxos._multi.data import byte_count
 from paxos._multi.records import Pairs
 from paxos.protocol import Ballot, NodeId
 
-MESSAGE_VERSION: Final = 3
+MESSAGE_VERSION: Final = 4
 """The version of these messages and of the commands in them. Raise it with any change to either.
 
 Nodes refuse a peer with another version at once. If they refused only the messages that they do not
@@ -121,13 +121,31 @@ class Snapshot:
 class Forward:
     """Client commands for the leader, from a node that has applied up to this slot.
 
-    ``relayed`` means that the sender got the commands from another node. The receiver then does not
-    forward them again.
+    ``hop_count`` is the number of nodes that have relayed them.
     """
 
     slot: int
     commands: tuple[Command, ...]
-    relayed: bool = False
+    hop_count: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class PreVote:
+    """A request for the receiver's ``Route``, caused by a chain of ``hop_count`` other requests."""
+
+    slot: int
+    hop_count: int
+
+
+@dataclass(frozen=True, slots=True)
+class Route:
+    """The sender's last applied slot, and its path to the owner of ``ballot``; see ``election``."""
+
+    slot: int
+    ballot: Ballot
+    path: tuple[NodeId, ...]
+    is_cut_off: bool
+    votes: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,7 +172,7 @@ class Pong:
 
 Message = (
     Prepare | Promise | Accept | Accepted | Nack | Commit | Have | Entries | Snapshot | Forward
-) | (Ping | Pong)
+) | (Ping | Pong | PreVote | Route)
 
 KINDS: Final[dict[type[Message], str]] = {kind: kind.__name__.lower() for kind in get_args(Message)}
 """The name of each kind of message, as used in events and in the message filter's rules."""

@@ -149,7 +149,7 @@ class Outbox:
                 if offset == link.confirmed_offset:
                     messages = self.transfers[peer].on_pong(applied, confirmed_bytes)
                     self._transferred += [Send(peer, one) for one in messages]
-                self.clients.on_round_trip(peer)
+                self.clients.elector.use_direct_link(peer)
                 self._send_withheld(peer, link, applied)
             case _:
                 self.moved_bytes += payload_bytes(message)
@@ -208,7 +208,7 @@ class Outbox:
         return passed
 
     def _on_timer_set(self, effect: SetTimer) -> None:
-        if effect.timer is Timer.ELECTION:
+        if effect.timer is Timer.ELECTION and self.clients.elector.replies is None:
             self.moved_bytes, self.has_long_report = 0, False
         elif effect.timer is Timer.RESEND:
             self._resend_delay_ms = effect.least_ms
@@ -222,14 +222,14 @@ class Outbox:
                 passes = False
             case Accept(slot):
                 passes = link.try_send(slot, message_bytes(message), withheld_as=slot)
-            case Forward(slot, commands, relayed):
+            case Forward(slot, commands, hop_count):
                 allowed = tuple(
                     one
                     for one in commands
                     if link.try_send(one.name, encoded_bytes(one), withheld_as=one.name)
                 )
                 if len(allowed) < len(commands):
-                    return Forward(slot, allowed, relayed) if allowed else None
+                    return Forward(slot, allowed, hop_count) if allowed else None
                 passes = True
             case Promise(slot):
                 item = "promise", slot

@@ -66,6 +66,8 @@ def input_event(
                 "timer": str(timer),
                 "reachable": _names(reachable),
             }
+        case effects.Campaign():
+            return {"event": "election_forced"}
         case effects.LinkChanged():
             return None
 
@@ -191,8 +193,10 @@ def _message_fields(message: messages.Message) -> Line:
             line |= {"last": slot + len(values) - 1, "more": more}
         case messages.Snapshot(_, store):
             line["digest"] = digest(store)
-        case messages.Forward(_, commands, relayed):
-            line |= {"command_count": len(commands), "relayed": relayed}
+        case messages.Forward(_, commands, hop_count):
+            line |= {"command_count": len(commands), "relayed": hop_count > 0}
+        case messages.Route(path=path):
+            line["path"] = " ".join(_names(path))
         case messages.Ping(_, offset) | messages.Pong(_, offset):
             line["offset"] = offset
     return line

@@ -25,7 +25,9 @@ from paxos._multi.messages import (
     Ping,
     Pong,
     Prepare,
+    PreVote,
     Promise,
+    Route,
     Snapshot,
     epoch_of,
 )
@@ -78,6 +80,7 @@ class Replica:
     def step(self, given: effects.Input) -> list[effects.Effect]:
         """Handle one input, and return the effects in the order in which they must happen."""
         assert not self.marker.stored_values, "a node must not vote again in a marked slot"
+        next_hop = self.elector.next_hop
         self.outbox.on_input(given)
         match given:
             case effects.Received(source, message):
@@ -95,15 +98,27 @@ class Replica:
                 else:
                     self.leader.on_resend_timer(reachable)
             case effects.LinkChanged(peer, is_up):
+                self.clients.must_resubmit |= peer in (next_hop, self.elector.leading_peer)
                 self.elector.on_link_changed(peer, is_up=is_up)
-                self.clients.on_link_changed(peer, is_up=is_up)
                 if is_up:
                     self.leader.on_link_up(peer)
                     self._ask_for_entries(peer)
+            case effects.Campaign() if self.learner.votes and not self.leader.leads:
+                self.clients.take_over()
+            case effects.Campaign():
+                self.context.ignore("this node leads already, or its disk does not vote")
         self._apply_chosen_slots()
         self.lease_clock.keep_running()
         self.restart_outdated_election()
+        if (
+            self.context.has_pre_vote
+            and next_hop is None
+            and self.elector.next_hop in self.context.peers
+        ):
+            self.clients.must_resubmit = True
         self.admission.submit()
+        self.clients.find_leader()
+        self.elector.reply()
         self.leader.propose()
         return self.outbox.take_effects()
 
@@ -134,6 +149,11 @@ class Replica:
                 self.on_snapshot(source, message)
             case Forward():
                 self.clients.on_forward(source, message)
+            case PreVote():
+                self.elector.on_pre_vote(source, message)
+            case Route():
+                self.clients.hear_of(message.ballot, source)
+                self.elector.on_route(source, message)
             case Ping() | Pong():
                 pass  # The outbox has handled it.
 
@@ -157,7 +177,7 @@ class Replica:
         else:
             self.acceptor.on_accept(source, message)
         self.context.effects = list(map(self.marker.with_mark, self.context.effects))
-        self.clients.hear_of(message.ballot, source, is_prepare=isinstance(message, Prepare))
+        self.clients.hear_of(message.ballot, source)
         if isinstance(message, Accept):
             self._learn_up_to(message.chosen, message.ballot)
 
@@ -177,23 +197,15 @@ class Replica:
         """Start a new ballot if this candidate has since applied the first slot of its Prepare.
 
         Otherwise the candidate could propose a new value in that slot, which is already decided,
-        and its Commit would then wrongly declare the new value chosen. If that keeps happening,
-        another leader is at work, and the candidate withdraws.
+        and its Commit would then wrongly declare the new value chosen.
         """
         election = self.leader.election
         if election is None or election.first > self.learner.applied:
             return
-        has_commands = bool(self.clients.waiting or self.leader.queue)
-        if has_commands and self.elector.may_restart():
-            self.elector.restart_count += 1
+        if self.clients.waiting or self.leader.queue:
             self.clients.take_over()
         else:
-            reason = (
-                "another leader is at work"
-                if has_commands
-                else "its commands were chosen without it"
-            )
-            self.clients.withdraw(reason, self.acceptor.promised)
+            self.clients.resign("its commands were chosen without it")
 
     # --- learning ---------------------------------------------------------------------
 
@@ -229,18 +241,13 @@ class Replica:
                 self._learn(value)
         self._apply_chosen_slots()
         has_advanced = self.learner.applied > before
-        if message.more:
-            self.elector.restart_count = 0
         if (has_advanced and message.more) or message.slot > self.learner.applied + 1:
             self._ask_for_entries(source)
         elif not has_advanced:
             self.context.ignore("this node has already applied these slots")
-        if has_advanced and self.leader.election is not None and self.clients.waiting:
-            # The log is growing, so there is a leader, perhaps one that this node cannot reach.
-            # This candidate's next Prepare (see `restart_outdated_election`) will probably again be
-            # for a slot that is already decided. So also ask `source` to relay the commands to
-            # that leader.
-            self.clients.take_detour(self.clients.waiting.values(), [source])
+        if has_advanced and self.leader.election is not None and not self.context.has_pre_vote:
+            # No pre-vote has ruled out a working leader, to which `source` could relay commands.
+            self.clients.forward(self.clients.waiting.values(), [source])
 
     def on_snapshot(self, source: NodeId, message: Snapshot) -> None:
         """Jump ahead to a peer's snapshot, and ask for the slots that follow it."""
@@ -284,7 +291,6 @@ class Replica:
         vote = self.acceptor.accepted.pop(self.learner.applied, None)
         self.marker.on_applied(self.learner.applied, value, vote)
         self.clients.answer(results)
-        self.elector.on_applied()
         self.clients.on_applied(value)
         self.admission.on_applied(value)
         self.leader.on_applied(self.learner.applied, value)

@@ -17,6 +17,8 @@ LAST_UNNAMED: Final = "0.9.0"
 """The last release whose recipes do not name their release."""
 LAST_WITHOUT_MARK: Final = "0.8.0"
 """The last release without the chosen mark. It also stands for all earlier ones."""
+_FIRST_WITH_MARK: Final = (0, 9, 0)
+FIRST_WITH_PRE_VOTE: Final = (0, 10, 0)
 
 
 class _NoMarker(Marker):
@@ -26,17 +28,14 @@ class _NoMarker(Marker):
         return effect
 
 
-_ADDITIONS: Final = (((0, 9, 0), {"marker_class": _NoMarker}),)
-"""Each release that added an optimization, with the attributes of ``Replica`` that turn it off."""
+def is_before(release: str | None, version: tuple[int, ...]) -> bool:
+    """Return whether a recipe's release is older than a version."""
+    return release is not None and tuple(map(int, release.split("."))) < version
 
 
 def parts_of_release(parts: Parts, release: str | None) -> Parts:
-    """Return the parts of a node without the optimizations that were added after a release."""
-    if release is None:
+    """Return the parts of a node, without the chosen mark if a release had none."""
+    if not is_before(release, _FIRST_WITH_MARK):
         return parts
-    version = tuple(map(int, release.split(".")))
-    for added_in, attributes in _ADDITIONS:
-        if version < added_in:
-            multi = parts if isinstance(parts, MultiParts) else MultiParts()
-            parts = replace(multi, replica=type("Replica", (multi.replica,), attributes))
-    return parts
+    multi = parts if isinstance(parts, MultiParts) else MultiParts()
+    return replace(multi, replica=type("Replica", (multi.replica,), {"marker_class": _NoMarker}))

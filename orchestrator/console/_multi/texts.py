@@ -30,6 +30,7 @@ def message_text(event: Line, kind: str, facts: Facts) -> str:
         case _:
             last = event.get("last", 0)
             contents = {
+                "route": " → ".join(event.get("path", "").split()) or "none found",
                 "accepted": f"{ballot}, slot {slot}",
                 "commit": f"{ballot}, up to slot {slot}",
                 "entries": f"chosen values of {labels.slot_range(event['slot'], last)}",

@@ -48,7 +48,17 @@ USED: Final = frozenset(
         # These matter only for the happened-before relation.
         *(
             f"multi_{kind}_{way}"
-            for kind in ("commit", "have", "entries", "snapshot", "forward", "ping", "pong")
+            for kind in (
+                "commit",
+                "have",
+                "entries",
+                "snapshot",
+                "forward",
+                "ping",
+                "pong",
+                "prevote",
+                "route",
+            )
             for way in ("sent", "received")
         ),
     }

@@ -57,7 +57,9 @@ def started(
     replica_class: type[Replica], model: Model, node: NodeId, disk_name: str, disk: Checkpoint
 ) -> Replica:
     """Return a replica that has just started from a disk, and has yet to apply its marked slots."""
-    return replica_class(Context(node, MEMBERS, Settings(**model.settings), disk_name), disk)
+    return replica_class(
+        Context(node, MEMBERS, Settings(**model.settings), disk_name, has_pre_vote=False), disk
+    )
 
 
 def written(disk: Checkpoint, record: Record) -> Checkpoint:

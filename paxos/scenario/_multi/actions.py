@@ -6,7 +6,7 @@ from typing import Final
 # The parser does not import the protocol, so it repeats these names. A test compares the copies.
 MESSAGE_KINDS: Final = (
     *("prepare", "promise", "accept", "accepted", "nack"),
-    *("commit", "have", "entries", "snapshot", "forward", "ping", "pong"),
+    *("commit", "have", "entries", "snapshot", "forward", "ping", "pong", "prevote", "route"),
 )
 TIMERS: Final = ("election", "resend", "lease")
 MAX_KEY_BYTES: Final = 1024

@@ -57,7 +57,7 @@ class Cluster:
         self._incarnations[node] += 1
         self._seqs[node] = 0
         disk, stored = self.disk_names[node], self.disks[node]
-        context = Context(node, self.members, self.settings, disk)
+        context = Context(node, self.members, self.settings, disk, has_pre_vote=False)
         self.replicas[node] = self.replica_class(context, stored)
         self.calls[node] = Calls(node_name(node), disk, self._incarnations[node])
         started = {"event": "node_started", "cluster": "test", "settings": {}, "variant": None}

@@ -119,9 +119,6 @@ class Plan:
         if lag_bytes > LIMITS.small_bytes and not kinds.isdisjoint(SILENT_KINDS):
             # A source that has fallen silent is replaced after a time that grows with its offer.
             limit_s += min(SILENT_LINK_S, 2 + lag_bytes / 1e6)
-        if "cut links" in kinds and self.cuts == "half of the links":
-            # Candidates without a majority pre-empt the others until all have backed off.
-            limit_s += 3 * 8 * LONGEST_TIMEOUT_S
         return limit_s * (3 if self.loss else 1)
 
     def traffic_limit_bytes(self, submitted, missed_bytes, duration_s):
