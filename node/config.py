@@ -152,7 +152,7 @@ def _quorums(text: str) -> tuple[int, int] | None:
     return int(first), int(second)
 
 
-_RETIRED_LIMITS: Final = {"snapshot_bytes_per_request": 1024 * 1024}
+_RETIRED_LIMITS: Final = {"detour_command_count": 1000, "snapshot_bytes_per_request": 1024 * 1024}
 """The limits of earlier releases, which are still accepted but have no effect."""
 
 

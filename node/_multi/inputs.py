@@ -18,6 +18,7 @@ OTHER_INPUTS: Final = {
     effects.Requested: "propose",
     effects.Abandoned: "abandoned",
     effects.TimerFired: "timeout",
+    effects.Campaign: "timeout",
     effects.LinkChanged: "link_up",
 }
 """The names by which failpoints select the inputs that are not messages."""

@@ -13,7 +13,7 @@ from node._multi.network import check_event_id
 from node.codec import WireError
 from node.rpc._mailbox import Mailbox
 from node.wire import control_pb2 as wire
-from paxos._multi.effects import Received
+from paxos._multi.effects import Campaign, Received, Timer
 from paxos._multi.messages import KINDS, Message
 from paxos.protocol import NodeId
 
@@ -55,12 +55,18 @@ class ManualTransport(Mailbox):
         driver.put(Arrival(Received(handed.source, message), handed.line, len(handed.multi)))
 
     def fire(self, instance: int, timer: str, token: int) -> None:  # noqa: ARG002 - no instance
-        """Fire a timer, or raise ``WireError`` if it is not set. The token 0 matches any."""
+        """Fire a timer, or raise ``WireError`` if it is not set. The token 0 matches any.
+
+        With that token, an election timer that is not set forces an election.
+        """
         timers = self._the_driver.timers
         for running, its_token in timers.waiting:
             if running == timer and token in (0, its_token):
                 timers.fire(running)
                 return
+        if timer == Timer.ELECTION and token == 0:
+            self._the_driver.put(Arrival(Campaign()))
+            return
         raise WireError("no timer", f"no timer {timer!r:.40} with the token {token} is set")
 
     @property

@@ -103,6 +103,9 @@ class ManualNetwork:
         instance = self._instances.get(fire.instance, 0)
         own = [timer for timer in self._timers[fire.node] if timer.instance == instance]
         fitting = [timer for timer in own if timer.timer == fire.timer]
+        if not fitting and fire.timer == "election":
+            # The node then starts phase 1 at once.
+            fitting = [control_pb2.HandedTimer(timer=fire.timer)]
         if not fitting:
             there = ", ".join(timer.timer for timer in own) or "none"
             raise LabError(f"{fire.lacking()}; its pending timers: {there}")

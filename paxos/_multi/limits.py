@@ -33,8 +33,6 @@ class Limits:
             be in phase 2 at once.
         unapplied_vote_count: the number of accepted proposals at which a node that is behind stops
             accepting more. A node can discard a proposal only once it has applied its slot.
-        detour_command_count: how many commands a node sends to all peers after a timeout, instead
-            of only to the leader.
         window_bytes: the size of the commands that a node has admitted, and of the slots that the
             leader has open. The other sizes of flow control follow from it.
         lease_count: the number of leases that exist at once.
@@ -49,7 +47,6 @@ class Limits:
     queued_command_count: int = 4096
     recovery_window_slot_count: int = 64
     unapplied_vote_count: int = 1024
-    detour_command_count: int = 1000
     window_bytes: int = 1024 * 1024
     lease_count: int = MAX_LEASE_COUNT
     history_revision_count: int = 10_000

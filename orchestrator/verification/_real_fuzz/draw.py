@@ -25,7 +25,6 @@ _LOWERED_LIMITS: Final = {
     "queued_command_count": (2, 4),
     "recovery_window_slot_count": (1, 2),
     "unapplied_vote_count": (4, 16),
-    "detour_command_count": (1, 10),
     "window_bytes": (2_000, 50_000),
     "lease_count": (2, 8),
     "history_revision_count": (2, 20),

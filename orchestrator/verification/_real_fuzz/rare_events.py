@@ -12,7 +12,7 @@ RARE_EVENTS: Final = {
     "paged_entries": "paged Entries",
     "reported_value": "values proposed again",
     "no_op": "no-ops",
-    "detour": "detours",
+    "detour": "relayed commands",
     "released_message": "held messages",
     "repeated_write": "repeated writes",
     "superseded": "superseded writes",

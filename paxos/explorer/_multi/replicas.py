@@ -30,13 +30,11 @@ _ROLES: Final = (
 )
 _LINKS: Final = frozenset({"context", "store", "outbox", *_ROLES})
 _CONTAINERS: Final = frozenset({dict, set, deque, list, Election, OpenSlot})
-_ORDERED: Final = frozenset({"waiting", "queue", "open", "_held"})
+_ORDERED: Final = frozenset({"waiting", "queue", "open", "_unanswered"})
 """The dictionaries whose order can affect a step."""
 
 TIMING_FIELDS: Final = frozenset(
     {
-        "_is_timer_moved",
-        "_has_hurried",
         "peers_applied",
         "_resend_below",
         "_resend_count",
@@ -73,6 +71,17 @@ def written(disk: Checkpoint, record: Record) -> Checkpoint:
 def fired(timer: Timer, node: NodeId) -> effects.TimerFired:
     """Return the input for a timer. All links count as up, as with manual delivery."""
     return effects.TimerFired(timer, tuple(member for member in MEMBERS if member != node))
+
+
+def forced_election(replica: Replica) -> tuple[effects.Input, ...]:
+    """Return the inputs that start phase 1 at a node whose election timer would not start it.
+
+    A scenario can force an election only while that timer is not set, so the timer fires first.
+    """
+    context, clients = replica.context, replica.clients
+    if replica.leader.ballot is not None or clients.waiting or clients.is_overdue:
+        return ()
+    return fired(Timer.ELECTION, context.node_id), effects.Campaign()
 
 
 def inputs_of(
@@ -144,16 +153,11 @@ def fingerprint(
             "each role must have its own field names"
         )
         fields |= vars(role)
-    fields["_detour_count"] = bool(fields["_detour_count"])
     # Only watches read the history, and the models have none. So copies share it, too.
     fields["history"] = None
-    # This field matters only while a link is down, and the models report no links.
-    fields["is_seconded"] = None
     # Each of these fields is set again before it is next read.
     if not leader.leads:
         fields["next_slot"] = None
-    if leader.election is None:
-        fields["restart_count"] = None
     if not fields["_unanswered"]:
         fields["applied_before"] = None
     if model.ballots == 1 or not (has_requests or model.forwards):
@@ -162,8 +166,8 @@ def fingerprint(
     if not may_restart:
         fields["unstored_slot"] = fields["unstored_values"] = None
     if not model.forwards:
-        # This field only decides which peers get a Forward.
-        fields["_has_heard_leader"] = None
+        # Without a pre-vote, this field only decides which peers get a Forward.
+        fields["next_hop"] = None
     may_time_out = model.forwards or has_requests or replica.clients.waiting or leader.election
     return (
         bool(may_time_out) and Timer.ELECTION in replica.context.timers,

@@ -54,7 +54,7 @@ def reached_by(effect: effects.Effect, disk_name: str) -> Iterator[str]:
             yield "split"
         case effects.Send(_, messages.Entries()):
             yield "entries"
-        case effects.Send(_, messages.Forward(relayed=True)):
+        case effects.Send(_, messages.Forward(hop_count=hop_count)) if hop_count:
             yield "relay"
         case effects.Send(_, messages.Accepted()) if disk_name != ORIGINAL_DISK:
             yield "new-vote"

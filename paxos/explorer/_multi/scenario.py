@@ -101,6 +101,9 @@ class Script:
         elif isinstance(given, effects.TimerFired):
             step = {"fire": {"node": name, "timer": str(given.timer)}}
             sentence = f"{name}'s {given.timer} timer fires"
+        elif isinstance(given, effects.Campaign):
+            step = {"fire": {"node": name, "timer": str(effects.Timer.ELECTION)}}
+            sentence = f"{name} starts an election"
         else:
             assert move.request is not None, "the model's only other input is a request"
             command = self._model.command(move.request)

@@ -212,6 +212,8 @@ class Tables:
         for timer, count in (Timer.ELECTION, 1), (Timer.RESEND, 1), (Timer.RESEND, 2):
             if timer in context.timers:
                 yield Move(node_id, (replicas.fired(timer, node_id),) * count)
+        if inputs := replicas.forced_election(node.replica):
+            yield Move(node_id, inputs)
         if self._may_crash(node_id):
             yield Move(node_id, fault="crash")
         if node_id == self.model.replaced and not outside.is_replaced:
@@ -256,7 +258,7 @@ class Tables:
         if move.request is not None:
             outside = outside._replace(requests=outside.requests[1:])
         added = write_count = 0
-        is_timeout = move.inputs == (replicas.fired(Timer.ELECTION, node_id),)
+        is_timeout = move.inputs[0] == replicas.fired(Timer.ELECTION, node_id)
         cost: budget.Cost = (
             (budget.TIMEOUT,) if is_timeout and self.model.timeouts is not None else ()
         )

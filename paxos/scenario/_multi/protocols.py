@@ -88,7 +88,11 @@ def _for_multi(verb: Verb) -> Verb:
             return replace(verb, content=fields.MESSAGE)
         case "fire":
             timer = Field("timer", shapes.choice(actions.TIMERS), "The kind of timer.")
-            return replace(verb, content=shapes.record(own[0], timer))
+            about = (
+                "Fire a node's timer. If it is the election timer and is not set, the node starts "
+                "phase 1, unless it is a leader or does not vote."
+            )
+            return replace(verb, help=about, content=shapes.record(own[0], timer))
         case "failpoint":
             return replace(verb, content=shapes.record(*own), fixed={"instance": ""})
         case "release":

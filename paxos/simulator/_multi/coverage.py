@@ -29,7 +29,10 @@ COUNTED: Final = {
     "messages_across_epochs": "messages delivered two epochs late",
     "contradicted_leaders": "leaders that learned a rival's value",
     "leader_snapshots": "snapshots that ended a ballot",
-    "withdrawals": "candidates that withdrew for an active leader",
+    "pre_votes": "PreVotes sent",
+    "indirect_routes": "routes to the leader through two or more peers",
+    "missing_routes": "PreVotes answered without a route",
+    "forced_elections": "elections forced without a pre-vote",
     "refused_votes": "Accepts ignored by a node that is far behind",
     "relays": "commands relayed for a peer",
     "pings": "Pings sent for flow control",
@@ -72,6 +75,8 @@ _EVENT_COUNTS: Final = {
     "checkpoint_persisted": "checkpoints",
     "snapshot_installed": "snapshots",
     "multi_ping_sent": "pings",
+    "multi_prevote_sent": "pre_votes",
+    "election_forced": "forced_elections",
     "failpoint_hit": "failpoints",
     "watch_replied": "watch_replies",
 }
@@ -79,7 +84,6 @@ _REASON_COUNTS: Final = {
     # The texts of logged reasons never change, because stored scenarios match them.
     "another leader's value was chosen": "contradicted_leaders",
     "it fell behind and installed a snapshot": "leader_snapshots",
-    "another leader is at work": "withdrawals",
     "this node must catch up": "refused_votes",
 }
 
@@ -125,6 +129,9 @@ def _names(line: Line) -> list[str]:
             return ["paged_entries"] * line["more"]
         case "multi_forward_sent":
             return ["relays"] * line["relayed"]
+        case "multi_route_sent":
+            path = line["path"].split()
+            return ["indirect_routes"] * (len(path) > 2) if path else ["missing_routes"]
         case "leader_resigned" | "multi_accept_received":
             reason = line.get("reason") or line.get("ignored")
             reasons = _REASON_COUNTS.items() if reason else ()

@@ -9,7 +9,16 @@ from typing import Final
 from paxos._multi.data import MAX_VALUE_BYTES
 from paxos._multi.limits import Limits
 from paxos.chance import Chance
-from paxos.simulator._multi.moves import Crash, EarlyTimeout, Move, Request, Role, Stall, Target
+from paxos.simulator._multi.moves import (
+    Crash,
+    EarlyTimeout,
+    ForceElection,
+    Move,
+    Request,
+    Role,
+    Stall,
+    Target,
+)
 
 _SAME: Final = Target(Role.SAME)
 
@@ -27,13 +36,13 @@ def short_plan(chance: Chance, limits: Limits) -> list[Move]:
 
 
 def _fault(chance: Chance, name: str) -> list[Move]:
-    """Draw a restart, an early election, or a period in which some messages are lost."""
+    """Draw a restart, a forced election, or a period in which some messages are lost."""
     after_us = _pause_us(chance)
     if chance.percent(60):
         at = chance.among((_SAME, _SAME, _any_node(chance)))
         return [Move(after_us, Crash(chance.among(("kill", "power_loss")), at, restarts=True))]
     if chance.percent(25):
-        return [Move(after_us, EarlyTimeout(_SAME))]
+        return [Move(after_us, ForceElection(_SAME))]
     # The stall lasts until the faults are healed.
     loss = Stall(name, side=(_SAME,), percent=chance.among((50, 100)), drops=True)
     return [Move(after_us, loss), Move(chance.between(0, 1_000_000), EarlyTimeout(_SAME))]

@@ -4,7 +4,7 @@ from collections import Counter
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
-from paxos._multi.messages import Accept, Commit, Entries, Nack, Prepare, Snapshot, epoch_of
+from paxos._multi.messages import Accept, Commit, Entries, Nack, Prepare, Route, Snapshot, epoch_of
 from paxos.protocol import NodeId
 from paxos.simulator._multi.moves import Stall
 from paxos.simulator._multi.node import MultiNode, Packet
@@ -157,7 +157,7 @@ def _deposes(receiver: MultiNode, packet: Packet) -> bool:
     match packet.received.message:
         case Prepare(ballot=other) | Accept(ballot=other) | Commit(ballot=other):
             return other > own
-        case Nack(promised=other):
+        case Nack(promised=other) | Route(ballot=other):
             return other > own
         case Entries():
             return not receiver.replica.leader.leads

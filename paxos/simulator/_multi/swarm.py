@@ -31,7 +31,6 @@ _LOWERED_LIMITS: Final[dict[str, tuple[int, ...]]] = {
     "queued_command_count": (1, 2, 4),
     "recovery_window_slot_count": (1, 2, 4),
     "unapplied_vote_count": (1, 2, 4),
-    "detour_command_count": (2, 5),
     "window_bytes": (300, 4_000),
 }
 _LOWERED_LOCK_LIMITS: Final[dict[str, tuple[int, ...]]] = {

@@ -117,7 +117,8 @@ class MultiVirtualWorld(VirtualWorld):
 
     def fire(self, fire: do.Fire, limit_s: float) -> None:
         node = self._world.processes[self._nodes[fire.node].node_id]
-        if not node.fire_timer(Timer(fire.timer)):
+        timer = Timer(fire.timer)
+        if not (node.fire_timer(timer) or (timer is Timer.ELECTION and node.force_election())):
             raise NotPossible(fire.lacking())
         self.settle(fire.node, limit_s)
 

@@ -246,6 +246,9 @@ def test_manual_delivery_moves_each_message_and_fires_each_timer(tmp_path):
         assert not call.done()
         assert network.deliver(network.deliver(accepts[:2])) == []
         assert call.result().header.revision == 2
+        assert "election" not in network.timers[3]
+        forced = network.fire(3, control.HandedTimer(timer="election"))
+        assert summary(forced) == [("prepare", to, 3) for to in (1, 2, 3)]
         accepts[2].multi = b"{}"
         with pytest.raises(grpc.RpcError, match="no message of the kind"):
             network.deliver(accepts[2:])

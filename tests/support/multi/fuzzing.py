@@ -5,7 +5,7 @@ from functools import cache
 from paxos.parts import parts_of
 from paxos.simulator._multi.fuzz import run_seed
 
-FIRST_SEEDS = {"applied-slot-reused": 809, "expire-ignores-renewal": 15}
+FIRST_SEEDS = {"applied-slot-reused": 13, "expire-ignores-renewal": 15}
 """Where the search starts for a variant that few seeds expose.
 
 To find a new one, run ``paxos-lab fuzz --protocol multi --variant NAME --seeds 1..1000``.

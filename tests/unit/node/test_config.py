@@ -21,8 +21,9 @@ GOOD = {
 }
 
 
-def test_retired_limit_is_accepted_and_has_no_effect():
-    limits = ["--unsafe-limits", "snapshot_bytes_per_request=200,window_bytes=300"]
+@pytest.mark.parametrize("name", ["snapshot_bytes_per_request", "detour_command_count"])
+def test_retired_limit_is_accepted_and_has_no_effect(name):
+    limits = ["--unsafe-limits", f"{name}=200,window_bytes=300"]
     config = read_config(limits, GOOD | {"PAXOS_PROTOCOL": "multi"})
     assert config.unsafe_limits == (("window_bytes", 300),)
 

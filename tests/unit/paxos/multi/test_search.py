@@ -96,6 +96,12 @@ def test_counterexample_of_a_variant_replays_and_is_confirmed(variant):
     assert check_lines(run.lines).violations
 
 
+def test_every_node_may_start_phase_1_without_a_request():
+    search = Search(MODELS["election"])
+    steps = [step for step, _ in successors(search, *search.start()) if step.move.request is None]
+    assert {step.move.node for step in steps if budget.BALLOT in step.cost} == set(MEMBERS)
+
+
 def test_search_reports_a_broken_invariant(monkeypatch):
     """The patched candidate keeps its ballot after it has applied the slot of its Prepare."""
     monkeypatch.setattr(Replica, "restart_outdated_election", lambda _self: None)
@@ -261,6 +267,14 @@ class TestScenarioSteps:
         received = [one for one in run.lines if one["event"] == "multi_prepare_received"]
         assert [one["ballot"] for one in received] == ["2.n1"]
         assert run.failure.startswith("step 4: no prepare after the 1 skipped")
+
+    def test_firing_an_election_timer_that_is_not_set_starts_phase_1(self):
+        run = self.run(
+            {"fire": {"node": "n3", "timer": "election"}},
+            {"deliver": {"kind": "prepare", "from": "n3", "to": "n2", "ballot": "1.n3"}},
+            {"fire": {"node": "n2", "timer": "resend"}},
+        )
+        assert run.failure.startswith("step 3:")
 
     def test_admit_needs_a_new_disk(self):
         assert "n3 has no new disk" in self.run({"admit": {"node": "n3", "at": "n1"}}).failure

@@ -51,8 +51,7 @@ class TestCorrectProtocol:
     def test_no_seed_fails_and_everything_happens_sometimes(self):
         """A fuzzer that never reaches a situation shows nothing about it."""
         tally = MultiTally()
-        # A candidate withdraws in about one seed in 25, and first in seed 137.
-        failed = find(range(1, 1_001) if THOROUGH else [*range(1, 101), 137], tally=tally)
+        failed = find(range(1, 1_001 if THOROUGH else 101), tally=tally)
         assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
         assert tally.unseen == ()
 
@@ -93,11 +92,23 @@ class TestPlantedMistakes:
         assert find(SEEDS).rule == "liveness"
 
     def test_a_mistake_that_healing_hides_is_found_under_lasting_faults(self, monkeypatch):
-        """Without detours, a node that is cut off from the leader cannot get its command there."""
-        monkeypatch.setattr(Clients, "take_detour", lambda *_: None)
+        """Without relays, a node that is cut off from the leader cannot get its command there."""
+        on_forward = Clients.on_forward
+        monkeypatch.setattr(
+            Clients,
+            "on_forward",
+            lambda self, *given: self.leader.ballot and on_forward(self, *given),
+        )
         found = find(SEEDS)
         assert "reached a majority" in found.problem
         assert run_plan(replace(found.plan, lasting=())).rule is None
+
+    def test_a_leader_that_compares_reported_ballots_by_round_only_is_found(self, monkeypatch):
+        """This needs two leaders in one round, which the pre-vote almost never allows."""
+        monkeypatch.setattr(
+            Leader, "outranks", lambda _self, one, other: one.ballot.round > other.ballot.round
+        )
+        assert "R4" in violated(find(range(1, 101)).verdict)
 
     def test_a_broken_invariant_fails_the_seed(self, monkeypatch):
         """The assertion becomes a result that can be shrunk."""
@@ -173,6 +184,11 @@ class TestVariants:
     @pytest.mark.parametrize(("variant", "rules"), CATCHES)
     def test_log_checker_catches_each_variant(self, variant, rules):
         assert first_outcome(variant, lambda verdict: rules <= violated(verdict))
+
+    def test_a_variant_runs_the_pre_vote_and_forced_elections(self):
+        counts = first_outcome("applied-slot-reused").counts
+        assert counts["pre_votes"]
+        assert counts["forced_elections"]
 
     def test_a_shrunk_plan_is_shorter_and_violates_the_same_rule(self):
         """Shrinking stops at its limit with the best plan so far."""
