@@ -187,6 +187,7 @@ export const words = {
     learn: "Learn",
     learned: "Learned",
     status: "Status",
+    prevote: "PreVote",
   }),
   /** @param {number} flying @param {number} held @param {number} lost */
   flights: (flying, held, lost) =>

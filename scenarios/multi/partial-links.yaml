@@ -31,7 +31,9 @@ must_happen:
       - {event: leader_elected, node: n3}
       - {event: commands_answered, node: n1}
 notice: >-
-  Yes, after two timeouts. Paxos is safe with any links, but it makes progress
-  only if the leader reaches a majority. n1 is alive, so a detector of crashed
-  nodes would not replace it. Instead n1 hands its overdue command to its
-  peers. n3 sees that the command is still not chosen, and takes over.
+  Yes, after a few timeouts. Paxos makes progress only if the leader reaches a
+  majority. n1 is alive, so a detector of crashed nodes would not replace it.
+  Instead, a node whose command is late runs a pre-vote: it asks its peers for
+  their route to the leader. Only n3 answers n1, so n1 stops offering a route,
+  and hands its command to n3. A majority answers n3's pre-vote and has no
+  route, so n3 starts a ballot. The other nodes could not win, and start none.

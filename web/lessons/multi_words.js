@@ -61,10 +61,10 @@ export const multiLessons = {
     beats: [
       "The leader n1 proposes color=red in slot 2. Its Accepts to n2 and n3 are lost, so only n1 accepts it. A leader may start the next slot without waiting for this one.",
       "size=large is chosen in slot 3, and n1 knows it. n2 and n3 have accepted nothing in slot 2, so nothing is chosen there yet.",
-      "A client reads from n2, which starts an *election*. n2 has lost its connection to the leader. It has applied only slot 1, so its Prepare(2.n2) covers all slots from 2 on.",
+      "A client reads from n2, which starts an *election*. Its *pre-vote* showed that n3 has lost the leader too. n2 has applied only slot 1, so its Prepare(2.n2) covers all slots from 2 on.",
       "n2 and n3 have promised, so n2 is the new leader. Both Promises report size=large in slot 3, and nothing in slot 2.",
       "n2 proposes size=large again in slot 3. A slot's highest-ballot report may already be chosen, as this one is, so n2 must keep it. This is the rule of single-decree Paxos, used in each slot.",
-      "The gap is closed, and n2 applies slots 2 and 3. size=large takes effect, although its client got no reply. The read that started the election waits in slot 4.",
+      "The gap is closed, and n2 applies slots 2 and 3. size=large takes effect, although its client got no reply. The read that started the election comes next, in slot 4.",
       "n1 restarts with color=red in slot 2 on its disk. While it was down, the other nodes applied slots 2 to 5.",
       "All three nodes have applied the same five slots. The reads in slots 4 and 5 found size=large, but no color. Both writers saw the same failure, so a client that gets no reply cannot know whether its write took effect.",
     ],
@@ -112,7 +112,7 @@ export const multiLessons = {
       "These results are not *linearizable*. The read began after the write of pear had ended, so it must return pear. Each slot still has only one chosen value, but the read bypassed the log.",
       "Now the same read reaches a correct n1. It treats a read as a command that needs a slot. As before, n1 believes that it leads, and its store holds apple.",
       "The partition heals, and n1 finds out that it was replaced. It learns that fruit=pear is chosen in slot 2, and gives up ballot 1.n1. The read is still waiting.",
-      "The read gets slot 3, and returns pear. n1 forwarded it to n2, and replied after applying the slot. The log puts a read after every finished write, at the cost of a round trip to a majority.",
+      "The read gets slot 3, and returns pear. n1 forwarded it, n2 proposed it, and n1 replied after applying the slot. The log puts a read after every finished write, at the cost of a round trip to a majority.",
     ],
     questions: {
       3: {

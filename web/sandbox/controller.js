@@ -258,9 +258,11 @@ export function makeSandbox(acts, catalogue, give) {
    */
   async function openOrResume(recipe, at, slotName) {
     const challenge = challengeOf(get().learn.challenge);
-    const commands = challenge?.guide && challenge.recipe === recipe ? movesOf(challenge.guide.id) : [];
-    if (commands.length > 0 && beginsLike({ ...recipe, commands }, recipe)) {
-      await open({ ...recipe, commands });
+    const moves = challenge?.guide && challenge.recipe === recipe ? movesOf(challenge.guide.id) : { commands: [] };
+    const { release: _current, ...beginning } = recipe;
+    const resumed = { ...beginning, ...moves };
+    if (resumed.commands.length > 0 && beginsLike(resumed, recipe)) {
+      await open(resumed);
       // Moves that the engine rejects must not lock the student out of the challenge. But after a failed download
       // they are still valid, and a new attempt would overwrite them.
       const { trouble, retry } = get();
@@ -272,13 +274,13 @@ export function makeSandbox(acts, catalogue, give) {
   /** Whether a recipe has the stored moves of the current challenge. @param {Recipe} recipe */
   function isStored({ commands }) {
     const guide = shownChallenge(get())?.guide;
-    return guide != null && commands.length > 0 && equal(commands, movesOf(guide.id));
+    return guide != null && commands.length > 0 && equal(commands, movesOf(guide.id).commands);
   }
 
-  /** @param {Recipe["commands"]} commands */
-  function storeMoves(commands) {
+  /** @param {import("../state/progress.js").Moves} moves */
+  function storeMoves(moves) {
     const guide = shownChallenge(get())?.guide;
-    if (guide && !isFormerRun(get())) recordMoves(guide.id, commands);
+    if (guide && !isFormerRun(get())) recordMoves(guide.id, moves);
   }
 
   /** Go back to a run that was open before this one. @param {EarlierRun} run */
@@ -393,7 +395,7 @@ export function makeSandbox(acts, catalogue, give) {
     const replacesCommand = recipe.commands.length <= parent.recipe.commands.length;
     if (attempts.has(parent.recipe) || replacesCommand || solvedAt(get(), parent) === Infinity) {
       attempts.add(recipe);
-      storeMoves(recipe.commands);
+      storeMoves(recipe);
       hideSolution();
     }
     // The first event that the command changed. Events that were already in progress come before it.
@@ -571,7 +573,7 @@ export function makeSandbox(acts, catalogue, give) {
     update((now) => ({ ...now, playing: false, command: { ...now.command, sent: [] } }));
     hideSolution();
     const recipe = { ...old.recipe, commands: old.recipe.commands.slice(0, -1) };
-    if (isStored(old.recipe)) storeMoves(recipe.commands);
+    if (isStored(old.recipe)) storeMoves(recipe);
     const { after } = old.recipe.commands[recipe.commands.length];
     const momentIn = (/** @type {Branch} */ one) => Math.max(Math.min(after, lengthOf(one)) - 1, 0);
     const parent = branchOf(old.parent);
@@ -630,7 +632,7 @@ export function makeSandbox(acts, catalogue, give) {
     hint: () => set({ help: get().sandbox.help === "hint" ? null : "hint" }),
     show: (challenge) => void showSolution(challenge).catch((error) => acts.trouble(sentenceOf(error))),
     restart({ recipe }) {
-      storeMoves([]);
+      storeMoves({ commands: [] });
       void open(recipe);
     },
     controls: ({ id }) => set({ allControlsIn: get().sandbox.allControlsIn === id ? "" : id }),

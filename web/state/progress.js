@@ -49,16 +49,25 @@ export function recordResult(id, result) {
 /** @param {string} id the tour's key or a lesson's ID */
 const movesKeyOf = (id) => `moves-of-${id}`;
 
-/** Store the commands of the student's attempt at a challenge. @param {string} id @param {Recipe["commands"]} commands */
-export const recordMoves = (id, commands) => keep("localStorage", movesKeyOf(id), JSON.stringify(commands));
+/**
+ * The commands of an attempt at a challenge, including its set-up. They count events, so they fit only their release.
+ * @typedef {Pick<Recipe, "commands" | "release">} Moves
+ */
 
-/** Return the stored commands, which include the challenge's set-up. @param {string} id @returns {Recipe["commands"]} */
+/** Store the student's attempt at a challenge. @param {string} id @param {Moves} moves */
+export function recordMoves(id, { commands, release }) {
+  keep("localStorage", movesKeyOf(id), JSON.stringify({ commands, release }));
+}
+
+/** Return the stored attempt. @param {string} id @returns {Moves} */
 export function movesOf(id) {
   try {
-    const commands = JSON.parse(kept("localStorage", movesKeyOf(id)) ?? "[]");
-    return commands.every((/** @type {any} */ one) => one.do) ? commands : [];
+    const stored = JSON.parse(kept("localStorage", movesKeyOf(id)) ?? "[]");
+    // Releases up to 0.9.0 stored only the commands.
+    const moves = Array.isArray(stored) ? { commands: stored } : stored;
+    return moves.commands.every((/** @type {any} */ one) => one.do) ? moves : { commands: [] };
   } catch {
-    return [];
+    return { commands: [] };
   }
 }
 

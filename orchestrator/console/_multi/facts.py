@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from orchestrator.console._multi.labels import batch_label, counted, slot_range
+from orchestrator.console._multi.pre_votes import shown_pre_votes
 from orchestrator.console._multi.upkeep import is_upkeep
 from paxos.events import Line, line_id
 from paxos.events._multi.slots import slot_name
@@ -45,6 +46,7 @@ class Facts:
         sent: the events that send a message, by their ID.
         received: the IDs in ``sent`` whose message arrived.
         useful: the IDs in ``sent`` whose message made a node learn a slot or install a snapshot.
+        pre_votes: the IDs of the sent PreVotes and the received Routes that get a row.
         fates: maps an ID in ``sent`` to what a message filter did to that message.
         calls: the ``command_invoked`` events, by operation number.
         counted_votes: the (slot, ballot) pairs for which the leader saw that a majority accepted.
@@ -61,6 +63,7 @@ class Facts:
         self.received = {one.get("cause") for one in events if kind_of(one, "_received")}
         learned = self.of("slot_learned", "snapshot_installed")
         self.useful = {one["learned_from"] for one in learned if "learned_from" in one}
+        self.pre_votes = shown_pre_votes(events)
         self.counted_votes = {(one["slot"], one.get("ballot")) for one in learned}
         self.fates = {one["message"]: FATES[one["event"]] for one in self.of(*FATES)}
         self.calls = {one["operation"]: one for one in self.of("command_invoked")}

@@ -44,13 +44,13 @@ from paxos.events._faults import LINK_FAULTS
 from paxos.events._multi.slots import slot_name
 from paxos.lab.world import KILLED
 
-_REPLIES: Final = frozenset({"promise", "accepted", "nack"})
+_REPLIES: Final = frozenset({"promise", "accepted", "nack", "route"})
 _PHASE_2: Final = frozenset({"accept", "accepted", "commit"})
 _INPUTS: Final = frozenset(
     {"commands_received", "multi_timer_fired", "link_up", "link_down", "node_started"}
 )
 """The events that can make a node act, in addition to the receipt of a message."""
-_FOLDED_KINDS: Final = frozenset({"forward", "entries", "have"})
+_FOLDED_KINDS: Final = frozenset({"forward", "entries", "have", "route"})
 _MIN_FOLDED_COUNT: Final = 4
 _NO_VOTE: Final = "this node's disk does not vote"
 
@@ -131,11 +131,12 @@ class MultiFlow:
             yield from self._folded(section)
 
     def _folded(self, section: list[SlotRow]) -> list[SlotRow]:
-        """Keep only the first row of a series of Forwards or of catch-up messages, with a count."""
+        """Shorten a series of Forwards, equal Routes or catch-up messages to one row with a count."""
         series: dict[tuple[object, ...], list[SlotRow]] = {}
         for row in section:
             if row.message_kind in _FOLDED_KINDS and row.events.isdisjoint(self._required):
-                key = row.message_kind, row.hub, frozenset(row.peers), frozenset(row.remarks)
+                subject = row.text if row.message_kind == "route" else row.message_kind
+                key = subject, row.hub, frozenset(row.peers), frozenset(row.remarks)
                 series.setdefault(key, []).append(row)
         left_out: set[SlotRow] = set()
         for first, *rest in series.values():
@@ -210,13 +211,14 @@ class MultiFlow:
         facts, name, peer = self._facts, line_id(sent), sent["to"]
         if kind in {"entries", "snapshot"} and name in facts.useful:
             self._show_request_for_slots(sent)
-        elif kind not in {"prepare", "accept", "forward"}:
+        elif kind not in {"prepare", "accept", "forward", "prevote"}:
             return None
         if self._is_hidden(sent, kind):
             return None
         row = self._row(sent, kind, sent["node"], peer)
         first = self._first_sends.setdefault((row.hub, row.text, peer), name)
-        if kind != "forward" and self._section_of[first] != self._section_of[name]:
+        is_repeated = self._section_of[first] != self._section_of[name]
+        if is_repeated and kind not in {"forward", "prevote"}:
             # The leader repeats a message until it is answered. Show the copy that got through.
             if first in facts.received or name not in facts.received:
                 return None
@@ -265,9 +267,11 @@ class MultiFlow:
         return row
 
     def _is_hidden(self, event: Line, kind: str) -> bool:
-        """Return whether a message is hidden because it concerns only a workload's commands."""
+        """Return whether a message concerns only a workload, or is a detail of a pre-vote."""
         if line_id(event) in self._required:
             return False
+        if kind in {"prevote", "route"}:
+            return line_id(event) not in self._facts.pre_votes
         if kind == "forward":
             return bool(self._workloads) and not self._open_calls
         return kind in _PHASE_2 and event["slot"] in self._workload_slots

@@ -25,12 +25,15 @@ def message_text(event: Line, kind: str, facts: Facts) -> str:
             return f"Nack({ballot}), already promised {event['promised']}"
         case "forward":
             return f"Forward({labels.counted(event['command_count'], 'command')})"
+        case "prevote":
+            return "PreVote: any route to a leader?"
+        case "route":
+            return f"Route({show('path', event['path']) or 'none found'})"
         case "ping" | "pong":
             return f"{kind.title()}(after {event['offset']:,} bytes)"
         case _:
             last = event.get("last", 0)
             contents = {
-                "route": " → ".join(event.get("path", "").split()) or "none found",
                 "accepted": f"{ballot}, slot {slot}",
                 "commit": f"{ballot}, up to slot {slot}",
                 "entries": f"chosen values of {labels.slot_range(event['slot'], last)}",

@@ -84,8 +84,8 @@ _SETTINGS: Final = record(
     Field(
         "election_timeout_ms",
         MS,
-        "How long a client waits without progress before its node starts an election. "
-        "The actual wait is random, up to twice this.",
+        "How long a client waits without progress before its node may replace a silent leader. "
+        "The actual wait includes a pre-vote, and is longer by a random time.",
         None,
     ),
     Field("resend_interval_ms", MS, "How soon the leader repeats an unanswered message.", None),

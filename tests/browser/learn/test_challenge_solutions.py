@@ -11,7 +11,7 @@ from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.challenges import CHALLENGES, LINKED_RECIPES, definitions
 from tests.support.web.page import settled, visiting
-from tests.support.web.sandbox import packed, recipe
+from tests.support.web.sandbox import packed, recipe, unpacked
 from tests.support.web.stage import CALM, control, labels, open_recipe, say
 
 SOLVED = ".challenge-card[data-solved]"
@@ -312,6 +312,33 @@ def test_moves_are_kept_and_the_focus_follows_the_task(visit):
     click(card_button(page, "back"))
     enter()
     expect(card_button(page, "undo")).to_be_disabled()
+
+
+@pytest.mark.parametrize("is_old", [True, False])
+def test_stored_moves_keep_their_release(visit, is_old):
+    """Release 0.9.0 stored only the commands, and its nodes ran no pre-vote."""
+    page = visit("#lessons", **CALM)
+    start, (kill, put) = (definitions()["log"][part] for part in ("recipe", "solution"))
+
+    def enter():
+        page.evaluate("location.hash = '#exhibit=log.99'")
+        page.locator("[data-learn=sandbox]").click()
+        expect(page.locator("#tool-kill")).to_be_visible(timeout=180_000)
+        computed(page)
+
+    if is_old:
+        stored = json.dumps([*start["commands"], {"after": 9_999, "do": kill}])
+        page.evaluate("text => localStorage.setItem('moves-of-log', text)", stored)
+    enter()
+    for step in [put] if is_old else [kill, put]:
+        perform(page, step)
+    expect(page.locator(SOLVED)).to_be_visible()
+    page.evaluate("location.hash = '#lessons'")
+    page.reload()
+    enter()
+    expect(page.locator(SOLVED)).to_be_visible()
+    expect(page).to_have_url(re.compile("challenge=log"))
+    assert unpacked(page.url).get("release") == (None if is_old else start["release"])
 
 
 def test_damaged_stored_moves_do_not_block_a_challenge(visit):

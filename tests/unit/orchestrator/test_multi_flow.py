@@ -45,6 +45,17 @@ def test_transcript_is_the_stored_one(name):
     assert_transcript(f"multi-flow/{name}", transcript_of(run))
 
 
+def test_repeated_pre_votes_of_a_minority_take_few_rows():
+    late = {"put": {"key": "x", "value": "2", "at": "n4", "timeout_ms": 9_000}}
+    first = {"put": {"key": "x", "value": "1", "at": "n1"}}
+    split = {"partition": [["n1", "n2", "n3"], ["n4", "n5"]]}
+    run = run_of(scenario_of(first, {"applied": {}}, split, late, nodes=5))
+    assert sum(one["event"] == "multi_prevote_sent" for one in events_of(run)) > 40
+    text = transcript_of(run)
+    assert 1 <= text.count("PreVote") <= 2
+    assert 1 <= text.count("Route(") <= 4
+
+
 def test_list_marks_multi_paxos_scenarios_with_their_protocol():
     entries = json.loads(CliRunner().invoke(app, ["list", "--json"]).output)
     multi = [one for one in entries if one.get("protocol") == "multi"]

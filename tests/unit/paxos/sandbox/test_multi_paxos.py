@@ -1,6 +1,7 @@
 """Multi-Paxos in the sandbox: recipes, manual delivery, forks and export."""
 
 import json
+from importlib.metadata import version
 from typing import Any
 
 import pytest
@@ -19,6 +20,7 @@ from tests.support.thorough import THOROUGH
 STORIES = scenario_data()
 MULTI_STORIES = [name for name, data in STORIES.items() if data.get("protocol") == "multi"]
 MANUAL, AUTOMATIC = {"by_hand": True}, {"automatic": True}
+HEADER = {"v": 1, "release": version("paxos-lab"), "seed": 7}
 
 
 def put(key, value="1", at="n1"):
@@ -29,14 +31,14 @@ def put(key, value="1", at="n1"):
 def recipe(*steps, **fields):
     """Return a recipe of three nodes in which each step comes when the cluster is idle."""
     commands = [{"after": MOST_LINES, "do": step} for step in steps]
-    return {"v": 1, "seed": 7, "nodes": 3, "protocol": "multi", "commands": commands, **fields}
+    return {**HEADER, "nodes": 3, "protocol": "multi", "commands": commands, **fields}
 
 
 def of_story(name):
     """Return the recipe of a bundled scenario. It takes the protocol from the scenario."""
     counts = STORIES[name].get("nodes", 5)
     nodes = counts[0] if isinstance(counts, list) else counts
-    return {"v": 1, "seed": 7, "nodes": nodes, "scenario": name, "commands": []}
+    return {**HEADER, "nodes": nodes, "scenario": name, "commands": []}
 
 
 def events(result, event) -> list[dict[str, Any]]:
@@ -246,3 +248,13 @@ def test_model_checker_refuses_multi_paxos():
     """It covers only single-decree Paxos."""
     with pytest.raises(SandboxError, match="does not support Multi-Paxos"):
         whatif({"recipe": recipe(put("x"))}, STORIES)
+
+
+def test_only_a_recipe_that_names_a_recent_release_runs_the_pre_vote():
+    made = recipe(put("x"), {"kill": "n1"}, put("y", at="n2"))
+    assert events(checked(made), "multi_prevote_sent")
+    del made["release"]
+    old = checked(made)
+    assert not events(old, "multi_prevote_sent")
+    assert [one["node"] for one in events(old, "leader_elected")] == ["n1", "n2"]
+    assert old["scenario_why"]

@@ -47,6 +47,8 @@ class Facts:
         ]
         self.last_proposed = self.proposed[-1] if self.proposed else None
         self.forwards = [(one["node"], one["to"]) for one in self.all("multi_forward_sent")]
+        routes = self.all("multi_route_received")
+        self.routes_to_n2 = {one["source"]: one["path"] for one in routes if one["node"] == "n2"}
         self.informed = {one["node"] for one in self.all("multi_commit_received")}
         self.lost = {
             (one["kind"], one["instance"], one["to"]) for one in self.all("message_dropped")
@@ -165,6 +167,7 @@ FACTS = {
     "gaps.3": {
         "last_operation": ("get size", "n2", "waiting"),
         "lost_links": {"n2", "n3"},
+        "routes_to_n2": {"n3": ""},
         "applied": logs([APPLE]),
         "prepares": {("1.n1", 1), ("2.n2", 2)},
     },
@@ -176,9 +179,9 @@ FACTS = {
     "gaps.4!": {"last_proposed": ("2.n2", 2, "no-op"), "applied": logs([APPLE])},
     "gaps.5": {"last_proposed": ("2.n2", 3, LARGE), "chosen": [(1, APPLE), (3, LARGE)]},
     "gaps.6": {
-        "applied": logs([APPLE], REPAIRED[:3], REPAIRED[:2]),
+        "applied": logs([APPLE], REPAIRED[:3], [APPLE]),
         "operations": [*UNANSWERED, ("get size", "n2", "waiting")],
-        "last_proposed": ("2.n2", 4, "get size"),
+        "last_proposed": ("2.n2", 3, LARGE),
     },
     "gaps.7": {
         "active_faults": set(),
@@ -205,8 +208,9 @@ FACTS = {
     | {"active_faults": set(), "leading": {"2.n2"}, "applied": logs([APPLE, PEAR])},
     "reads.7": {
         "last_operation": ("get fruit", "n1", "pear"),
-        "forwards": [("n1", "n2")],
-        "applied": logs([APPLE, PEAR, "get fruit"], None, [APPLE, PEAR]),
+        "forwards": [("n1", "n3"), ("n3", "n2")],
+        "last_proposed": ("2.n2", 3, "get fruit"),
+        "applied": logs([APPLE, PEAR, "get fruit"]),
     },
     "lock.1": {"last_operation": ("account=A if 0", "n1", "ok")},
     "lock.2": {"last_operation": ("get balance", "n1", "100")},
