@@ -36,6 +36,8 @@ class UpkeepFilter:
             return matches
         if event == "multi_forward_sent":
             return node in self._nodes
+        if event.startswith("multi_entries_"):
+            return all(slot in self._slots for slot in range(line["slot"], line["last"] + 1))
         if event == "commands_answered":
             # One step can apply several slots. Only a read or a renewal has this kind of session.
             is_read = all(one["session"].endswith("/read") for one in line["results"])
