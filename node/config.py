@@ -411,7 +411,8 @@ class Config:
     )
 
     election_timeout_ms: int = _number(
-        "Multi-Paxos: how long a client waits without progress before its node starts an election.",
+        "Multi-Paxos: how long a client waits without progress before its node may start an "
+        "election. The pre-vote starts after half of this time.",
         _REPLICA.election_timeout_ms,
         1,
         600_000,

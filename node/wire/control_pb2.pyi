@@ -95,8 +95,8 @@ class GateRule(_message.Message):
     def kinds(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """Message kinds (prepare, promise, accept, accepted, nack, learn, learned,
         status, probe); empty matches every kind. Multi-Paxos has prepare, promise,
-        accept, accepted, nack, commit, have, entries, snapshot, forward, ping, pong
-        and probe, and a message's slot counts as its instance.
+        accept, accepted, nack, commit, have, entries, snapshot, forward, ping, pong,
+        prevote, route and probe, and a message's slot counts as its instance.
         """
 
     def __init__(

@@ -30,8 +30,8 @@ class Settings:
     """Timeouts and sizes. They affect progress and speed, never safety.
 
     Attributes:
-        election_timeout_ms: how long a client waits without progress before its node starts an
-            election. The actual wait is random, up to twice this, and grows after failures.
+        election_timeout_ms: how long a client waits without progress before its node may start an
+            election. The actual wait is random, includes the pre-vote, and grows after failures.
         resend_interval_ms: the initial interval at which the leader repeats unanswered messages.
         window_slot_count: how many slots with new commands may be in phase 2 at once. Batches that
             are full in bytes may use eight times as many.

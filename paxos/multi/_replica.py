@@ -39,7 +39,8 @@ class Replica:
             records. It may differ between nodes and between starts. If it is left out, a state
             above 2 MB gets one slot for each 4 KiB of its last checkpoint.
         election_timeout_ms: the least time for which a request waits without progress before its
-            node starts an election. Raise it for links below 2 Mbit/s or round trips above 300 ms.
+            node replaces a silent leader. Raise it for links below 2 Mbit/s or round trips above
+            300 ms.
         resend_interval_ms: how soon the leader first repeats an unanswered message.
         snapshot_limit_bytes: the largest snapshot of the machine. Give all nodes the same.
 

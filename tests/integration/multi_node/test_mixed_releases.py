@@ -13,7 +13,7 @@ from tests.support.multi.nodes import FakePeer, multi_cluster, put
 REMEDY = "start them with the same release"
 
 
-@pytest.mark.parametrize("version", [0, MESSAGE_VERSION + 1], ids=["older", "newer"])
+@pytest.mark.parametrize("version", [0, 3, MESSAGE_VERSION + 1], ids=["0.6.0", "0.9.0", "newer"])
 def test_stream_from_another_release_is_refused_with_the_remedy(tmp_path, version):
     with multi_cluster(tmp_path) as made:
         peer = FakePeer(made["n1"].start(), 3, version)

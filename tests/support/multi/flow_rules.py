@@ -74,25 +74,15 @@ RULES = {
         "kept_bytes <= _KEPT_LOG_FACTOR * (state_bytes + self.context.limits.window_bytes)",
         "False",
     ),
-    "Pong ends a detour": Rule(
+    "probe of the direct link": Rule(
         Clients,
-        "on_round_trip",
-        "self._detour_count and peer == self.elector.leading_peer",
+        "on_election_timer",
+        "elector.next_hop not in (None, elector.leading_peer)",
         "False",
     ),
-    "long withdrawal": Rule(
-        Elector, "withdraw", "_MAX_ATTEMPT_COUNT + _LONG_TIMEOUT_COUNT", "self.attempt_count"
-    ),
-    "heard back-off": Rule(
-        Elector, "hear_of", "self.attempt_count < _MAX_ATTEMPT_COUNT - 1", "False"
-    ),
-    "hurry": Rule(Elector, "_hurry_timer", "self.attempt_count < _MAX_ATTEMPT_COUNT - 1", "True"),
-    "shorter timeout": Rule(Elector, "shorten_timeout", "self.attempt_count > 1", "False"),
-    "flapping link": Rule(
-        Elector,
-        "should_lead",
-        "peer in self.deposed and peer in self.links_down and not self.is_seconded",
-        "False",
+    "heard back-off": Rule(Elector, "follow", "Timer.ELECTION in self.context.timers", "False"),
+    "shorter timeout": Rule(
+        Clients, "_time_new_commands", "self.elector.attempt_count <= 1", "True"
     ),
 }
 

@@ -2,6 +2,7 @@
 
 import json
 import random
+from dataclasses import replace
 
 import pytest
 
@@ -37,6 +38,7 @@ MEMBERS = (1, 2, 3)
 OURS, THEIRS = Ballot(1, 1), Ballot(2, 2)
 PUT = Command("s", 1, "put", "k\n", 'é"\n\u2028')
 BATCH = encode_batch([PUT])
+ROUTE = m.Route(7, Ballot(3, 3), (2, 3), is_cut_off=False, votes=True)
 NEW_WRITES = Operation("put", b"\xff", b"\xfe", lease="7"), Operation("delete", "k", end="l")
 
 
@@ -79,7 +81,14 @@ VALID = [
     m.Entries(1, (encode_batch([Command("s", 2, "admit", "n3", "new", expected=0)]),)),
     m.Snapshot(2, store_text()),
     m.Snapshot(3, leased_text()),
-    m.Forward(0, (PUT,), relayed=True),
+    m.Forward(0, (PUT,)),
+    m.Forward(0, (PUT,), hop_count=2),
+    m.PreVote(0, 0),
+    m.PreVote(7, 2),
+    m.Route(0, Ballot.ZERO, (), is_cut_off=True, votes=False),
+    ROUTE,
+    replace(ROUTE, ballot=THEIRS, path=(2,)),
+    replace(ROUTE, ballot=OURS, path=(2, 3, 1)),
 ]
 
 
@@ -87,6 +96,10 @@ VALID = [
 def test_message_survives_the_wire(message):
     """Line breaks and quotes in a value do not split it."""
     assert decode(encode(message)) == message
+
+
+def test_valid_messages_include_every_kind():
+    assert set(map(type, VALID)) == m.KINDS.keys()
 
 
 INVALID = [
@@ -113,6 +126,22 @@ INVALID = [
     (m.Entries(1, ()), "bad values"),
     (m.Entries(1, ("[]",) * (MAX_VALUE_COUNT + 1)), "too large"),
     (m.Forward(0, (PUT._replace(op="drop"),)), "bad batch"),
+    (b'{"kind":"forward","slot":0,"relayed":true}\n[]', "bad message"),
+    *(
+        (message, "bad number")
+        for hop_count in (-1, True, 1.0, "1", None, MAX_NUMBER + 1)
+        for message in (m.Forward(0, (PUT,), hop_count), m.PreVote(0, hop_count))
+    ),
+    (m.PreVote(-1, 0), "bad number"),
+    (encode(ROUTE) + b"\n[]", "bad values"),
+    *(
+        (replace(ROUTE, path=path), "bad values")
+        for path in (None, "23", (3,), (2, 4), (2, 3, 2), (2, True), (2, [3]))
+    ),
+    (replace(ROUTE, ballot=Ballot(3, 4)), "bad ballot"),
+    (encode(ROUTE).replace(b"[3,3]", b"[0,3]"), "bad number"),
+    (replace(ROUTE, is_cut_off=0), "bad message"),
+    (replace(ROUTE, votes=None), "bad message"),
     (m.Snapshot(1, ""), "bad snapshot"),
     (m.Snapshot(1, store_text(epoch=2**40)), "bad snapshot"),
     (m.Snapshot(1, store_text(entries={"k": {"value": 1}})), "bad snapshot"),

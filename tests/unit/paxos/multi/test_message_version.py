@@ -38,8 +38,18 @@ VOCABULARIES[3] = VOCABULARIES[2] | {
     "pong": "slot offset source",
     "gRPC fields": "accepted ballot chosen lacks last more offered_bytes offset promised relayed source",
 }
+VOCABULARIES[4] = VOCABULARIES[3] | {
+    "forward": "slot commands hop_count",
+    "prevote": "slot hop_count",
+    "route": "slot ballot path is_cut_off votes",
+    "gRPC fields": "accepted ballot chosen hop_count is_cut_off lacks last more offered_bytes "
+    "offset path promised source votes",
+}
 
-FIRST_MESSAGE_OF_0_6_0 = b'0d8adc6c[1,"5296451d9379a821",2,1,{"type":"Have","slot":0,"lacks":true}]'
+FIRST_MESSAGES = {
+    1: b'0d8adc6c[1,"5296451d9379a821",2,1,{"type":"Have","slot":0,"lacks":true}]',
+    3: b'acec09d4[3,"5296451d9379a821",2,1,{"type":"Have","slot":0,"lacks":true}]',
+}
 
 
 def test_messages_change_only_with_their_version():
@@ -55,11 +65,12 @@ def test_messages_change_only_with_their_version():
     assert vocabulary == VOCABULARIES[MESSAGE_VERSION], "raise MESSAGE_VERSION, and add a row"
 
 
-def test_replica_refuses_the_first_message_of_an_earlier_release_and_names_the_remedy():
+@pytest.mark.parametrize("version", FIRST_MESSAGES, ids=["0.6.0", "0.9.0"])
+def test_replica_refuses_the_first_message_of_an_earlier_release_and_names_the_remedy(version):
     replica = multi.Replica(1, 2, [])
     replica.synced(replica.to_sync())
     with pytest.raises(
-        ValueError, match=r"version 1 instead of .* start them with the same release"
+        ValueError, match=rf"version {version} instead of .* start them with the same release"
     ):
-        replica.receive(0, FIRST_MESSAGE_OF_0_6_0)
+        replica.receive(0, FIRST_MESSAGES[version])
     assert replica.synced(replica.to_sync()).messages == ()

@@ -1,5 +1,7 @@
 """How soon a cluster of ``Node`` objects serves again, in the simulation. Times are virtual."""
 
+from collections import Counter
+
 import pytest
 
 from paxos._multi.clients import Clients
@@ -13,8 +15,8 @@ from tests.support.multi.node_simulation.recovery.plan import Fault, Plan, draw
 from tests.support.multi.node_simulation.recovery.run import run_plan
 from tests.support.thorough import THOROUGH
 
-SEEDS_WITH_RARE_RULES = [305, 1075, 9177, 12812]
-"""Here fire the limit of excuses, the later source's time, the snapshot delay, and the hurry."""
+SEEDS_WITH_RARE_RULES = [305, 1075, 9177]
+"""Here fire the limit of excuses, the later source's time, and the snapshot delay."""
 
 
 @pytest.mark.parametrize("seed", [2, 3, 6])
@@ -65,16 +67,12 @@ def report_no_lost_link(patch):
 
 
 def never_end_the_back_off(patch):
-    def hear_of(elector, ballot, *given, **options):
-        count = elector.attempt_count
-        if is_higher := real_hear_of(elector, ballot, *given, **options):
-            elector.attempt_count = max(count, min(count + 1, 3))
-        return is_higher
+    def restart_timer(elector):
+        elector.attempt_count = most[elector] = max(most[elector], elector.attempt_count)
+        real_restart_timer(elector)
 
-    real_hear_of = Elector.hear_of
-    patch.setattr(Elector, "hear_of", hear_of)
-    patch.setattr(Elector, "end_back_off", lambda _: None)
-    patch.setattr(Elector, "shorten_timeout", lambda _: False)
+    real_restart_timer, most = Elector.restart_timer, Counter()
+    patch.setattr(Elector, "restart_timer", restart_timer)
 
 
 @pytest.mark.parametrize(
@@ -99,7 +97,7 @@ def test_restart_of_all_nodes_with_a_full_log_on_slow_links_takes_under_two_seco
 
 
 @pytest.mark.parametrize("node_count", [3, 5])
-def test_flapping_link_deposes_the_leader_at_most_once_from_each_end(monkeypatch, node_count):
+def test_flapping_link_does_not_depose_the_leader(monkeypatch, node_count):
     def candidacy_count(*faults):
         candidates.clear()
         run_plan(Plan(node_count=node_count, clients="all", pause_s=0.05, faults=faults))
@@ -113,6 +111,7 @@ def test_flapping_link_deposes_the_leader_at_most_once_from_each_end(monkeypatch
     real_take_over, candidates = Clients.take_over, []
     monkeypatch.setattr(Clients, "take_over", take_over)
     usual_count, flap = candidacy_count(), Fault("flap", duration_s=12)
-    assert 1 <= candidacy_count(flap) - usual_count <= 2
-    install_switches(monkeypatch, off="flapping link")
+    assert candidacy_count(flap) == usual_count
+    # A node that does not ask its peers takes each reset for the leader's failure.
+    monkeypatch.setattr(Elector, "may_lead_now", lambda elector: elector.is_cut_off)
     assert candidacy_count(flap) - usual_count > 4
