@@ -137,7 +137,9 @@ class Admission:
     def on_election_timer(self) -> None:
         """Let the node act on the commands that have no result, unless busy links explain that."""
         elector = self.clients.elector
-        if self.clients.is_overdue and self.context.has_pre_vote and elector.replies is None:
+        # During a catch-up, a pre-vote would only take bandwidth from the transfer.
+        is_late = self.clients.is_overdue and not self.outbox.source.excuses_timeout()
+        if is_late and self.context.has_pre_vote and elector.replies is None:
             elector.start_pre_vote()
             return
         if self._excuses_timeout():
@@ -160,15 +162,18 @@ class Admission:
         if self.outbox.has_long_report:
             # Phase 1 may have to report a whole window, or after an upgrade every slot since the
             # checkpoint. A new ballot would start from the beginning.
+            self._excuse_count = 0
             return True
         if self.outbox.source.excuses_timeout():
             # This node could not win an election, and its own promise would make it reject the
             # leader's Accepts afterwards.
             return True
-        moved_bytes = self.outbox.moved_bytes
+        # A candidate for its peers' commands would resign before a large Promise can arrive.
+        awaits_promises = self.clients.leader.election is not None and not self.clients.is_overdue
+        is_moving = awaits_promises or self.outbox.moved_bytes > limits.small_bytes
         unapplied_bytes = sum(byte_count(one.value) for one in self.acceptor.accepted.values())
         work_bytes, self._applied_bytes = unapplied_bytes + self._applied_bytes, 0
-        is_busy = moved_bytes > limits.small_bytes and work_bytes >= limits.batch_bytes // 2
+        is_busy = is_moving and work_bytes >= limits.batch_bytes // 2
         is_excused = is_busy and self._excuse_count < _MAX_EXCUSE_COUNT
         self._excuse_count += is_excused
         return is_excused

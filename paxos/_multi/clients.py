@@ -220,9 +220,11 @@ class Clients:
         if self.leader.ballot is not None:
             # The leader may have dropped the commands because its queue was full.
             self.leader.enqueue(overdue, context.node_id)
-        is_leading = self.leader.leads and self.learner.applied > elector.applied_before
-        if is_leading or (elector.replies is not None and elector.path):
-            self.forward(overdue, peers := elector.path[1:2])
+        has_grown = self.learner.applied > elector.applied_before
+        if (self.leader.leads and has_grown) or (elector.replies is not None and elector.path):
+            self.forward(overdue, elector.path[1:2])
+            # While slots arrive, copies of them would only slow the link down.
+            peers = () if has_grown else elector.path[1:2]
         else:
             peers = context.peers if elector.replies is None else tuple(sorted(elector.replies))
             self._hand_over(peers)

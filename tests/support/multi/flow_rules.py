@@ -54,7 +54,7 @@ RULES = {
     "busy excuse": Rule(
         Admission,
         "_excuses_timeout",
-        "moved_bytes > limits.small_bytes and work_bytes >= limits.batch_bytes // 2",
+        "is_moving and work_bytes >= limits.batch_bytes // 2",
         "False",
     ),
     "limit of excuses": Rule(

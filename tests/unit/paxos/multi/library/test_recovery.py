@@ -1,6 +1,7 @@
 """How soon a cluster of ``Node`` objects serves again, in the simulation. Times are virtual."""
 
 from collections import Counter
+from dataclasses import replace
 
 import pytest
 
@@ -32,6 +33,12 @@ def test_random_faults_stay_within_their_limits(seed):
 @pytest.mark.parametrize("seed", [98, 133, 195], ids=["duel", "unsent commands", "large Promises"])
 def test_seed_that_has_found_a_stall_stays_within_its_limits(seed):
     assert run_plan(draw(seed)).outages.longest_s > 0
+
+
+def test_candidate_without_clients_waits_for_large_promises():
+    """Its peers share a slow link to it, so each part of a Promise takes longer than a timeout."""
+    plan = draw(99)
+    assert run_plan(replace(plan, seed=2, faults=plan.faults[:1])).outages.longest_s > 0
 
 
 def test_same_seed_sends_the_same_messages():

@@ -90,7 +90,7 @@ def test_burst_ends_on_links_that_carry_200_messages_a_second():
 def test_longer_election_timeout_suits_a_very_slow_link():
     """One batch takes 1.7 s, so the default timeout causes needless elections."""
     default, patient = (
-        SlowCluster(0, 3, 0.3, 50, **options).elect().burst([1], 1_000_000, LARGE_BYTES)
+        SlowCluster(0, 3, 0.3, 50, **options).elect().burst([2], 1_000_000, LARGE_BYTES)
         for options in ({}, {"election_timeout_ms": 4_000, "resend_interval_ms": 1_000})
     )
     assert patient.byte_ratio < 1.1 < default.byte_ratio < 15
