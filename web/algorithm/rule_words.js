@@ -10,7 +10,7 @@ export const singleRules = {
 };
 
 export const multiRules = {
-  "1a": {"name": "1a", "role": "Candidate", "text": "Pick a ballot b that only you may use, above any that you have used or seen. Sync b to disk, then send Prepare(b, s) to all; s is your first unapplied slot. Start again if you apply s before you lead, or if a command still waits after a random timeout that grows with each election."},
+  "1a": {"name": "1a", "role": "Candidate", "text": "Pick a ballot b that only you may use, above any that you have used or seen. Sync b to disk, then send Prepare(b, s) to all; s is your first unapplied slot. Start again if you apply s before you lead. You may also start again if a command still waits after a random timeout that grows with each election."},
   "1b": {"name": "1b", "role": "Acceptor", "text": "On Prepare(b, s): if you have applied s, reply only with chosen values or a snapshot. Else, if you promised a higher ballot, reply Nack. Otherwise promise b for all slots, sync, then reply Promise(b) with the ballot and value that you last accepted in each slot from s on."},
   "2a": {"name": "2a", "role": "Leader", "text": "Wait for complete Promises for b from a majority, counting each acceptor once. For each slot i from s on, pick v only once for b: the value reported for i with the highest ballot; else a no-op if a later slot has a report; else new commands. Send Accept(b, i, v) to all."},
   "2b": {"name": "2b", "role": "Acceptor", "text": "On Accept(b, i, v): refuse as in 1b if you have applied i or promised a higher ballot. Otherwise accept (b, v) in slot i, also promise b for all slots, sync, then reply Accepted(b, i)."},

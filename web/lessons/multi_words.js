@@ -61,7 +61,7 @@ export const multiLessons = {
     beats: [
       "The leader n1 proposes color=red in slot 2. Its Accepts to n2 and n3 are lost, so only n1 accepts it. A leader may start the next slot without waiting for this one.",
       "size=large is chosen in slot 3, and n1 knows it. n2 and n3 have accepted nothing in slot 2, so nothing is chosen there yet.",
-      "A client reads from n2, which starts an *election*. Its *pre-vote* showed that n3 has lost the leader too. n2 has applied only slot 1, so its Prepare(2.n2) covers all slots from 2 on.",
+      "A client reads from n2, which starts an *election*. It cannot reach the leader, and has checked that n3 cannot either. n2 has applied only slot 1, so its Prepare(2.n2) covers all slots from 2 on.",
       "n2 and n3 have promised, so n2 is the new leader. Both Promises report size=large in slot 3, and nothing in slot 2.",
       "n2 proposes size=large again in slot 3. A slot's highest-ballot report may already be chosen, as this one is, so n2 must keep it. This is the rule of single-decree Paxos, used in each slot.",
       "The gap is closed, and n2 applies slots 2 and 3. size=large takes effect, although its client got no reply. The read that started the election comes next, in slot 4.",
