@@ -9,6 +9,7 @@ from functools import cache, partial
 import pytest
 
 from paxos import multi
+from paxos._multi.context import Context
 from paxos._multi.effects import Received
 from paxos.multi._driver import ReplicaDriver
 from paxos.multi._files import LockedFiles
@@ -223,6 +224,10 @@ def test_mistake_of_an_operator_breaks_no_rule(name):
 
 @pytest.mark.parametrize("name", ["volume needed", "wrong number"])
 def test_admit_without_a_probe_is_caught(monkeypatch, name):
+    if name == "wrong number":
+        # Such a node gets no replies, so the pre-vote alone would keep it from sending a command.
+        monkeypatch.setattr(Context, "has_pre_vote", property(lambda _: False, lambda *_: None))
+        simulate_mistake(name)
     skipped = property(lambda _: True, lambda *_: None)
     monkeypatch.setattr(Rejoin, "_is_probe_applied", skipped, raising=False)
     with pytest.raises(Violation, match=r"keeps its vote|another disk has replaced"):

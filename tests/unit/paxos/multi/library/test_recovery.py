@@ -62,6 +62,7 @@ KILLED_SOURCE = Plan(
     clients="all",
     faults=(Fault("wipe", "follower", duration_s=0.3), Fault("kill", "sender", duration_s=12)),
 )
+SILENT_LEADERS = Plan(clients="all", faults=(Fault("pause", duration_s=0.3),) * 6)
 
 
 def store_no_mark(patch):
@@ -88,7 +89,7 @@ def never_end_the_back_off(patch):
         (store_no_mark, draw(100)),
         (report_no_lost_link, draw(89)),
         (report_no_lost_link, KILLED_SOURCE),
-        (never_end_the_back_off, draw(118)),
+        (never_end_the_back_off, SILENT_LEADERS),
     ],
 )
 def test_planted_cause_of_a_slow_recovery_is_caught(monkeypatch, plant, plan):
