@@ -46,6 +46,9 @@ def test_released_code_refuses_the_records_of_a_rejoin(released, tmp_path, has_m
     refused[-1].write_bytes(*cluster.disks[2].records)
     cluster.check()
     refused.append(copy("admitted", 3))
+    # The `admit` may be repeated after its checkpoint, so write until the next one.
+    assert {cluster.write(1).status for _ in range(7)} == {"ok"}
+    assert not has_voted_for_admission(cluster, 2)
     # Release 0.7.0 respects the voting disks in a store's checkpoint, but not in a machine's.
     (refused if has_machine else opened).append(copy("checkpoint", 2))
     cluster.kill(*cluster.nodes)
