@@ -41,6 +41,8 @@ class Model:
         reaches: the reachability properties (``rules.SOMETIMES``) that some state must have.
         crashing: the nodes that may crash.
         timeouts: how often election timers may fire; ``None`` for any number of times.
+        forces_elections: whether a node without a command may also start phase 1, at the cost of
+            a ballot and a timeout. This can multiply the number of states.
         replaced: the node that may lose its disk and restart on a new one.
         restored_after: that node may restart on its old disk once the ``put`` of this value
             was acknowledged.
@@ -59,6 +61,7 @@ class Model:
     crashes: int = 0
     crashing: tuple[NodeId, ...] = MEMBERS
     timeouts: int | None = None
+    forces_elections: bool = True
     replaced: NodeId | None = None
     restored_after: str | None = None
     cut: tuple[NodeId, ...] = ()
@@ -94,6 +97,8 @@ class Model:
             parts.append(f"{self.crashes} crash{'es' * (self.crashes > 1)} of {nodes}")
         if self.timeouts is not None:
             parts.append(_counted(self.timeouts, "election timeout"))
+        if not self.forces_elections:
+            parts.append("elections only at nodes with a command")
         if self.replaced is not None:
             parts.append(f"a new disk for {node_name(self.replaced)}")
         if self.restored_after:
@@ -155,6 +160,7 @@ _SMALL: Final = (
         crashes=2,
         cut=_APART,
         settings=_CHECKPOINTS,
+        forces_elections=False,
     ),
     Model(
         "checkpoint",
@@ -166,6 +172,7 @@ _SMALL: Final = (
         crashing=(3,),
         cut=_APART,
         settings=_CHECKPOINTS,
+        forces_elections=False,
     ),
     Model(
         "relay",
@@ -176,6 +183,7 @@ _SMALL: Final = (
         timeouts=1,
         cut=_APART,
         forwards=True,
+        forces_elections=False,
     ),
     Model("lost-disk", _RIVALS, ballots=3, slots=1, reaches=("write",), replaced=3, cut=_APART),
     Model(
@@ -196,6 +204,7 @@ _SMALL: Final = (
         crashes=1,
         cut=_APART,
         delays_own=True,
+        forces_elections=False,
     ),
     Model(
         "snapshot",
@@ -207,6 +216,7 @@ _SMALL: Final = (
         crashing=(3,),
         cut=_APART,
         settings=_CHECKPOINTS,
+        forces_elections=False,
     ),
     Model(
         "replace",
@@ -215,6 +225,7 @@ _SMALL: Final = (
         slots=1,
         reaches=("epoch", "new-vote"),
         replaced=3,
+        forces_elections=False,
     ),
 )
 _LARGE: Final = (
@@ -227,6 +238,7 @@ _LARGE: Final = (
         timeouts=1,
         replaced=3,
         restored_after="apple",
+        forces_elections=False,
     ),
     Model(
         "forward",
@@ -236,6 +248,7 @@ _LARGE: Final = (
         reaches=("relay", "read"),
         timeouts=1,
         forwards=True,
+        forces_elections=False,
     ),
     Model(
         "duel",
@@ -245,6 +258,7 @@ _LARGE: Final = (
         reaches=("reported", "crash"),
         crashes=1,
         delays_own=True,
+        forces_elections=False,
     ),
 )
 

@@ -212,7 +212,7 @@ class Tables:
         for timer, count in (Timer.ELECTION, 1), (Timer.RESEND, 1), (Timer.RESEND, 2):
             if timer in context.timers:
                 yield Move(node_id, (replicas.fired(timer, node_id),) * count)
-        if inputs := replicas.forced_election(node.replica):
+        if self.model.forces_elections and (inputs := replicas.forced_election(node.replica)):
             yield Move(node_id, inputs)
         if self._may_crash(node_id):
             yield Move(node_id, fault="crash")

@@ -28,21 +28,21 @@ from paxos.variants._multi import VARIANTS
 from tests.support.thorough import THOROUGH
 
 STATE_COUNTS = {
-    "election": 20_905,
+    "election": 24_839,
     "two-slots": 4_543,
-    "log": 16_271,
-    "read": 27_007,
-    "restart": 30_008,
-    "checkpoint": 17_405,
-    "relay": 19_249,
-    "lost-disk": 15_956,
-    "retry": 51_135,
-    "crash": 83_863,
-    "snapshot": 83_828,
-    "replace": 78_878,
-    "old-disk": 175_038,
+    "log": 46_352,
+    "read": 73_630,
+    "restart": 7_656,
+    "checkpoint": 2_889,
+    "relay": 19_803,
+    "lost-disk": 155_847,
+    "retry": 119_486,
+    "crash": 23_617,
+    "snapshot": 13_390,
+    "replace": 30_906,
+    "old-disk": 180_983,
     "forward": 536_009,
-    "duel": 799_069,
+    "duel": 207_230,
 }
 LARGEST_MODELS = {"forward", "duel"}
 VIOLATED = {

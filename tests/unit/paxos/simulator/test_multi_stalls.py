@@ -7,7 +7,7 @@ from paxos._multi.link import Link
 from paxos._multi.messages import payload_bytes
 from paxos._multi.transfer import Transfer
 from paxos.simulator._multi import liveness, node
-from paxos.simulator._multi.fuzz import run_seed
+from paxos.simulator._multi.fuzz import run_plan, run_seed
 from paxos.simulator._multi.plan import make_plan
 from tests.support.thorough import THOROUGH
 
@@ -48,16 +48,18 @@ def give_up_on_a_silent_peer(patch):
 
 
 FIRST_SEEDS = {
-    count_no_header_without_backstop: 53,
-    never_repeat_a_ping: 83,
+    count_no_header_without_backstop: 37,
+    never_repeat_a_ping: 10,
     never_end_a_snapshot_delay: 397,
-    give_up_on_a_silent_peer: 191,
+    give_up_on_a_silent_peer: 262,
 }
 """Where each search starts. Seeds shift with the plans, so a search goes on for a while."""
 
 
-def first_failure(first, count=400):
-    outcomes = map(run_seed, range(first, first + count))
+def first_failure(first, count=2_000):
+    """Search the seeds with the smallest window, in which flow control withholds the most."""
+    plans = map(make_plan, range(first, first + count))
+    outcomes = (run_plan(plan) for plan in plans if plan.limits.window_bytes == 300)
     return next(outcome for outcome in outcomes if outcome.rule)
 
 
