@@ -45,6 +45,7 @@ ALWAYS_PATTERNS: Final = (
     "tests/project/test_renamed_members.py",
     "tests/docker/test_lecture.py",
     "tests/unit/paxos/simulator/test_multi_progress.py",
+    "tests/unit/paxos/simulator/test_multi_links.py",
 )
 """Files that run at any cost: released names and data, the README's steps, and liveness."""
 

@@ -1,6 +1,7 @@
 """Clients of a simulated Multi-Paxos cluster in which only some links work, or disks are slow."""
 
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import permutations
 
 from paxos._multi.commands import Command, Result
@@ -34,6 +35,13 @@ def run_for(world, duration_ms):
     world.run(world.now_ns // MS + duration_ms)
 
 
+def cut_ways(world, ways, *, is_reported):
+    action = "cut" if is_reported else "drop"
+    for source, to in ways:
+        rule = do.GateRule(action, f"{source}-{to}", (f"n{source}",), (f"n{to}",), percent=100)
+        world.network.set_rule(rule, 0)
+
+
 def serve(
     seed,
     size,
@@ -51,11 +59,7 @@ def serve(
     world = MultiWorld(seed, size, conditions=slow if sync_ms else CALM)
     world.run()
 
-    def cut(ways):
-        for source, to in ways:
-            action = "cut" if is_reported else "drop"
-            rule = do.GateRule(action, f"{source}-{to}", (f"n{source}",), (f"n{to}",), percent=100)
-            world.network.set_rule(rule, 0)
+    cut = partial(cut_ways, world, is_reported=is_reported)
 
     def put(node, on_end, timeout_ms=60_000):
         world.call(node, Command("", 0, "put", "k", "v"), on_end, timeout_ms=timeout_ms)

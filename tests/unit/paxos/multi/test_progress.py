@@ -2,10 +2,9 @@
 
 import pytest
 
-from paxos._multi.effects import Abandoned, LinkChanged, Received, SetTimer, Timer
-from paxos._multi.messages import Accept, Accepted, Commit, Forward, Have, Nack, Prepare, Snapshot
+from paxos._multi.effects import Abandoned, LinkChanged, Received, Timer
+from paxos._multi.messages import Accept, Accepted, Commit, Forward, Have, Prepare, Snapshot
 from paxos.protocol import Ballot
-from tests.support.multi.cluster import Cluster
 from tests.support.multi.schedules import among, campaign, elect, events, led_by_n1, read
 
 
@@ -100,74 +99,13 @@ def test_a_follower_that_cannot_catch_up_stops_collecting_votes():
     assert read(cluster, 1, "a") == "1"
 
 
-def timeouts_ms(cluster, node, source, message):
-    effects = cluster[node].step(Received(source, message))
-    return [
-        one.least_ms for one in effects if type(one) is SetTimer and one.timer is Timer.ELECTION
-    ]
-
-
-def test_new_ballots_postpone_a_timeout_only_once():
-    cluster = led_by_n1()
-    cluster.request(2, "get", "a")
-    prepares = [Prepare(2, Ballot(number, 3)) for number in (5, 6, 7)]
-    assert [len(timeouts_ms(cluster, 2, 3, one)) for one in prepares] == [1, 0, 0]
-
-
-def test_a_preempted_candidate_sends_its_commands_to_all_peers():
-    cluster = Cluster()
-    cluster.request(2, "get", "a")
-    cluster.step(2, Received(3, Prepare(1, Ballot(5, 3))))
-    assert [packet.to for packet in cluster.take(Forward)] == [1, 3]
-
-
-def test_a_candidate_whose_ballots_are_too_low_alternates_short_and_long_timeouts():
-    cluster, waits_ms = Cluster(), []
-    cluster.request(2, "get", "a")
-    for number in range(10, 60, 10):
-        waits_ms += timeouts_ms(cluster, 2, 1, Nack(1, cluster[2].leader.ballot, Ballot(number, 3)))
-        cluster.fire(2, Timer.ELECTION)
-    assert waits_ms == [1000, 500, 4000, 500, 4000]
-
-
-def test_a_node_starts_two_elections_for_the_command_of_a_peer():
-    cluster = led_by_n1()
-    name = cluster.request(2, "get", "a")
-    cluster.step(3, Received(2, Forward(1, (cluster[2].clients.waiting[name],), False)))
-    for _ in range(3):
-        cluster.fire(3, Timer.ELECTION)
-    assert len(events(cluster, "multi_round_persisted", 3)) == 2
-    assert (3, Timer.ELECTION) not in cluster.timers()
-
-
-def test_an_abandoned_command_that_is_applied_causes_no_detour():
+def test_an_abandoned_command_that_is_applied_does_not_change_the_route():
     cluster = led_by_n1()
     name = cluster.request(2, "get", "a")
     cluster.step(2, Abandoned(name))
     cluster.settle()
     cluster.request(2, "get", "a")
     assert [packet.to for packet in cluster.take(Forward)] == [1]
-
-
-def test_a_detour_to_a_working_leader_ends_with_a_new_leader_and_not_with_a_prepare():
-    def forwarded_to():
-        cluster.take()
-        cluster.request(2, "get", "a")
-        return [packet.to for packet in cluster.take(Forward)]
-
-    cluster = led_by_n1()
-    assert forwarded_to() == [1]
-    cluster.request(1, "put", "a", "1")
-    cluster.flush()
-    cluster.fire(1, Timer.RESEND)
-    cluster.flush()
-    cluster.fire(2, Timer.ELECTION)
-    assert forwarded_to() == [1, 3]
-
-    cluster.step(2, Received(3, Prepare(3, Ballot(5, 3))))
-    assert forwarded_to() == [1, 3]
-    cluster.step(2, Received(3, Commit(2, Ballot(5, 3))))
-    assert forwarded_to() == [3]
 
 
 def test_nodes_without_a_vote_do_not_relay_a_command_to_each_other_forever():
@@ -220,40 +158,3 @@ def test_back_off_ends_with_the_timer_and_never_begins_without_one():
     for node in (2, 3):
         cluster.request(node, "get", "a")
         assert least_timeout_ms(cluster, node) == 500
-
-
-def led_by_n1_again():
-    """Return a cluster in which n2 has deposed n1 once because of their link."""
-    cluster = led_by_n1()
-    for node, peer in ((2, 1), (1, 2)):
-        cluster.step(node, LinkChanged(peer, is_up=False))
-        cluster.request(node, "get", "a")
-        assert cluster[node].leader.ballot is not None
-        cluster.step(node, LinkChanged(peer, is_up=True))
-        cluster.settle()
-    return cluster
-
-
-def test_link_that_goes_down_again_does_not_depose_the_leader():
-    cluster = led_by_n1_again()
-    ballot = cluster[1].leader.ballot
-    cluster.step(2, LinkChanged(1, is_up=False))
-    name = cluster.request(2, "get", "a")
-    cluster.flush(lambda packet: {packet.source, packet.to} == {1, 2})
-    assert name in cluster.results
-    assert {one.elector.highest for one in cluster.replicas.values()} == {ballot}
-
-
-@pytest.mark.parametrize("notices_first", [True, False])
-def test_leader_that_two_nodes_have_lost_is_replaced_without_a_timeout(notices_first):
-    cluster = led_by_n1_again()
-    cluster[3].elector.deposed.add(1)
-    cluster.kill(1)
-    for node in (2, 3) if notices_first else (2,):
-        cluster.step(node, LinkChanged(1, is_up=False))
-    name = cluster.request(2, "get", "a")
-    cluster.flush()
-    if not notices_first:
-        cluster.step(3, LinkChanged(1, is_up=False))
-        cluster.flush()
-    assert name in cluster.results

@@ -1,12 +1,10 @@
 """Clients get answers whenever their node, or a neighbour of it, reaches a majority."""
 
-import random
 from itertools import combinations, pairwise
 
 import pytest
 
 from paxos._multi.commands import Command, Result
-from paxos.checker import check_lines
 from paxos.simulator._multi.world import MultiWorld
 from tests.support.multi.connectivity import CASES, MS, run_for, serve
 from tests.support.thorough import THOROUGH
@@ -34,26 +32,9 @@ def test_partial_connectivity(case, how, seed):
     assert served.ballot_count <= 20
 
 
-# In seed 120, a candidate without a majority is next to the only route to the leader.
-@pytest.mark.parametrize("seed", range(150) if THOROUGH else [*range(6), 120])
-def test_any_links_that_connect_one_node_to_a_majority(seed):
-    rng, clients = random.Random(seed), []
-    while not clients:
-        size = rng.choice([3, 5, 5, 7])
-        links = [one for one in combinations(range(1, size + 1), 2) if rng.random() < 0.4]
-        around = {
-            n: {n, *(m for one in links if n in one for m in one)} for n in range(1, size + 1)
-        }
-        clients = sorted({m for own in around.values() if len(own) > size / 2 for m in own})
-    how = {"is_reported": rng.random() < 0.5, "deadline_ms": rng.choice([300, 60_000])}
-    served = serve(seed, size, links, rng.sample(clients, min(3, len(clients))), **how, seconds=60)
-    assert_all_are_served(served, 60)
-    assert check_lines(served.world.lines, trusted=True).violations == ()
-
-
 @pytest.mark.parametrize("seed", SEEDS)
 def test_candidates_without_a_majority_starve_no_client(seed):
-    """n3 and n5 compete for n3's client, and n4 hears a new ballot every few seconds."""
+    """n3 has a client, but neither it nor its neighbour n5 reaches a majority."""
     links = [(1, 4), (1, 6), (1, 7), (4, 5), (5, 3)]
     world, answered = serve(seed, 7, links, [], is_reported=True, seconds=0).world, set()
 
@@ -74,10 +55,10 @@ def test_candidates_without_a_majority_starve_no_client(seed):
 
 @pytest.mark.parametrize("seed", range(8 if THOROUGH else 3))
 def test_candidate_without_a_majority_reaches_a_distant_leader_through_its_neighbour(seed):
-    """n5 leads, three links from n1. n1 starts a ballot whenever n2 brings it chosen values."""
+    """n5 leads, three links from n1."""
     links = [(1, 2), (2, 4), (3, 4), (3, 5), (4, 5)]
     answers = serve(seed, 5, links, [5, 1], deadline_ms=300, seconds=60).answers[1]
-    assert max(later - earlier for earlier, later in pairwise([0, *answers, 60_000])) < 20_000
+    assert max(later - earlier for earlier, later in pairwise([0, *answers, 60_000])) < 3000
 
 
 def test_clients_with_short_deadlines_replace_a_silent_leader():
