@@ -40,8 +40,8 @@ class Clients:
         self.elector = elector
         self.waiting: dict[Name, Command] = {}
         self.must_resubmit = False
-        # The commands that have had no result since the election timer was last started, or since
-        # they were resubmitted. Their clients may have given up meanwhile.
+        # The commands that have had no result since the election timer was last started, and newer
+        # ones that a peer has sent or that have no next hop. Their clients may have given up.
         # Those that came by a relay map to ``None``, so that they are not handed over forever.
         self._unanswered: dict[Name, Command | None] = {}
         # For commands that this node relayed to the leader: the peer that each command came from,
@@ -75,7 +75,7 @@ class Clients:
         """Reply to the clients that wait for these results, once each."""
         due = tuple(pair for pair in results if self.waiting.pop(pair[0], None) is not None)
         if due:
-            for name, _ in due if self._unanswered else ():
+            for name, _ in due:
                 self._unanswered.pop(name, None)
             self.context.emit(Answer(self.learner.applied, due))
 
@@ -154,14 +154,14 @@ class Clients:
 
     # --- a change of leader -----------------------------------------------------------
 
-    def hear_of(self, ballot: Ballot, source: NodeId) -> None:
+    def hear_of(self, ballot: Ballot, source: NodeId | None) -> None:
         """If this ballot is the highest so far, follow its owner and resubmit the commands."""
         if ballot > self.elector.highest:
             self.resign(f"it heard of the higher ballot {ballot}")
             self.elector.follow(ballot)
             if self.waiting or self.elector.replies is not None:
                 self.restart_timer()
-        if self.elector.next_hop is None:
+        if self.elector.next_hop is None and source is not None:
             self.elector.use_direct_link(source)
 
     def take_over(self) -> None:

@@ -177,7 +177,9 @@ class Replica:
         else:
             self.acceptor.on_accept(source, message)
         self.context.effects = list(map(self.marker.with_mark, self.context.effects))
-        self.clients.hear_of(message.ballot, source)
+        # A rival candidate may have no majority, so its Prepare does not show a route.
+        is_rival = isinstance(message, Prepare) and self.leader.election is not None
+        self.clients.hear_of(message.ballot, None if is_rival else source)
         if isinstance(message, Accept):
             self._learn_up_to(message.chosen, message.ballot)
 

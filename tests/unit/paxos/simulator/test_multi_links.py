@@ -13,7 +13,7 @@ from paxos._multi.commands import Command, Result
 from paxos._multi.election import Elector
 from paxos.checker import check_lines
 from paxos.simulator._multi.world import MultiWorld
-from tests.support.multi.connectivity import MS, cut_ways, run_for
+from tests.support.multi.connectivity import MS, cut_ways
 from tests.support.thorough import THOROUGH
 
 LIMIT_MS = 3000
@@ -96,8 +96,10 @@ class Run:
 
     def longest_wait_ms(self, answer_count=2):
         """Run until each covered client has this many answers, or has waited beyond the limit."""
+        until_ms = self.world.now_ns // MS
         while True:
-            run_for(self.world, 100)
+            until_ms += 100
+            self.world.run(until_ms)
             longest_ms = max(max([self._open_wait_ms(n), *self.waits_ms[n]]) for n in self.covered)
             if longest_ms > LIMIT_MS or all(
                 len(self.waits_ms[n]) >= answer_count for n in self.covered
