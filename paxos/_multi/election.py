@@ -89,16 +89,17 @@ class Elector:
 
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
         """Record that the link to a peer came up or went down."""
+        if self.replies is not None:
+            self.replies.pop(peer, None)
+            if is_up:
+                self.context.send(peer, PreVote(self.learner.applied, 0))
         if is_up:
             self.links_down.discard(peer)
             self.use_direct_link(peer)
         else:
             self.links_down.add(peer)
-            self.next_hop = None if peer == self.next_hop else self.next_hop
-        if self.replies is not None:
-            self.replies.pop(peer, None)
-            if is_up:
-                self.context.send(peer, PreVote(self.learner.applied, 0))
+            if peer == self.next_hop:
+                self.next_hop = self.path[1] if self.path else None
 
     def use_direct_link(self, peer: NodeId) -> None:
         """Send commands straight to a peer whose link has just worked, if it is the leader."""
