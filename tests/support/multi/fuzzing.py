@@ -5,8 +5,9 @@ from functools import cache
 from paxos.parts import parts_of
 from paxos.simulator._multi.fuzz import run_seed
 
-FIRST_SEEDS = {"applied-slot-reused": 13, "expire-ignores-renewal": 15}
-"""Where the search starts for a variant that few seeds expose.
+FIRST_SEEDS = {"applied-slot-reused": 13, "expire-ignores-renewal": 15, "expire-without-log": 9}
+"""Where the search starts for a variant that few seeds expose, or whose earlier runs cannot be
+checked fully in parts.
 
 To find a new one, run ``paxos-lab fuzz --protocol multi --variant NAME --seeds 1..1000``.
 """

@@ -8,15 +8,20 @@ from paxos._multi import commands, recorder
 from paxos._multi.calls import Calls
 from paxos._multi.clients import Clients
 from paxos._multi.context import Context
+from paxos._multi.data import MAX_VALUE_BYTES
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
 from paxos._multi.limits import LIMITS
 from paxos._multi.store import Store
+from paxos.chance import Chance
 from paxos.events import problems
 from paxos.parts import parts_of
 from paxos.simulator._multi import liveness
 from paxos.simulator._multi.fuzz import MultiTally, find, run_plan, run_seed, shrink
+from paxos.simulator._multi.lock_workload import LockWorkload
+from paxos.simulator._multi.node import MultiNode
 from paxos.simulator._multi.plan import make_plan
+from paxos.simulator._multi.world import MultiWorld
 from paxos.variants._multi import VARIANTS
 from tests.support.multi.fuzzing import first_outcome
 from tests.support.multi.logs import violated
@@ -55,13 +60,28 @@ class TestCorrectProtocol:
         assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
         assert tally.unseen == ()
 
-    def test_a_queued_duplicate_of_a_refused_write_breaks_no_invariant(self):
-        """In this seed, it shares the refusal of a full session table with the first call."""
-        assert run_plan(replace(make_plan(102), reports_links=True)).rule is None
+    def test_a_queued_duplicate_of_a_refused_write_breaks_no_invariant(self, monkeypatch):
+        """It shares the refusal of a full session table with the first call."""
+        is_queued, found = MultiNode._is_queued, []
+        monkeypatch.setattr(
+            MultiNode, "_is_queued", lambda *given: found.append(is_queued(*given)) or found[-1]
+        )
+        world = MultiWorld(1, limits=replace(LIMITS, client_session_count=1))
+        # n2 learns results from later Accepts, and calls queue up while it syncs its votes.
+        for at_ms in range(1, 200):
+            calls = [(1, "first", at_ms), *[(2, "second", 1)] * (at_ms > 50)]
+            for node, session, number in calls:
+                write = commands.Command(session, number, "put", "k", "v")
+                world.after(at_ms * 1_000_000, world.call, node, write, lambda _result: None)
+        world.run()
+        assert any(found)
 
-    def test_transactions_with_the_largest_values_stay_within_their_limit(self, monkeypatch):
-        monkeypatch.setattr("paxos.simulator._multi.plan._SHORT_PERCENT", 0)
-        assert run_seed(930).rule is None
+    def test_transactions_with_the_largest_values_stay_within_their_limit(self):
+        locks = LockWorkload(Chance(1), "abc", lambda: "v" * MAX_VALUE_BYTES, LIMITS.message_bytes)
+        for _ in range(200):
+            Calls("n1", "", 1).open(
+                commands.Command("", 0, "txn", "", **locks.arguments("txn")), None, votes=True
+            )
 
     def test_a_seed_always_gives_the_same_valid_log(self):
         """Replay by seed depends on this."""
