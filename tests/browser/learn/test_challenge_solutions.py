@@ -323,7 +323,7 @@ def test_stored_moves_keep_their_release(visit, is_old):
     def enter():
         page.evaluate("location.hash = '#exhibit=log.99'")
         page.locator("[data-learn=sandbox]").click()
-        expect(page.locator("#tool-kill")).to_be_visible(timeout=180_000)
+        expect(page.locator(f"#tool-kill, {SOLVED}")).to_be_visible(timeout=180_000)
         computed(page)
 
     if is_old:

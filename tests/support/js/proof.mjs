@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 globalThis.document = { createTreeWalker: () => ({}), createComment: () => ({}), addEventListener() {}, documentElement: {} };
 document.createElement = () => ({ getContext: () => ({}) });
 globalThis.window = globalThis;
+globalThis.matchMedia ??= () => ({ matches: false });
 
 const { buildTimeline } = await import("../../../web/log/timeline.js");
 const { FIRST, opened } = await import("../../../web/state/app.js");
