@@ -6,6 +6,7 @@ from typing import Final
 
 from paxos._multi.commands import WITHOUT_KEY, Command
 from paxos._multi.data import NO_END, Data
+from paxos._multi.messages import KINDS
 from paxos._multi.transactions import Operation, Txn
 from paxos.protocol import NodeId, node_name
 from paxos.scenario import model as do
@@ -13,6 +14,7 @@ from paxos.scenario._multi.actions import NewDisk, RestoreDisk
 from paxos.simulator._multi.moves import OpenWatch, Stall
 
 _SHOWN_CHARACTER_COUNT: Final = 12
+_MESSAGE_NAMES: Final = {kind: message.__name__ for message, kind in KINDS.items()}
 
 
 def describe_request(command: Command, node: str) -> str:
@@ -78,7 +80,7 @@ def describe_stall(
     phrases: list[str | int | None] = [
         "drop" if stall.drops else "keep a copy of" if stall.copies else "stall",
         "all" if stall.percent == 100 else f"{stall.percent} % of",
-        " and ".join(kind.title() for kind in stall.kinds),
+        " and ".join(_MESSAGE_NAMES[kind] for kind in stall.kinds),
         "messages",
         source and f"from {node_name(source)}",
         to and f"to {node_name(to)}",
