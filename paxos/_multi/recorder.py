@@ -199,6 +199,8 @@ def _message_fields(message: messages.Message) -> Line:
             line["path"] = " ".join(_names(path))
         case messages.Ping(_, offset) | messages.Pong(_, offset):
             line["offset"] = offset
+        case messages.PreVote():
+            pass
     return line
 
 

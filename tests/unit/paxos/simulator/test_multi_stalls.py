@@ -3,6 +3,7 @@
 import pytest
 
 from paxos._multi import outbox, transfer
+from paxos._multi.limits import LIMITS
 from paxos._multi.link import Link
 from paxos._multi.messages import payload_bytes
 from paxos._multi.transfer import Transfer
@@ -50,16 +51,16 @@ def give_up_on_a_silent_peer(patch):
 FIRST_SEEDS = {
     count_no_header_without_backstop: 37,
     never_repeat_a_ping: 10,
-    never_end_a_snapshot_delay: 397,
+    never_end_a_snapshot_delay: 2698,
     give_up_on_a_silent_peer: 262,
 }
 """Where each search starts. Seeds shift with the plans, so a search goes on for a while."""
 
 
 def first_failure(first, count=2_000):
-    """Search the seeds with the smallest window, in which flow control withholds the most."""
+    """Search the seeds with a lowered window, in which flow control withholds the most."""
     plans = map(make_plan, range(first, first + count))
-    outcomes = (run_plan(plan) for plan in plans if plan.limits.window_bytes == 300)
+    outcomes = (run_plan(plan) for plan in plans if plan.limits.window_bytes < LIMITS.window_bytes)
     return next(outcome for outcome in outcomes if outcome.rule)
 
 
