@@ -166,8 +166,10 @@ function revealMoment() {
     if (chart.contains(document.activeElement))
       /** @type {HTMLElement | null} */ (chart.querySelector('[tabindex="0"]'))?.focus({ preventScroll: true });
     const freeWidth = frame.right - names.right;
-    if (marker.left < names.right + 0.3 * freeWidth || marker.left > frame.right - 8)
-      chart.scrollLeft += marker.left - (names.right + 0.8 * freeWidth);
+    // The space after the marker is for the rest of a bar that is in progress.
+    const rightmost = names.right + 0.8 * freeWidth;
+    if (marker.left < names.right + 0.3 * freeWidth || marker.left > rightmost)
+      chart.scrollLeft += marker.left - rightmost;
     if (current.top < frame.top || current.bottom > frame.bottom)
       chart.scrollTop += current.top - (frame.top + frame.height / 2);
   }
