@@ -53,7 +53,7 @@ _FIELDS: Final = {
     "have": {"lacks"},
     "entries": {"more"},
     "snapshot": set(),
-    "forward": {"hop_count"},
+    "forward": {"relayed", "hop_count"},
     "prevote": {"hop_count"},
     "route": {"ballot", "path", "is_cut_off", "votes"},
     "ping": {"offset", "offered_bytes"},
@@ -82,7 +82,7 @@ def encode(message: Message) -> bytes:
         case messages.Have():
             header["lacks"] = message.lacks
         case messages.Forward():
-            header["hop_count"] = message.hop_count
+            header |= {"relayed": bool(message.hop_count), "hop_count": message.hop_count}
             lines = (encode_batch(message.commands),)
         case messages.Promise():
             accepted = [(slot, _pair(proposal.ballot)) for slot, proposal in message.accepted]
@@ -268,7 +268,10 @@ def _number(number: object, what: str, least: int = 1) -> int:
 
 
 def _hop_count(header: dict[str, Any]) -> int:
-    return _number(header["hop_count"], "hop_count", least=0)
+    count = _number(header["hop_count"], "hop_count", least=0)
+    if "relayed" in header and _flag(header, "relayed") != (count > 0):
+        raise WireError("bad message", f"relayed contradicts the hop_count {count}")
+    return count
 
 
 def _flag(header: dict[str, Any], name: str) -> bool:

@@ -132,6 +132,7 @@ INVALID = [
         for hop_count in (-1, True, 1.0, "1", None, MAX_NUMBER + 1)
         for message in (m.Forward(0, (PUT,), hop_count), m.PreVote(0, hop_count))
     ),
+    (b'{"kind":"forward","slot":0,"relayed":true,"hop_count":0}\n[]', "bad message"),
     (m.PreVote(-1, 0), "bad number"),
     (encode(ROUTE) + b"\n[]", "bad values"),
     *(

@@ -43,7 +43,7 @@ VOCABULARIES[4] = VOCABULARIES[3] | {
     "prevote": "slot hop_count",
     "route": "slot ballot path is_cut_off votes",
     "gRPC fields": "accepted ballot chosen hop_count is_cut_off lacks last more offered_bytes "
-    "offset path promised source votes",
+    "offset path promised relayed source votes",
 }
 
 FIRST_MESSAGES = {
