@@ -188,6 +188,8 @@ def test_an_abandoned_write_cannot_overtake_the_next_one_in_its_lent_session():
 def test_a_node_that_is_cut_off_from_a_busy_leader_serves_its_clients(cut):
     """n1 always has clients. n3 reaches n2, and is not told that its link to n1 is down."""
     cluster = led_by_n1()
+    for replica in cluster.replicas.values():
+        replica.context.has_pre_vote = True
 
     def is_lost(packet):
         return (packet.source, packet.to) in cut
@@ -199,8 +201,10 @@ def test_a_node_that_is_cut_off_from_a_busy_leader_serves_its_clients(cut):
 
     name = cluster.request(3, "put", "a", "1")
     serve_n1()
-    cluster.fire(3, Timer.ELECTION)
-    serve_n1()
+    # The first half of the timeout makes the command late, and the second is for the pre-vote.
+    for _ in range(2):
+        cluster.fire(3, Timer.ELECTION)
+        serve_n1()
     assert name in cluster.results
 
     # Later commands go through n2 from the start, and need no timeout.
@@ -215,7 +219,7 @@ def test_a_forward_is_passed_on_only_once():
     cluster = led_by_n1()
     cluster.request(3, "get", "a")
     (sent,) = cluster.take(Forward)
-    relayed = sent._replace(to=2, message=replace(sent.message, relayed=True))
+    relayed = sent._replace(to=2, message=replace(sent.message, hop_count=1))
     cluster.deliver([relayed] * 2)
     assert [(packet.source, packet.to) for packet in cluster.take(Forward)] == [(2, 1)]
     assert events(cluster, "multi_forward_received", 2)[-1]["ignored"] == "this node does not lead"

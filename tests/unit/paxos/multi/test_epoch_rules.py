@@ -113,10 +113,11 @@ def test_a_late_admit_does_not_undo_a_finished_replacement():
     late_forward = cluster.take(Forward)
     cluster.step(2, Abandoned(abandoned))
     replace(cluster, 3, "second")
+    before = cluster[3].learner.applied
 
     cluster.deliver(late_forward)
     cluster.settle()
-    assert cluster[3].learner.applied == EPOCH_SLOT_COUNT + 1
+    assert EPOCH_SLOT_COUNT < cluster[3].learner.applied == before + 1 < 2 * EPOCH_SLOT_COUNT
     assert cluster[3].learner.votes
 
 
