@@ -143,6 +143,8 @@ class Admission:
             elector.start_pre_vote()
             return
         if self._excuses_timeout():
+            # The same data must not excuse a pre-vote that follows at once.
+            self.outbox.moved_bytes, self.outbox.has_long_report = 0, False
             elector.end_pre_vote()
             self.clients.restart_timer()
             return

@@ -30,7 +30,9 @@ def test_random_faults_stay_within_their_limits(seed):
     assert run_plan(draw(seed)).outages.longest_s > 0
 
 
-@pytest.mark.parametrize("seed", [98, 133, 195], ids=["duel", "unsent commands", "large Promises"])
+@pytest.mark.parametrize(
+    "seed", [75, 98, 133, 195], ids=["stale excuse", "duel", "unsent commands", "large Promises"]
+)
 def test_seed_that_has_found_a_stall_stays_within_its_limits(seed):
     assert run_plan(draw(seed)).outages.longest_s > 0
 
