@@ -59,7 +59,9 @@ def group_and_order(config: pytest.Config, items: list[pytest.Item]) -> None:
 
 def expected_seconds(config: pytest.Config, ids: Sequence[str]) -> dict[str, float]:
     """Estimate each test's duration as an equal share of its file's time."""
-    times = stored_times()[_table_of(config)]
+    tables = stored_times()
+    # A full list without a recorded time takes at least as long as its short list.
+    times = tables[SHORT] | tables[_table_of(config)]
     counts: dict[str, int] = defaultdict(int)
     for test in ids:
         counts[_file_of(test)] += 1
