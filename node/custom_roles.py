@@ -7,10 +7,10 @@ node's settings, never from a scenario, log, recipe or link, which contain only 
 import ast
 import difflib
 import inspect
-import linecache
 import os
 import re
 import sys
+import tokenize
 import traceback
 from collections.abc import Callable, Iterable
 from pathlib import Path
@@ -20,11 +20,11 @@ from typing import Any, Final
 from paxos import protocol
 from paxos._exercises.clashes import file_clashes
 from paxos._exercises.loops import EndlessLoop, compile_limited
-from paxos._exercises.source import decoded, rename_advice, take_future_flags
+from paxos._exercises.source import cache_lines, decoded, rename_advice, take_future_flags
 from paxos._exercises.texts import EXERCISES, method_hint
-from paxos._handler_errors import attribute_hint
+from paxos._handler_errors import CHANGED_IN_PLACE, attribute_hint
 
-IN_PLACE: Final = "changes a state in place. Return a new one: dataclasses.replace(self, ...)"
+IN_PLACE: Final = CHANGED_IN_PLACE
 _BASES: Final = {
     "acceptor": protocol.Acceptor,
     "proposer": protocol.Proposer,
@@ -109,7 +109,7 @@ def place_of(path: Path, thing: Any) -> str:
         return (
             place(path, [(inspect.getfile(thing), inspect.getsourcelines(thing)[1])]) or path.name
         )
-    except (OSError, TypeError):
+    except (OSError, TypeError, SyntaxError, tokenize.TokenError):
         return path.name
 
 
@@ -155,13 +155,7 @@ def _run(path: Path, source: str) -> ModuleType:
     # Do not execute a server script: it would never return.
     if _SERVER.search(source) and not _SUBCLASS.search(source):
         raise _no_class(path, source)
-    # Let ``inspect`` find a handler's line in any encoding, and after the file has been deleted.
-    linecache.cache[str(path)] = (
-        len(source),
-        None,
-        [f"{x}\n" for x in source.split("\n")],
-        str(path),
-    )
+    cache_lines(path, source)
     module = sys.modules[_MODULE] = ModuleType(_MODULE)
     module.__file__, module.__package__ = str(path), ""
     # Append, so that the user's files cannot shadow Paxos Lab's modules.

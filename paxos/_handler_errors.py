@@ -14,6 +14,9 @@ from typing import Any, Final, get_args, get_origin
 
 from paxos import protocol
 
+CHANGED_IN_PLACE: Final = (
+    "changes a state in place. Return a new one: dataclasses.replace(self, ...)"
+)
 _MOST_NODE: Final = 9
 _SCALARS: Final = (int, str, bool)
 

@@ -16,12 +16,12 @@ from typing import Any, Final
 from node import custom_roles
 from node._guarded_roles import load_guarded
 from orchestrator.harness.variants import parts_of
-from orchestrator.utils._call_output import CallOutput
 from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
 from paxos._exercises.missing import missing_exercises, missing_text
 from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import ROLES, Instance, Roles, Settings
+from paxos.sandbox._grading.output import CallOutput
 from paxos.simulator.parts import Parts
 
 _PRINT_LIMIT_CHARS: Final = 20_000

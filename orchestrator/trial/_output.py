@@ -6,6 +6,7 @@ import time
 from pathlib import Path
 from typing import Final, Self
 
+from orchestrator.trial.report import printable
 from orchestrator.utils.paths import Places
 
 _END_BYTES: Final = 1 << 19
@@ -80,6 +81,11 @@ class Excerpt(str):
         excerpt = cls("\n".join(shown))
         excerpt.complete = complete
         return excerpt
+
+
+def last_lines(printed: bytes, count: int = 8) -> str:
+    """Return the last lines of a program's output, without terminal control characters."""
+    return printable("\n".join(lines_of(printed)[-count:]))
 
 
 def lines_of(printed: bytes) -> list[str]:

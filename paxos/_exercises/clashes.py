@@ -52,7 +52,7 @@ def file_clashes(tree: ast.Module) -> Iterator[Clash]:
 
 def has_supplied_code(tree: ast.Module) -> bool:
     """Return whether a file is that of the exercises, as opposed to any other file of classes."""
-    return any(_is_supplied(node) for owner in _owners(tree) for node in owner.body)
+    return any(is_supplied(node) for owner in _owners(tree) for node in owner.body)
 
 
 def _owners(tree: ast.Module) -> list[ast.ClassDef]:
@@ -117,7 +117,8 @@ def _is_override(method: ast.FunctionDef, base: type, helpers: set[str]) -> bool
     return calls_ours or method.name.startswith("_") or method.name not in helpers
 
 
-def _is_supplied(node: ast.stmt) -> bool:
+def is_supplied(node: ast.stmt) -> bool:
+    """Return whether a statement is one of the methods that we supply."""
     docstring = ast.get_docstring(node) if isinstance(node, ast.FunctionDef) else None
     return (docstring or "").startswith(SUPPLIED)
 
@@ -125,8 +126,8 @@ def _is_supplied(node: ast.stmt) -> bool:
 def _class_clashes(owner: ast.ClassDef) -> Iterator[Clash]:
     functions = (node for node in owner.body if isinstance(node, ast.FunctionDef))
     methods = [method for method in functions if method.name not in _REPLACEABLE]
-    supplied = {method.name: method for method in methods if _is_supplied(method)}
-    own = [method for method in methods if not _is_supplied(method)]
+    supplied = {method.name: method for method in methods if is_supplied(method)}
+    own = [method for method in methods if not is_supplied(method)]
     for method in own:
         ours = supplied.get(method.name)
         if ours and len(ours.args.args) != len(method.args.args):

@@ -39,7 +39,7 @@ def assembled(sources: Mapping[str, str]) -> tuple[str, Origins]:
     origins = {}
 
     def insert(exercise: Exercise, numbered: Mapping[int, str], indent: str) -> None:
-        for number, text in dropwhile(lambda item: not item[1], numbered.items()):
+        for number, text in dropwhile(lambda item: not item[1], sorted(numbered.items())):
             lines.append(indent + text if text else "")
             origins[len(lines)] = exercise, number
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from itertools import combinations
 from typing import Final
 
+from paxos._exercises.statements import without_syntax_errors
 from paxos._exercises.texts import EXERCISES, Exercise
 
 _EXERCISE_NAMES: Final = frozenset(exercise.name for exercise in EXERCISES)
@@ -24,7 +25,21 @@ class Layout:
 
 
 def laid_out(sources: Mapping[Exercise, str]) -> dict[Exercise, Layout]:
-    """Divide each answer. The answers must be valid Python, and in the order of the exercises."""
+    """Divide each answer. The answers must be in the order of the exercises.
+
+    A statement that is not valid Python stays with the methods, where it costs only that answer.
+    """
+    valid = {exercise: without_syntax_errors(source) for exercise, source in sources.items()}
+    layouts = _valid_laid_out({exercise: text for exercise, (text, _) in valid.items()})
+    for exercise, (_, skipped) in valid.items():
+        lines, layout = sources[exercise].split("\n"), layouts[exercise]
+        for statement in skipped:
+            place = layout.in_module if statement.owner else layout.in_class
+            place.update({number: lines[number - 1] for number in statement.lines})
+    return layouts
+
+
+def _valid_laid_out(sources: Mapping[Exercise, str]) -> dict[Exercise, Layout]:
     trees = {exercise: ast.parse(source) for exercise, source in sources.items()}
     methods = {}
     for exercise, tree in trees.items():

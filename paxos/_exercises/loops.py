@@ -70,6 +70,8 @@ class _Counter:
         # loop also uses almost no CPU time.
         self._interval_count = 1 if sleeps else _CHECK_INTERVAL_COUNT
         self._clock = time.monotonic if sleeps else time.process_time
+        # The wall clock jumps if the machine is busy or suspended.
+        self._step_limit_s = CPU_LIMIT_S / 6 if sleeps else CPU_LIMIT_S
         self._filename = filename
         self._loops = loops
         self._total = 0
@@ -77,7 +79,8 @@ class _Counter:
         self._next_check = 0
         self._call: FrameType | None = None
         self._total_at_start = 0
-        self._started_s = 0.0
+        self._checked_at_s = 0.0
+        self._elapsed_s = 0.0
         self._error: EndlessLoop | None = None
 
     def count(self, loop: int) -> bool:
@@ -89,12 +92,15 @@ class _Counter:
 
     def _check(self) -> None:
         frames = running_frames(self._filename)
+        now_s = self._clock()
+        self._elapsed_s += min(now_s - self._checked_at_s, self._step_limit_s)
+        self._checked_at_s = now_s
         if frames[0] is not self._call:
             self._call, self._error = frames[0], None
-            self._total_at_start, self._started_s = self._total, self._clock()
+            self._total_at_start, self._elapsed_s = self._total, 0.0
         elif (
             self._total - self._total_at_start >= ITERATION_LIMIT_COUNT
-            or self._clock() - self._started_s >= CPU_LIMIT_S
+            or self._elapsed_s >= CPU_LIMIT_S
         ):
             self._error = self._error or EndlessLoop(self._filename, self._endless_line(frames))
             raise self._error

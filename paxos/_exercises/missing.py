@@ -15,11 +15,12 @@ from typing import Final
 from paxos._exercises.clashes import has_supplied_code
 from paxos._exercises.file import empty_exercises, role_classes, solved_names
 from paxos._exercises.source import decoded
+from paxos._exercises.statements import without_syntax_errors
 from paxos._exercises.texts import EXERCISES, Exercise, label
 
-_CALLERS: Final = {"pick_value": "highest_report", "find_chosen": "on_accepted"}
+CALLERS: Final = {"pick_value": "highest_report", "find_chosen": "on_accepted"}
 """The supplied method that calls each exercise which is not a handler."""
-_KNOWN_NAMES: Final = frozenset({*(one.name for one in EXERCISES), *_CALLERS.values()})
+_KNOWN_NAMES: Final = frozenset({*(one.name for one in EXERCISES), *CALLERS.values()})
 _EMPTY: Final = "it is still empty"
 
 
@@ -45,7 +46,8 @@ class Missing:
 def is_exercise_file(path: Path) -> bool:
     """Return whether a file has the supplied code of the exercises. It is not executed."""
     try:
-        return path.is_file() and has_supplied_code(ast.parse(decoded(path.read_bytes())))
+        text = decoded(path.read_bytes()) if path.is_file() else ""
+        return has_supplied_code(ast.parse(without_syntax_errors(text)[0]))
     except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
         return False  # Loading the file will report the error.
 
@@ -76,23 +78,11 @@ def missing_exercises(
         if exercise in empty or not any(_answers(one, exercise) for one in classes):
             line, problem = next(_explanations(text, tree, exercise))
             found.append(Missing(exercise, line, problem))
-        elif exercise.name in _CALLERS and not any(_calls(one, exercise) for one in classes):
-            problem = f"nothing calls it; restore the supplied method {_CALLERS[exercise.name]}"
+        elif exercise.name in CALLERS and not any(_calls(one, exercise) for one in classes):
+            problem = f"nothing calls it; restore the supplied method {CALLERS[exercise.name]}"
             line = next((node.lineno for node, _ in _definitions(tree, exercise.name)), None)
             found.append(Missing(exercise, line, problem))
     return found
-
-
-def borrowed_answer(text: str, exercise: Exercise) -> Missing | None:
-    """Find a call of the core's own handler for an exercise, as in ``super().on_accept(...)``."""
-    base = re.compile(rf"super\(.*\)|(.*\.)?{exercise.role.capitalize()}")
-    for node in ast.walk(ast.parse(text)):
-        if not isinstance(node, ast.Attribute) or node.attr != exercise.name:
-            continue
-        if base.fullmatch(ast.unparse(node.value)):
-            problem = f"this calls Paxos Lab's own {exercise.name}; write the rule yourself"
-            return Missing(exercise, node.lineno, problem)
-    return None
 
 
 def _answers(own: type, exercise: Exercise) -> bool:

@@ -5,6 +5,7 @@ import __future__
 import ast
 import codecs
 import io
+import linecache
 import re
 import tokenize
 from pathlib import Path
@@ -36,6 +37,12 @@ def _with_usable_indentation(text: str) -> str:
         except (SyntaxError, ValueError, RecursionError, MemoryError):
             return spaced
     return text
+
+
+def cache_lines(path: Path, text: str) -> None:
+    """Let ``inspect`` find a handler's line in any encoding, and after the file has been deleted."""
+    lines = [f"{line}\n" for line in text.split("\n")]
+    linecache.cache[str(path)] = len(text), None, lines, str(path)
 
 
 def take_future_flags(tree: ast.Module) -> int:

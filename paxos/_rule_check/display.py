@@ -76,24 +76,27 @@ def quorum_line(config: protocol.Config) -> str:
     return f"self.config.quorum = {config.quorum}  # of {len(config.members)} acceptors"
 
 
+def state_lines(name: str, state: object, role: str) -> list[str]:
+    """Describe the fields of a role's state that its rules concern."""
+    return [f"{name}.{field} = {shown(getattr(state, field))}" for field in _FIELDS[role]]
+
+
 def handler_call(history: History, role: str, required: str, clause: Clause | None) -> FailedCall:
     """Describe the last step as a call of a role's handler."""
     before, step = history[-2:]
-
-    def state(name: str, node: protocol.Instance) -> list[str]:
-        own = getattr(node, role)
-        return [f"{name}.{field} = {shown(getattr(own, field))}" for field in _FIELDS[role]]
-
     lines = [f"# Earlier, {described(one.given)}." for one in history[1:-1]]
     if role != "acceptor":
         lines.append(quorum_line(step.node.config))
-    lines += state("self", before.node)
+    lines += state_lines("self", getattr(before.node, role), role)
     if isinstance(step.given, protocol.Received):
         lines += [f"source = {step.given.source}", f"message = {shown(step.given.message)}"]
     else:
         lines.append(f"# Now {described(step.given)}.")
     effects = [one for one in step.effects if isinstance(one, protocol.Send | protocol.Persist)]
-    returned = (*state("state", step.node), f"effects = {shown(effects)}")
+    returned = (
+        *state_lines("state", getattr(step.node, role), role),
+        f"effects = {shown(effects)}",
+    )
     return FailedCall(_handler(step.given), tuple(lines), returned, required, step.printed, clause)
 
 

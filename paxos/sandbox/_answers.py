@@ -6,11 +6,8 @@ from the editor, never from a link, and runs only in the student's own browser t
 
 import ast
 import re
-import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from itertools import chain
-from types import ModuleType
 from typing import Any, Final
 
 from paxos._exercises.clashes import answer_clashes, file_clashes
@@ -23,47 +20,90 @@ from paxos._exercises.file import (
     has_empty_body,
 )
 from paxos._exercises.layout import globals_read
+from paxos._exercises.missing import Missing
+from paxos._exercises.statements import Skipped
 from paxos._exercises.texts import EXERCISES, Exercise, label
 from paxos._handler_errors import attribute_hint, content_error, shape_error
 from paxos.protocol import Roles
 from paxos.sandbox._edited_code import described, error_lines, execute, normalized, parsed
+from paxos.sandbox._grading.calls import InvalidCall
+from paxos.sandbox._grading.loading import new_module
 from paxos.sandbox._printing import CallPrinter, printed_before
 from paxos.sandbox.recipe import SandboxError
 
 _OWNERS: Final = ("MyAcceptor", "MyProposer", "MyLearner")
-_MODULE: Final = "_paxos_answers"
 _EFFECTS: Final = {
     "acceptor": "state.persist() or Send(source, reply)",
     "proposer": "one of the effects that state.start_phase_2() returns",
 }
 
 
-@contextmanager
-def guarded_roles(sources: Mapping[str, str], current: Exercise | None = None) -> Iterator[Roles]:
-    """Load the answers for use in a ``with`` block, with our code for missing or empty ones.
+class EditorFile:
+    """The file with the answers in the editors. Its messages give the lines in those editors.
 
     Args:
         sources: the text of each answer, by the name of its exercise.
         current: the exercise in the editor, which messages need not name. It must not be empty.
 
     Raises:
+        SandboxError: the answers do not make a file, for example because their names clash.
+    """
+
+    def __init__(self, sources: Mapping[str, str], current: Exercise | None = None) -> None:
+        answers = _validated(sources, current)
+        self.text, self._origins = assembled(answers)
+        self._current = current
+        for clash in answer_clashes(ast.parse(self.text), self._origins, answers):
+            raise SandboxError(self.at(clash.line, clash.sentence))
+        if current in empty_exercises(self.text):
+            raise SandboxError(f"this exercise is still empty: write the body of {current.name}")
+
+    def at(self, line: int | None, text: str) -> str:
+        """Start a text with the place in the editors from which a line of the file comes."""
+        origin = self._origins.get(line or 0)
+        return _at(*origin, self._current, text) if origin else text
+
+    def describe(self, cause: Missing | Skipped | BaseException, exercise: Exercise | None) -> str:
+        """Say why an answer could not be checked to the end."""
+        match cause:
+            case Missing() | Skipped():
+                return self.at(cause.line, cause.problem)
+            case InvalidCall(problem=str(problem)):
+                named = (one for one in EXERCISES if one.name == cause.call.name)
+                text = f"{cause.call.name} {problem}"
+                if exercise := exercise or next(named, None):
+                    text = _within(exercise, self._current, _wrong_result(exercise, problem))
+                return f"{text}\n\n{cause.printed}".rstrip()
+            case _:
+                error = cause.__cause__ if isinstance(cause, InvalidCall) else cause
+                assert error is not None, "the call raised an exception"
+                return _located(error, self._current, self._origins) + printed_before(error)
+
+
+@contextmanager
+def guarded_roles(sources: Mapping[str, str]) -> Iterator[Roles]:
+    """Load the answers for a run in a ``with`` block, with our code for missing or empty ones.
+
+    Like a real node, and unlike a check, this refuses a file in which any statement fails.
+
+    Raises:
         SandboxError: an answer is unusable. Or, within the block, it raised an exception, did not
             end, or returned the wrong type. The message gives the line in the editor.
     """
-    answers = _validated(sources, current)
-    text, origins = assembled(answers)
+    file = EditorFile(sources)
+    for clash in file_clashes(ast.parse(file.text)):
+        raise SandboxError(file.at(clash.line, clash.sentence))
     try:
-        _check_file(text, origins, answers, current)
-        yield _roles(text, current)
+        yield _roles(file.text)
     except SandboxError:
         raise
     except BaseException as error:  # Even SystemExit must not stop the tab's Python.
-        raise SandboxError(_located(error, current, origins) + printed_before(error)) from error
+        raise SandboxError(file.describe(error, None)) from error
 
 
 def file_text(sources: Mapping[str, str]) -> str:
-    """Return the text of ``my_paxos.py`` with these answers, without running them."""
-    return assembled(_validated(sources, None))[0]
+    """Return the text of ``my_paxos.py`` with these answers, without checking or running them."""
+    return assembled({name: normalized(one) for name, one in sources.items() if one.strip()})[0]
 
 
 def _validated(sources: Mapping[str, str], current: Exercise | None) -> dict[str, str]:
@@ -101,47 +141,39 @@ def _check_definitions(exercise: Exercise, tree: ast.Module, earlier: Mapping[st
         raise SandboxError(f"the code must define the method of this exercise: {signature}")
 
 
-def _check_file(
-    text: str, origins: Origins, answers: Mapping[str, str], current: Exercise | None
-) -> None:
-    tree = ast.parse(text, FILE_NAME)
-    for clash in chain(file_clashes(tree), answer_clashes(tree, origins, answers)):
-        raise SandboxError(_at(*origins[clash.line], current, clash.sentence))
-    if current in empty_exercises(text):
-        raise SandboxError(f"this exercise is still empty: write the body of {current.name}")
-
-
-def _roles(text: str, current: Exercise | None) -> Roles:
+def _roles(text: str) -> Roles:
     empty = empty_exercises(text)
-    # ``dataclass`` looks up the module of the class that it decorates.
-    module = sys.modules[_MODULE] = ModuleType(_MODULE)
+    module = new_module(FILE_NAME)
     printer = execute(ast.parse(text), FILE_NAME, vars(module))
     classes = [getattr(module, owner) for owner in _OWNERS]
     fill_in(classes, empty)
     for exercise in EXERCISES:
         if exercise not in empty and exercise.name.startswith("on_"):
             owner = getattr(module, exercise.owner)
-            subject = _within(exercise, current, f"your method {exercise.name}")
-            handler = _with_checked_result(
-                getattr(owner, exercise.name), subject, exercise, printer
-            )
+            handler = _with_checked_result(getattr(owner, exercise.name), exercise, printer)
             setattr(owner, exercise.name, handler)
     return Roles(*classes)
 
 
 def _with_checked_result(
-    handler: Callable[..., Any], subject: str, exercise: Exercise, printer: CallPrinter
+    handler: Callable[..., Any], exercise: Exercise, printer: CallPrinter
 ) -> Callable[..., Any]:
     def checked(state: object, *given: object) -> tuple[Any, list[Any]]:
         printer.text = ""
         answer = handler(state, *given)
         if wrong := shape_error(state, answer) or content_error(state, *answer):
-            # The other effects belong to the bookkeeping.
-            wrong = re.sub("Persist or Send .*", _EFFECTS[exercise.role], wrong)
-            raise SandboxError(f"{subject} {wrong}{printer.paragraph()}")
+            text = _wrong_result(exercise, wrong) + printer.paragraph()
+            raise SandboxError(_within(exercise, None, text))
         return answer[0], list(answer[1])
 
     return checked
+
+
+def _wrong_result(exercise: Exercise, problem: str) -> str:
+    # The other effects belong to the bookkeeping.
+    if exercise.role in _EFFECTS:
+        problem = re.sub("Persist or Send .*", _EFFECTS[exercise.role], problem)
+    return f"your method {exercise.name} {problem}"
 
 
 def _located(error: BaseException, current: Exercise | None, origins: Origins) -> str:

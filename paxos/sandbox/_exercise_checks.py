@@ -1,19 +1,16 @@
-"""Checking of the answers to "Write Paxos", one at a time or all together."""
+"""The web UI's checks of "Write Paxos", which grade the file that the student would download."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import Any, Final
 
+from paxos._exercises.file import FILE_NAME, empty_exercises
 from paxos._exercises.texts import EXERCISES, Exercise
-from paxos.events.rules import OWN_CLASSES
-from paxos.protocol import Roles
-from paxos.sandbox._answers import file_text, guarded_roles
-from paxos.sandbox._checks import QUICK_STATES, Check, Subject, run_checks
+from paxos.sandbox._answers import EditorFile
+from paxos.sandbox._checks import Check
 from paxos.sandbox._edited_code import normalized
+from paxos.sandbox._grading.check import OnCheck, check_answer
 from paxos.sandbox._mistakes import explained
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
-from paxos.simulator.fuzz import rare_collections
-from paxos.simulator.parts import Parts
-from paxos.variants import load
 
 _BY_NAME: Final = {exercise.name: exercise for exercise in EXERCISES}
 
@@ -23,9 +20,9 @@ def check_exercise(
     source: str,
     solutions: Mapping[str, str],
     stories: Stories,
-    on_check: Callable[[str], object] | None = None,
+    on_check: OnCheck = None,
 ) -> dict[str, Any]:
-    """Check one exercise, with the student's earlier solutions and with our code for the rest.
+    """Check one exercise, in a file that also has the student's earlier solutions.
 
     Returns:
         ``passed``, a ``sentence``, the normalized ``source``, the ``call`` that breaks a rule
@@ -39,62 +36,52 @@ def check_exercise(
     exercise = _BY_NAME[name]
     earlier = [one.name for one in EXERCISES[: EXERCISES.index(exercise)]]
     sources = {one: solutions[one] for one in earlier if one in solutions} | {name: source}
-    with guarded_roles(sources, exercise) as roles:
-        check = check_roles(roles, exercise, stories, on_check)
-    return _result(check, source)
+    result = _result(EditorFile(sources, exercise), exercise, stories, on_check)
+    return {**result, "source": normalized(source)}
 
 
 def check_answers(
-    sources: Mapping[str, str], stories: Stories, on_check: Callable[[str], object] | None = None
+    sources: Mapping[str, str], stories: Stories, on_check: OnCheck = None
 ) -> dict[str, Any]:
-    """Check the answers together, as they are in the file, with our code for the missing ones.
+    """Check each answer in the complete file and then all together, until a check fails.
+
+    An answer that has passed is checked again, because a later edit may have changed its helpers.
 
     Returns:
-        What ``check_exercise`` returns, the name of the ``exercise`` at fault if a call shows
-        which it is, and the text of the ``file``.
+        What ``check_exercise`` returns, the name of the ``exercise`` at fault if it is known, and
+        the text of the ``file``.
 
     Raises:
         SandboxError: an answer is unusable, or it raised an exception.
     """
-    with guarded_roles(sources) as roles:
-        check = check_roles(roles, None, stories, on_check)
-    method = check.call.as_json()["method"] if check.call else ""
-    name = method if method in _BY_NAME else None
-    result = _result(check, sources.get(method, ""))
-    return {**result, "exercise": name, "file": file_text(sources)}
+    file = EditorFile(sources)
+    empty = empty_exercises(file.text)
+    result: dict[str, Any] = {}
+    for exercise in (*(one for one in EXERCISES if one not in empty), None):
+        result = _result(file, exercise, stories, on_check)
+        if not result["passed"]:
+            break
+    at_fault = exercise or _BY_NAME.get(result["call"] and result["call"]["method"])
+    name = at_fault.name if at_fault else None
+    source = normalized(sources.get(name or "", ""))
+    return {**result, "source": source, "exercise": name, "file": file.text}
 
 
-def check_roles(
-    roles: Roles,
-    exercise: Exercise | None,
-    stories: Stories,
-    on_check: Callable[[str], object] | None,
-    *,
-    shows_harm: bool = True,
-) -> Check:
-    """Run the checks of one exercise, or of all. ``paxos-lab try FILE.py`` runs them too."""
-    parts = Parts(roles, name=OWN_CLASSES)
-    unnarrated = {story: _unnarrated(data) for story, data in stories.items()}
-    variant, role = load((exercise or EXERCISES[0]).variant), exercise.role if exercise else None
-    subject = Subject(
-        parts, variant, unnarrated, QUICK_STATES, is_exercise=True, role=role, shows_harm=shows_harm
+def _result(
+    file: EditorFile, exercise: Exercise | None, stories: Stories, on_check: OnCheck
+) -> dict[str, Any]:
+    graded = check_answer(file.text, FILE_NAME, exercise, stories, on_check)
+    notes = "".join(
+        f" A statement was skipped ({file.at(one.line, one.problem)})."
+        for one in graded.skipped
+        if one is not graded.cause
     )
-    with rare_collections():
-        return run_checks(subject, on_check)[1]
-
-
-def _result(check: Check, source: str) -> dict[str, Any]:
+    if not isinstance(check := graded.cause, Check):
+        text, blank_line, printed = file.describe(check, exercise).partition("\n\n")
+        raise SandboxError(text + (notes and f".{notes}") + blank_line + printed)
     return {
         "passed": not check.failure,
-        "sentence": check.sentence,
-        "source": normalized(source),
+        "sentence": check.sentence + notes,
         "call": check.call and check.call.as_json(),
         "violation": check.run and explained(check.run, check.call),
     }
-
-
-def _unnarrated(story: Mapping[str, Any]) -> dict[str, Any]:
-    """Remove a story's commentary, which describes the mistake of its own variant."""
-    steps = ({key: one for key, one in step.items() if key != "say"} for step in story["steps"])
-    texts = {"title": "A run with your code", "predict": "Which rule does your code break?"}
-    return {**story, **texts, "steps": list(filter(None, steps))}

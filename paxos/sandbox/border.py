@@ -11,6 +11,7 @@ from typing import Any
 
 from paxos._limits import LimitError, check_json
 from paxos.sandbox._answer_runs import run_answers, whatif_answers
+from paxos.sandbox._answers import file_text
 from paxos.sandbox._exercise_checks import check_answers, check_exercise
 from paxos.sandbox._responses import OUT_OF_MEMORY_RESPONSE
 from paxos.sandbox.logs import judge
@@ -76,6 +77,7 @@ def _dispatch(asked: Any, stories: Stories, on_check: Callable[[str], object] | 
             b"",
         ),
         "answers": lambda: (check_answers(_sources(asked, "sources"), stories, on_check), b""),
+        "answers_file": lambda: ({"file": file_text(_sources(asked, "sources"))}, b""),
         "run_answers": lambda: run_answers(
             asked.get("recipe"), _sources(asked, "sources"), stories
         ),

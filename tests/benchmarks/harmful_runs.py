@@ -17,7 +17,7 @@ from paxos._exercises.texts import EXERCISES
 from paxos._rule_check import clauses
 from paxos.sandbox import SandboxError
 from paxos.sandbox._answers import guarded_roles
-from paxos.sandbox._exercise_checks import check_roles
+from paxos.sandbox._grading.check import check_roles
 from tests.support.core.answer_mutants import STYLES, failed_call, mutants
 
 HALVES = ("development", "held-out")

@@ -1,4 +1,4 @@
-// The last screen of "Write Paxos", which checks the answers together and then downloads them as one file.
+// The last screen of "Write Paxos", which checks the answers again and then downloads them as one file.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
@@ -108,7 +108,12 @@ function result(app, acts, course, openExercise) {
     const ownError = error?.replace(new RegExp(`${IN_EXERCISE.source}, line`), "Line") ?? null;
     acts.update((now) => checkChanged(now, { answer, error: ownError }));
   };
-  const saveAnyway = () => save(course, answer?.file ?? assembledWithoutPython(course, sources));
+  const assembled = () =>
+    acts
+      .engine()
+      .then((engine) => engine.answersFile(sources))
+      .catch(() => assembledWithoutPython(course, sources));
+  const saveAnyway = async () => save(course, answer?.file ?? (await assembled()));
   return html`
     ${answer?.call ? failedCall(answer.call, nothing) : answer && html`<p class="reveal bad" data-verdict="failed">${answer.sentence}</p>`}
     <p class="guide-ways">

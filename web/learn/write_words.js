@@ -41,7 +41,7 @@ export const write = {
   includeDrafts: "Include the code that has not passed",
   /** @param {string} file */
   download: (file) => `Download ${file}`,
-  checkedFirst: "Your answers are first checked together.",
+  checkedFirst: "Your answers are first checked one by one, and then together.",
   notChecked: "Without Pyodide, your answers cannot be checked together here. The command below does that.",
   /** @param {number} number */
   goToExercise: (number) => `Go to exercise ${number}`,

@@ -187,6 +187,11 @@ export class Engine {
     return this.#ask({ do: "answers", sources }, true, signal, onCheck);
   }
 
+  /** Build the file of the exercises without running it. @param {Record<string, string>} sources @returns {Promise<string>} */
+  async answersFile(sources) {
+    return (await this.#ask({ do: "answers_file", sources })).file;
+  }
+
   /**
    * Send a request that runs the student's answers. The worker is kept, so use this engine for nothing else.
    *

@@ -1,7 +1,10 @@
-"""``paxos-lab try`` with several files, which grades the exercises in each."""
+"""``paxos-lab try`` with a folder or several files, which grades the exercises in each."""
 
 import json
+import os
+import shutil
 import sys
+import tempfile
 import time
 from collections.abc import Sequence
 from pathlib import Path
@@ -11,10 +14,13 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TimeElapsedCo
 
 from orchestrator.console.narrator import make_console
 from orchestrator.trial.classes import _grade_table
-from orchestrator.trial.classes._grading import grade_files
+from orchestrator.trial.classes._grading import GradedFile, grade_each
+from orchestrator.trial.classes._submissions import Submission, from_paths, in_folder, is_archive
 from orchestrator.utils.paths import Places
-from orchestrator.utils.signals import interruptible
+from orchestrator.utils.signals import interruptible, undisturbed
 from orchestrator.utils.wrapping import text_width
+from paxos._exercises.grade import Grade
+from paxos._exercises.source import rename_advice
 
 
 def is_python_file(name: str) -> bool:
@@ -22,17 +28,26 @@ def is_python_file(name: str) -> bool:
     return name.lower().removesuffix(".txt").endswith(".py")
 
 
+def are_submissions(words: Sequence[str]) -> bool:
+    """Return whether the arguments are a class's submissions, and not one file or a command."""
+    first = words[0]
+    is_collection = (Path(first).is_dir() or is_archive(first)) and not shutil.which(first)
+    return is_collection or (len(words) > 1 and all(map(is_python_file, words)))
+
+
 def grade(names: Sequence[str], time_s: int | None, csv: Path | None, *, as_json: bool) -> int:
     """Grade the files, write the CSV file, print the results, and return the exit code."""
+    if csv and is_python_file(csv.name):
+        raise click.UsageError(f"--csv would overwrite {csv}. Give it a name such as grades.csv.")
+    submissions = _submissions(names, [csv, _partial(csv)] if csv else [])
     if csv is None:
         logs = Places.from_environment().logs
         logs.mkdir(parents=True, exist_ok=True)
         csv = logs / time.strftime("%Y%m%d-%H%M%S-grades.csv", time.gmtime())
-    elif is_python_file(csv.name):
-        raise click.UsageError(f"--csv would overwrite {csv}. Give it a name such as grades.csv.")
-    else:
-        # An unwritable path fails now, and earlier grades stay until the new ones are complete.
-        csv.open("ab").close()
+    elif not csv.exists():
+        # Let an unwritable path fail now, and not after the grading.
+        csv.touch()
+        csv.resolve().unlink()
     progress = Progress(
         "Grading",
         BarColumn(),
@@ -43,14 +58,72 @@ def grade(names: Sequence[str], time_s: int | None, csv: Path | None, *, as_json
         disable=not sys.stderr.isatty(),
         refresh_per_second=1,
     )
-    task = progress.add_task("", total=len(names))
-    with interruptible(), progress:
-        files = grade_files(names, time_s, lambda: progress.advance(task))
-    if as_json:
-        click.echo(json.dumps({"files": _grade_table.as_json(files), "csv": str(csv)}, indent=2))
-    else:
-        click.echo(_grade_table.table(files, text_width()))
-    csv.write_bytes(_grade_table.as_csv(files))
-    if not as_json:
-        click.echo(f"All results, with the reason for each failure:\n  {Places.shown(csv)}")
+    task = progress.add_task("", total=len(submissions))
+    graded: dict[Submission, GradedFile] = {}
+
+    def keep(file: GradedFile) -> None:
+        graded[file.submission] = file
+        progress.advance(task)
+
+    try:
+        with interruptible(), progress:
+            grade_each(submissions, time_s, keep)
+    finally:
+        if files := [graded[one] for one in submissions if one in graded]:
+            with undisturbed():
+                _report(files, len(submissions), csv, as_json=as_json)
     return 0 if all(one.has_passed for one in files) else 1
+
+
+def _submissions(names: Sequence[str], ignored: Sequence[Path]) -> list[Submission]:
+    first = Path(names[0])
+    if not any(map(os.path.lexists, names)):
+        advice = rename_advice(first) or "Give the folder that has the submissions."
+        raise click.UsageError(f"{first} does not exist. {advice}")
+    if len(names) == 1 and first.is_dir():
+        found = in_folder(first, ignored)
+        if all(one.grade is Grade.MISSING for one in found):
+            raise click.UsageError(
+                f"{first} is a directory without answers to Write Paxos. Give the folder that has "
+                "the submissions, or the command that runs your program."
+            )
+        return found
+    if len(names) == 1 and is_archive(first.name):
+        raise click.UsageError(f"{first} is an archive. Unpack it, and give its folder.")
+    return from_paths(names)
+
+
+def _report(files: Sequence[GradedFile], total_count: int, csv: Path, *, as_json: bool) -> None:
+    """Save and print the rows. Those of a run that has failed do not replace an earlier file."""
+    is_complete = len(files) == total_count
+    has_failed = not is_complete or all(one.submission.problem for one in files)
+    if has_failed and csv.is_file():
+        csv = _partial(csv)
+    try:
+        _write(csv, _grade_table.as_csv(files))
+    finally:
+        report = {"files": _grade_table.as_json(files), "csv": str(csv)}
+        click.echo(
+            json.dumps(report, indent=2) if as_json else _grade_table.table(files, text_width())
+        )
+    if not as_json:
+        extent = "All results" if is_complete else f"Only {len(files)} of {total_count} results"
+        click.echo(f"{extent}, with the reason for each failure:\n  {Places.shown(csv)}")
+
+
+def _partial(csv: Path) -> Path:
+    return csv.with_suffix(f".partial{csv.suffix}")
+
+
+def _write(csv: Path, data: bytes) -> None:
+    """Write a file. An earlier one is replaced only after the new content has found room."""
+    target = csv.resolve()
+    if not (target.is_file() and os.access(target.parent, os.W_OK)):
+        csv.write_bytes(data)
+        return
+    with tempfile.TemporaryDirectory(prefix=".", dir=target.parent) as folder:
+        draft = Path(folder, target.name)
+        draft.write_bytes(data)
+        shutil.copymode(target, draft)
+        # This copies if it cannot rename, as onto a file that is mounted into a container.
+        shutil.move(draft, target)

@@ -13,7 +13,7 @@ from typing import Final
 
 import click
 
-from orchestrator.cli.commands._grade import grade, is_python_file
+from orchestrator.cli.commands._grade import are_submissions, grade, is_python_file
 from orchestrator.cli.options import JSON
 from orchestrator.trial import _crashes, _output, runner
 from orchestrator.trial._kv import parts as kv_parts
@@ -93,7 +93,7 @@ class _DashAwareCommand(click.Command):
     type=click.IntRange(1, 86_400),
     metavar="SECONDS",
     help="Total time limit. Default: about 30 for an acceptor, 100 for a node, 180 with --kv, "
-    "300 for each FILE.py.",
+    "300 for FILE.py. Each exercise has this limit on its CPU time, by default 60.",
 )
 @click.option(
     "--only",
@@ -127,8 +127,8 @@ class _DashAwareCommand(click.Command):
 @click.option(
     "--csv",
     type=click.Path(dir_okay=False, writable=True, path_type=Path),
-    help="Grade the five exercises in each FILE.py, and write one row for each to this file. "
-    "Default with several files: a new file in logs/.",
+    help="Grade the five exercises in each submission, and write a row for each to this file. "
+    "Default with a folder or several files: a new file in logs/.",
 )
 @click.option(
     "--image",
@@ -166,7 +166,7 @@ def try_command(
     \b
     paxos-lab try -- python my_acceptor.py
     paxos-lab try my_classes.py   (subclasses of Acceptor, Proposer or Learner)
-    paxos-lab try */my_paxos.py   (grade the exercises in several files)
+    paxos-lab try submissions/    (grade each student's exercises in a folder)
     paxos-lab try --kv -- ./node  (a program for Maelstrom's lin-kv workload)
 
     Your program can be in any language. It runs with your permissions, without a sandbox.
@@ -194,11 +194,10 @@ def try_command(
         return
     _check_target(words, image)
     has_dashes = click.get_current_context().meta["dashes"]
-    are_files = not (kv or image or has_dashes) and all(map(is_python_file, words))
-    if csv or (are_files and len(words) > 1):
+    if csv or (not (kv or image or has_dashes) and are_submissions(words)):
         if any((kv, image, only, require, junit, no_restarts)):
             raise click.UsageError(
-                "Grading with several files or --csv takes only --csv, --time and --json. To use "
+                "Grading takes only --csv, --time and --json. To use "
                 "the other options, test one file at a time."
             )
         sys.exit(grade(words, time_s, csv, as_json=as_json))

@@ -5,5 +5,5 @@
 ``purity``    verifies that each handler is a pure function.
 ``checks``    runs the model checker, the fuzzer and real processes.
 
-The checks that the web UI runs come first, and are called from ``_shared_checks``.
+The exercises of "Write Paxos" come first. ``_exercise_worker`` grades them as the web UI does.
 """

@@ -2,14 +2,14 @@
 
 import csv
 import io
-import os
 from collections.abc import Sequence
 from typing import Any, Final
 
 from orchestrator.trial.classes._grading import GradedFile
-from orchestrator.trial.classes._results import TOGETHER, ExerciseResult, Grade
+from orchestrator.trial.classes._results import TOGETHER, ExerciseResult
 from orchestrator.trial.report import Outcome, printable
 from orchestrator.utils.wrapping import wrapped
+from paxos._exercises.grade import Grade
 from paxos._exercises.texts import EXERCISES
 
 _NOT_CHECKED: Final = "not checked"
@@ -19,31 +19,31 @@ _FORMULA_STARTS: Final = ("=", "+", "-", "@")
 
 def table(files: Sequence[GradedFile], width: int) -> str:
     """Format a row for each file, with the reason below it if its code did not run to its end."""
-    names = _short_names([one.name for one in files])
+    names = [_one_line(one.submission.student) for one in files]
     heads = [*map(str, range(1, len(EXERCISES) + 1)), "Together"]
-    name_width = min(max(map(len, ["File", *names])), width - len(heads) * (_CELL_WIDTH + 1))
+    name_width = min(max(map(len, ["Student", *names])), width - len(heads) * (_CELL_WIDTH + 1))
 
     def row(name: str, cells: Sequence[str]) -> str:
         if len(name) > name_width:
             name += "\n" + " " * name_width
         return f"{name:<{name_width}} {' '.join(f'{one:<{_CELL_WIDTH}}' for one in cells)}".rstrip()
 
-    rows = [row("File", heads)]
+    rows = [row("Student", heads)]
     for name, file in zip(names, files, strict=True):
         rows.append(row(name, [one.grade.label for one in file.results().values()]))
         stopped = (
             one
             for one in file.results().values()
             if one.outcome in (Outcome.UNUSABLE, Outcome.OUT_OF_TIME)
-            and one.grade is not Grade.MISSING
+            and (one.grade is not Grade.MISSING or file.submission.problem)
         )
-        for reason in dict.fromkeys(map(_reason, stopped)):
-            rows += wrapped(reason, width, "    ")
+        for reason in [*dict.fromkeys(one.sentence for one in stopped), *file.notes]:
+            rows += wrapped(_one_line(reason), width, "    ")
     legend = ", ".join(f"{number} is {one.name}" for number, one in enumerate(EXERCISES, start=1))
     passed_count = sum(one.has_passed for one in files)
-    summary = (
-        f"{passed_count} of {len(files)} files passed every exercise, and all of them together."
-    )
+    summary = f"{passed_count} of {len(files)} submissions passed every exercise, and all of them together."
+    if any(one.grade is Grade.TIMED_OUT for file in files for one in file.results().values()):
+        summary += " Use --time to raise the time limits."
     return "\n".join([*rows, "", *wrapped(f"Exercise {legend}.", width), *wrapped(summary, width)])
 
 
@@ -69,18 +69,22 @@ def _record(file: GradedFile) -> dict[str, Any]:
         if result.grade is not Grade.PASSED:
             reasons.setdefault(_reason(result), []).append(name)
     return {
-        "file": file.name,
+        "file": file.submission.path,
         **{exercise.name: result.grade.value for exercise, result in file.exercises.items()},
         "passed_count": file.passed_count,
         TOGETHER: file.together.grade.value if file.together else _NOT_CHECKED,
         "reasons": " ".join(f"[{', '.join(names)}] {text}" for text, names in reasons.items()),
+        "student": file.submission.student,
+        "notes": _one_line(" ".join(file.notes)),
     }
 
 
 def _reason(result: ExerciseResult) -> str:
-    if result.grade is Grade.TIMED_OUT:
-        return "The time limit was reached. Use --time to raise it."
-    return _one_line(result.sentence)
+    """Explain a result so that the student can repeat the failing call."""
+    sentences = [result.sentence, result.hint]
+    if call := result.call:
+        sentences += [f"Input: {'; '.join(call.input)}.", f"Returned: {'; '.join(call.returned)}."]
+    return _one_line(" ".join(filter(None, sentences)))
 
 
 def _one_line(text: str) -> str:
@@ -93,15 +97,3 @@ def _as_text(cell: object) -> object:
         return cell
     text = _one_line(cell)
     return f"'{text}" if text.lstrip().startswith(_FORMULA_STARTS) else text
-
-
-def _short_names(names: Sequence[str]) -> list[str]:
-    """Leave out the directories with which all paths begin, and the name with which all end."""
-    paths = [name.split(os.sep) for name in names]  # noqa: PTH206 - keep the text as it is
-    for place in (0, -1):
-        while all(len(path) > 1 and path[place] == paths[0][place] for path in paths):
-            if len(set(names)) == 1:
-                break
-            for path in paths:
-                del path[place]
-    return [_one_line(os.sep.join(path)) for path in paths]  # noqa: PTH118

@@ -6,9 +6,16 @@ from multiprocessing.pool import ThreadPool
 from pathlib import Path
 
 from orchestrator.trial.classes import launcher
-from orchestrator.trial.classes._results import EXERCISE_PARTS, TOGETHER, ExerciseResult, Grade
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.classes._results import (
+    EXERCISE_PARTS,
+    TOGETHER,
+    ExerciseResult,
+    skipped_notes,
+)
+from orchestrator.trial.classes._submissions import Submission
+from orchestrator.trial.report import Outcome
 from orchestrator.utils.system import core_count
+from paxos._exercises.grade import Grade
 from paxos._exercises.texts import Exercise
 
 
@@ -17,11 +24,10 @@ class GradedFile:
     """One file's results.
 
     Attributes:
-        name: the path as the user gave it.
         together: the result of all answers together. It is checked only if each one has passed.
     """
 
-    name: str
+    submission: Submission
     exercises: dict[Exercise, ExerciseResult]
     together: ExerciseResult | None
 
@@ -35,32 +41,37 @@ class GradedFile:
         """Whether the answers have passed one by one, and together."""
         return self.together is not None and self.together.outcome is Outcome.KEPT
 
+    @property
+    def notes(self) -> list[str]:
+        """The files that were not graded, and the statements that were skipped."""
+        return [*filter(None, [self.submission.note]), *skipped_notes(self.exercises.values())]
+
     def results(self) -> dict[str, ExerciseResult]:
         """Return the results by the name of their column."""
         results = {exercise.name: result for exercise, result in self.exercises.items()}
         return results | ({TOGETHER: self.together} if self.together else {})
 
 
-def grade_files(
-    names: Sequence[str], time_s: int | None, on_graded: Callable[[], object]
-) -> list[GradedFile]:
-    """Grade the files, one for each core at a time. Each file has the whole time limit."""
-    graded = {}
+def grade_each(
+    submissions: Sequence[Submission], time_s: int | None, on_graded: Callable[[GradedFile], object]
+) -> None:
+    """Grade the submissions, one for each core at a time, and report each when it is finished."""
     # Unlike an executor, this pool does not wait for its threads after Ctrl-C. Each worker's
     # supervisor ends that worker when this process exits.
     with ThreadPool(core_count()) as pool:
-        for one in pool.imap_unordered(lambda name: _grade(name, time_s), names):
-            graded[one.name] = one
-            on_graded()
-    return [graded[name] for name in names]
+        for graded in pool.imap_unordered(lambda one: _grade(one, time_s), submissions):
+            on_graded(graded)
 
 
-def _grade(name: str, time_s: int | None) -> GradedFile:
+def _grade(submission: Submission, time_s: int | None) -> GradedFile:
     def play(parts: Sequence[str]) -> list[ExerciseResult]:
-        results: dict[str, Result] = dict(launcher.play(Path(name), parts, time_s, lambda _: None))
-        return [one for one in results.values() if isinstance(one, ExerciseResult)]
+        results = launcher.play(Path(submission.path), parts, time_s, lambda _: None)
+        return [one for _, one in results if isinstance(one, ExerciseResult)]
 
+    if problem := submission.problem:
+        result = ExerciseResult(Outcome.UNUSABLE, sentence=problem, grade=submission.grade)
+        return GradedFile(submission, dict.fromkeys(EXERCISE_PARTS.values(), result), None)
     results = play(list(EXERCISE_PARTS))
     is_complete = all(one.grade is Grade.PASSED for one in results)
     exercises = dict(zip(EXERCISE_PARTS.values(), results, strict=True))
-    return GradedFile(name, exercises, play([TOGETHER])[0] if is_complete else None)
+    return GradedFile(submission, exercises, play([TOGETHER])[0] if is_complete else None)

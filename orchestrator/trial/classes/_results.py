@@ -1,34 +1,26 @@
 """The results and the report of ``try FILE.py``, which also say whose code was tested."""
 
-import enum
+import json
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.trial.report import Report, Result
+from paxos._exercises.grade import Grade
 from paxos._exercises.texts import EXERCISES
 
+HEADING: Final = "heading"
 EXERCISE_PARTS: Final = {f"exercise.{one.name}": one for one in EXERCISES}
 TOGETHER: Final = "together"
 """The checks of ``class.rules`` without the search for a harmful run, for grading."""
 
 
-class Grade(enum.StrEnum):
-    """The result of one exercise."""
-
-    PASSED = "passed"
-    FAILED = "failed"
-    """The answer breaks a rule, raises an exception, exits or does not return."""
-    MISSING = "missing"
-    ERROR = "error"
-    """The file cannot be read or loaded, so no answer was checked."""
-    TIMED_OUT = "timed out"
-
-    @property
-    def label(self) -> str:
-        """The word for the terminal."""
-        return self.upper() if self is Grade.FAILED else self.value
+def publish(folder: Path, name: str, data: object) -> None:
+    """Pass a part's result or the heading from a worker to the launcher."""
+    (folder / "draft").write_text(json.dumps(data, default=str), encoding="utf-8")
+    (folder / "draft").replace(folder / name)
 
 
 @dataclass(frozen=True)
@@ -43,6 +35,8 @@ class ExerciseResult(ClassResult):
     """The result of one exercise. Its ``outcome`` sets the exit code, as that of a part does."""
 
     grade: Grade = Grade.ERROR
+    skipped: Sequence[str] = ()
+    """The line and the error of each statement of the file that was skipped."""
 
     @property
     def _label(self) -> str:
@@ -55,6 +49,14 @@ class ExerciseResult(ClassResult):
     def told(self, width: int) -> list[str]:
         """Return the lines that explain a failure. A missing exercise's row already has its reason."""
         return [] if self.grade is Grade.MISSING else super().told(width)
+
+
+def skipped_notes(results: Iterable[Result]) -> list[str]:
+    """Describe the skipped statements, except those that are already an exercise's reason."""
+    graded = [one for one in results if isinstance(one, ExerciseResult)]
+    reasons = {one.sentence for one in graded}
+    skipped = dict.fromkeys(text for one in graded for text in one.skipped)
+    return [f"Skipped {text}" for text in skipped if text not in reasons]
 
 
 class ClassesReport(Report):
@@ -76,8 +78,8 @@ class ClassesReport(Report):
         results = self.results.values()
         counts = Counter(one.grade for one in results if isinstance(one, ExerciseResult))
         grades = ", ".join(f"{counts[grade]} {grade}" for grade in Grade if counts[grade])
-        summary = [f"Exercises: {grades}."] if counts and Grade.ERROR not in counts else []
-        return [*summary, *super()._gaps()]
+        summary = [f"Exercises: {grades}."] if counts.keys() - {Grade.ERROR} else []
+        return [*skipped_notes(results), *summary, *super()._gaps()]
 
     def _is_explained(self, result: Result) -> bool:
         if isinstance(result, ExerciseResult):

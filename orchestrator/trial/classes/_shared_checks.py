@@ -1,5 +1,6 @@
 """The part ``class.rules``, which runs the checks of the web UI's "Write Paxos" on role classes."""
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -8,12 +9,12 @@ from orchestrator.results.checking import judge_and_explain
 from orchestrator.results.writer import new_run_name
 from orchestrator.scenarios.catalog import BROKEN, broken_names
 from orchestrator.scenarios.files import read_with_data
+from orchestrator.trial.classes._user_errors import check_result
 from orchestrator.trial.proposer.failures import sentence_of
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Result
 from orchestrator.utils._classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
-from paxos._exercises.texts import Exercise
 from paxos._protocols import SINGLE
 from paxos._rule_check import first_failure
 from paxos.checker import merge
@@ -22,43 +23,19 @@ from paxos.events.rules import OWN_CLASSES
 from paxos.lab._run_table import run_table
 from paxos.protocol import Roles
 from paxos.sandbox._checks import Check, Run
-from paxos.sandbox._exercise_checks import check_roles
+from paxos.sandbox._grading.check import check_roles
 
 
-def check_rules(
-    roles: Roles,
-    classes: ClassesFile | None = None,
-    *,
-    exercise: Exercise | None = None,
-    shows_harm: bool = True,
-) -> Result:
-    """Check each rule on every small input, and then run the web UI's other tests.
-
-    Args:
-        exercise: the only exercise that has the user's code, if there is one.
-        shows_harm: whether to look for a run that shows the consequence of a failure, and save it.
-    """
-    if shows_harm:
-        check = _first_failed_check(roles)
-    else:
-        check = check_roles(roles, exercise, {}, None, shows_harm=False)
-    if not check.failure:
-        return Result(Outcome.KEPT, "each rule on small inputs, and the other tests of Write Paxos")
-    violations = check.run.violations if check.run else ()
+def check_rules(roles: Roles, classes: ClassesFile | None = None) -> Result:
+    """Run the checks, and save a run that shows the consequence of a failure, if there is one."""
+    check = _first_failed_check(roles)
+    if not (check.failure and check.run):
+        return check_result(check)
     hint = ""
-    if check.call and violations:
+    if check.call and (violations := check.run.violations):
         harm = next((one for one in violations if one.rule == "agreement"), violations[0])
         hint = f"In a run with your code, {sentence_of(harm)}."
-    return Result(
-        Outcome.BROKEN,
-        f"a call of {check.call.method}" if check.call else "a test of Write Paxos",
-        violations[0].rule if violations else None,
-        check.sentence,
-        check.evidence,
-        _saved(check.run, classes) if check.run and shows_harm else None,
-        hint=hint,
-        call=check.call,
-    )
+    return replace(check_result(check), run=_saved(check.run, classes), hint=hint)
 
 
 def _first_failed_check(roles: Roles) -> Check:

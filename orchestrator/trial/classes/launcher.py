@@ -1,37 +1,38 @@
 """Tests a user's role classes for ``paxos-lab try``, in a supervised worker process."""
 
 import json
+import math
 import os
-import re
 import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, Final
 
 from node.custom_roles import place
+from orchestrator.trial.classes import _results
+from orchestrator.trial.classes._limits import CPU_LIMIT_S, stack_frames
 from orchestrator.trial.classes._results import (
     EXERCISE_PARTS,
     TOGETHER,
     ClassResult,
     ExerciseResult,
-    Grade,
 )
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.runner import troubled
 from orchestrator.trial.targets.base import TimeIsUp, Trouble
 from orchestrator.trial.targets.process import LocalProgram, Processes
 from orchestrator.utils import interpreter
+from paxos._exercises.grade import Grade
 from paxos._rule_check import FailedCall
 
 PARTS: Final = ("class.rules", "class.explorer", "class.fuzz", "class.processes")
 TIME_S: Final = 300
 """The default time limit. The parts do a fixed amount of work, so only a slow machine needs it."""
-HEADING: Final = "heading"
+HEADING: Final = _results.HEADING
 STACK: Final = "stack"
 """The name of the file to which the worker writes its stack trace if it crashes."""
 
 _POLL_S: Final = 0.05
-_FRAME: Final = re.compile(r'File "(.*)", line (\d+)')
 
 
 def play(
@@ -47,24 +48,27 @@ def play(
     The exercises among the parts run first. All of them run, and a failure stops no other part.
     """
     # Unlike Path.resolve, this does not raise an error for a loop of symbolic links.
-    path, time_s = Path(os.path.realpath(path)), time_s or TIME_S
-    deadline = time.monotonic() + time_s
-
-    def in_worker(batch: Sequence[str]) -> Iterator[tuple[str, Result]]:
-        nonlocal say
-        yield from _play_in_worker(path, batch, time_s, deadline, say)
-        say = lambda _: None  # noqa: E731 - every worker has the same heading
-
-    # The user's code may crash a worker or make it hang, and the next worker then continues.
+    path = Path(os.path.realpath(path))
     exercises = [part for part in parts if _is_graded(part)]
+    others = [part for part in parts if not _is_graded(part)]
+    headings: set[str] = set()
+
+    def say_once(heading: str) -> None:
+        if heading not in headings:
+            say(f"\n{heading}" if headings else heading)
+            headings.add(heading)
+
+    # This worker limits each answer itself. If it fills the disk, the next worker continues.
     while exercises:
-        for part, result in in_worker(list(exercises)):
+        limit_s = time_s or CPU_LIMIT_S
+        for part, result in _play_in_worker(path, list(exercises), limit_s, math.inf, say_once):
             exercises.remove(part)
             yield part, result
-    others = [part for part in parts if not _is_graded(part)]
+    time_s = time_s or TIME_S
+    deadline = time.monotonic() + time_s
     for batch in [[part] for part in others] if keep_going or not others else [others]:
         unchecked = list(batch)
-        for part, result in in_worker(batch):
+        for part, result in _play_in_worker(path, batch, time_s, deadline, say_once):
             unchecked.remove(part)
             yield part, result
         for part in unchecked:
@@ -79,15 +83,18 @@ def _play_in_worker(
     path: Path, parts: Sequence[str], time_s: int, deadline: float, say: Callable[[str], None]
 ) -> Iterator[tuple[str, Result]]:
     """Yield the results of the first parts, as many as one worker produces."""
-    argv = interpreter.command(f"{__package__}.worker", str(path), str(time_s), *parts)
+    module = "_exercise_worker" if _is_graded(parts[0]) else "worker"
+    argv = interpreter.command(f"{__package__}.{module}", str(path), str(time_s), *parts)
     # Fix the hash seed, so that a class that iterates over a set behaves alike in every trial.
-    with LocalProgram(argv, interpreter.surroundings() | {"PYTHONHASHSEED": "0"}).node() as worker:
+    # NumPy would reserve memory for each core, which counts towards an answer's limit.
+    settings = {"PYTHONHASHSEED": "0", "OPENBLAS_NUM_THREADS": "1"}
+    with LocalProgram(argv, interpreter.surroundings() | settings).node() as worker:
         try:
             worker.start()
             if heading := _awaited(worker, HEADING, path, deadline):
                 say(heading)
         except Trouble as trouble:
-            # Loading the file would fail for the other exercises too.
+            # A worker for the other exercises would not start either.
             for part in parts if _is_graded(parts[0]) else parts[:1]:
                 yield part, _interrupted(part, trouble, Grade.ERROR)
             return
@@ -108,7 +115,7 @@ def _decoded(part: str, fields: dict[str, Any]) -> Result:
     fields["run"] = fields["run"] and Path(fields["run"])
     if not _is_graded(part):
         return ClassResult(**fields)
-    return ExerciseResult(**fields | {"grade": Grade(fields.get("grade", Grade.ERROR))})
+    return ExerciseResult(**fields | {"grade": Grade(fields["grade"])})
 
 
 def _interrupted(part: str, trouble: Trouble, grade: Grade) -> Result:
@@ -116,9 +123,7 @@ def _interrupted(part: str, trouble: Trouble, grade: Grade) -> Result:
     fields = vars(troubled(trouble))
     if not _is_graded(part):
         return ClassResult(**fields)
-    # A timeout without a line of the user's code may be caused by a slow machine.
-    is_slow = isinstance(trouble, TimeIsUp) and not str(trouble)
-    return ExerciseResult(**fields, grade=Grade.TIMED_OUT if is_slow else grade)
+    return ExerciseResult(**fields, grade=grade)
 
 
 def is_last(result: Result) -> bool:
@@ -141,9 +146,9 @@ def _awaited(worker: Processes, name: str, path: Path, deadline: float) -> Any:
 def _exit_reason(worker: Processes, ended: str, path: Path) -> Trouble:
     """Explain why a worker exited, from the stack that ``faulthandler`` wrote (innermost first)."""
     file = worker.state_dir / STACK
-    stack = file.read_bytes().decode("unicode_escape", "replace") if file.exists() else ""
-    where = place(path, [(name, int(line)) for name, line in reversed(_FRAME.findall(stack))])
-    if stack.startswith("Timeout"):
+    stack = file.read_bytes() if file.exists() else b""
+    where = place(path, stack_frames(stack))
+    if stack.startswith(b"Timeout"):
         sentence = f"{where}: the call did not return. A handler must not block or loop forever."
         return TimeIsUp(sentence if where else "", worker.output())
     return Trouble(f"{where or path.name}: the process running this code {ended}.", worker.output())

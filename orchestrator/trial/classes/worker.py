@@ -4,7 +4,6 @@ Its arguments are the file, the time limit in seconds, and the names of the chec
 """
 
 import faulthandler
-import json
 import os
 import sys
 import threading
@@ -17,22 +16,17 @@ from typing import Any, Final
 
 from node.custom_roles import BadClass
 from orchestrator.trial.classes import launcher
-from orchestrator.trial.classes._answers import AnswerGuard, check_answer, missing_result
+from orchestrator.trial.classes._answers import AnswerGuard
 from orchestrator.trial.classes._results import (
-    EXERCISE_PARTS,
-    TOGETHER,
     ClassResult,
-    ExerciseResult,
-    Grade,
+    publish,
 )
 from orchestrator.trial.classes._shared_checks import check_rules
+from orchestrator.trial.classes._user_errors import error_result
 from orchestrator.trial.classes.checks import Judges
 from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.report import Outcome, Result
-from orchestrator.trial.targets.process import last_rows
-from orchestrator.utils._manual import with_manual_paths
 from orchestrator.utils.errors import LabError
-from paxos._exercises.loops import EndlessLoop
 from paxos._exercises.missing import missing_text
 from paxos._exercises.texts import EXERCISES
 from paxos.protocol import Roles
@@ -43,12 +37,7 @@ _HANG_LEAST_S: Final = 5
 
 
 def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
-    def publish(name: str, data: object) -> None:
-        (folder / "draft").write_text(json.dumps(data, default=str), encoding="utf-8")
-        (folder / "draft").replace(folder / name)
-
-    is_graded = parts[0] in (*EXERCISE_PARTS, TOGETHER)
-    guard = AnswerGuard(path, requires_all=is_graded)
+    guard = AnswerGuard(path)
     stack = os.open(folder / launcher.STACK, os.O_WRONLY | os.O_CREAT)
     faulthandler.enable(stack)
     hang_s = max(time_s * _HANG_SHARE, min(_HANG_LEAST_S, time_s / 2))
@@ -59,16 +48,12 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
     try:
         classes = guard.load()
     except BadClass as error:
-        publish(launcher.HEADING, "")
-        for part in parts if is_graded else parts[:1]:
-            publish(part, asdict(_not_loaded(guard, part, error)))
+        publish(folder, launcher.HEADING, "")
+        publish(folder, parts[0], asdict(error_result(error)))
         return
-    publish(launcher.HEADING, _heading(guard, classes))
-    results = (
-        _graded(guard, classes, parts) if is_graded else _tested(guard, classes, parts, folder)
-    )
-    for part, result in zip(parts, results, strict=False):
-        publish(part, asdict(result))
+    publish(folder, launcher.HEADING, _heading(guard, classes))
+    for part, result in zip(parts, _tested(guard, classes, parts, folder), strict=False):
+        publish(folder, part, asdict(result))
 
 
 def _heading(guard: AnswerGuard, classes: dict[str, Any]) -> str:
@@ -78,30 +63,6 @@ def _heading(guard: AnswerGuard, classes: dict[str, Any]) -> str:
         f"Testing {names}, inside Paxos Lab's nodes.\n"
         f"Your methods: {methods or 'none'}. The rest is Paxos Lab's code.\n"
     )
-
-
-def _not_loaded(guard: AnswerGuard, part: str, error: BadClass) -> Result:
-    """Return a part's result if the file has no usable classes, as when all were deleted."""
-    if part in EXERCISE_PARTS and len(guard.missing) == len(EXERCISES):
-        return missing_result(guard.missing[EXERCISES.index(EXERCISE_PARTS[part])], guard.path)
-    return _stopped_by(error)
-
-
-def _graded(guard: AnswerGuard, classes: dict[str, Any], parts: list[str]) -> Iterator[Result]:
-    """Check each exercise, or all together. An error in an answer fails only that answer."""
-
-    def together() -> Result:
-        result = check_rules(Roles(**classes), shows_harm=False)
-        guard.ask_again()
-        return result
-
-    for part in parts:
-        check = together if part == TOGETHER else partial(check_answer, guard, EXERCISE_PARTS[part])
-        result = _guarded(check, guard.path)
-        if not isinstance(result, ExerciseResult):
-            grade = Grade.PASSED if result.outcome is Outcome.KEPT else Grade.FAILED
-            result = ExerciseResult(**vars(result), methods=guard.methods, grade=grade)
-        yield result
 
 
 def _tested(
@@ -130,19 +91,10 @@ def _guarded(check: Callable[[], Result], path: Path) -> Result:
     try:
         return check()
     except (BadClass, LabError) as error:
-        return _stopped_by(error)
+        return error_result(error)
     except Exception as error:  # The user's code can cause any error in the checks.
         sentence = f"Testing {path.name} stopped with an unexpected error: {error!r}."
         return Result(Outcome.UNUSABLE, sentence=sentence)
-
-
-def _stopped_by(error: Exception) -> Result:
-    """Describe an error, with what the failing call printed."""
-    sentence = with_manual_paths(str(error))
-    output = last_rows("".join(getattr(error, "__notes__", ())).encode())
-    if isinstance(error.__cause__, EndlessLoop):
-        return Result(Outcome.OUT_OF_TIME, "endless loop", sentence=sentence, output=output)
-    return Result(Outcome.UNUSABLE, sentence=sentence, output=output)
 
 
 def _checked(guard: AnswerGuard, play: Callable[[], Result], part: str, *, is_last: bool) -> Result:

@@ -15,14 +15,12 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.backends.local.cluster import free_ports
-from orchestrator.trial._output import Buffer, Excerpt, lines_of
-from orchestrator.trial.report import printable
+from orchestrator.trial._output import Buffer, Excerpt, last_lines
 from orchestrator.trial.targets import supervisor
 from orchestrator.trial.targets._exit_text import ExitText
 from orchestrator.trial.targets.base import MEMBERS, ProgramNode, Trouble, contract
 from orchestrator.utils.signals import undisturbed
 
-_TAIL_ROW_COUNT: Final = 8
 _DRAIN_PAUSE_S: Final = 0.005
 
 
@@ -136,7 +134,7 @@ class Processes(ProgramNode):
 
 def last_rows(printed: bytes) -> str:
     """Return the last lines of a program's output, without terminal control characters."""
-    return printable("\n".join(lines_of(printed)[-_TAIL_ROW_COUNT:]))
+    return last_lines(printed)
 
 
 class _OutputPipe:

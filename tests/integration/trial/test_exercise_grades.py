@@ -4,6 +4,7 @@ import csv
 import json
 import os
 import pty
+import signal
 import subprocess
 import sys
 from contextlib import suppress
@@ -11,10 +12,16 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from orchestrator.cli.commands import _grade
+from orchestrator.trial.classes import _grading
+from paxos._exercises.file import assembled
 from paxos._exercises.texts import EXERCISES
+from paxos.sandbox import border
 from tests.support.core import submissions
+from tests.support.core.exercise_answers import HARMLESS, OTHER_STYLE, STALLING
 from tests.support.core.submissions import LACKING, SAVED, with_answers, write_submissions
 from tests.support.paths import ROOT
+from tests.support.thorough import if_thorough
 
 NAMES = [one.name for one in EXERCISES]
 FIRST_ONLY = submissions.FIRST_ONLY
@@ -151,3 +158,121 @@ def test_forgotten_name_of_the_csv_file_overwrites_no_submission(lab, tmp_path):
     paths = write_submissions(tmp_path, {"a": FIRST_ONLY, "b": FIRST_ONLY})
     assert lab("--csv", *paths).returncode == 2
     assert paths[0].read_text() == FIRST_ONLY
+
+
+def with_right_pick(**answers):
+    """Return a file in which the other exercises are empty, so that it is graded quickly."""
+    return assembled({"pick_value": submissions.SOLUTIONS["pick_value"], **answers})[0]
+
+
+def test_limits_and_working_directories_keep_answers_and_students_apart(lab, tmp_path):
+    blocks = "def on_prepare(self, *_):\n    import threading; threading.Event().wait()"
+    writes = with_right_pick() + "open('state', 'x').close(); open(__file__ + '.log', 'x').close()"
+    files = {
+        "a": writes,
+        "b": writes,
+        "memory": with_right_pick(find_chosen=submissions.GROWING_LIST),
+        "own tests": with_right_pick(on_prepare=blocks)
+        + "MyAcceptor(1).on_prepare()\nimport unittest\nunittest.main()\n",
+    }
+    paths = write_submissions(tmp_path / "class", files)
+    rows = json.loads(lab("class", "--csv=grades.csv", "--json", "--time=15").stdout)["files"]
+    assert {row["student"]: row["pick_value"] for row in rows} == dict.fromkeys(files, "passed")
+    assert [row["notes"].count(", line ") for row in rows] == [0, 0, 0, 2]
+    assert (rows[2]["find_chosen"], rows[3]["on_prepare"]) == ("failed", "timed out")
+    assert "MemoryError" in rows[2]["reasons"]
+    assert "find_chosen([Vote(" in rows[2]["reasons"]
+    assert {one for one in tmp_path.rglob("*") if one.is_file()} == {
+        *paths,
+        tmp_path / "grades.csv",
+    }
+
+
+def test_time_in_which_the_process_is_stopped_does_not_count(lab, tmp_path):
+    """The file suspends its own process for longer than both limits."""
+    suspend = (
+        "import os\nos.system('kill -STOP $PPID; timeout 4 tail -f /dev/null; kill -CONT $PPID')"
+    )
+    (tmp_path / "my_paxos.py").write_text(assembled({})[0] + suspend)
+    done = lab("my_paxos.py", "--only=exercise.pick_value", "--json", "--time=3")
+    (result,) = json.loads(done.stdout)["exercises"]
+    assert (result["grade"], result["skipped"]) == ("missing", [])
+
+
+def test_loop_in_a_built_in_function_ends_at_the_limit_on_cpu_time(lab, tmp_path):
+    (tmp_path / "my_paxos.py").write_text(text := submissions.picking("sum(iter(int, 1))"))
+    done = lab("my_paxos.py", "--only=exercise.pick_value", "--json", "--time=2")
+    (result,) = json.loads(done.stdout)["exercises"]
+    line = len(text.partition("sum(iter")[0].splitlines())
+    assert result["grade"] == "timed out"
+    assert f"line {line}:" in result["sentence"]
+
+
+def test_reason_has_the_input_and_the_result_of_the_failing_call(lab, tmp_path):
+    (path,) = write_submissions(
+        tmp_path, {"a": with_right_pick(pick_value=submissions.CLIENT_VALUE)}
+    )
+    (alone,) = json.loads(lab(path, "--only=exercise.pick_value", "--json").stdout)["exercises"]
+    (row,) = json.loads(lab(path, "--csv=grades.csv", "--json").stdout)["files"]
+    call = alone["call"]
+    for line in (*call["input"], *call["returned"], call["required"]):
+        assert line in row["reasons"]
+
+
+@pytest.mark.parametrize("has_earlier_file", [False, True])
+def test_interrupt_keeps_the_finished_rows_and_the_earlier_file(
+    tmp_path, monkeypatch, has_earlier_file
+):
+    def interrupted(found, time_s, on_graded):
+        _grading.grade_each(found[:1], time_s, on_graded)
+        signal.raise_signal(signal.SIGINT)
+
+    monkeypatch.setattr(_grade, "grade_each", interrupted)
+    write_submissions(tmp_path, dict.fromkeys("ab", assembled({})[0]))
+    written = path = tmp_path / "grades.csv"
+    if has_earlier_file:
+        path.write_text("earlier")
+        written = tmp_path / "grades.partial.csv"
+    with pytest.raises(KeyboardInterrupt):
+        _grade.grade([str(tmp_path)], None, path, as_json=False)
+    assert [row["student"] for row in csv.DictReader(written.read_text().splitlines())] == ["a"]
+    assert (path.read_text() == "earlier") == has_earlier_file
+
+
+@pytest.mark.parametrize("target", ["absent/*/my_paxos.py", "class.zip", "empty", "."])
+def test_run_that_grades_nothing_keeps_the_earlier_file(lab, tmp_path, target):
+    (tmp_path / "empty").mkdir()
+    (tmp_path / "class.zip").touch()
+    (tmp_path / "grades.csv").write_text("earlier")
+    assert lab(target, "--csv=grades.csv").returncode == (1 if target == "." else 2)
+    assert (tmp_path / "grades.csv").read_text() == "earlier"
+
+
+@pytest.mark.parametrize(
+    "sources",
+    [
+        {
+            "on_prepare": submissions.SOLUTIONS["on_prepare"],
+            "on_accept": submissions.ACCEPT_THROUGH_PREPARE,
+        },
+        {"on_accept": submissions.SOLUTIONS["on_accept"] + submissions.OWN_TEST_OF_OURS + "1 / 0"},
+        {"on_accept": submissions.ONLY_SUPER, "find_chosen": submissions.COUNTED},
+        {"pick_value": submissions.SOLUTIONS["pick_value"], "on_promise": "def on_promise(self:"},
+        *if_thorough(
+            OTHER_STYLE,
+            *({name: source} for name, source, *_ in [*HARMLESS.values(), *STALLING.values()][::3]),
+        ),
+    ],
+    ids="+".join,
+)
+def test_downloaded_file_gets_the_results_that_the_web_ui_showed(lab, tmp_path, sources):
+    def ask(do, **request):
+        return json.loads(border.answer(json.dumps({"do": do, **request}), {})[0]).get("result", {})
+
+    passed = {}
+    for name in filter(sources.get, NAMES):
+        if ask("exercise", exercise=name, source=sources[name], solutions=passed).get("passed"):
+            passed[name] = sources[name]
+    (path,) = write_submissions(tmp_path, {"a": ask("answers_file", sources=sources)["file"]})
+    (row,) = json.loads(lab(path, "--csv=grades.csv", "--json").stdout)["files"]
+    assert [name for name in NAMES if row[name] == "passed"] == list(passed)

@@ -112,7 +112,7 @@ def mutants(exercises=tuple(SOLUTIONS)):
 def failed_call(name, source, solutions=SOLUTIONS):
     """Run the rule check on the role of one answer."""
     exercise = next(one for one in EXERCISES if one.name == name)
-    with guarded_roles({**solutions, name: source}, exercise) as roles:
+    with guarded_roles({**solutions, name: source}) as roles:
         return first_failure(roles, exercise.role)
 
 

@@ -55,6 +55,61 @@ SAVED = {
 }
 """The right answers, in the forms in which people save them."""
 
+ACCEPT_THROUGH_PREPARE = """\
+def on_accept(self, source, message):
+    state, effects = self.on_prepare(source, message)
+    if state is self:
+        return self, effects
+    state = replace(state, accepted=Proposal(message.ballot, message.value))
+    reply = Accepted(self.instance, message.ballot, message.value)
+    return state, [state.persist(), Send(source, reply)]
+"""
+OWN_TEST_OF_OURS = """
+if __name__ == "__main__":
+    print(paxos.Acceptor.on_accept(paxos.Acceptor(1), 1, paxos.Accept(1, Ballot(1, 1), "x")))
+"""
+ONLY_SUPER = "def on_accept(self, *given):\n    return super().on_accept(*given)\n"
+COUNTED = """\
+def find_chosen(self, votes):
+    return self.counted(votes)
+
+def counted(self, votes):
+    return None
+"""
+GROWING_LIST = "def find_chosen(self, votes):\n    for _ in votes: votes += votes\n"
+
+
+def with_imports(lines):
+    return RIGHT.replace("\n\nclass MyAcceptor", f"{lines}\n\n\nclass MyAcceptor")
+
+
+AWKWARD = {
+    "only a TODO": (
+        with_text("on_prepare", lambda _: "    def on_prepare(self):\n        # TODO"),
+        "fpppp",
+        1,
+    ),
+    "failing assert": (RIGHT + "assert MyAcceptor(1).accepted\n", "ppppp", 1),
+    "input": (RIGHT + "input('Press Enter')\n", "ppppp", 1),
+    "absent package": (with_imports("import package_on_my_laptop"), "ppppp", 1),
+    "pasted imports": (
+        with_imports("from .messages import Nack\nfrom os import replace"),
+        "ppppp",
+        2,
+    ),
+    "helper counted": (with_answers(find_chosen=COUNTED), "pppfp", 1),
+    "leftover class": (RIGHT + "class Old(paxos.Acceptor):\n    def on_accept(self)\n", "ppppp", 1),
+    "wraps stdout": (
+        with_imports("import io, sys\nsys.stdout = io.TextIOWrapper(sys.stdout.buffer)"),
+        "ppppp",
+        0,
+    ),
+    "reuses on_prepare": (with_answers(on_accept=ACCEPT_THROUGH_PREPARE), "ppppp", 0),
+    "tests ours": (RIGHT + OWN_TEST_OF_OURS, "ppppp", 0),
+    "only super": (with_answers(on_accept=ONLY_SUPER), "pmppp", 0),
+}
+"""Honest files, each with the initials of its five grades, and its number of skipped statements."""
+
 MIXED_CLASS = {
     **{f"right {number}": f"{RIGHT}# {number}\n" for number in range(6)},
     "other style": with_answers(**OTHER_STYLE),

@@ -8,7 +8,7 @@ from node import custom_roles
 from orchestrator.trial.classes._answers import AnswerGuard
 from orchestrator.utils._classes_file import ClassesFile
 from paxos._exercises.file import fill_in, skeleton
-from paxos._exercises.missing import borrowed_answer, is_exercise_file, missing_exercises
+from paxos._exercises.missing import is_exercise_file, missing_exercises
 from paxos._exercises.texts import EXERCISES
 from tests.support.core.submissions import FIRST_ONLY, LACKING, RIGHT, SAVED, with_text
 from tests.support.paths import ROOT
@@ -66,7 +66,7 @@ def test_answer_that_nothing_calls_is_missing(path, supplied, answer):
     before, _, rest = RIGHT.partition(f"    def {supplied}(")
     text = before + rest[rest.index(f"    def {answer}(") :]
     path.write_text(text)
-    guard = AnswerGuard(path, requires_all=False)
+    guard = AnswerGuard(path)
     guard.load()
     assert [one.exercise.name for one in guard.missing] == [answer]
 
@@ -74,12 +74,6 @@ def test_answer_that_nothing_calls_is_missing(path, supplied, answer):
 def test_our_own_handler_is_no_answer(path):
     assigned = with_text("on_accept", lambda _: "    on_accept = paxos.Acceptor.on_accept")
     assert list(missing_in(path, assigned)) == ["on_accept"]
-    for call in ("super().on_accept(*given)", "paxos.Acceptor.on_accept(self, *given)"):
-        text = RIGHT.replace(
-            "    def on_accept(", f"    def f(self, *given): {call}\n    def on_accept("
-        )
-        assert borrowed_answer(text, EXERCISES[1])
-    assert not any(borrowed_answer(RIGHT, one) for one in EXERCISES)
 
 
 def test_answers_may_be_in_a_renamed_class_or_in_its_base(path):

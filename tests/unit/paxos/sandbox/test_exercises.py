@@ -21,6 +21,7 @@ from tests.support.core.exercise_answers import (
     UNSAFE,
     edited,
 )
+from tests.support.core.submissions import ACCEPT_THROUGH_PREPARE
 from tests.support.thorough import THOROUGH, if_thorough
 
 
@@ -141,11 +142,13 @@ def test_an_error_says_where_it_is_and_what_would_be_right(attempt, start, part)
     assert part in error
 
 
-def test_only_earlier_solutions_run_and_their_errors_name_their_exercise():
+def test_earlier_solutions_run_only_if_called_and_their_errors_name_their_exercise():
     raising = dict([edited("on_accept", "state = replace", "state = 1 / 0 + replace")])
     assert respond("on_prepare", SOLUTIONS["on_prepare"], raising)["result"]["passed"]
-    error = respond("pick_value", SOLUTIONS["pick_value"], raising)["error"]
-    assert error.startswith("In exercise 2 (on_accept), line 7: ZeroDivisionError")
+    assert respond("pick_value", SOLUTIONS["pick_value"], raising)["result"]["passed"]
+    raising = dict([edited("on_prepare", "state = replace", "state = 1 / 0 + replace")])
+    error = respond("on_accept", ACCEPT_THROUGH_PREPARE, raising)["error"]
+    assert error.startswith("In exercise 1 (on_prepare), line 6: ZeroDivisionError")
 
 
 def test_indented_code_with_tabs_and_windows_line_ends_passes():

@@ -8,7 +8,6 @@ import pytest
 from node import custom_roles
 from paxos import Accept, Ballot, Prepare, Proposal
 from paxos._exercises import loops
-from paxos._exercises.texts import EXERCISES
 from paxos.sandbox import SandboxError, border
 from paxos.sandbox._answers import file_text, guarded_roles
 from paxos.sandbox.handler import repaired_parts, told
@@ -57,7 +56,7 @@ def pick(proposer):
 
 
 def picked(source, **others):
-    with guarded_roles({"pick_value": source, **others}, EXERCISES[2]) as roles:
+    with guarded_roles({"pick_value": source, **others}) as roles:
         return pick(roles.proposer)
 
 
@@ -86,7 +85,9 @@ def test_pasted_code_works(old, new):
 
 def test_an_error_has_the_line_in_the_editor_and_the_output_of_its_call():
     source = f"print('loading')\n{HEAD}    print('a', 1)\n    f()\n\ndef f():\n    1 / 0\n"
-    with pytest.raises(SandboxError, match=r"^line 7: ZeroDivisionError.*\n\na 1$"):
+    with pytest.raises(
+        SandboxError, match=r"^in exercise 3 .pick_value., line 7: ZeroDivisionError.*\n\na 1$"
+    ):
         picked(source)
 
 
@@ -105,7 +106,9 @@ def test_an_error_has_the_line_in_the_editor_and_the_output_of_its_call():
 )
 def test_a_name_of_ours_is_refused_in_the_editor_and_in_the_file(name, definition, load):
     source = f"# Mine.\n{definition}\n{SOLUTIONS['pick_value']}"
-    with pytest.raises(SandboxError, match=f"^line 2: the name '{name}'"):
+    with pytest.raises(
+        SandboxError, match=f"^in exercise 3 .pick_value., line 2: the name '{name}'"
+    ):
         picked(source)
     text = file_text({"pick_value": source})
     line = text.partition("# Mine.")[0].count("\n") + 2
@@ -190,7 +193,9 @@ def test_our_code_for_an_empty_exercise_does_not_call_a_students_helper():
 )
 def test_an_endless_loop_ends_with_its_line(body, line, load):
     source = HEAD + "".join(f"    {row}\n" for row in body.splitlines())
-    with pytest.raises(SandboxError, match=f"^line {line}: this loop does not end") as error:
+    with pytest.raises(
+        SandboxError, match=f"^in exercise 3 .pick_value., line {line}: this loop does not end"
+    ) as error:
         picked(source)
     assert len(str(error.value)) < 2_500
     with pytest.raises(loops.EndlessLoop) as error:
@@ -202,7 +207,7 @@ def test_an_endless_loop_ends_with_its_line(body, line, load):
 
 def test_a_slow_loop_ends_at_the_time_limit(monkeypatch):
     monkeypatch.setattr(loops, "CPU_LIMIT_S", 0)
-    with pytest.raises(SandboxError, match=r"^line 2: this loop"):
+    with pytest.raises(SandboxError, match=r"^in exercise 3 .pick_value., line 2: this loop"):
         picked(f"{HEAD}    for _ in range(1_000): pass")
 
 

@@ -1,0 +1,111 @@
+"""The process that grades one file. It checks each answer in a fork, and never runs the file itself.
+
+Its arguments are the file, the limit on each answer's CPU time in seconds, and the parts to run.
+"""
+
+import os
+import sys
+from dataclasses import asdict, replace
+from pathlib import Path
+from typing import Final
+
+from node import custom_roles
+from orchestrator.trial.classes._limits import MEMORY_LIMIT_BYTES, run_limited
+from orchestrator.trial.classes._results import (
+    EXERCISE_PARTS,
+    HEADING,
+    ExerciseResult,
+    publish,
+)
+from orchestrator.trial.classes._user_errors import check_result, error_result, located
+from orchestrator.trial.report import Outcome, Result
+from paxos._exercises.grade import Grade
+from paxos._exercises.missing import Missing
+from paxos._exercises.source import cache_lines, decoded, rename_advice
+from paxos._exercises.statements import Skipped
+from paxos._exercises.texts import Exercise
+from paxos.sandbox._checks import Check
+from paxos.sandbox._grading.calls import InvalidCall
+from paxos.sandbox._grading.check import Graded, SeveralClasses, check_answer
+from paxos.sandbox._grading.loading import Failure
+
+_FATAL_LIMIT_COUNT: Final = 5
+"""How many statements outside the answers may end the process, or use up its time."""
+
+
+def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
+    publish(folder, HEADING, "Checking each exercise, with Paxos Lab's code for the others.\n")
+    # Append, so that the user's files cannot shadow Paxos Lab's modules.
+    sys.path.append(str(path.parent))
+    sys.dont_write_bytecode = True
+    sys.argv = [path.name]
+    try:
+        text = decoded(path.read_bytes())
+    except OSError as error:
+        sentence = f"{path} cannot be read: {error.strerror}. {rename_advice(path)}".rstrip()
+        for part in parts:
+            publish(folder, part, asdict(ExerciseResult(Outcome.UNUSABLE, sentence=sentence)))
+        return
+    cache_lines(path, text)
+    fatal: list[Failure] = []
+    for part in parts:
+        _grade(folder, path, text, part, time_s, fatal)
+
+
+def _grade(
+    folder: Path, path: Path, text: str, part: str, time_s: int, fatal: list[Failure]
+) -> None:
+    """Publish a part's result. Add to ``fatal`` each statement that stops the file from loading."""
+    exercise, loaded = EXERCISE_PARTS.get(part), folder / f"{part}.loaded"
+
+    def check() -> None:
+        graded = check_answer(text, str(path), exercise, None, lambda _: loaded.touch(), fatal)
+        publish(folder, part, asdict(_result(graded, exercise, path)))
+
+    while stopped := run_limited(check, time_s):
+        lines = [line for name, line in stopped.frames if name == str(path)]
+        if lines and not loaded.exists() and len(fatal) < _FATAL_LIMIT_COUNT:
+            fatal.append((lines, stopped.reason))
+            continue
+        sentence = f"{custom_roles.place(path, stopped.frames) or path.name}: {stopped.reason}."
+        if stopped.is_timeout:
+            result = ExerciseResult(Outcome.OUT_OF_TIME, sentence=sentence, grade=Grade.TIMED_OUT)
+        else:
+            grade = Grade.FAILED if loaded.exists() else Grade.ERROR
+            result = ExerciseResult(Outcome.UNUSABLE, sentence=sentence, grade=grade)
+        publish(folder, part, asdict(result))
+        return
+
+
+def _result(graded: Graded, exercise: Exercise | None, path: Path) -> ExerciseResult:
+    def described(skipped: Skipped) -> str:
+        return f"{path.name}, line {skipped.line}: {skipped.problem.removesuffix('.')}."
+
+    match cause := graded.cause:
+        case Check(failure="") if exercise:
+            result = Result(Outcome.KEPT, exercise.title)
+        case Check():
+            result = check_result(cause)
+        case Missing():
+            result = Result(Outcome.UNUSABLE, cause.reason, sentence=cause.sentence(path.name))
+        case Skipped():
+            result = Result(Outcome.UNUSABLE, sentence=described(cause))
+        case SeveralClasses():
+            result = Result(Outcome.UNUSABLE, sentence=f"{path.name}: {cause}.")
+        case InvalidCall():
+            result = error_result(located(path, cause))
+            if isinstance(cause.problem, MemoryError):
+                limit = f"An answer may use {MEMORY_LIMIT_BYTES >> 30} GiB of memory."
+                result = replace(result, sentence=f"{result.sentence} {limit}")
+        case _:
+            result = error_result(custom_roles.raised(path, cause, "the file", path.name))
+    if graded.last_call:
+        result = replace(result, hint=f"The call was {graded.last_call}.")
+    skipped = [described(one) for one in graded.skipped]
+    return ExerciseResult(
+        **vars(result), methods=graded.methods, grade=graded.grade, skipped=skipped
+    )
+
+
+if __name__ == "__main__":
+    _main(Path(os.environ["PAXOS_STATE_DIR"]), Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3:])

@@ -1,0 +1,111 @@
+"""A child process with its own working directory, and limits on its memory and time.
+
+No limit uses the wall clock, so a busy or suspended machine changes no result.
+"""
+
+import faulthandler
+import os
+import re
+import resource
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import traceback
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Final, NamedTuple, NoReturn
+
+CPU_LIMIT_S: Final = 60
+"""The default limit for one answer."""
+MEMORY_LIMIT_BYTES: Final = 1 << 30
+
+_WAITING_SHARE: Final = 1 / 6
+"""The limit on the time spent in ``sleep`` or another blocking call, relative to that on CPU time."""
+_POLL_S: Final = 0.02
+_FRAME: Final = re.compile(r'File "(.*)", line (\d+)')
+
+
+class Stopped(NamedTuple):
+    """Why a process ended early, and the file and line of each frame, the outermost first."""
+
+    reason: str
+    is_timeout: bool
+    frames: list[tuple[str, int]]
+
+
+def run_limited(work: Callable[[], object], cpu_limit_s: int) -> Stopped | None:
+    """Call ``work`` in a fork of this process, which must have no threads.
+
+    Returns:
+        ``None`` if the call has returned.
+    """
+    waiting_limit_s = cpu_limit_s * _WAITING_SHARE
+    with (
+        tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder,
+        tempfile.TemporaryFile() as stack,
+    ):
+        if (child := os.fork()) == 0:
+            _run_child(work, folder, stack.fileno(), cpu_limit_s)
+        code, has_waited_too_long = _wait(child, waiting_limit_s)
+        stack.seek(0)
+        frames = stack_frames(stack.read())
+    if code == 0:
+        return None
+    if has_waited_too_long:
+        reason = f"the code has slept or waited for more than {waiting_limit_s:.3g} s in all"
+    elif code == -signal.SIGPROF:
+        reason = f"the check has used more than {cpu_limit_s} s of CPU time"
+    else:
+        how = f"signal {-code}" if code < 0 else f"exit code {code}"
+        return Stopped(f"the process running this code ended with {how}", False, frames)
+    return Stopped(reason, True, frames)
+
+
+def stack_frames(dump: bytes) -> list[tuple[str, int]]:
+    """Parse the output of ``faulthandler``. The outermost frame comes first in the result."""
+    found = _FRAME.findall(dump.decode("unicode_escape", "replace"))
+    return [(name, int(line)) for name, line in reversed(found)]
+
+
+def _run_child(work: Callable[[], object], folder: str, stack: int, cpu_limit_s: int) -> NoReturn:
+    # If the user's code calls os._exit, raise SystemExit instead, which has a traceback.
+    end, os._exit = os._exit, sys.exit  # type: ignore[assignment]
+    try:
+        os.chdir(folder)
+        # macOS refuses this limit, and so does a system that already has a lower one.
+        with suppress(ValueError, OSError):
+            resource.setrlimit(resource.RLIMIT_AS, (MEMORY_LIMIT_BYTES, MEMORY_LIMIT_BYTES))
+        faulthandler.enable(stack, all_threads=False)
+        # This writes the stack even from within a built-in function, and then ends the process.
+        faulthandler.register(signal.SIGPROF, stack, all_threads=False, chain=True)
+        signal.setitimer(signal.ITIMER_PROF, cpu_limit_s)
+        work()
+        end(0)
+    except BaseException:  # The fork must never return to its parent's code.
+        traceback.print_exc()
+    finally:
+        end(1)
+
+
+def _wait(child: int, limit_s: float) -> tuple[int, bool]:
+    """Return a child's exit code, and whether it was ended for waiting longer than the limit."""
+    waited_s = 0.0
+    while not (status := os.waitpid(child, os.WNOHANG))[0]:
+        if waited_s > limit_s:
+            os.kill(child, signal.SIGKILL if waited_s > limit_s + 1 else signal.SIGPROF)
+        time.sleep(_POLL_S)
+        waited_s += _POLL_S if _is_waiting(child) else 0
+    return os.waitstatus_to_exitcode(status[1]), waited_s > limit_s
+
+
+def _is_waiting(process: int) -> bool:
+    """Return whether a process sleeps, as opposed to running, waiting for a core or being stopped."""
+    try:
+        state = Path(f"/proc/{process}/stat").read_bytes().rpartition(b")")[2]
+    except OSError:
+        argv = ["ps", "-o", "state=", "-p", str(process)]
+        state = subprocess.run(argv, capture_output=True, check=False).stdout
+    return state.strip().startswith((b"S", b"I"))

@@ -1,0 +1,40 @@
+"""The parts of a student's file on which one answer depends."""
+
+import ast
+from collections.abc import Collection
+
+from paxos._exercises.clashes import is_supplied
+from paxos._exercises.layout import attributes_used, globals_read
+from paxos._exercises.statements import defined_names
+from paxos._exercises.texts import EXERCISES, Exercise
+
+Name = tuple[str, str]
+"""The name of a class, or "" for the top level, and a name in it."""
+
+
+def dependencies(text: str, exercise: Exercise, classes: Collection[str]) -> set[Name]:
+    """Return an answer's own name, and the names that it uses directly or through its helpers.
+
+    A later answer is never among them, because our code takes its place.
+
+    Args:
+        classes: the names of the answer's class and of its bases.
+    """
+    definitions: dict[Name, list[ast.stmt]] = {}
+    for node in ast.parse(text).body:
+        owner, members = "", [node]
+        if isinstance(node, ast.ClassDef) and node.name in classes:
+            owner, members = node.name, [one for one in node.body if not is_supplied(one)]
+        for member in members:
+            for name in defined_names(member):
+                definitions.setdefault((owner, name), []).append(member)
+    later = {one.name for one in EXERCISES[EXERCISES.index(exercise) + 1 :]}
+    found: set[Name] = set()
+    pending = {(owner, exercise.name) for owner in classes}
+    while pending:
+        found |= pending
+        for node in [node for one in pending for node in definitions.get(one, ())]:
+            pending |= {("", name) for name in globals_read(ast.unparse(node))}
+            pending |= {(one, name) for name in attributes_used(node) - later for one in classes}
+        pending -= found
+    return found

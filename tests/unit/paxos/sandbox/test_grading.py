@@ -1,0 +1,137 @@
+"""A mistake in a student's file costs the answers that depend on it, and only those."""
+
+import ast
+import itertools
+import json
+
+import pytest
+
+from paxos import Acceptor
+from paxos._exercises import loops
+from paxos._exercises.file import assembled
+from paxos._exercises.statements import without_syntax_errors
+from paxos._exercises.texts import EXERCISES
+from paxos.sandbox import _checks, border
+from paxos.sandbox._grading.check import check_answer
+from tests.support.core import submissions
+from tests.support.core.exercise_answers import SOLUTIONS, edited
+from tests.support.core.submissions import AWKWARD, RIGHT, picking, with_answers, with_imports
+
+
+@pytest.fixture(autouse=True)
+def short_checks(monkeypatch):
+    """These tests are about which code runs. Other files test how thoroughly it is checked."""
+    monkeypatch.setattr("paxos._rule_check.search._CALL_LIMIT_COUNT", 100)
+    monkeypatch.setattr(_checks, "_COMMON_SEEDS", ())
+    monkeypatch.setattr(_checks, "TESTS", ())
+
+
+USES_A_HELPER = with_answers(**dict([edited("find_chosen", "self.config.quorum", "quorum(self)")]))
+BROKEN_PREPARE = "def on_prepare(self, source, message)\n    pass"
+FILES = AWKWARD | {
+    "helper's constant fails": (
+        USES_A_HELPER + "MORE = 0\nMORE = 1 / 0\ndef quorum(one): return one.config.quorum + MORE",
+        "pppfp",
+        1,
+    ),
+    "invalid second version": (RIGHT + "    def find_chosen(self, votes):\n", "pppfp", 1),
+    "unindented wrong return": (
+        RIGHT.removesuffix("        return None\n") + "return 1",
+        "pppfp",
+        1,
+    ),
+    "invalid own test": (RIGHT + "print 'done'\ndef test(:\n    return 1\n", "ppppp", 2),
+    "test inside a class": (RIGHT + "    assert False\n", "ppppp", 1),
+    "invalid class": (RIGHT.replace("(paxos.Proposer):", "(paxos.Proposer)"), "ppepe", 1),
+    "calls an invalid answer": (
+        with_answers(on_prepare=BROKEN_PREPARE, on_accept=submissions.ACCEPT_THROUGH_PREPARE),
+        "ffppp",
+        1,
+    ),
+    "wrong earlier answer": (picking("return 1 / 0"), "ppfpp", 0),
+    "ours by another name": (
+        RIGHT + "ours = paxos.Acceptor.on_accept\nMyAcceptor.on_accept = lambda *x: ours(*x)",
+        "pmppp",
+        0,
+    ),
+    "answer in a string": (
+        submissions.LACKING["deleted"] + f"'''\n{RIGHT.replace(chr(39), '')}\n'''\ndef (",
+        "pmppp",
+        1,
+    ),
+    "decorated class": (
+        with_imports("from typing import final")
+        .replace("class MyAcceptor", "@final\nclass MyAcceptor")
+        .replace("def on_accept(self, source, message):", "@final\n    def on_accept(self)"),
+        "pfppp",
+        1,
+    ),
+}
+
+
+@pytest.mark.parametrize("name", FILES)
+def test_mistake_costs_what_depends_on_it(name):
+    text, grades, skipped_count = FILES[name]
+    ours = dict(vars(Acceptor))
+    results = [check_answer(text, "my_paxos.py", one) for one in EXERCISES]
+    assert "".join(one.grade[0] for one in results) == grades
+    assert len(results[0].skipped) == skipped_count
+    assert vars(Acceptor) == ours
+
+
+def methods(text):
+    classes = (one for one in ast.parse(text).body if isinstance(one, ast.ClassDef))
+    members = (one for owner in classes for one in owner.body)
+    return {one.name: ast.dump(one) for one in members if isinstance(one, ast.FunctionDef)}
+
+
+TYPOS = {
+    "last character": lambda line: line[:-1],
+    "open bracket": lambda line: line + " (",
+    "open string": lambda line: line + ' """',
+    "one more space": lambda line: " " + line,
+    "one space fewer": lambda line: line[1:],
+    "one level less": lambda line: line[4:],
+    "no indentation": str.lstrip,
+}
+
+
+@pytest.mark.parametrize("typo", TYPOS)
+def test_syntax_error_in_any_line_of_an_answer_removes_exactly_that_answer(typo):
+    invalid_count = 0
+    for number, (exercise, _) in assembled(SOLUTIONS)[1].items():
+        lines = RIGHT.split("\n")
+        lines[number - 1] = TYPOS[typo](lines[number - 1])
+        valid, skipped = without_syntax_errors("\n".join(lines))
+        if skipped:
+            invalid_count += 1
+            expected = methods(RIGHT)
+            del expected[exercise.name]
+            assert methods(valid) == expected, number
+            assert {name for one in skipped for name in one.names} & SOLUTIONS.keys() == {
+                exercise.name
+            }
+    assert invalid_count > 20
+
+
+def ask(do, **request):
+    return json.loads(border.answer(json.dumps({"do": do, **request}), {})[0])
+
+
+def test_web_ui_reports_a_skipped_statement_with_its_line_in_the_editor():
+    source = f"\nassert False\n{SOLUTIONS['pick_value']}"
+    result = ask("exercise", exercise="pick_value", source=source)["result"]
+    assert result["passed"]
+    assert "line 2: AssertionError" in result["sentence"]
+
+
+def test_download_refuses_a_stored_answer_that_the_grader_would_refuse():
+    sources = SOLUTIONS | {"on_accept": submissions.ONLY_SUPER}
+    assert ask("answers", sources=sources)["error"].startswith("In exercise 2 (on_accept), line 2")
+
+
+def test_jump_of_the_clock_ends_no_loop(monkeypatch):
+    clock = itertools.chain([0, 0], itertools.repeat(3_600))
+    monkeypatch.setattr(loops.time, "monotonic", clock.__next__)
+    text = RIGHT + "for _ in range(9): 'sleep()'"
+    assert not check_answer(text, "my_paxos.py", EXERCISES[0]).skipped
