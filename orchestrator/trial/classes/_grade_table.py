@@ -13,7 +13,7 @@ from paxos._exercises.grade import Grade
 from paxos._exercises.texts import EXERCISES
 
 _NOT_CHECKED: Final = "not checked"
-_CELL_WIDTH: Final = 8
+_CELL_WIDTH: Final = max(map(len, Grade))
 _FORMULA_STARTS: Final = ("=", "+", "-", "@")
 
 
