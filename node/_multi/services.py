@@ -73,6 +73,12 @@ class MultiControl(BaseControl):
         """Reject the call, which only a single-decree node answers."""
         raise _another_protocol(self._log.node, "call ConfigureReplica instead of Configure")
 
+    async def _set_next_round(
+        self, _request: wire.SetNextRoundRequest, _context: Context
+    ) -> wire.SetNextRoundReply:
+        """Reject the call, which only a single-decree node answers."""
+        raise _another_protocol(self._log.node, "SetNextRound needs single-decree Paxos")
+
     async def _replica_state(
         self, request: wire.ReplicaStateRequest, _context: Context
     ) -> wire.ReplicaStateReply:

@@ -23,6 +23,7 @@ from node.runtime.driver import Driver
 from node.runtime.failpoints import Failpoints
 from node.state.files import RealFiles
 from node.wire import control_pb2 as wire
+from paxos._next_round import UnusableRound
 from paxos.faults.gate import KINDS, PROBE
 from paxos.protocol import NodeId, NumberScheme
 from paxos.protocol.config import CORE_NAMES, PUBLIC_NAMES
@@ -122,6 +123,18 @@ class ControlService(BaseControl):
                 "settings": {PUBLIC_NAMES[name]: value for name, value in settings.items()},
             }
         )
+
+    async def _set_next_round(
+        self, request: wire.SetNextRoundRequest, _context: Context
+    ) -> wire.SetNextRoundReply:
+        """Set the round of the proposer's next ballot, or reply why it cannot use that round."""
+        if not 1 <= request.instance <= NUMBER_LIMIT:
+            raise WireError("bad instance", f"it is {request.instance}, but must be 1 to 2^53 - 1")
+        try:
+            self._driver.set_next_round(request.instance, request.round)
+        except UnusableRound as error:
+            return wire.SetNextRoundReply(refusal=str(error))
+        return wire.SetNextRoundReply()
 
     async def _replica_state(
         self, _request: wire.ReplicaStateRequest, _context: Context

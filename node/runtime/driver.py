@@ -46,6 +46,7 @@ from node.runtime.memory_limit import Room, sharing, value_of
 from node.runtime.timers import TimerKey, Timers
 from node.state.io_thread import DiskThread
 from paxos import protocol
+from paxos._next_round import UnusableRound, next_round_event, with_next_round
 from paxos.chance import Chance
 from paxos.recorder import record
 
@@ -225,6 +226,15 @@ class Driver:
     def fire(self, instance: int, timer: protocol.Timer, token: int) -> bool:
         """Fire a manual timer, and return whether it was set."""
         return self._timers.fire((instance, timer, token))
+
+    def set_next_round(self, number: int, round_: int) -> None:
+        """Set the round of an instance's next ballot, or raise ``UnusableRound``."""
+        known = self.instances.get(number)
+        after = with_next_round(known or self._new_instance(number), round_)
+        if lack := self._room.take(protocol.Started(number), known, after):
+            raise UnusableRound(lack)
+        self._adopt(number, after)
+        self._log.write(next_round_event(number, round_))
 
     def link_up(self, peer: protocol.NodeId) -> None:
         """Start resending the Learns that a peer, now reachable again, has not acknowledged."""
@@ -425,13 +435,7 @@ class Driver:
         """Step the core with one input. Return ``None`` if the result exceeds the memory limit."""
         number = arrival.instance
         known = self.instances.get(number)
-        before = known or protocol.Instance.new(
-            number,
-            self._node_id,
-            self._members,
-            self.settings_of(number),
-            self._roles,
-        )
+        before = known or self._new_instance(number)
         given = sharing(arrival.given, before)
         after, effects = before.step(given)
         # Store the instance only if it changed, so that a query about a new one takes no memory.
@@ -445,6 +449,10 @@ class Driver:
         recorded = record(given, before, effects, after, cause)
         self._log.gather(recorded.given)
         return OpenStep(arrival, effects, recorded.effects)
+
+    def _new_instance(self, number: int) -> protocol.Instance:
+        settings = self.settings_of(number)
+        return protocol.Instance.new(number, self._node_id, self._members, settings, self._roles)
 
     def _reject(self, arrival: Arrival, refusal: Reply) -> None:
         """Reject an input. The core is pure, so discarding a step equals losing its message."""

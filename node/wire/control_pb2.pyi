@@ -663,6 +663,48 @@ class ConfigureReply(_message.Message):
 Global___ConfigureReply: _TypeAlias = ConfigureReply  # noqa: Y015
 
 @_typing.final
+class SetNextRoundRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    INSTANCE_FIELD_NUMBER: _builtins.int
+    ROUND_FIELD_NUMBER: _builtins.int
+    instance: _builtins.int
+    round: _builtins.int
+    def __init__(
+        self,
+        *,
+        instance: _builtins.int = ...,
+        round: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["instance", b"instance", "round", b"round"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetNextRoundRequest: _TypeAlias = SetNextRoundRequest  # noqa: Y015
+
+@_typing.final
+class SetNextRoundReply(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    REFUSAL_FIELD_NUMBER: _builtins.int
+    refusal: _builtins.str
+    """Why the proposer cannot use the round. Empty if the round was set."""
+    def __init__(
+        self,
+        *,
+        refusal: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["refusal", b"refusal"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetNextRoundReply: _TypeAlias = SetNextRoundReply  # noqa: Y015
+
+@_typing.final
 class ReplicaStateRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 

@@ -74,6 +74,11 @@ class ControlStub:
                 request_serializer=node_dot_wire_dot_control__pb2.ConfigureRequest.SerializeToString,
                 response_deserializer=node_dot_wire_dot_control__pb2.ConfigureReply.FromString,
                 _registered_method=True)
+        self.SetNextRound = channel.unary_unary(
+                '/paxos.v1.Control/SetNextRound',
+                request_serializer=node_dot_wire_dot_control__pb2.SetNextRoundRequest.SerializeToString,
+                response_deserializer=node_dot_wire_dot_control__pb2.SetNextRoundReply.FromString,
+                _registered_method=True)
         self.Probe = channel.unary_unary(
                 '/paxos.v1.Control/Probe',
                 request_serializer=node_dot_wire_dot_control__pb2.ProbeRequest.SerializeToString,
@@ -176,6 +181,13 @@ class ControlServicer:
 
     def Configure(self, request, context):
         """Changes the settings of a range of instances, in memory only.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SetNextRound(self, request, context):
+        """Sets the round of the proposer's next ballot, in memory. Single-decree only.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -294,6 +306,11 @@ def add_ControlServicer_to_server(servicer, server):
                     servicer.Configure,
                     request_deserializer=node_dot_wire_dot_control__pb2.ConfigureRequest.FromString,
                     response_serializer=node_dot_wire_dot_control__pb2.ConfigureReply.SerializeToString,
+            ),
+            'SetNextRound': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetNextRound,
+                    request_deserializer=node_dot_wire_dot_control__pb2.SetNextRoundRequest.FromString,
+                    response_serializer=node_dot_wire_dot_control__pb2.SetNextRoundReply.SerializeToString,
             ),
             'Probe': grpc.unary_unary_rpc_method_handler(
                     servicer.Probe,
@@ -557,6 +574,33 @@ class Control:
             '/paxos.v1.Control/Configure',
             node_dot_wire_dot_control__pb2.ConfigureRequest.SerializeToString,
             node_dot_wire_dot_control__pb2.ConfigureReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def SetNextRound(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/paxos.v1.Control/SetNextRound',
+            node_dot_wire_dot_control__pb2.SetNextRoundRequest.SerializeToString,
+            node_dot_wire_dot_control__pb2.SetNextRoundReply.FromString,
             options,
             channel_credentials,
             insecure,

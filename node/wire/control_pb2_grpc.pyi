@@ -53,6 +53,8 @@ class ControlStub:
     """
     Configure: _grpc.UnaryUnaryMultiCallable[_control_pb2.ConfigureRequest, _control_pb2.ConfigureReply]
     """Changes the settings of a range of instances, in memory only."""
+    SetNextRound: _grpc.UnaryUnaryMultiCallable[_control_pb2.SetNextRoundRequest, _control_pb2.SetNextRoundReply]
+    """Sets the round of the proposer's next ballot, in memory. Single-decree only."""
     Probe: _grpc.UnaryUnaryMultiCallable[_control_pb2.ProbeRequest, _control_pb2.ProbeReply]
     """Calls a peer once over its link and reports the result."""
     Shutdown: _grpc.UnaryUnaryMultiCallable[_control_pb2.ShutdownRequest, _control_pb2.ShutdownReply]
@@ -104,6 +106,8 @@ class ControlAsyncStub(ControlStub):
     """
     Configure: _aio.UnaryUnaryMultiCallable[_control_pb2.ConfigureRequest, _control_pb2.ConfigureReply]  # type: ignore[assignment]
     """Changes the settings of a range of instances, in memory only."""
+    SetNextRound: _aio.UnaryUnaryMultiCallable[_control_pb2.SetNextRoundRequest, _control_pb2.SetNextRoundReply]  # type: ignore[assignment]
+    """Sets the round of the proposer's next ballot, in memory. Single-decree only."""
     Probe: _aio.UnaryUnaryMultiCallable[_control_pb2.ProbeRequest, _control_pb2.ProbeReply]  # type: ignore[assignment]
     """Calls a peer once over its link and reports the result."""
     Shutdown: _aio.UnaryUnaryMultiCallable[_control_pb2.ShutdownRequest, _control_pb2.ShutdownReply]  # type: ignore[assignment]
@@ -200,6 +204,14 @@ class ControlServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_control_pb2.ConfigureReply, _abc.Awaitable[_control_pb2.ConfigureReply]]:
         """Changes the settings of a range of instances, in memory only."""
+
+    @_abc_1.abstractmethod
+    def SetNextRound(
+        self,
+        request: _control_pb2.SetNextRoundRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_control_pb2.SetNextRoundReply, _abc.Awaitable[_control_pb2.SetNextRoundReply]]:
+        """Sets the round of the proposer's next ballot, in memory. Single-decree only."""
 
     @_abc_1.abstractmethod
     def Probe(

@@ -20,7 +20,7 @@ _GROUPS: Final = {
     "Inspect recorded runs": "runs check whatif",
     "Find bugs": "explore fuzz variants variant try",
     "Manage a live cluster": "status state logs recover replace down clean",
-    "Live cluster: propose and wait": "propose await learned wait measure configure",
+    "Live cluster: propose and wait": "propose await learned wait measure configure next-round",
     "Live cluster: key-value store (start with `up --protocol multi`)": (
         "put get delete cas lock renew unlock watch retry workload applied"
     ),

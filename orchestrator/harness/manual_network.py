@@ -20,6 +20,7 @@ from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent
 from orchestrator.utils.errors import LabError
 from paxos.events import node_key
 from paxos.events._multi.slots import slot_name
+from paxos.lab._ambiguity import check_unambiguous
 from paxos.recorder import carried_by
 from paxos.scenario.model import Deliver, Fire
 
@@ -81,11 +82,14 @@ class ManualNetwork:
 
         Raises:
             LabError: no message matches, or the recipient is down.
+            NotPossible: messages of several ballots match.
         """
-        fitting = (one for one in self._waiting if self._fits(one, deliver))
+        fitting = [one for one in self._waiting if self._fits(one, deliver)]
         found = next(islice(fitting, deliver.skip, None), None)
         if found is None:
             raise LabError(self._nothing_fits(deliver))
+        if not found.message.multi:
+            check_unambiguous(deliver, (message_in(one.message) for one in fitting))
         self._check_up(deliver.to)
         self._clients.deliver(deliver.to, found.message)
         found.delivered = True

@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final, Self
 
+from node.wire import control_pb2
 from node.wire.control_pb2 import InfoReply
 from orchestrator.backends._connectivity import is_reachable
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
@@ -272,6 +273,12 @@ class RealWorld(WatchedWorld):
             node, min(numbers, default=1), max(numbers, default=1), dict(settings)
         )
         self._behind.discard(node)
+
+    def set_next_round(self, choice: do.NextRound) -> None:
+        number = self.instances[choice.instance]
+        request = control_pb2.SetNextRoundRequest(instance=number, round=choice.round)
+        if refusal := self._clients.call_control(choice.node, "SetNextRound", request).refusal:
+            raise LabError(refusal)
 
     def arm(self, failpoint: do.Failpoint) -> None:
         node = failpoint.node

@@ -45,6 +45,7 @@ _NOTHING_TO: Final = {
     PAUSED: "No node is paused.",
     DOWN: "No node is down.",
 }
+_IN_ONE_INSTANCE: Final = frozenset({"propose", "failpoint", "deliver", "fire", "next_round"})
 _DISK_FAULTS: Final = frozenset({"disk_fault", "new_disk"})
 _DOING: Final = {
     "restore_disk": "restore the disk of",
@@ -337,7 +338,7 @@ def _with_defaults(
     content = found[verb]
     if situation.protocol == MULTI.name:
         return {verb: _named(verb, content, situation)} if verb in CLIENT_VERBS else found, ""
-    if not isinstance(content, Mapping) or verb not in {"propose", "failpoint", "deliver", "fire"}:
+    if not isinstance(content, Mapping) or verb not in _IN_ONE_INSTANCE:
         return found, ""
     content = dict(content)
     name, new = content.get("instance", situation.current), ""

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos import protocol
+from paxos._next_round import NEXT_ROUND_SET, UnusableRound, with_next_round
 from paxos.conformance import inputs
 from paxos.conformance._earlier import follows_from_disk, states_at_start, stored_at_start
 from paxos.events import HEADER, Line, line_id, narrate, node_key, show
@@ -142,6 +143,12 @@ class _Incarnation:
         for number, instance in self.instances.items():
             if first <= number <= last:
                 self.instances[number] = instance.with_settings(self.settings_of(number))
+
+    def set_next_round(self, number: int, line: Line) -> None:
+        try:
+            self.instances[number] = with_next_round(self.instance(number), line["round"])
+        except UnusableRound as error:
+            self.departed[number] = Departure(number, line, None, str(error))
 
     def left(self) -> dict[int, list[Stored]]:
         """Return the states that each instance may have on disk after this incarnation.
@@ -398,6 +405,8 @@ class NodeReplay:
             return
         elif event == "state_recovered":
             self._recover(now, number, line)
+        elif event == NEXT_ROUND_SET:
+            now.set_next_round(number, line)
         elif event in inputs.INPUTS:
             self._step(now, number, line)
         elif event in inputs.EFFECTS:

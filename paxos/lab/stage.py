@@ -1,6 +1,7 @@
 """Execution of a single step. Steps wait for events; time limits use the world's clock."""
 
 from collections.abc import Mapping
+from dataclasses import replace
 
 from paxos._renamed import RenamedMethods, old_method
 from paxos.events import node_key
@@ -31,6 +32,7 @@ from paxos.scenario._multi.actions import (
     Retry,
     Workload,
 )
+from paxos.scenario.verb import RUNNING
 
 
 class Stage(RenamedMethods):
@@ -103,7 +105,7 @@ class Stage(RenamedMethods):
             case do.Measure():
                 self._measure(action, limit_s)
             case do.Deliver():
-                self.world.hand.deliver(action, limit_s)
+                self._deliver(action, limit_s)
             case do.Fire():
                 self.world.hand.fire(action, limit_s)
             case _:
@@ -141,10 +143,21 @@ class Stage(RenamedMethods):
                         f"expected {node} to refuse its disk, but it started; "
                         "corrupt or lose the disk first"
                     )
+            case do.NextRound():
+                self._set_next_round(action)
             case do.Configure(settings):
                 self.world.control.configure(dict(settings))
             case _:
                 raise AssertionError(f"Stage.change_cluster has no case for {action}")
+
+    def _deliver(self, action: do.Deliver, limit_s: float) -> None:
+        for receiver in action.receivers:
+            self.world.hand.deliver(replace(action, to=receiver, then_to=()), limit_s)
+
+    def _set_next_round(self, action: do.NextRound) -> None:
+        if (condition := self.world.condition(action.node)) != RUNNING:
+            raise NotPossible(f"{action.node} is {condition}; set its next round while it runs")
+        self.world.control.set_next_round(action)
 
     def _begin_replacement(self, action: Replace) -> Replacement:
         replacement = Replacement(self.world, self.faults, action)

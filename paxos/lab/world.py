@@ -68,6 +68,9 @@ class Control(Protocol):
     def configure(self, changes: Mapping[str, Any]) -> None:
         """Change the settings of the run's instances, also for nodes that restart later."""
 
+    def set_next_round(self, choice: do.NextRound) -> None:
+        """Set the round of a running node's next ballot."""
+
     def arm(self, failpoint: do.Failpoint) -> None:
         """Arm a failpoint to fire once."""
 
@@ -267,7 +270,7 @@ class World(ABC):
                 raise self._lacks("replace a disk in this cluster")
             case do.Cut() | do.GateRule() | do.Release():
                 _part = self.links
-            case do.Configure() | do.Failpoint():
+            case do.Configure() | do.Failpoint() | do.NextRound():
                 _part = self.control
             case do.DiskFault() | do.Refuses() | do.Command("power_loss"):
                 _part = self.disks

@@ -52,7 +52,7 @@ BY_ITSELF: Final = (
     "Look at the events that follow it"
 )
 
-_OF_AN_INSTANCE: Final = frozenset({"propose", "deliver", "fire", "failpoint"})
+_OF_AN_INSTANCE: Final = frozenset({"propose", "deliver", "fire", "failpoint", "next_round"})
 
 
 @dataclass(frozen=True, slots=True)

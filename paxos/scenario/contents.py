@@ -74,15 +74,18 @@ ISOLATED: Final = replace(
 # --- messages: the kind determines the allowed fields --------------------------------
 
 _KIND: Final = Field("kind", shapes.choice(do.CARRIED), "The kind of the message.")
+_RECEIVERS: Final = replace(
+    shapes.several(NODE), write=lambda nodes, _: nodes[0] if len(nodes) == 1 else list(nodes)
+)
 _ENVELOPE: Final = (
     _KIND,
     Field("from", NODE, "The sender, which may also be the receiver.", kept_as="source"),
-    Field("to", NODE, "The receiver."),
+    Field("to", _RECEIVERS, "The receiver, or several in order.", kept_as="receivers"),
     shapes.IN_INSTANCE,
     Field("again", TRUTH, "Deliver a duplicate of a message that was already delivered.", False),
 )
 _CARRIED: Final = (
-    Field("ballot", BALLOT, "The message's ballot, if its kind has one."),
+    Field("ballot", BALLOT, "The message's ballot. Needed only if several ballots match.", None),
     Field("value", TEXT, "The value in an Accept, Accepted or Learn.", None),
     Field("promised", BALLOT, "The promised ballot that a Nack reports.", None),
     Field(
@@ -98,7 +101,7 @@ _MESSAGES: Final = {
 }
 _ANY_MESSAGE: Final = record(
     *_ENVELOPE,
-    *(replace(one, default=None) for one in _CARRIED),
+    *_CARRIED,
     allOf=[
         {
             "if": {"properties": {"kind": {"const": kind}}, "required": ["kind"]},
@@ -117,7 +120,9 @@ def _message(node: DataNode, names: Names) -> Values:
     if node.data and kind not in tuple(_MESSAGES):
         _ANY_MESSAGE.read(node, names)  # Raises for the kind and any other mistakes.
     kind = _KIND.shape.read(node.at("kind"), names)
-    return {"ballot": None, **_MESSAGES[kind].read(node, names)}
+    values = _MESSAGES[kind].read(node, names)
+    first, *others = values.pop("receivers")
+    return {"ballot": None, **values, "to": first, "then_to": tuple(others)}
 
 
 MESSAGE: Final = replace(_ANY_MESSAGE, read=_message)

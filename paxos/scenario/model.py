@@ -161,13 +161,14 @@ class Deliver:
     Attributes:
         kind: a key of :data:`CARRIED`.
         source: the sender, which may also be the receiver.
-        ballot: the message's ballot; ``None`` if this kind of message has no ballot.
+        ballot: the message's ballot; in single-decree Paxos, required if several ballots match.
         value: the value in an Accept, Accepted or Learn.
         promised: the promised ballot that a Nack reports.
         accepted: the accepted ballot that a Promise reports, or :data:`NO_PAIR`.
         again: select the oldest matching message that *was* delivered, as a duplicate.
         slot: in Multi-Paxos, the message's slot. ``instance`` is then empty.
         skip: in Multi-Paxos, how many older matching messages to pass over.
+        then_to: further receivers. The step is repeated for each of them, in order.
     """
 
     kind: str
@@ -181,6 +182,12 @@ class Deliver:
     instance: str = ""
     slot: int | None = field(default=None, kw_only=True)
     skip: int = field(default=0, kw_only=True)
+    then_to: tuple[str, ...] = field(default=(), kw_only=True)
+
+    @property
+    def receivers(self) -> tuple[str, ...]:
+        """All receivers, in the order of delivery."""
+        return self.to, *self.then_to
 
     def fits(self, carried: dict[str, str]) -> bool:
         """Return whether a message with these contents matches."""
@@ -211,6 +218,15 @@ class Fire:
     def lacking(self) -> str:
         """Return the error text for when no such timer is set."""
         return f"{self.node} has no pending timer {self.timer}"
+
+
+@dataclass(frozen=True, slots=True)
+class NextRound:
+    """The choice of the round of a proposer's next ballot. It skips the rounds in between."""
+
+    node: str
+    round: int
+    instance: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -379,6 +395,7 @@ Action = (
     | Release
     | Deliver
     | Fire
+    | NextRound
     | Cut
     | Heal
     | Command

@@ -360,6 +360,25 @@ _TABLE: Final = (
         instead="hold or drop messages until a node's phase timeout expires",
     ),
     Verb(
+        "next_round",
+        Role.COMMAND,
+        "Choose the round of a node's next ballot.",
+        record(
+            _NODE,
+            Field(
+                "round",
+                whole(0, 1_000_000_000),
+                "The round. It must be above every round that the node has used, skipped or seen "
+                "in a Nack, and the number scheme must allow it. The choice also applies to a "
+                "retry. A restart cancels it, as does a Nack that reports this round or a higher one.",
+            ),
+            IN_INSTANCE,
+        ),
+        do.NextRound,
+        told="set {node}'s next round to {round}",
+        needs=(RUNNING,),
+    ),
+    Verb(
         "disk_fault",
         Role.FAULT,
         "Inject a disk fault: failed sync, torn write, corruption or loss.",

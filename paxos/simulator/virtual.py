@@ -8,9 +8,11 @@ different runs.
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final, Self
 
+from paxos._next_round import UnusableRound, next_round_event, with_next_round
 from paxos.events import Line, node_key
 from paxos.faults.failpoints import armed_at
 from paxos.lab import world as lab
+from paxos.lab._ambiguity import check_unambiguous
 from paxos.lab.errors import NotPossible
 from paxos.lab.faults import Faults
 from paxos.lab.world import MS, SECOND, ClientAnswer, Exit, Way
@@ -24,6 +26,7 @@ from paxos.simulator.conditions import changed
 from paxos.simulator.gate import Held
 from paxos.simulator.network import Sent
 from paxos.simulator.node import Node
+from paxos.simulator.steps import TABLE
 from paxos.simulator.world import World
 
 _GRACE_MS: Final = 1_000
@@ -282,6 +285,15 @@ class VirtualWorld(lab.World):
         for node in self._world.running():
             node.write({"event": "settings_changed", **which, "settings": dict(changes)})
 
+    def set_next_round(self, choice: do.NextRound) -> None:
+        node, number = self._up(choice.node), self.instances[choice.instance]
+        before = node.states.get(number) or self._world.unheard_of(number, node.node_id)
+        try:
+            node.states[number] = TABLE.state(with_next_round(before.instance, choice.round))
+        except UnusableRound as error:
+            raise NotPossible(str(error)) from error
+        node.write(next_round_event(number, choice.round))
+
     def arm(self, failpoint: do.Failpoint) -> None:
         node, instance = self._up(failpoint.node), self.instances[failpoint.instance]
         node.arm(armed_at(failpoint.point, instance, failpoint.kind, failpoint.power))
@@ -357,13 +369,15 @@ class VirtualWorld(lab.World):
 
     def _oldest(self, deliver: do.Deliver) -> Sent | None:
         wanted = deliver.envelope(self.instances)
+        matching = []
         for sent in self._world.network.sent:
             given = sent.given
             if (sent.delivered, given.kind, given.source, sent.to, given.instance) == wanted:
                 assert isinstance(given.input, Received), "the sent input must be a message"
                 if deliver.fits(carried_by(given.input.message)):
-                    return sent
-        return None
+                    matching.append((sent, given.input.message))
+        check_unambiguous(deliver, (message for _, message in matching))
+        return matching[0][0] if matching else None
 
 
 def _exit_of(node: Node) -> Exit:

@@ -9,6 +9,7 @@ member), or a long value of which the log has only the digest. :class:`NotByHand
 from collections.abc import Iterator
 from typing import Any, Final
 
+from paxos._next_round import NEXT_ROUND_SET
 from paxos.conformance import body_of, message_of
 from paxos.events import Line, line_id, node_key
 from paxos.events.failpoints import SIMULATED_WORDS, WORDS
@@ -106,6 +107,8 @@ def _replay_steps(moment: Moment) -> Iterator[StepData]:
                     "value": value,
                 }
             }
+        elif event == NEXT_ROUND_SET:
+            yield {"next_round": {"node": line["node"], "round": line["round"]}}
         elif event == "timeout_fired" and line["timer"] in _TIMERS:
             yield {"fire": {"node": line["node"], "timer": line["timer"]}}
         elif event.endswith("_received") and event not in _LEFT_OUT:

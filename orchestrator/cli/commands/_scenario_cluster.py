@@ -127,9 +127,9 @@ class Placement:
             return "its nodes do not run the code of --classes"
         if running.variant and not plan.classes:
             return "state/current.json has no record of its classes"
-        if needed.manual:
+        if needed.manual and not running.manual:
             return "the scenario needs new nodes with manual delivery"
-        if running.manual:
+        if running.manual and not needed.manual:
             return "its messages wait for manual delivery"
         if needed.faults:
             return "the scenario injects disk faults"

@@ -258,6 +258,9 @@ def step_of(verb: Verb, values: dict[str, Any]) -> dict[str, Any]:
     content = given(_fields(verb))
     if verb.name == "cas":
         content.setdefault("expected", None)
+    if verb.name == "deliver" and len(content["to"]) == 1:
+        # Multi-Paxos takes no list of receivers.
+        (content["to"],) = content["to"]
     bare = content if verb.shape.fields else content[verb.fields[0].name]
     return {verb.name: bare, **given(_wait_fields(verb))}
 

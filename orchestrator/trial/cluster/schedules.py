@@ -20,7 +20,7 @@ TRAP_NODE_COUNT: Final = 4
 RANDOM_MEMBERS: Final = ("n1", "n2", "n3")
 
 _FRUIT: Final = "fruit"
-_INSIDE: Final = (do.Failpoint, do.DiskFault, do.Refuses, do.Deliver, do.Fire)
+_INSIDE: Final = (do.Failpoint, do.DiskFault, do.Refuses, do.Deliver, do.Fire, do.NextRound)
 
 
 @dataclass(frozen=True)

@@ -15,6 +15,7 @@ _REPLACEMENTS: Final = {
     "propose": "put, get, delete or cas",
     "learned": "applied",
     "measure": "workload",
+    "next_round": "fire with the election timer",
 }
 """The steps that only single-decree Paxos has, and what Multi-Paxos offers instead."""
 
