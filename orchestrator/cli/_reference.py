@@ -68,6 +68,7 @@ A property is violated, or something that must be reachable is not | \
 The search stopped early and found no violation |
 | `whatif` | Safe within the bounds | A violation is reachable or has already happened | \
 Inconclusive |
+| `reach` | The state can occur | It cannot | |
 | `fuzz` | No seed failed | A seed failed | No seed chose a value, or a seed was not completely checked, or a Multi-Paxos variant only stalled |
 | `fuzz` on real nodes | Safety held, and every node learned every instance (Multi-Paxos: answered and applied the last slot) | A rule was violated, an instance stayed undecided or unlearned, a Multi-Paxos node did not answer or catch up or garbled a message, a node exited by itself, or a fault could not be injected or healed | The log cannot show whether safety held, a step timed out, or no fault was injected |
 | `variants`, `variant` | Each bug was caught, and correct Paxos was not flagged | Otherwise | |

@@ -16,7 +16,7 @@ from orchestrator.utils.wrapping import NO_READER
 
 _GROUPS: Final = {
     "Get started": "demo web up scenario",
-    "Run and write scenarios": "list scenarios broken new",
+    "Run and write scenarios": "list scenarios broken new reach",
     "Inspect recorded runs": "runs check whatif",
     "Find bugs": "explore fuzz variants variant try",
     "Manage a live cluster": "status state logs recover replace down clean",

@@ -36,7 +36,7 @@ DEMO: Final = ("basic", "two-proposers", "restart-all", "partition")
 
 _ESCAPED: Final = "paxos-lab"
 _SINGLE_ONLY: Final = (
-    *("whatif", "try", "recover"),
+    *("whatif", "reach", "try", "recover"),
     *("propose", "learned", "measure", "bench-explorer"),
 )
 
@@ -428,6 +428,9 @@ _LAZY_COMMANDS: Final = {
     "web.assets.pyodide": {"pyodide_command": "Download Pyodide for the web sandbox (needs npm)."},
     "cli.commands.whatif": {
         "whatif_command": "Model-check the possible continuations of a recorded run."
+    },
+    "cli.commands._reach": {
+        "reach_command": "Decide whether Paxos can reach given acceptor states."
     },
     "cli.commands.bench": {"bench": "Benchmark latency, throughput and fault injection."},
     "cli.commands.bench_explorer": {"bench_explorer": "Benchmark the model checker against TLC."},

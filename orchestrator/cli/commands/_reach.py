@@ -1,0 +1,72 @@
+"""The ``reach`` command, implemented in :mod:`paxos._reach`."""
+
+import shlex
+import sys
+from pathlib import Path
+from typing import Any
+
+import click
+
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.json_io import indented
+from orchestrator.utils.wrapping import text_width, wrapped
+from paxos._reach.answer import Answer, answer
+from paxos._reach.question import QuestionError
+
+
+@click.command("reach")
+@click.argument("entries", nargs=-1, metavar="ENTRY...")
+@click.option(
+    "--save",
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="Scenario file to create, which leads to the state if that is possible.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
+def reach_command(entries: tuple[str, ...], save: Path | None, *, as_json: bool) -> None:
+    """Decide whether Paxos can reach given acceptor states.
+
+    Give an ENTRY for each of 2 to 5 acceptors: the ballot and the value that it has accepted, or
+    'none'. If you know its promise, add it after '@'.
+
+    \b
+    paxos-lab reach 1:x 2:y none
+    paxos-lab reach "(1, x), (2, y), (3, z)"
+    paxos-lab reach 1.n1:x@2.n3 2.n3:y none@2.n3
+
+    Exit codes: 0 possible; 1 impossible; 2 bad input.
+
+    See docs/how-to/answer-an-exam-question.md.
+    """  # noqa: D301 - \b tells click not to rewrap a paragraph
+    try:
+        found = answer(" ".join(entries))
+    except QuestionError as error:
+        raise LabError(str(error)) from error
+    if save and found.scenario:
+        _save(save, found.scenario)
+    click.echo(indented(found.as_json()) if as_json else _text(found, text_width()))
+    if save and found.scenario:
+        command = f"paxos-lab scenario {shlex.quote(str(save))}"
+        click.echo(f"\nSaved the history. To run it:\n  {command}", err=as_json)
+    elif save:
+        click.echo("\nNothing was saved, because there is no such run.", err=as_json)
+    sys.exit(0 if found.possible else 1)
+
+
+def _save(path: Path, scenario: dict[str, Any]) -> None:
+    from orchestrator.scenarios import files  # noqa: PLC0415 - slow to load
+
+    if not files.has_yaml_suffix(path.name):
+        raise LabError(f"--save writes a scenario, so {path} must end in .yaml")
+    files.write_scenario(path, scenario)
+
+
+def _text(found: Answer, width: int) -> str:
+    history = [row for one in found.history for row in wrapped(one["text"], width, "  ", "    ")]
+    assumed = [row for one in found.assumptions for row in wrapped(one, width, "- ", "  ")]
+    paragraphs = [
+        wrapped(f"{found.headline.removesuffix('.')}: {found.question}", width),
+        history,
+        [row for one in found.explanation for row in wrapped(one, width)],
+        ["Assumptions:", *assumed],
+    ]
+    return "\n\n".join("\n".join(rows) for rows in paragraphs if rows)

@@ -1,0 +1,129 @@
+"""The sentences that explain a history, or why a table has none."""
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from paxos._reach.question import NEVER, Question
+from paxos._reach.search import BallotRun, History, can_propose, majorities
+from paxos.protocol import node_name
+
+
+class Obstacle(NamedTuple):
+    """The lowest ballot that cannot be explained, and the checker's rule that forbids it."""
+
+    ballot: int
+    rule: str
+    sentence: str
+
+
+def names(acceptors: Iterable[int]) -> list[str]:
+    """Name acceptors, which are counted from 0, in order."""
+    return [node_name(one + 1) for one in sorted(acceptors)]
+
+
+def joined(words: Iterable[str], conjunction: str = "and") -> str:
+    """Write a list as in a sentence."""
+    *first, last = words
+    return f"{', '.join(first)} {conjunction} {last}" if first else last
+
+
+def ballot_text(question: Question, history: History, run: BallotRun) -> str:
+    """Describe one ballot of a history in a line."""
+    reports = [one for one in history if one.ballot < run.ballot and one.voters & run.promisers]
+    reported = "nothing is reported"
+    if reports:
+        reported = f"highest report ({question.name(reports[-1].ballot)}, {reports[-1].value})"
+    return (
+        f"Ballot {question.name(run.ballot)}: {' '.join(names(run.promisers))} promise; {reported}; "
+        f"{' '.join(names(run.voters))} accept{'s' if len(run.voters) == 1 else ''} {run.value}."
+    )
+
+
+def first_obstacle(question: Question) -> Obstacle | None:
+    """Find the lowest ballot that no history of the lower ones allows."""
+    for ballot, value in question.proposals.items():
+        name = question.name(ballot)
+        values = sorted({question.entries[at].value for at in question.holders(ballot)})
+        if len(values) > 1:
+            text = (
+                f"Ballot {name} cannot have the values {joined(values)}: a ballot belongs to one "
+                "proposer, which picks its value only once."
+            )
+            return Obstacle(ballot, "R3", text)
+        if not majorities(question, ballot):
+            entries = enumerate(question.entries)
+            others = names(at for at, one in entries if not one.may_have_promised(ballot))
+            text = (
+                f"Ballot {name} cannot have sent an Accept: it needs Promises from a majority, "
+                f"but {joined(others)} never promised {name} or a higher ballot."
+            )
+            return Obstacle(ballot, "R4", text)
+        if not can_propose(question, ballot, value):
+            text = (
+                f"Ballot {name} cannot propose {value}. It needs Promises from a majority, and if "
+                "any of them reports a proposal, it must take the value of the one with the "
+                f"highest ballot. {_forced_values(question, ballot, value)}"
+            )
+            return Obstacle(ballot, "R4", text)
+    return None
+
+
+def _forced_values(question: Question, ballot: int, value: str) -> str:
+    """Say which values the Promises for a ballot force, as simply as the table allows."""
+    lower = {number: one for number, one in question.proposals.items() if number < ballot}
+    for number, chosen in lower.items():
+        if len(holders := question.holders(number)) >= question.majority:
+            return (
+                f"Every majority includes {joined(names(holders), 'or')}, which accepted {chosen} "
+                f"in ballot {question.name(number)}. So by induction, every higher ballot can "
+                f"propose only {chosen}."
+            )
+    quorums = majorities(question, ballot)
+    votes = [one.ballot if one.ballot < ballot else NEVER for one in question.entries]
+    floor = min(max(votes[at] for at in quorum) for quorum in quorums)
+    text = ""
+    if floor != NEVER:
+        reporters = {at for quorum in quorums for at in quorum if votes[at] >= floor}
+        text = (
+            f"Every majority that can have promised it includes {joined(names(reporters), 'or')}, "
+            f"so the highest report is from ballot {question.name(floor)} or above. "
+        )
+        above = [one for number, one in lower.items() if number >= floor]
+        first_unseen = max(lower) + 1
+        has_no_gap = len(above) == first_unseen - floor
+        if has_no_gap and value not in above and majorities(question, first_unseen) == quorums:
+            unseen = ", because the same argument applies to each unseen one" * (
+                first_unseen < ballot
+            )
+            values = joined(sorted(set(above)), "or")
+            return f"{text}Below {question.name(ballot)}, such a ballot can have only {values}{unseen}."
+    forced = [one for one in sorted(set(lower.values())) if can_propose(question, ballot, one)]
+    return (
+        f"{text}In every history that explains the lower ballots, also with unseen ballots and "
+        f"overwritten votes, there is a report, and the highest has {joined(forced, 'or')}."
+    )
+
+
+def assumptions(question: Question) -> list[str]:
+    """State the model in which the answer holds."""
+    found = [
+        (
+            f'Paxos runs as in "Paxos Made Simple", with majorities ({question.majority} of '
+            f"{len(question.entries)}). No acceptor loses its state. Messages may be lost, late or "
+            "repeated, and an Accept may reach an acceptor that missed its Prepare."
+        ),
+        (
+            f"Each of the ballots {', '.join(question.name(question.lowest + at) for at in range(3))} "
+            "and so on may have run, for any client's value, even if the table does not show it. A "
+            "proposer need not hear from an acceptor on its own node."
+        ),
+    ]
+    if any(one.promised is None for one in question.entries):
+        found.append("A promise that is not given may be for any ballot.")
+    if any(not one.may_have_promised(one.ballot) for one in question.entries):
+        found.append(
+            "A promise may be below the accepted ballot, as in the paper. That is impossible if "
+            "accepting also raises the promise, as it does in Paxos Lab, whose run shows the "
+            "higher number."
+        )
+    return found
