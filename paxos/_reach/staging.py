@@ -60,7 +60,7 @@ def scenario_of(question: Question, history: History, notice: str) -> dict[str, 
         "nodes": node_count(question),
         "instances": ["table"],
         "settings": {"own_ballots": False},
-        "steps": list(_steps(question, history)) or [{"say": "No message has arrived yet."}],
+        "steps": list(_steps(question, history)),
         "notice": notice,
     }
 
@@ -92,6 +92,8 @@ def _other_promisers(question: Question, history: History, number: int) -> list[
 
 def _steps(question: Question, history: History) -> Iterator[Step]:
     runs, lines = {run.ballot: run for run in history}, history_lines(question, history)
+    if not lines:  # A scenario needs a step.
+        yield {"say": "No ballot has started yet.", "next_round": {"node": "n1", "round": 1}}
     used = set()
     for number, ballot in real_ballots(question, history).items():
         owner, run = node_name(ballot.node_id), runs.get(number)

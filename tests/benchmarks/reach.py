@@ -7,7 +7,7 @@ import time
 
 from paxos._reach.answer import answer
 
-SLOWEST = "4:a 8:b 12:c 16:d 20:e"
+SLOWEST = "11:b 1:a@20 3:b 19:c@20 18:b@19"
 """The slowest table that has been found."""
 
 

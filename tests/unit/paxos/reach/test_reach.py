@@ -1,0 +1,121 @@
+"""Questions about acceptor states: their forms, their answers, the evidence, and the command."""
+
+import json
+import random
+
+import pytest
+
+from orchestrator.cli.main import run
+from orchestrator.scenarios.files import read_scenario
+from paxos._reach import staging
+from paxos._reach.answer import answer
+from paxos._reach.question import QuestionError, read_question
+from paxos._reach.search import find_history
+from paxos.simulator.player import play
+from tests.benchmarks.reach import random_table
+from tests.support.thorough import THOROUGH
+
+
+@pytest.mark.parametrize(
+    ("text", "meaning"),
+    [
+        ("(1, x), (2, y), nothing.", "1:x 2:y none"),
+        ("\ufeffA1: ⟨1,\xa0x⟩\r\nA2: <2, “y”>\r\nA3: (0, ⊥)\r\n", "1:x 2:y none"),
+        ("[(1, 'x'), (2, 'y'), None]", "1:x 2:y none"),
+        ("| 1: x | 2: y | - |", "1:x 2:y none"),
+        ("(1,x)(2,y) and (-1, null)", "1:x 2:y none"),
+        ("(3.1, X) promised 4.N5; none@0; 4.5:7", "3.n1:X@4.n5 none@none 4.n5:7"),
+        ('0:"none" (2, "a, b") none@0', '0:"none" 2:"a, b" none@0'),
+    ],
+)
+def test_question_is_read_as_people_write_it(text, meaning):
+    assert str(read_question(text)) == meaning
+    assert read_question(meaning) == read_question(text)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        *("", "1:x", "none " * 6, "1:x 2.n1:y", "1000001:x none", "(x, 1) none", "x:1 none"),
+        *("(4, 1, x) none", "(3, none) none", "1:x@ none", "1:\x1b none", f"1:{'x' * 999} none"),
+    ],
+    ids=lambda text: text[:30],
+)
+def test_unclear_or_large_question_is_refused(text):
+    with pytest.raises(QuestionError):
+        answer(text)
+
+
+@pytest.mark.parametrize(
+    ("table", "ballot", "rule"),
+    [
+        ("1:x 2:y 3:z", "3", "R4"),
+        ("1:x 2:x 3:y", "3", "R4"),
+        ("2:x 2:x 2:x 7:y 9:z", "7", "R4"),
+        ("2.n1:x 2.n1:y none", "2.n1", "R3"),
+        ("3:x@3 none@2 none@2", "3", "R4"),
+    ],
+)
+def test_impossible_table_names_its_first_ballot(table, ballot, rule):
+    found = answer(table)
+    assert (found.possible, found.scenario) == (False, None)
+    assert found.obstacle == {"ballot": ballot, "rule": rule}
+
+
+@pytest.mark.parametrize(
+    ("table", "ballots", "chosen", "choosable"),
+    [
+        ("1:x 2:y 3:z none none", "1 2 3", "no", "xyz"),
+        ("1:x 2:y 3:x", "1 2 3", "no", "xy"),
+        ("1:x 3:x 4:y", "1 2 3 4", "no", "xy"),
+        ("1:x 2:x none", "1 2", "maybe", "x"),
+        ("2:x 2:x none", "2", "yes", "x"),
+        ("none none none", "", "no", "any"),
+        # An Accept of ballot 2 for any value may be on its way to n1, unless n1 would reject it.
+        ("1:x none 3:y", "1 3", "no", "any"),
+        ("1:x@3 none 3:y", "1 3", "no", "xy"),
+        ("1.n3:x 1000000.n3:y none", "1.n3 1000000.n3", "no", "any"),
+        ("0:x 1:y none@5", "0 1 5", "no", "xy"),
+        ("1.n7:x 1.n7:x", "1.n7", "yes", "x"),
+    ],
+)
+def test_possible_table_has_a_history_and_its_values(table, ballots, chosen, choosable):
+    found = answer(table)
+    assert [one["ballot"] for one in found.history] == ballots.split()
+    assert found.chosen["status"] == chosen
+    future = found.can_be_chosen
+    assert ("any" if future["any"] else "".join(future["values"])) == choosable
+
+
+def test_histories_of_random_tables_run_with_their_own_ballot_numbers():
+    generator = random.Random(1)
+    sizes = [2, 3, 4, 5] * (100 if THOROUGH else 12)
+    answers = [answer(random_table(generator, size)) for size in sizes]
+    assert {one.possible for one in answers} == {False, True}
+    for row in (row for one in answers for row in one.history):
+        assert row["ballot_in_run"].partition(".")[0] == row["ballot"]
+
+
+@pytest.mark.parametrize(
+    "mistake", [{"promisers": {0, 1}}, {"promisers": {1}}, {"voters": {1, 2}}, {"voters": {2}}]
+)
+def test_confirmation_rejects_a_wrong_history(mistake):
+    question = read_question("1:x 2:y none")
+    first, second = find_history(question)
+    history = first, second._replace(**mistake)
+    with pytest.raises(AssertionError):
+        staging.confirm(question, history, staging.scenario_of(question, history, "Wrong."))
+
+
+@pytest.mark.parametrize(("last", "code"), [("(20, no)", 0), ("20:z", 1), ("20", 2)])
+def test_command_exits_with_the_answer_and_saves_a_possible_history(tmp_path, capsys, last, code):
+    path = tmp_path / "table.yaml"
+    with pytest.raises(SystemExit) as end:
+        run(["reach", "1:no", "2:7", last, "--json", "--save", str(path)])
+    assert (end.value.code, path.exists()) == (code, code == 0)
+    if code < 2:
+        assert json.loads(capsys.readouterr().out)["possible"] == (code == 0)
+    if code == 0:
+        world = play(read_scenario(path), 3, seed=2).world
+        held = [world.instance(node).acceptor.accepted for node in (1, 2, 3)]
+        assert [(one.ballot.round, one.value) for one in held] == [(1, "no"), (2, "7"), (20, "no")]
