@@ -315,6 +315,12 @@ class Play(Player):
                     one = do.Command("start", (name,))
                     self._do(number, replace(step, action=one), data)
                 return
+        if isinstance(action, do.Deliver) and action.then_to:
+            # If one delivery is refused, the export must still contain the earlier ones.
+            for name in action.receivers:
+                part = replace(step, action=replace(action, to=name, then_to=()))
+                self._do(number, part, {"deliver": {**data["deliver"], "to": name}})
+            return
         if isinstance(action, do.Cut) and action.fault == action.name == PARTITION:
             self._end_partition(number)
         self.world.tick()

@@ -19,7 +19,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos.checker import VIOLATED
 from tests.support.docker_lab import Lab, lab_of
-from tests.support.terminal import Terminal, play_by_hand
+from tests.support.terminal import Terminal, play_by_hand, stage_two_ballots
 from tests.support.thorough import THOROUGH
 
 pytestmark = pytest.mark.timeout(600)
@@ -86,6 +86,16 @@ def test_terminal_delivers_messages_between_containers(lab: Lab) -> None:
     terminal.done("up --manual --nodes 3")
     try:
         play_by_hand(terminal)
+    finally:
+        lab.run("down", "--nodes", "3")
+    assert left_behind(lab) == []
+
+
+def test_volumes_keep_what_a_manual_scenario_has_staged(lab: Lab) -> None:
+    terminal = Terminal(lab.home, lab.layout.settings.port_base, has_engine=True)
+    terminal.done("up --manual --nodes 3")
+    try:
+        stage_two_ballots(terminal)
     finally:
         lab.run("down", "--nodes", "3")
     assert left_behind(lab) == []

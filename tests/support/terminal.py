@@ -17,6 +17,7 @@ import pytest
 
 from orchestrator.admin.live_client import run_owners
 from orchestrator.utils.paths import Places
+from tests.support.core.staging import TWO_BALLOTS, scenario
 
 
 @dataclass(frozen=True)
@@ -111,6 +112,19 @@ def play_by_hand(terminal: Terminal) -> None:
     assert latest_verdict(terminal.home)["verdict"] == "ok"
     assert "Not met: every fault was undone" in terminal.done("check", 1)
     terminal.done(f"scenario '{terminal.home}/logs/latest/scenario.yaml' --world sim --seed 1")
+
+
+def stage_two_ballots(terminal: Terminal) -> None:
+    """Run a manual scenario on the current cluster, and check what it leaves on the disks."""
+    file = terminal.home / "staged.yaml"
+    file.write_text(json.dumps(scenario(*TWO_BALLOTS, {"kill": "n2"})))
+    (result,) = json.loads(terminal.begin(f"scenario '{file}' --json").communicate(timeout=240)[0])
+    assert (result["exit_code"], result["conformance"]["verdict"]) == (0, "ok")
+    (instance,) = terminal.json("state")["instances"]
+    n1, n2, n3 = (node["disk"] for node in instance["nodes"].values())
+    assert (n1["promised"], n1["accepted"]) == ("9.n1", None)
+    assert (n2["promised"], n2["accepted"]) == ("5.n1", {"ballot": "5.n1", "value": "x"})
+    assert n3 is None
 
 
 UP = "up --world local --nodes 3"

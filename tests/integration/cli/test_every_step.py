@@ -31,6 +31,7 @@ SESSIONS = {
     """,
     ("single", "--manual"): """
         propose n1 apple; deliver prepare n1 n2 --ballot 1.n1; fire n1 patience
+        next-round n2 5; propose n2 pear; deliver prepare n2 n3,n1; deliver promise n1 n2 --ballot 5.n2
     """,
     ("multi", "--disk-faults"): f"""
         put k apple --name first --background; await first; retry first; get k
