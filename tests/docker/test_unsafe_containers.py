@@ -96,6 +96,13 @@ def test_volumes_keep_what_a_manual_scenario_has_staged(lab: Lab) -> None:
     terminal.done("up --manual --nodes 3")
     try:
         stage_two_ballots(terminal)
+        file = lab.home / "question.yaml"
+        terminal.done(f"reach 1:x 3:x 4:y --save '{file}'")
+        terminal.done(f"scenario '{file}'")
+        (instance,) = terminal.json("state --last 1")["instances"]
+        accepted = [node["disk"]["accepted"] for node in instance["nodes"].values()]
+        table = [(one["ballot"].partition(".")[0], one["value"]) for one in accepted]
+        assert table == [("1", "x"), ("3", "x"), ("4", "y")]
     finally:
         lab.run("down", "--nodes", "3")
     assert left_behind(lab) == []
