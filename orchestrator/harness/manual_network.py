@@ -89,7 +89,7 @@ class ManualNetwork:
         if found is None:
             raise LabError(self._nothing_fits(deliver))
         if not found.message.multi:
-            check_unambiguous(deliver, (message_in(one.message) for one in fitting))
+            check_unambiguous(deliver, (carried_by(message_in(one.message)) for one in fitting))
         self._check_up(deliver.to)
         self._clients.deliver(deliver.to, found.message)
         found.delivered = True

@@ -201,6 +201,10 @@ def read_orders(
     match step.action:
         case do.Command():
             return [_command(order, step.action, state)]
+        case do.Deliver(then_to=others) if others and not new_instance:
+            # If one delivery fails, the saved scenario must still contain the earlier ones.
+            parts = [{verb: {**data[verb], "to": node}} for node in step.action.receivers]
+            return [Order(_read(part, situation, instances), (part,)) for part in parts]
         case do.Cut():
             return _cut(order, step.action, situation)
         case do.GateRule(name=name) if name in situation.in_force:

@@ -283,6 +283,9 @@ class LiveRun(Runner):
         orders = read_orders(data, self._situation, self._known)
         sentences = [self._carry_out(order, self._seen()) for order in orders]
         self._recorder.notes.name(data)
+        if any(isinstance(order.step.action, do.Deliver) for order in orders):
+            # Each reply lists the pending messages, and only the last list is still true.
+            return sentences[-1]
         return " ".join(sentences)
 
     def look(self) -> bool:

@@ -374,9 +374,9 @@ class VirtualWorld(lab.World):
             given = sent.given
             if (sent.delivered, given.kind, given.source, sent.to, given.instance) == wanted:
                 assert isinstance(given.input, Received), "the sent input must be a message"
-                if deliver.fits(carried_by(given.input.message)):
-                    matching.append((sent, given.input.message))
-        check_unambiguous(deliver, (message for _, message in matching))
+                if deliver.fits(fields := carried_by(given.input.message)):
+                    matching.append((sent, fields))
+        check_unambiguous(deliver, (fields for _, fields in matching))
         return matching[0][0] if matching else None
 
 

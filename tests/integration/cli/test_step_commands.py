@@ -83,7 +83,7 @@ def test_arguments_are_converted_to_a_scenario_step(words, content):
 @pytest.mark.parametrize(
     ("words", "told"),
     [
-        ("deliver prepare n1 n2", "deliver: --ballot is missing."),
+        ("deliver prepare n1 n2,n9", "deliver TO: 'n9' is not one of n1"),
         (
             "deliver prepare n1 n2 --ballot 1.n1 --value a",
             "deliver --value: cannot be combined with",
@@ -140,7 +140,7 @@ def test_missing_quorum_is_described_from_the_details_and_not_from_the_reason():
 def test_manual_cluster_supports_delivery_and_disk_faults(terminal):
     terminal.done(f"{UP} --manual")
     assert "already running with --manual" in terminal.done(UP, 2)
-    assert "--ballot is missing" in terminal.done("deliver prepare n1 n2", 2)
+    assert "no prepare from n1 to n2" in terminal.done("deliver prepare n1 n2", 2)
     play_by_hand(terminal)
     assert not (terminal.home / "state" / "local" / "3").exists()
 
