@@ -26,7 +26,7 @@ from paxos.scenario import Names, ScenarioError, read_step, verbs
 from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.verb import Place
 from tests.support.paths import ROOT
-from tests.support.terminal import UP, ended, play_by_hand, terminal, terminal_in
+from tests.support.terminal import UP, ended, play_by_hand, stage_two_ballots, terminal, terminal_in
 from tests.support.web.server import Listener, lab_web
 
 __all__ = ["terminal"]
@@ -329,3 +329,18 @@ def test_clean_ignores_a_file_that_the_daemon_has_already_removed(tmp_path: Path
     gone = tmp_path / "state" / "live" / "local-3.stderr"
     teardown.remove(places, [3], teardown.Belongings(folders=(gone, folder)), print)
     assert not folder.exists()
+
+
+def test_state_shows_what_a_manual_scenario_has_staged(terminal):
+    terminal.done(f"{UP} --manual")
+    stage_two_ballots(terminal)
+    for command in ("next-round n2 5", "propose n2 y", "fire n2 patience", "fire n2 retry"):
+        terminal.done(command)
+    assert "choose 7 or higher" in terminal.done("next-round n2 6", 2)
+    assert "5.n2, 6.n2" in terminal.done("deliver prepare n2 n3", 2)
+    terminal.done("kill n3")
+    terminal.done("deliver prepare n2 n1,n3 --ballot 5.n2", 2)
+    # The saved scenario can repeat this step only if it has kept the delivery to n1.
+    terminal.done("deliver promise n1 n2")
+    assert terminal.down()["conformance"]["verdict"] == "ok"
+    terminal.done(f"scenario '{terminal.home}/logs/latest/scenario.yaml' --world sim --seed 1")
