@@ -6,7 +6,9 @@
 
 import { narrate } from "../log/narration.js";
 import { firstAt, geometry, laneWidth, layout } from "../spacetime/layout.js";
-import { paint } from "../spacetime/spacetime.js";
+import { nowX, paint, paintedArrows } from "../spacetime/spacetime.js";
+import { legendOf } from "./legend.js";
+import { LANE_GAP_PX, labelMessages } from "./message_labels.js";
 import { momentText, titleOf } from "./names.js";
 import { ShareError } from "../utils/pace.js";
 import { SvgContext } from "./svg.js";
@@ -91,14 +93,34 @@ function mainInstance(timeline, first, end) {
 }
 
 /**
+ * Lay out the diagram with its message names and its legend.
+ * @param {View} view @param {number} width @param {Lit} lit @param {Palette} palette
+ */
+function annotated(view, width, lit, palette) {
+  const scene = { ...view, timeline: /** @type {Timeline} */ (view.timeline), ...lit };
+  const geo = geometry(scene.timeline, view, width, LANE_GAP_PX);
+  const arrows = paintedArrows(geo, scene);
+  const legend = legendOf(geo, palette, arrows);
+  return {
+    height: geo.height + legend.height,
+    /** @param {CanvasRenderingContext2D} ctx */
+    draw(ctx) {
+      paint(ctx, geo, scene, palette);
+      labelMessages(ctx, geo, palette, arrows, nowX(geo, view.cursor));
+      legend.draw(ctx);
+    },
+  };
+}
+
+/**
  * @param {{view: View, width: number}} frame @param {Lit} lit @param {Palette} palette
  * @param {{title: string, measure?: (font: string, text: string) => number, ids?: string}} how
  */
 function drawn({ view, width }, lit, palette, { title, measure, ids }) {
   const timeline = /** @type {Timeline} */ (view.timeline);
-  const geo = geometry(timeline, view, width);
-  const svg = new SvgContext(geo.width, geo.height, measure);
-  paint(/** @type {CanvasRenderingContext2D} */ (/** @type {unknown} */ (svg)), geo, /** @type {any} */ ({ ...view, timeline, ...lit }), palette);
+  const { height, draw } = annotated(view, width, lit, palette);
+  const svg = new SvgContext(width, height, measure);
+  draw(/** @type {CanvasRenderingContext2D} */ (/** @type {unknown} */ (svg)));
   const describe = (/** @type {string} */ name) => describeMessage(timeline, name);
   return svg.toSvg({ title, description: words.pictureSays, background: palette.card, describe, ids });
 }
@@ -114,19 +136,18 @@ function describeMessage(timeline, name) {
  * @returns {Promise<Blob>} a PNG file, at twice the screen's resolution
  */
 export async function pngPicture(app, lit, palette, whole) {
-  const timeline = /** @type {Timeline} */ (app.timeline);
   const { view, width } = framed(app, whole);
-  const geo = geometry(timeline, view, width);
+  const { height, draw } = annotated(view, width, lit, palette);
   const canvas = document.createElement("canvas");
-  [canvas.width, canvas.height] = [geo.width * 2, geo.height * 2];
+  [canvas.width, canvas.height] = [width * 2, height * 2];
   const ctx = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
   ctx.setTransform(2, 0, 0, 2, 0, 0);
-  paint(ctx, geo, /** @type {any} */ ({ ...view, timeline, ...lit }), palette);
+  draw(ctx);
   // Paint the background underneath, because `paint` starts by clearing the canvas.
   ctx.globalCompositeOperation = "destination-over";
   ctx.globalAlpha = 1;
   ctx.fillStyle = palette.card;
-  ctx.fillRect(0, 0, geo.width, geo.height);
+  ctx.fillRect(0, 0, width, height);
   return new Promise((done, fail) =>
     canvas.toBlob((blob) => (blob === null ? fail(new ShareError(words.noPicture)) : done(blob)), "image/png"),
   );

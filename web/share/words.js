@@ -24,7 +24,16 @@ export const shareWords = {
 
   // The picture of the space-time view
   pictureTitle: "Picture of the space-time view",
-  pictureHow: "The diagram in Details, with its current theme, axis and highlighting.",
+  pictureHow: "The diagram in Details, with its current theme, axis and highlighting, plus message names and a legend.",
+  reportedValue: "value in a Promise",
+  lostSign: "lost message",
+  marks: {
+    promise: "promised, in memory",
+    "promise-disk": "promised, on disk",
+    accept: "accepted, in memory",
+    "accept-disk": "accepted, on disk",
+    learn: "value learned",
+  },
   inSight: "the visible part",
   wholeRun: "the whole run",
   whatPart: "Part of the run",

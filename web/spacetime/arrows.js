@@ -63,7 +63,7 @@ function colourOf({ timeline }, palette, { kind, value }) {
 }
 
 /** @param {Geometry} geo @param {Scene} scene @param {number[]} places */
-function inSight(geo, scene, places) {
+export function inSight(geo, scene, places) {
   const { timeline, related } = scene;
   /** @type {Drawn[]} */
   const drawn = [];

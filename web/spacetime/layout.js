@@ -171,8 +171,7 @@ export const SCALE_OF_BALLOTS = 4;
  * @param {number} width in pixels
  * @returns {Geometry}
  */
-export function geometry(timeline, { instance, axis, left, scale }, width) {
-  const gap = timeline.lanes.length > 7 ? 42 : timeline.lanes.length > 5 ? 48 : 55;
+export function geometry(timeline, { instance, axis, left, scale }, width, gap = laneGap(timeline)) {
   const narrow = width < 600;
   const [gutter, top, bottom] = [narrow ? 34 : 48, 68, 26];
   const lane = new Map(timeline.lanes.map((node, index) => [node, top + gap * index]));
@@ -195,6 +194,11 @@ export function geometry(timeline, { instance, axis, left, scale }, width) {
     laneOf: Float64Array.from(timeline.core.known.nodes, (node) => lane.get(node) ?? NaN),
     span: [first, Math.min(end + FAN_REACH, timeline.length)],
   };
+}
+
+/** Return the distance between lanes on the screen, in pixels. @param {Timeline} timeline */
+function laneGap({ lanes }) {
+  return lanes.length > 7 ? 42 : lanes.length > 5 ? 48 : 55;
 }
 
 /** Return the first event at or after a position. @param {ArrayLike<number>} place in order @param {number} slot */

@@ -7,7 +7,7 @@
 
 import { diskChanges } from "../log/disk_conditions.js";
 import { FIRST_SIGN, SHAPES } from "../log/columns.js";
-import { arrows } from "./arrows.js";
+import { arrows, inSight } from "./arrows.js";
 import { ballots } from "./zoomed_out.js";
 import { choiceTicks, density } from "./density.js";
 import { FAINT, endX, split, visible } from "./time.js";
@@ -93,6 +93,11 @@ function flightsInSight(geo, { timeline, cursor, future }) {
     if (geo.layout.shown[sent[place]] && (sent[place] <= cursor || future)) places.push(place);
   });
   return places.length > ARROWS_MOST ? null : places;
+}
+
+/** Return the messages that `paint` draws as arrows. @param {Geometry} geo @param {Scene} scene */
+export function paintedArrows(geo, scene) {
+  return geo.scale < SCALE_OF_BALLOTS ? [] : inSight(geo, scene, flightsInSight(geo, scene) ?? []);
 }
 
 /** The cursor is drawn just after its event. @param {Geometry} geo @param {number} cursor */

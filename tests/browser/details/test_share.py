@@ -141,7 +141,9 @@ class TestSheet:
         assert png[:8] == b"\x89PNG\r\n\x1a\n"
         size = [int.from_bytes(png[at : at + 4]) for at in (16, 20)]
         assert size[0] == pytest.approx(canvas["width"] * 2, abs=2)
-        assert size[1] == pytest.approx(canvas["height"] * 2, abs=2)
+        # Message names and the legend make a picture taller than the view.
+        svg = ET.fromstring(made(page, "SVG picture")[1])  # noqa: S314
+        assert size[1] == int(svg.attrib["height"]) * 2 > canvas["height"] * 2
         assert len(png) > 10_000
 
     @pytest.mark.parametrize("theme", ["light", "dark"])

@@ -45,7 +45,9 @@ def arrows(picture: str) -> Counter[str]:
         for colour in (OF_VALUES if name == "value" else [palette[name]])
     }
     counts: Counter[str] = Counter()
-    for path in ET.fromstring(picture).iter(f"{SVG}path"):  # noqa: S314 - it is ours
+    root = ET.fromstring(picture)  # noqa: S314 - it is ours
+    # The legend's arrows belong to no message.
+    for path in root.iterfind(f".//{SVG}g[@data-line]/{SVG}path"):
         stroke = (path.get("stroke"), path.get("stroke-width"), path.get("stroke-dasharray"))
         # A hollow head is stroked, too, and closed.
         if stroke in kinds and not path.get("d", "").endswith("Z"):
@@ -76,6 +78,18 @@ class TestPicture:
         (label,) = [one for one in root.iter(f"{SVG}text") if one.text == "request: pear"]
         assert label.get("paint-order") == "stroke"
         assert label.get("stroke") is not None
+
+    def test_messages_up_to_the_cursor_are_named_and_in_the_legend(self) -> None:
+        lines = recorded("local-late-proposer")
+
+        def texts(**change: Any) -> set[str | None]:
+            root = ET.fromstring(ask("picture", lines=lines, change=change))  # noqa: S314
+            return {element.text for element in root.iter(f"{SVG}text")}
+
+        names = {"Prepare(1.n1)", "Promise(1.n1)", "Accept(1.n1, apple)", "Accepted(1.n1, apple)"}
+        legend = {"Prepare", "Promise", "Accept", "Accepted", "accepted, on disk"}
+        assert names | legend <= texts()
+        assert not (names | legend) & texts(cursor=0, future=False)
 
     def test_each_message_has_its_event_id_and_title(self) -> None:
         lines = recorded("local-late-proposer")

@@ -1,0 +1,61 @@
+// Names the arrows of an exported space-time picture, because a slide has no tooltips.
+
+/** @import {Flight} from "../log/timeline.js" */
+/** @import {Drawn} from "../spacetime/arrows.js" */
+/** @import {Geometry} from "../spacetime/layout.js" */
+/** @import {Palette} from "../spacetime/palette.js" */
+
+import { shortText } from "../log/values.js";
+import { LABEL_FONT, label } from "../spacetime/shapes.js";
+import { words } from "../words.js";
+
+export const LANE_GAP_PX = 110;
+/** The distances below a lane that are free of its marks, of reported values and of the next lane's captions. */
+const ROWS_PX = [36, 74, 22];
+const MARGIN_PX = 6;
+
+/** Return a name such as "Accept(2.n1, x)". @param {Flight} flight */
+function nameOf({ kind, ballot, value }) {
+  const contents = [ballot, value === null ? null : shortText(value, 12)].filter((part) => part !== null);
+  return words.kinds[kind] + (contents.length === 0 ? "" : `(${contents.join(", ")})`);
+}
+
+/** Return the points at which an arrow crosses a row of labels. @param {Geometry} geo @param {number[][]} points */
+function crossings(geo, points) {
+  const rows = [...geo.lane.values()].flatMap((lane) => ROWS_PX.map((offset) => lane + offset));
+  return points.slice(1).flatMap(([toX, toY], index) => {
+    const [fromX, fromY] = points[index];
+    const crossed = rows.filter((y) => (y - fromY) * (y - toY) < 0);
+    return crossed.map((y) => ({ x: fromX + ((toX - fromX) * (y - fromY)) / (toY - fromY), y }));
+  });
+}
+
+/**
+ * Write each name once, on the first of its arrows that has room. Messages that arrived are preferred.
+ * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Palette} palette
+ * @param {Drawn[]} arrows @param {number} endX where the arrows are cut off
+ */
+export function labelMessages(ctx, geo, palette, arrows, endX) {
+  /** @type {{x: number, y: number, half: number}[]} */
+  const placed = [];
+  const named = new Set();
+  const rank = (/** @type {Drawn} */ { flight }) => (flight.fate === "received" ? 0 : 1);
+  ctx.font = LABEL_FONT;
+  for (const { flight, way, alpha } of arrows.toSorted((one, other) => rank(one) - rank(other))) {
+    const name = nameOf(flight);
+    const key = `${flight.instance} ${name}`;
+    if (named.has(key)) continue;
+    const half = (ctx.measureText(name).width + MARGIN_PX) / 2;
+    const point = crossings(geo, way.points)
+      .filter(({ x }) => x - half >= geo.gutter && x + half <= geo.width && x <= endX)
+      .find(({ x, y }) => placed.every((other) => other.y !== y || Math.abs(other.x - x) >= other.half + half));
+    if (point === undefined) continue;
+    placed.push({ ...point, half });
+    named.add(key);
+    ctx.globalAlpha = alpha;
+    ctx.fillStyle = palette.card;
+    ctx.fillRect(point.x - half, point.y - 7, half * 2, 14);
+    label(ctx, name, point.x, point.y + 4, palette.ink, palette.card, "center");
+  }
+  ctx.globalAlpha = 1;
+}
