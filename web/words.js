@@ -68,7 +68,7 @@ export const words = {
     runLink: "Run it with my answers",
     needsPyodide: "Running your answers needs Pyodide (Python in the browser): run `make pyodide`, and reload this page.",
   },
-  sheets: { runs: "Choose a run", share: "Export or share this moment", compare: "Two runs side by side", latency: "Request latency over time", learn: "Lessons and broken variants", help: "Shortcuts and legend" },
+  sheets: { runs: "Choose a run", share: "Export or share this moment", compare: "Two runs side by side", latency: "Request latency over time", learn: "Lessons and broken variants", reach: "Can this happen?", help: "Shortcuts and legend" },
   panels: { do: "Commands", verdict: "Verdict", learn: "Learn", find: "Find" },
   panelsLabel: "Panels",
   worlds: /** @type {Record<string, string>} */ ({

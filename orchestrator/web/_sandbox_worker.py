@@ -36,6 +36,7 @@ _FIELDS: Final = {
     "whatif": {"recipe", "jsonl", "run", "at", "instance"}
     | {"ballots", "crashes", "disk_faults", "limit"},
     "variants": set(),
+    "reach": {"question"},
 }
 """The allowed requests and their fields. ``repair`` is absent, because it runs edited code."""
 _CODE_FIELDS: Final = frozenset({"repair", "source"})

@@ -21,6 +21,7 @@ In reading order:
 ``running``   the full result of a run, as the web UI shows it;
 ``whatif``    model checking from a point in a run;
 ``ways``      a counterexample as a recipe;
+``_questions`` the answer to "Can this happen?", with its history as a recipe;
 ``repair``    checking of a user's fix for a broken variant (``handler`` loads the fix);
 ``_exercise_checks`` the same for an exercise of "Write Paxos"; both use ``_checks``;
 ``border``    the JSON interface for the web worker and the server.

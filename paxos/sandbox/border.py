@@ -13,6 +13,7 @@ from paxos._limits import LimitError, check_json
 from paxos.sandbox._answer_runs import run_answers, whatif_answers
 from paxos.sandbox._answers import file_text
 from paxos.sandbox._exercise_checks import check_answers, check_exercise
+from paxos.sandbox._questions import reach
 from paxos.sandbox._responses import OUT_OF_MEMORY_RESPONSE
 from paxos.sandbox.logs import judge
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
@@ -82,6 +83,7 @@ def _dispatch(asked: Any, stories: Stories, on_check: Callable[[str], object] | 
             asked.get("recipe"), _sources(asked, "sources"), stories
         ),
         "whatif_answers": lambda: (whatif_answers(asked, _sources(asked, "sources"), stories), b""),
+        "reach": lambda: (reach(_text(asked, "question")), b""),
     }
     verb = asked.get("do") if isinstance(asked, dict) else None
     if not isinstance(verb, str) or verb not in verbs:

@@ -136,6 +136,8 @@ class Play(Player):
         scenario = self.recipe.scenario
         if scenario is not None:
             return scenario.title
+        if self.recipe.title:
+            return self.recipe.title
         count = self.recipe.node_count
         kind = protocol_info(self.recipe.protocol).title_prefix
         return f"A {kind}sandbox of {count} {'node' if count == 1 else 'nodes'}"
@@ -234,6 +236,8 @@ class Play(Player):
         self.acted.append(before)
         self._acts = False
         self.is_early = self.is_early or before < command.after
+        if command.say:
+            self._announce(number, command)
         try:
             if command.takes_over:
                 self._take_over(number)
@@ -249,6 +253,17 @@ class Play(Player):
             self.refused.append(Refused(number, before, str(error or failed)))
             return False
         return True
+
+    def _announce(self, number: int, command: RecipeCommand) -> None:
+        """Log a caption. It is exported as a step of its own, because its command may be refused."""
+        self.world.tick()
+        self._look()
+        self._note_act(number)
+        self.told.done.append({"say": command.say, **self._wait_for_last()})
+        # Without a step, the caption describes the current state, and not the next command.
+        stop = {} if command.steps else {"stop": True}
+        self.world.tell({"event": "step_started", "step": number + 1, "say": command.say, **stop})
+        self.world.tick()
 
     def _note_act(self, number: int) -> None:
         """Record the point at which a command first has an effect."""

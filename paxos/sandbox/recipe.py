@@ -102,6 +102,7 @@ class RecipeCommand:
         on_message: a command for one message, instead of steps.
         takes_over: switch to manual delivery, instead of steps.
         hands_back: switch to automatic delivery, instead of steps.
+        say: a caption that is logged before the command, or empty.
     """
 
     after: int
@@ -109,6 +110,7 @@ class RecipeCommand:
     on_message: OnMessage | None = None
     takes_over: bool = False
     hands_back: bool = field(default=False, kw_only=True)
+    say: str = field(default="", kw_only=True)
 
 
 Command = RecipeCommand  # Alias kept for compatibility.
@@ -127,6 +129,7 @@ class Recipe:
         most_ms: the maximum virtual time after the last command.
         protocol: ``single`` or ``multi``. A Multi-Paxos recipe has no instances.
         release: the release that wrote the recipe, such as ``0.10.0``, if the recipe names it.
+        title: the title of a run that has no scenario, if the recipe gives one.
     """
 
     seed: int
@@ -142,6 +145,7 @@ class Recipe:
     most_ms: int = DEFAULT_MS
     protocol: str = field(default=SINGLE.name, kw_only=True)
     release: str | None = field(default=None, kw_only=True)
+    title: str | None = field(default=None, kw_only=True)
 
     @property
     def members(self) -> tuple[str, ...]:
@@ -262,6 +266,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         "limits",
         "commands",
         "release",
+        "title",
     )
     if (version := fields["v"].data) != VERSION or isinstance(version, bool):
         raise fields["v"].error(f"the sandbox reads recipes of version {VERSION}, not {version!r}")
@@ -320,6 +325,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         most_ms=most_ms,
         protocol=protocol,
         release=_release(fields),
+        title=_text_or_none(fields, "title"),
     )
 
 
@@ -392,7 +398,8 @@ def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[
     operations = {one.name for one in actions if isinstance(one, Awaitable)}
     for entry in entries:
         ends_story = scenario is not None and not found
-        command = _command(entry, names, ends_story=ends_story)
+        parts = entry.fields("after", "do", "say")
+        command = _command(parts, names, ends_story=ends_story)
         if command.takes_over or command.hands_back:
             names = replace(names, manual=command.takes_over)
         if found and command.after < found[-1].after:
@@ -401,7 +408,7 @@ def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[
                 f"{found[-1].after}: list the commands in order"
             )
         named = tuple(_named(step, data, operations) for step, data in command.steps)
-        found.append(replace(command, steps=named))
+        found.append(replace(command, steps=named, say=_text_or_none(parts, "say") or ""))
     return tuple(found)
 
 
@@ -422,13 +429,14 @@ def _named(
     return replace(step, action=replace(action, name=name, background=True)), written
 
 
-def _command(entry: DataNode, names: Names, *, ends_story: bool) -> RecipeCommand:
-    fields = entry.fields("after", "do")
+def _command(fields: Fields, names: Names, *, ends_story: bool) -> RecipeCommand:
     after = fields["after"].whole(0, MOST_LINES)
     node = fields["do"]
     data = node.data
     if not isinstance(data, Mapping):
         raise node.error("a command must be one scenario step")
+    if not data and "say" in fields:
+        return RecipeCommand(after)
     if len(data) == 1:
         verb = next(iter(data))
         if verb == BY_HAND:

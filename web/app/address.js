@@ -9,6 +9,7 @@ import { bare, follow as learnFollow } from "../learn/index.js";
 import { learnHash } from "../state/learn.js";
 import { hashOf, momentHash, momentOf } from "../utils/link.js";
 import { loadMulti } from "../open/protocol.js";
+import { openReach, reachHash } from "../sandbox/reach.js";
 import { packRecipe, unpackRecipe } from "../sandbox/recipe.js";
 import { recipeOfForm } from "../recipe/recipes.js";
 import * as change from "../state/app.js";
@@ -29,7 +30,7 @@ const PAGE_LOAD = performance.timeOrigin;
 
 const RUNS = "#runs";
 /** These fields name one of many pages. Their value may end with the number of a caption, as in `binding.2`. */
-const NAMED_PAGES = ["exhibit", "write", "variant"];
+const NAMED_PAGES = ["exhibit", "write", "variant", "reach"];
 
 /** Return what a hash shows, ignoring the moment. @param {string} hash */
 function placeOf(hash) {
@@ -108,12 +109,14 @@ export function makeAddress(acts, live, returnTo, lists, welcome) {
 
   /** @param {ReturnType<typeof momentOf>} moment @param {() => boolean} wanting whether this is still the latest request */
   async function followed({ fields, kind, name, at, instance, slot }, wanting) {
-    if (fields.has("runs")) {
+    if (fields.has("runs") || fields.has("reach")) {
       acts.stay();
       const { timeline, mode, learn } = get();
-      // Closing the list must not leave an empty page.
+      // Closing the sheet must not leave an empty page.
       if (timeline === null && learn.page === null && change.tabOf(mode) === "replay") await showFirst(wanting, () => {});
-      return wanting() ? update((now) => ({ ...now, sheet: "runs" })) : undefined;
+      if (!wanting()) return;
+      const question = fields.get("reach");
+      return question === null ? update((now) => ({ ...now, sheet: "runs" })) : openReach(acts, question);
     }
     // Close the sheet of the previous run. A link to a comparison opens its own.
     update((now) => ({ ...now, sheet: null }));
@@ -232,6 +235,7 @@ export function makeAddress(acts, live, returnTo, lists, welcome) {
   function wanted(app) {
     // If the list is open because a link has failed, that link stays for another try.
     if (app.sheet === "runs") return app.trouble === null && app.busy === null ? RUNS : null;
+    if (app.sheet === "reach") return reachHash(app.sandbox.reach.question);
     return hashBelowSheet(app);
   }
 

@@ -34,6 +34,7 @@ const texts = words.header;
 export function header(app, act, headline) {
   // A run's title states its outcome, which would answer a guide's question.
   const title = guideTitle(app) ?? titleOf(app);
+  const hidesRun = isSimplified(app) || app.sheet === "reach";
   const theme = app.theme === "dark" ? words.light : words.dark;
   const latest = latestRun(app);
   const sheet = (/** @type {Sheet} */ name, /** @type {unknown} */ label) =>
@@ -57,8 +58,8 @@ export function header(app, act, headline) {
         <button class="wide" aria-label=${theme} title=${theme} @click=${act.theme}>◐</button>
       </div>
       <div class="run-row">
-        <p class="title" data-run=${app.source?.name ?? ""} title=${title}><span class="run-title">${isSimplified(app) ? nothing : title}</span></p>
-        ${isSimplified(app) ? nothing : runTools}
+        <p class="title" data-run=${app.source?.name ?? ""} title=${title}><span class="run-title">${hidesRun ? nothing : title}</span></p>
+        ${hidesRun ? nothing : runTools}
         <div class="menu-place">
           <button aria-haspopup="true" aria-expanded=${app.menu} @click=${act.menu}>${texts.more} <span aria-hidden="true">▾</span></button>
           ${app.menu ? menu(app, act, theme) : nothing}
@@ -79,6 +80,7 @@ export function latestRun({ runs }) {
 /** Return the section that is shown, or null on the first screen, which belongs to none. @param {App} app @returns {Section | null} */
 function currentSection({ sheet, learn, mode, welcome }) {
   if (sheet === "runs") return "runs";
+  if (sheet === "reach") return "sandbox";
   if (sheet === "learn") return "lessons";
   if (learn.page === "tour") return "tour";
   if (learn.page === "write") return "write";

@@ -15,6 +15,7 @@ import { learnPanel } from "../learn/panel.js";
 import { violationCard } from "../learn/write_run.js";
 import { showsOwnRun } from "../state/learn.js";
 import { stateAt } from "../log/timeline.js";
+import { reachSheet } from "../sandbox/reach.js";
 import { shareMenu } from "../share/index.js";
 import * as change from "../state/app.js";
 import { stopHeadline } from "../live/scenario_view.js";
@@ -95,6 +96,7 @@ const SHEETS = {
   compare: (app, { acts }) => comparePanel(app, acts),
   latency: (app, { acts }) => latencySheet(app, acts),
   learn: (app, { acts }) => learnPanel(app, acts),
+  reach: (app, { acts }) => reachSheet(app, acts),
   help,
 };
 

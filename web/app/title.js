@@ -18,6 +18,7 @@ function screenName(app) {
   const { sections } = words;
   const { page, exercise, variant } = app.learn;
   if (app.sheet === "runs") return sections.runs;
+  if (app.sheet === "reach") return words.sheets.reach;
   if (page === "lessons") return sections.lessons;
   if (page === "write") return `${sections.write} ${exercise || ""}`.trim();
   if (page === "variants") return sections.bugs;

@@ -142,6 +142,11 @@ export class Engine {
     return this.#ask({ do: "judge", jsonl, run });
   }
 
+  /** Find out whether the acceptors can reach a state. @param {string} question */
+  reach(question) {
+    return this.#ask({ do: "reach", question });
+  }
+
   /** @returns {Promise<{variants: any[]}>} */
   variants() {
     return this.#ask({ do: "variants" });

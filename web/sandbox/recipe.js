@@ -44,7 +44,7 @@ function checked(raw) {
   if (raw?.v !== 1 || !Number.isInteger(raw.seed) || !Array.isArray(raw.commands)) throw new Error("no recipe");
   if (!isShallow(raw, DEPTH_LIMIT)) throw new Error("too deep");
   const { v, seed, nodes, variant = null, manual = false, scenario = null, settings = {}, commands } = raw;
-  const more = Object.fromEntries(["release", "protocol", "quorums", "instances", "limits"].filter((name) => raw[name] !== undefined).map((name) => [name, raw[name]]));
+  const more = Object.fromEntries(["release", "title", "protocol", "quorums", "instances", "limits"].filter((name) => raw[name] !== undefined).map((name) => [name, raw[name]]));
   return { v, seed, nodes, variant, manual, scenario, settings, commands, ...more };
 }
 

@@ -7,19 +7,23 @@
 /** @param {Engine} server @param {Engine} tab not started yet */
 export function splitEngine(server, tab) {
   let hasServer = true;
+  /** @param {(engine: Engine) => Promise<any>} request */
+  async function preferServer(request) {
+    try {
+      return await request(hasServer ? server : tab);
+    } catch (error) {
+      if (!(/** @type {{isUnavailable?: boolean}} */ (error).isUnavailable)) throw error;
+      // An answer from Pyodide has this field. If Pyodide could not start, the server's error says more.
+      const result = await request(tab).catch((own) => Promise.reject("isUnavailable" in own ? own : error));
+      hasServer = false;
+      return result;
+    }
+  }
   return {
     /** @param {import("../state/sandbox.js").Recipe} recipe */
-    async run(recipe) {
-      try {
-        return await (hasServer ? server : tab).run(recipe);
-      } catch (error) {
-        if (!(/** @type {{isUnavailable?: boolean}} */ (error).isUnavailable)) throw error;
-        // An answer from Pyodide has this field. If Pyodide could not start, the server's error says more.
-        const result = await tab.run(recipe).catch((own) => Promise.reject("isUnavailable" in own ? own : error));
-        hasServer = false;
-        return result;
-      }
-    },
+    run: (recipe) => preferServer((engine) => engine.run(recipe)),
+    /** @param {string} question */
+    reach: (question) => preferServer((engine) => engine.reach(question)),
     whatif: tab.whatif.bind(tab),
     judge: tab.judge.bind(tab),
     repair: tab.repair.bind(tab),

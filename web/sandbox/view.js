@@ -126,6 +126,7 @@ function form(app, act) {
       ${takesQuorums(filled) ? quorumFields(filled, act) : nothing}
       <button class="primary" data-action="make-run">${texts.make}</button> ${chosenVariant(app)} ${quorumNote(filled)}
     </form>
+    <p>${texts.fromTable} <a href="#reach">${words.sheets.reach}</a></p>
   `;
 }
 

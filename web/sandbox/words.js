@@ -31,6 +31,7 @@ export const sandbox = {
   /** @param {number} seed @param {number} nodes @param {number} commands @param {string | null} scenario */
   openingWhat: (seed, nodes, commands, scenario) =>
     `Seed ${seed}, ${counted(nodes, "node")}${scenario === null ? "" : `, the scenario ${scenario}`}${commands === 0 ? "" : `, ${counted(commands, "command")}`}. The simulation is deterministic, so the run is the same every time.`,
+  fromTable: "Or start from what each acceptor has accepted:",
   make: "Run it",
   seed: "Seed",
   nodes: "Nodes",

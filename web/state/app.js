@@ -35,7 +35,7 @@ import { SCALE_LEAST, SCALE_MOST, fitScale, laneWidth, layout } from "../spaceti
  */
 /** @typedef {"replay" | "live" | "sandbox" | "story"} Mode */
 /** @typedef {"do" | "verdict" | "learn" | "find"} Panel */
-/** @typedef {"runs" | "share" | "compare" | "latency" | "learn" | "help"} Sheet */
+/** @typedef {"runs" | "share" | "compare" | "latency" | "learn" | "reach" | "help"} Sheet */
 /** @typedef {{kind: "run" | "story" | "file" | "live" | "sandbox", name: string}} Source */
 /** @typedef {{at?: string | number, instance?: number, slot?: string}} Moment an event of a run, by its ID or its index; `slot` is the name of a Multi-Paxos slot */
 

@@ -11,6 +11,7 @@ import { eventCount, positionOf } from "../recipe/positions.js";
  * @typedef {object} Recipe the inputs from which the engine computes a run, deterministically
  * @property {1} v
  * @property {string} [release] the release that wrote a Multi-Paxos recipe
+ * @property {string} [title]
  * @property {number} seed
  * @property {number} nodes
  * @property {"single" | "multi"} [protocol] by default that of the scenario, or else single
@@ -19,7 +20,7 @@ import { eventCount, positionOf } from "../recipe/positions.js";
  * @property {boolean} manual
  * @property {string | null} scenario
  * @property {Record<string, any>} settings
- * @property {{after: number, do: Step}[]} commands
+ * @property {{after: number, do: Step, say?: string}[]} commands
  */
 
 /**
@@ -56,7 +57,17 @@ import { eventCount, positionOf } from "../recipe/positions.js";
 /** Each earlier run keeps the logs of its branches in memory. */
 const MAX_EARLIER_RUNS = 10;
 
+export const NO_QUESTION = {
+  question: "",
+  /** @type {any} */ answer: null, // the result of paxos/sandbox/_questions.py
+  error: "",
+  /** @type {boolean | null} */ guess: null, // whether the user predicted that the state is possible
+  isRevealed: false,
+};
+/** @typedef {typeof NO_QUESTION & {draft: string}} Reach the state of "Can this happen?"; `draft` is the text in its form */
+
 export const SANDBOX_FIRST = {
+  /** @type {Reach} */ reach: { ...NO_QUESTION, draft: "" },
   /** @type {"off" | "starting" | "ready" | "missing" | "failed"} */ engine: "off",
   /** @type {"pyodide" | "server" | null} */ runsOn: null, // null until known, or if there is no engine; only Pyodide runs edited code
   progress: 0, // from 0 to 1, while it starts

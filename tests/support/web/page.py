@@ -18,7 +18,7 @@ MARKUP = '<img src="x" onerror="document.title = 1"><script>document.title = 2</
 """What a stranger may propose, or call something; it must stay text."""
 LIMIT_MS: Final = 60_000
 """A limit, not a wait: a busy machine may take long to open a browser's page."""
-_SHOWN = ".say, .start, .compare, .stage, [role=alert]"
+_SHOWN = ".sheet-reach, .say, .start, .compare, .stage, [role=alert]"
 _DETAILS = """try {
     if (localStorage.getItem("details") === null) localStorage.setItem("details", "open");
 } catch {}"""

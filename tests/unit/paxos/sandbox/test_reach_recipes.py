@@ -1,0 +1,77 @@
+"""The web UI's answer to "Can this happen?", and the recipe of its history."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from paxos.checker import merge
+from paxos.events import Line
+from paxos.sandbox import fork
+from paxos.sandbox.border import answer
+from paxos.scenario import parse
+from paxos.simulator.player import play
+from tests.support.web.sandbox import played, unpacked
+
+STORED_LINK = Path(__file__).parents[3] / "data" / "reach-link.txt"
+"""The run of ``1:x 2:y none@4``, continued until y is chosen. Never regenerate it."""
+
+
+def ask(question: object) -> Any:
+    return json.loads(answer(json.dumps({"do": "reach", "question": question}), {})[0])
+
+
+def accepted(lines: list[Line]) -> dict[str, str]:
+    votes = (line for line in lines if line["event"] == "accepted_sent")
+    return {line["node"]: f"{line['ballot'].split('.')[0]}:{line['value']}" for line in votes}
+
+
+@pytest.mark.parametrize(
+    "question",
+    ["1:x 3:x 4:y", "1:x 3:x 3:x 2:y 20:y", "1:x 2:y none none", "2:x 2:x", "none none none"],
+)
+def test_recipe_ends_in_the_table_and_exports_the_same_run(question: str) -> None:
+    found = ask(question)["result"]
+    recipe = found["recipe"]
+    result, lines = played(recipe)
+    votes = accepted(lines)
+    assert [votes.get(one["node"], "none") for one in found["table"]] == question.split()
+    assert question in result["run"]["title"]
+    assert {one["text"] for one in found["history"]} <= {line.get("say") for line in lines}
+
+    again = play(parse("sandbox", result["scenario"]), recipe["nodes"], seed=recipe["seed"])
+    assert again.failure is None
+
+    def of_nodes(log: list[Line]) -> list[Line]:
+        return [line for line in log if line["event"].endswith(("_sent", "_received"))]
+
+    assert of_nodes(merge(again.world.lines)) == of_nodes(lines)
+
+
+def test_fork_at_a_caption_keeps_the_events_before_it() -> None:
+    recipe = ask("1:x 2:y none")["result"]["recipe"]
+    _, lines = played(recipe)
+    caption = max(at for at, line in enumerate(lines) if line["event"] == "step_started")
+    assert lines[caption]["stop"]
+    for at in (caption, caption + 1):
+        assert played(fork(recipe, at, {"kill": "n3"}, {}))[1][:at] == lines[:at]
+
+
+def test_impossible_table_has_no_recipe() -> None:
+    found = ask("1:x 1:x 2:y@3")["result"]
+    assert (found["possible"], found["recipe"]) == (False, None)
+    assert found["table"][2] == {"node": "n3", "accepted": "(2, y)", "promised": "3"}
+
+
+@pytest.mark.parametrize("question", ["", "1:x what none", 7])
+def test_bad_question_is_reported_as_bad_input(question: object) -> None:
+    assert "Error" not in ask(question)["error"]
+
+
+def test_stored_link_opens_with_its_further_commands() -> None:
+    recipe = unpacked(STORED_LINK.read_text())
+    result, lines = played(recipe)
+    assert result["given"] == [command["after"] for command in recipe["commands"]]
+    assert "1:x 2:y none@4" in result["run"]["title"]
+    assert accepted(lines) == {"n1": "2:y", "n2": "2:y"}
