@@ -127,8 +127,9 @@ function showResult() {
 /**
  * Run a check and show its progress. Return its result, if that is about the code on the screen.
  * @param {Acts} acts @param {() => string} currentSource @param {Task["check"]} check
+ * @param {number} [repeatCount] how often the series of checks runs
  */
-export async function runCheck(acts, currentSource, check) {
+export async function runCheck(acts, currentSource, check, repeatCount = 1) {
   if (acts.get().learn.repair.running) return undefined;
   const set = (/** @type {Partial<Repair>} */ part) => acts.update((now) => checkChanged(now, part));
   const [source, page] = [currentSource(), learnHash(acts.get())];
@@ -136,7 +137,7 @@ export async function runCheck(acts, currentSource, check) {
   const { signal } = stopping;
   set({ ...NO_RESULT, running: true, progress: words.engineStarts });
   showResult();
-  const count = CHECK_COUNTS[acts.get().learn.page === "write" ? "exercise" : "repair"];
+  const count = repeatCount * CHECK_COUNTS[acts.get().learn.page === "write" ? "exercise" : "repair"];
   let number = 0;
   const onCheck = (/** @type {CheckName} */ name) =>
     set({ progress: words.checking((number += 1), count, words.checks[name]) });

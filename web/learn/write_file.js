@@ -87,6 +87,7 @@ async function checkAndSave(acts, course) {
     acts,
     () => JSON.stringify(sourcesOf(acts.get(), course)),
     (engine, sources, signal, onCheck) => engine.answers(JSON.parse(sources), signal, onCheck),
+    Object.keys(sourcesOf(acts.get(), course)).length + 1,
   );
   if (answer?.passed) save(course, answer.file);
 }

@@ -128,6 +128,20 @@ def test_the_download_names_an_answer_that_has_not_passed_and_can_include_it(vis
     expect(page.locator("[data-action=show-run]")).to_be_visible()
 
 
+def test_an_invalid_draft_does_not_spoil_the_helpers_of_the_other_answers(visit):
+    helper = "def label(self):\n    return {!r}\n"
+    passed = {name: SOLUTIONS[name] + helper.format(name) for name in ("on_prepare", "on_accept")}
+    page = open_page(visit, "#write=3", passed)
+    replace_code(page, "def pick_value(self")
+    page.locator(".write-steps button").last.click()
+    page.locator("[data-unpassed] input").check()
+    page.get_by_role("button", name="Download").click()
+    with page.expect_download(timeout=CHECK_MS) as download:
+        page.locator("[data-action=save-anyway]").click(timeout=CHECK_MS)
+    text = download.value.path().read_text()
+    assert (text.count("def label("), text.count("def pick_value(self\n")) == (1, 1)
+
+
 def test_an_answer_that_passed_with_tabs_counts_as_passed(visit):
     page = open_page(visit, "#write=3")
     run(page, SOLUTIONS["pick_value"].replace("    ", "\t"))
