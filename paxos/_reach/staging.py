@@ -70,7 +70,10 @@ def confirm(question: Question, history: History, scenario: Mapping[str, Any]) -
     run = play(parse("reach", scenario), scenario["nodes"], seed=1)
     verdict = run.world.verdict()
     assert run.failure is None, f"the history of {question} does not run: {run.failure}"
-    assert verdict.ok, f"the history of {question} is not safe: {verdict.summary()}"
+    # A run without any ballot has no event to check, so its verdict is unknown.
+    assert verdict.ok or not verdict.event_count, (
+        f"the history of {question} is not safe: {verdict.summary()}"
+    )
     is_chosen = any(len(one.voters) >= question.majority for one in history)
     assert any(verdict.chosen.values()) == is_chosen, f"the checker disagrees about {question}"
     ballots = real_ballots(question, history) | {NEVER: Ballot.ZERO}

@@ -71,6 +71,7 @@ def test_impossible_table_names_its_first_ballot(table, ballot, rule):
         ("1:x 2:x none", "1 2", "maybe", "x"),
         ("2:x 2:x none", "2", "yes", "x"),
         ("none none none", "", "no", "any"),
+        ("none@2 none none", "2", "no", "any"),
         # An Accept of ballot 2 for any value may be on its way to n1, unless n1 would reject it.
         ("1:x none 3:y", "1 3", "no", "any"),
         ("1:x@3 none 3:y", "1 3", "no", "xy"),
