@@ -142,6 +142,8 @@ def _unseen(question: Question, history: History) -> list[str]:
 
 
 def _confirmation(question: Question, rows: list[dict[str, Any]]) -> str:
+    if not rows:
+        return "This is the state in which the acceptors start."
     text = "This history ran on Paxos Lab's roles, and passed the checker."
     pairs = ((row["ballot"], row["ballot_in_run"]) for row in rows)
     if renamed := [f"{given} is {real}" for given, real in pairs if given != real]:

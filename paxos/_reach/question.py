@@ -13,17 +13,18 @@ _ROUND_LIMIT: Final = 1_000_000
 _LIMIT_CHARS: Final = 500
 
 _BALLOT: Final = r"[0-9]+(?:\.n?[1-9])?"
-_NONE: Final = r"none|nothing|null|nil|empty|[-_⊥∅\u2013\u2014]+"
-_WORD: Final = r"""[^\s,;:|@()<>\[\]{}⟨⟩'"\u2018\u2019“”]+"""
+_NONE: Final = r"none|nothing|null|nil|empty|n/a|[-_⊥∅Ø\u2013\u2014]+"
+_WORD: Final = r"""[^\s,;:|@()<>\[\]{}⟨⟩'"\u2018\u2019“”]+(?<![.?])"""
+"""A value without quotes. A final full stop or question mark belongs to the sentence."""
 _VALUE: Final = rf"""{_WORD}|"[^"]+"|'[^'"]+'|“[^”"]+”|\u2018[^\u2019"]+\u2019"""
 _ENTRY: Final = re.compile(
     rf"""
-    (?:[a-z]+[0-9]*\s*[:=]\s*)?  # The acceptor's name.
+    (?:(?P<name>(?:acceptor|node|server)\s\w+|[a-z]\w*)\s*[:=]\s*)?
     (?P<open>[(<\[{{⟨]\s*)?
     (?:(?P<ballot>{_BALLOT}|-1|{_NONE})\s*(?(open)[,:;]|[:=])\s*(?P<value>{_VALUE})|{_NONE})
     (?(open)\s*[)>\]}}⟩])
     (?:[\s,]*(?:@|promised)\s*(?P<promised>{_BALLOT}|{_NONE}))?
-    (?:[\s,;|]+(?:and\s+)?|\.?$|(?=[(<\[⟨]))
+    (?:\.?[\s,;|]+(?:and\s+)?|$|(?=[(<\[⟨]))
     """,
     re.VERBOSE | re.IGNORECASE,
 )
@@ -119,17 +120,23 @@ def read_question(text: str) -> Question:
 
 def _rows(text: str) -> list[tuple[str, str, str | None]]:
     """Return each entry's ballot, value and promise as text, with "" for none."""
-    rest = " ".join(text.replace("\ufeff", "").split()).strip(" |")
+    rest = " ".join(text.replace("\ufeff", "").replace("\u2212", "-").split())
+    rest = rest.removesuffix("?").removesuffix(".").strip(" |")
     if len(rest) > _LIMIT_CHARS or not rest.isprintable():
         raise QuestionError(f"a question must have at most {_LIMIT_CHARS} printable characters")
-    if rest.startswith("[") and not _ENTRY.match(rest):
-        rest = rest[1:].removesuffix("]").strip()
+    if rest[:1] + rest[-1:] in ("[]", "{}") and not _ENTRY.match(rest):
+        rest = rest[1:-1].strip()
     rows: list[tuple[str, str, str | None]] = []
     while rest:
         place = f"entry {len(rows) + 1}, at {rest[:20]!r}"
         if not (found := _ENTRY.match(rest)):
             raise QuestionError(f"cannot read {place}. {_FORMS}. Add a promise as in 1:x@4")
-        ballot, value, promised = found.group("ballot", "value", "promised")
+        name, ballot, value, promised = found.group("name", "ballot", "value", "promised")
+        if re.fullmatch("n[0-9]", name or "") and name != node_name(len(rows) + 1):
+            raise QuestionError(
+                f"{place}, would be called {node_name(len(rows) + 1)} in the answer. List the "
+                "acceptors in order from n1, or leave out their names"
+            )
         has_ballot = not _is_none(ballot) and ballot != "-1"
         if _is_none(value) and (not has_ballot or ballot == "0"):
             ballot = value = ""

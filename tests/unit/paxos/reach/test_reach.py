@@ -22,6 +22,10 @@ from tests.support.thorough import THOROUGH
         ("(1, x), (2, y), nothing.", "1:x 2:y none"),
         ("\ufeffA1: ⟨1,\xa0x⟩\r\nA2: <2, “y”>\r\nA3: (0, ⊥)\r\n", "1:x 2:y none"),
         ("[(1, 'x'), (2, 'y'), None]", "1:x 2:y none"),
+        ("1:x, 2:y and 2:y.", "1:x 2:y 2:y"),
+        ('1:"x." 2:1.5 2:1.5?', '1:"x." 2:1.5 2:1.5'),
+        ("Acceptor 1: 2:y. Acceptor 2: 2:y. Acceptor 3: N/A.", "2:y 2:y none"),
+        ("{n1: (1, x), a₂: (0, Ø), n3: (\u22121, ⊥)}", "1:x none none"),
         ("| 1: x | 2: y | - |", "1:x 2:y none"),
         ("(1,x)(2,y) and (-1, null)", "1:x 2:y none"),
         ("(3.1, X) promised 4.N5; none@0; 4.5:7", "3.n1:X@4.n5 none@none 4.n5:7"),
@@ -37,6 +41,7 @@ def test_question_is_read_as_people_write_it(text, meaning):
     "text",
     [
         *("", "1:x", "none " * 6, "1:x 2.n1:y", "1000001:x none", "(x, 1) none", "x:1 none"),
+        *("n2: 1:x n1: none", "1:x 2:y ..."),
         *("(4, 1, x) none", "(3, none) none", "1:x@ none", "1:\x1b none", f"1:{'x' * 999} none"),
     ],
     ids=lambda text: text[:30],
