@@ -85,6 +85,8 @@ def defined_names(node: ast.AST) -> Iterator[str]:
             yield node.name
         case ast.Name(name, ast.Store()):
             yield name
+        case ast.comprehension():
+            return
         case _:
             for child in ast.iter_child_nodes(node):
                 yield from defined_names(child)
@@ -102,8 +104,6 @@ def _invalid_statements(
     ]
 
     def error_in(start: int, stop: int) -> SyntaxError | None:
-        if owner and _may_start(lines[start], ""):
-            return SyntaxError(f"this line is in the class {owner}, so it must be indented")
         return _syntax_error("\n".join([*prefix, *lines[start:stop]]), start - len(prefix))
 
     start = definition = block.start
@@ -127,7 +127,10 @@ def _invalid_statements(
         # A decorator is one statement with the definition below it.
         stops = [at for at in stops if not lines[at - 1].lstrip().startswith("@")] or stops
         stop = next((at for at in stops if not error_in(start, at)), stops[0])
-        if error := error_in(start, stop):
+        error = error_in(start, stop)
+        if owner and _may_start(lines[start], ""):
+            error = SyntaxError(f"this line is in the class {owner}, so it must be indented")
+        if error:
             # A ``return`` that is indented too little is a mistake of the function above it.
             first = definition if _has_stray_return(lines[start:stop]) and owner else start
             name = _DEFINED_NAME.match("\n".join(lines[first:stop]))
@@ -140,11 +143,27 @@ def _invalid_statements(
 
 def _end_of_class(lines: list[str], start: int, bounds: Sequence[int]) -> int:
     """Find where a class ends. An unindented line does not end it if a part of a method follows."""
-    rest = list(takewhile(lambda at: not _CLASS.match(lines[at]), range(start + 1, len(lines))))
+    rest = list(_stray_lines(lines, [at for at in bounds if at > start]))
     last = max((at for at in rest if _METHOD.match(lines[at])), default=start)
-    tail = takewhile(lambda at: not lines[at].startswith("def "), rest[last - start :])
+    tail = takewhile(lambda at: not lines[at].startswith("def "), (at for at in rest if at > last))
     last = max((at for at in tail if _has_stray_return([lines[at]])), default=last)
     return next(at for at in bounds if at > last and not _is_closing(lines, at))
+
+
+def _stray_lines(lines: list[str], bounds: Sequence[int]) -> Iterator[int]:
+    """Yield the lines up to the next class that are in no valid top-level statement.
+
+    A valid one, such as a string around an old answer, only looks like a part of a method.
+    """
+    start = bounds[0]
+    for _ in range(SKIPPED_LIMIT_COUNT):
+        if start == bounds[-1] or _CLASS.match(lines[start]):
+            return
+        stops = [at for at in bounds if at > start][:_EXTENSION_LIMIT_COUNT]
+        stop = next((at for at in stops if not _syntax_error("\n".join(lines[start:at]))), None)
+        if stop is None:
+            yield from range(start, stops[0])
+        start = stop or stops[0]
 
 
 def _is_closing(lines: list[str], at: int) -> bool:

@@ -19,6 +19,7 @@ _FILE_LIMIT_COUNT: Final = 5_000
 _SIZE_LIMIT_BYTES: Final = 1 << 20
 _LISTED_COUNT: Final = 5
 _ARCHIVES: Final = (".zip", ".tar", ".tgz", ".gz", ".bz2", ".xz", ".7z", ".rar")
+_TOOL_FOLDERS: Final = frozenset({"__MACOSX", "__pycache__", "site-packages"})
 _NAMES: Final = frozenset(one.name for one in EXERCISES)
 _METHOD: Final = re.compile(rf"(?m)^[ \t]*def +({'|'.join(_NAMES)})\b")
 _CLASS: Final = re.compile(r"(?m)^class \w+ *\(.*(Acceptor|Proposer|Learner)\b")
@@ -50,7 +51,7 @@ def is_archive(name: str) -> bool:
 def in_folder(folder: Path, ignored: Sequence[Path] = ()) -> list[Submission]:
     """Take each file or folder in a folder as one student's submission."""
     skipped = {os.path.realpath(one) for one in ignored}
-    visible = (one for one in folder.iterdir() if not _is_hidden(one))
+    visible = (one for one in folder.iterdir() if _may_be_student(one))
     entries = [one for one in visible if os.path.realpath(one) not in skipped]
     found = [_search(one.name, one) for one in sorted(entries, key=lambda one: one.name.casefold())]
     # An archive often unpacks to a single folder around the students.
@@ -106,13 +107,24 @@ def _files(entry: Path) -> Iterator[Path]:
         yield entry
     elif entry.is_dir():
         for one in sorted(entry.iterdir()):
-            if not _is_hidden(one) and not (one.is_symlink() and one.is_dir()):
+            if not (_is_hidden(one) or _is_environment(one) or (one.is_symlink() and one.is_dir())):
                 yield from _files(one)
 
 
+def _may_be_student(entry: Path) -> bool:
+    """Leave out what tools leave behind, but not a student's folder that is also an environment."""
+    if _is_hidden(entry):
+        return False
+    return not _is_environment(entry) or _search(entry.name, entry).grade is not Grade.MISSING
+
+
+def _is_environment(path: Path) -> bool:
+    return os.path.lexists(path / "pyvenv.cfg")
+
+
 def _is_hidden(path: Path) -> bool:
-    """Recognise what tools leave behind, such as .git, __pycache__ or a virtual environment."""
-    return path.name.startswith((".", "__")) or os.path.lexists(path / "pyvenv.cfg")
+    """Recognise what tools leave behind, such as .git or __pycache__."""
+    return path.name.startswith(".") or path.name in _TOOL_FOLDERS
 
 
 def _text(path: Path) -> str:

@@ -65,3 +65,12 @@ def test_every_file_of_a_flat_list_has_a_row_except_the_grades(tmp_path):
     write(tmp_path, files | {"cy_3.zip": "", "di_4.pdf": "", "grades.csv": ""})
     expected = {name: name for name in files} | {"cy_3.zip": "error", "di_4.pdf": "missing"}
     assert outcomes(in_folder(tmp_path, [tmp_path / "grades.csv"])) == expected
+
+
+def test_student_is_not_mistaken_for_the_folder_of_a_tool(tmp_path):
+    environment = {"pyvenv.cfg": "", "lib/python3/site-packages/other.py": FIRST_ONLY}
+    write(tmp_path / "venv", environment)
+    write(tmp_path / "ada", environment | {"my_paxos.py": RIGHT})
+    # An archiver may replace each letter outside ASCII with an underscore.
+    write(tmp_path, {"___17/my_paxos.py": RIGHT, "__pycache__/my_paxos.pyc": b"\0"})
+    assert outcomes(in_folder(tmp_path)) == {"ada": "my_paxos.py", "___17": "my_paxos.py"}

@@ -9,7 +9,7 @@ import pytest
 from paxos import Acceptor
 from paxos._exercises import loops
 from paxos._exercises.file import assembled
-from paxos._exercises.statements import without_syntax_errors
+from paxos._exercises.statements import defined_names, without_syntax_errors
 from paxos._exercises.texts import EXERCISES
 from paxos.sandbox import _checks, border
 from paxos.sandbox._grading.check import check_answer
@@ -112,6 +112,30 @@ def test_syntax_error_in_any_line_of_an_answer_removes_exactly_that_answer(typo)
                 exercise.name
             }
     assert invalid_count > 20
+
+
+OLD_ANSWER = "'''\n    def on_accept(self, source, message):\n        return self, []\n'''\n"
+
+
+@pytest.mark.parametrize(
+    ("statement", "above", "skipped_count"),
+    [
+        (OLD_ANSWER, "class MyProposer", 1),
+        (OLD_ANSWER, "    def on_promise", 2),
+        ("'''\n        return self, []\n'''\n", "class MyProposer", 1),
+        ("print('expected: return a Nack')\n", "class MyProposer", 1),
+        ("if True:\n    def test():\n        return 1\n", "class MyProposer", 1),
+    ],
+)
+def test_unindented_statement_is_not_read_as_a_part_of_a_method(statement, above, skipped_count):
+    valid, skipped = without_syntax_errors("My name\n" + RIGHT.replace(above, statement + above))
+    assert methods(valid) == methods(RIGHT)
+    assert len(skipped) == skipped_count
+    assert not any(one.names for one in skipped)
+
+
+def test_statement_does_not_define_the_variable_of_its_comprehension():
+    assert list(defined_names(ast.parse("sizes = [quorum for quorum in (2, 3)]"))) == ["sizes"]
 
 
 def ask(do, **request):
