@@ -125,3 +125,8 @@ def test_command_exits_with_the_answer_and_saves_a_possible_history(tmp_path, ca
         world = play(read_scenario(path), 3, seed=2).world
         held = [world.instance(node).acceptor.accepted for node in (1, 2, 3)]
         assert [(one.ballot.round, one.value) for one in held] == [(1, "no"), (2, "7"), (20, "no")]
+
+
+def test_answer_names_the_checker_only_if_there_were_events_to_check():
+    assert "checker" in answer("none none@1 none").explanation[-1]
+    assert "checker" not in answer("none none none").explanation[-1]
