@@ -5,7 +5,9 @@ Its arguments are the file, the limit on each answer's CPU time in seconds, and 
 
 import os
 import sys
+from contextlib import suppress
 from dataclasses import asdict, replace
+from itertools import islice
 from pathlib import Path
 from typing import Final
 
@@ -29,6 +31,7 @@ from paxos.sandbox._grading.calls import InvalidCall
 from paxos.sandbox._grading.check import Graded, SeveralClasses, check_answer
 from paxos.sandbox._grading.loading import Failure
 
+_LINK_LIMIT_COUNT: Final = 1_000
 _FATAL_LIMIT_COUNT: Final = 5
 """How many statements outside the answers may end the process, or use up its time."""
 
@@ -59,6 +62,7 @@ def _grade(
     exercise, loaded = EXERCISE_PARTS.get(part), folder / f"{part}.loaded"
 
     def check() -> None:
+        _link_neighbours(path)
         graded = check_answer(text, str(path), exercise, None, lambda _: loaded.touch(), fatal)
         publish(folder, part, asdict(_result(graded, exercise, path)))
 
@@ -75,6 +79,13 @@ def _grade(
             result = ExerciseResult(Outcome.UNUSABLE, sentence=sentence, grade=grade)
         publish(folder, part, asdict(result))
         return
+
+
+def _link_neighbours(path: Path) -> None:
+    """Let the code read the files beside it from the working directory, which gets its new files."""
+    with suppress(OSError):
+        for neighbour in islice(path.parent.iterdir(), _LINK_LIMIT_COUNT):
+            Path(neighbour.name).symlink_to(neighbour)
 
 
 def _result(graded: Graded, exercise: Exercise | None, path: Path) -> ExerciseResult:

@@ -66,6 +66,8 @@ def check_answer(
             graded = _graded(file, exercise, observer, stories, on_check)
         except (SyntaxError, SeveralClasses) as error:
             return Graded(Grade.ERROR, error)
+    if observer.borrowed:
+        graded = Graded(Grade.MISSING, observer.borrowed)
     return replace(graded, skipped=file.skipped)
 
 
@@ -131,8 +133,6 @@ def _graded(
         if not check.failure:
             monitor.repeat_calls()
     except BaseException as error:  # User code may raise anything, even SystemExit.
-        if observer.borrowed:
-            return Graded(Grade.MISSING, observer.borrowed)
         last_call = observer.last_call() if isinstance(error, InvalidCall) else ""
         return Graded(Grade.FAILED, error, methods=methods, last_call=last_call)
     return Graded(Grade.FAILED if check.failure else Grade.PASSED, check, methods=methods)

@@ -170,7 +170,7 @@ def test_limits_and_working_directories_keep_answers_and_students_apart(lab, tmp
     writes = with_right_pick() + "open('state', 'x').close(); open(__file__ + '.log', 'x').close()"
     files = {
         "a": writes,
-        "b": writes,
+        "b": writes + "; open(__file__).close()",
         "memory": with_right_pick(find_chosen=submissions.GROWING_LIST),
         "own tests": with_right_pick(on_prepare=blocks)
         + "MyAcceptor(1).on_prepare()\nimport unittest\nunittest.main()\n",

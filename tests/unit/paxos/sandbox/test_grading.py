@@ -49,6 +49,16 @@ FILES = AWKWARD | {
         1,
     ),
     "wrong earlier answer": (picking("return 1 / 0"), "ppfpp", 0),
+    "ours with a fallback": (
+        RIGHT.replace(
+            "        proposal = Proposal(",
+            "        try: return super().on_accept(source, message)\n"
+            "        except: proposal = Proposal(",
+            1,
+        ),
+        "pmppp",
+        0,
+    ),
     "ours by another name": (
         RIGHT + "ours = paxos.Acceptor.on_accept\nMyAcceptor.on_accept = lambda *x: ours(*x)",
         "pmppp",
