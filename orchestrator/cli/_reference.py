@@ -17,11 +17,12 @@ from paxos.scenario.shapes import Field
 _INTRODUCTION: Final = """\
 # Command line
 
-This page lists every `paxos-lab` command and all [exit codes](#exit-codes). `make cli-docs` \
-generates it from the help texts; do not edit it.
+<!-- `make cli-docs` generates this page from the help texts; do not edit it. -->
 
 In a clone, `. .venv/bin/activate` puts `paxos-lab` on your path, and `make help-all` lists \
 shortcuts. Every command takes `-h` or `--help`, and `paxos-lab --version` prints the version.
+
+## Variables of `make`
 
 `make` passes a variable such as `NODES=3` on as the option of the same name. It refuses a \
 variable on its command line if none of the given targets takes it, but ignores such a variable in \
@@ -99,7 +100,7 @@ refused, the program under `try` did not start or exited, or paxos-lab itself cr
 | 141 | Standard output was closed, as by `head` |
 
 `make` turns every non-zero code into 2, and prints the original code in its error message. The \
-node process has [its own exit codes](settings.md).
+node process has [its own exit codes](settings.md#exit-codes-of-a-node).
 """
 
 _STEP_OPTIONS: Final = ("world", "nodes", "as_json")
@@ -185,7 +186,8 @@ def _options(context: click.Context, omitted: Collection[str | None] = ()) -> li
         record = option.get_help_record(context)
         if isinstance(option, click.Option) and record and option.name not in omitted:
             variable = f" Environment variable: `{option.envvar}`." if option.envvar else ""
-            rows.append((f"`{record[0]}`", _inline(record[1]) + variable))
+            usage = record[0].removesuffix(" RANGE")  # The meaning ends with the range.
+            rows.append((f"`{usage}`", _inline(record[1]) + variable))
     return rows
 
 

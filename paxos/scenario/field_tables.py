@@ -40,7 +40,11 @@ def with_fields(document: str) -> str:
 
 def _paragraphs() -> Iterator[str]:
     yield from ("### Top-level fields", _table(FILE.fields))
-    yield from ("### Settings", _table(contents.SETTINGS.fields))
+    yield from (
+        "### Settings",
+        "These fields override the [node settings](settings.md#single-decree-paxos) of the same names.",
+        _ranges(contents.SETTINGS.fields),
+    )
     yield from (
         "### Steps",
         "A step has exactly one action, such as `kill` or `propose`, and may have these fields:",
@@ -78,7 +82,11 @@ def _paragraphs() -> Iterator[str]:
 
 
 def _multi_paragraphs(shared: SharedRows) -> Iterator[str]:
-    yield from ("### Multi-Paxos settings", _table(multi_fields.SETTINGS.fields))
+    yield from (
+        "### Multi-Paxos settings",
+        "These fields override the [node settings](settings.md#multi-paxos) of the same names.",
+        _ranges(multi_fields.SETTINGS.fields),
+    )
     yield from (
         "### Multi-Paxos steps",
         "With `protocol: multi`, these actions are added or differ from those above.",
@@ -89,6 +97,10 @@ def _multi_paragraphs(shared: SharedRows) -> Iterator[str]:
         yield from _action(verbs_of(MULTI.name)[name], shared, " in Multi-Paxos")
     yield from ("### Multi-Paxos expectations", "The only kind is `answer`, with these fields:")
     yield _table(REPLY.fields)
+
+
+def _ranges(fields: Iterable[Field]) -> str:
+    return _rows(("Field", "Type"), ((f"`{one.name}`", _takes(one.shape)) for one in fields))
 
 
 def _does(verb: Verb) -> str:

@@ -101,14 +101,21 @@ CLAUSES: Final[dict[str, tuple[Clause, ...]]] = {
 }
 
 
-def contradiction(variant: str, page: str | None = None) -> str:
-    """Return a sentence that quotes a variant's clauses, with Markdown links to ``page`` if given."""
-    parts = []
-    for rule, text in CLAUSES[variant]:
-        name, heading = (
-            (f"rule {rule}", "The rules") if rule in RULES else (f"a rule of '{rule}'", rule)
-        )
-        anchor = heading.lower().replace(",", "").replace(" ", "-")
-        label = name if page is None else f"[{name}]({page}#{anchor})"
-        parts.append(f'{label} ("{text}")')
+def contradiction(variant: str) -> str:
+    """Return a sentence that quotes a variant's clauses."""
+    parts = [f'{_label(rule)} ("{text}")' for rule, text in CLAUSES[variant]]
     return f"It contradicts {' and '.join(parts)}."
+
+
+def rule_links(variant: str, page: str) -> str:
+    """Return Markdown links to the rules in ``page`` that a variant contradicts."""
+    links = []
+    for rule, _ in CLAUSES[variant]:
+        heading = "The rules" if rule in RULES else rule
+        anchor = heading.lower().replace(",", "").replace(" ", "-")
+        links.append(f"[{_label(rule)}]({page}#{anchor})")
+    return " and ".join(links)
+
+
+def _label(rule: str) -> str:
+    return f"rule {rule}" if rule in RULES else f"a rule of '{rule}'"

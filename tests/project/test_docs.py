@@ -8,6 +8,7 @@ import pytest
 from ruamel.yaml import YAML
 
 from paxos.events.__main__ import reference
+from paxos.events.lines import CATALOGUE
 from tests.support.paths import ROOT
 
 
@@ -15,6 +16,18 @@ def test_the_log_format_document_lists_every_event_as_the_catalogue_has_it() -> 
     """``docs/reference/log-format.md`` ends with the catalogue's reference (``python -m paxos.events``)."""
     document = (ROOT / "docs/reference/log-format.md").read_text(encoding="utf-8")
     assert document.split("## Events\n\n", 1)[1] == reference()
+
+
+def test_every_field_of_an_event_is_in_its_row_or_above_its_table() -> None:
+    documented = {}
+    for section in reference().split("### ")[1:]:
+        shared = section.partition("|")[0]
+        for events, fields in re.findall(r"^\| (`.*?) \|(.*?)\|", section, re.MULTILINE):
+            for event in re.findall(r"\w+", events):
+                documented[event] = set(re.findall(r"`(.*?)`", shared + fields))
+    assert documented.keys() == CATALOGUE["events"].keys()
+    for event, entry in CATALOGUE["events"].items():
+        assert entry["fields"].keys() <= documented[event], event
 
 
 def _fenced(document: Path) -> list[str]:

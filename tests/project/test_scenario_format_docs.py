@@ -5,7 +5,8 @@ import re
 from ruamel.yaml import YAML
 
 from orchestrator.cli.commands.new import TEMPLATE
-from paxos.scenario import model, parse
+from paxos.scenario import contents, model, parse
+from paxos.scenario._multi import fields as multi_fields
 from paxos.scenario.field_tables import with_fields
 from paxos.scenario.steps import VERBS
 from paxos.simulator.player import play
@@ -25,6 +26,14 @@ def test_field_tables_are_up_to_date() -> None:
     """They are generated from the parser's own definitions."""
     is_fresh = with_fields(DOCUMENT) == DOCUMENT
     assert is_fresh, "run `make schema`"
+
+
+def test_every_setting_is_explained_in_the_linked_section() -> None:
+    page = (ROOT / "docs/reference/settings.md").read_text(encoding="utf-8")
+    for title, module in (("Single-decree Paxos", contents), ("Multi-Paxos", multi_fields)):
+        section = page.split(f"### {title}\n")[1].split("\n#")[0]
+        for field in module.SETTINGS.fields:
+            assert f"| `--{field.name.replace('_', '-')}` |" in section
 
 
 def test_full_example_is_the_template_of_new() -> None:

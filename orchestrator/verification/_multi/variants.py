@@ -33,7 +33,7 @@ from paxos.events._multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK, rule_label
 from paxos.simulator._multi.fuzz import run_seed
 from paxos.simulator.player import play
-from paxos.variants._clauses import contradiction
+from paxos.variants._clauses import contradiction, rule_links
 from paxos.variants._multi import VARIANTS
 
 SEED_LIMIT: Final = 1_000
@@ -54,8 +54,7 @@ paxos-lab variants --protocol multi   # simulate each scenario, and fuzz each va
 paxos-lab broken --protocol multi     # run the scenarios on local processes
 ```
 
-The table lists the rules that each scenario violates in the simulator, earliest first.
-"""
+Each section lists the rules that the scenario violates in the simulator, earliest first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -181,13 +180,11 @@ def _changed_rows(broken: type, correct: type) -> Iterator[str]:
 def markdown() -> str:
     """Return the Multi-Paxos part of docs/reference/variants.md."""
     rows = ["", "## Broken Multi-Paxos", "", _INTRODUCTION.format(count=len(VARIANTS))]
-    rows += ["| Variant | Violates |", "|---|---|"]
-    for name in VARIANTS:
-        rules = ", ".join(map(rule_label, _scenario_rules(name)))
-        rows.append(f"| [{name}](#{name}) | {rules} |")
     for name, variant in VARIANTS.items():
         rows += ["", f"### {name}", "", f"{variant.title}. {variant.consequence}"]
-        rows.append(contradiction(name, "../explanation/multi-paxos.md"))
+        rules = rule_links(name, "../explanation/multi-paxos.md")
+        violated = ", ".join(map(rule_label, _scenario_rules(name)))
+        rows.append(f"It contradicts {rules}. Violated: {violated}.")
     return "\n".join(rows) + "\n"
 
 

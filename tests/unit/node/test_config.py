@@ -151,7 +151,7 @@ def test_help_lists_every_setting() -> None:
 
 def test_documented_settings_match_the_code() -> None:
     rows = [
-        f"| `{doc.flag}` | `{doc.variable}` | {doc.unit} | {doc.default} | {doc.about} |"
+        f"| `{doc.flag}` | `{doc.variable}` | {doc.default} | {doc.about} |"
         for doc in setting_docs()
     ]
     text = (ROOT / "docs/reference/settings.md").read_text(encoding="utf-8")
