@@ -109,8 +109,13 @@ web: setup ## Web UI (PORT= WORLD= NODES= PROTOCOL= DISK_FAULTS=1)
 pyodide: setup ## Download Pyodide for the web sandbox (needs npm)
 	@$(PY) -m orchestrator.web.assets.pyodide
 
+# If the locked versions are installed, this needs no network.
+install_zensical := PIP_USER=0 $(PY) -m pip install --quiet --disable-pip-version-check --retries 1 \
+	--only-binary :all: --require-hashes --requirement requirements-manual.txt
+
 .PHONY: site
-site: setup ## Export the web UI as a static site (OUT=site RUNS=)
+site: setup ## Export the web UI and the manual (OUT=site RUNS=)
+	@$(install_zensical) || true
 	@$(PY) -m orchestrator.web.assets.pyodide --no-summary || true
 	@$(LAB) site $(if $(OUT),--out '$(OUT)') $(foreach run,$(RUNS),--run '$(run)')$(call if_given,RUN, --run '$(RUN)')
 
@@ -237,7 +242,7 @@ test-changed: setup-dev ## Run test-slow if any file has changed (SINCE=HEAD)
 		$(paced) $(slow_selection) $(PYTEST_ARGS)
 
 .PHONY: test-all
-test-all: setup-dev ## Run all tests, with their full lists of cases
+test-all: setup-dev setup-manual ## Run all tests, with their full lists of cases
 	@$(update_pyodide)
 	@$(paced) --thorough $(PYTEST_ARGS)
 
@@ -335,6 +340,10 @@ setup: ## Install paxos-lab and its dependencies into .venv
 .PHONY: setup-dev
 setup-dev: ## Also install the test dependencies into .venv
 	@sh .ci/venv dev
+
+.PHONY: setup-manual
+setup-manual: setup ## Also install Zensical, which renders the manual
+	@$(install_zensical)
 
 # The targets that `make help` lists. They must fit on a screen of 40 lines.
 main_targets := demo scenario-NAME scenarios web check fuzz explore up down clean \

@@ -37,6 +37,7 @@ export const words = {
     export: "Export",
     compare: "Compare",
     latency: "Latency",
+    manual: "Manual",
     shortcuts: "Shortcuts",
     fullScreen: "Full screen",
     more: "More",

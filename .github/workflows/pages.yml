@@ -1,5 +1,5 @@
-# Publishes the web UI as a static site. In the repository's settings, first set
-# Pages > Source to "GitHub Actions".
+# Publishes the web UI and the manual as a static site. In the repository's settings,
+# first set Pages > Source to "GitHub Actions".
 name: Pages
 
 on:
@@ -37,6 +37,8 @@ jobs:
           node-version: "24"
       # If Pyodide cannot be fetched, `make site` alone would build a site without the sandbox.
       - run: make pyodide site
+      - name: Check that the site has the manual and its diagrams
+        run: ls site/manual/index.html site/manual/mermaid.js
       - uses: actions/upload-pages-artifact@v5
         with:
           path: site

@@ -4,9 +4,10 @@ Everything that the server normally generates on demand is written to files: sto
 the core archive, Pyodide and the selected runs. Live runs need the server, so ``live.json``
 reports them as unavailable.
 
-Only the HTML pages have fixed names. All other files are in three folders, which are named by their
-content: the web UI with its data and the Python core, Pyodide, and the runs. So a browser cannot mix
-cached files of two versions, and it keeps Pyodide when only the rest has changed.
+Only the HTML pages and the manual have fixed names. All other files are in three folders, which are
+named by their content: the web UI with its data and the Python core, Pyodide, and the runs. So a
+browser cannot mix cached files of two versions, and it keeps Pyodide when only the rest has
+changed.
 """
 
 import hashlib
@@ -24,6 +25,7 @@ from orchestrator.results.index.file import ColumnsError, write_columns
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import compact
+from orchestrator.web._manual.build import write_manual
 from orchestrator.web.assets import _bundler, stories
 from orchestrator.web.assets._algorithm import algorithm_json
 from orchestrator.web.assets._exercises import exercises_json
@@ -98,6 +100,7 @@ class Site:
         core_byte_count: the size of the core archive.
         sandbox: the content of ``sandbox.json``.
         why_unbundled: why the scripts are not bundled, or ``None`` if they are.
+        manual_warning: what is missing of a requested manual, or ``None`` if nothing is.
     """
 
     folder: Path
@@ -106,9 +109,10 @@ class Site:
     core_byte_count: int
     sandbox: Mapping[str, Any]
     why_unbundled: str | None = None
+    manual_warning: str | None = None
 
 
-def make_site(out: Path, logs: Path, runs: Sequence[str] = ()) -> Site:
+def make_site(out: Path, logs: Path, runs: Sequence[str] = (), *, with_manual: bool = False) -> Site:
     """Write the site to ``out``, replacing a site that was generated there before.
 
     The old site stays complete until the new one is.
@@ -116,9 +120,10 @@ def make_site(out: Path, logs: Path, runs: Sequence[str] = ()) -> Site:
     Args:
         logs: the directory that contains the run directories.
         runs: the names of the runs to include.
+        with_manual: whether to render the manual, if Zensical is installed.
 
     Raises:
-        LabError: ``out`` contains other files, a run does not exist, or esbuild failed.
+        LabError: ``out`` contains other files, a run does not exist, or esbuild or Zensical failed.
     """
     chosen = [_chosen(logs, run) for run in runs]
     _claim(out)
@@ -132,12 +137,16 @@ def make_site(out: Path, logs: Path, runs: Sequence[str] = ()) -> Site:
         sandbox = _write_sandbox(app, new / "pyodide")
         core = (app / "core.zip").stat().st_size if sandbox["available"] else 0
         folders = {one.name: _name_by_content(one) for one in sorted(new.iterdir())}
+        manual = new / "manual"
+        manual_warning = write_manual(PAGE.parent, manual) if with_manual else None
+        if manual.is_dir():
+            folders["manual"] = manual.name
         for name, html in pages.items():
             (new / name).write_bytes(_published(html, folders).encode("utf-8"))
         (new / "README.md").write_bytes(_readme(out, story_count, len(chosen), sandbox))
         _move_in(new, out)
     sizes = [path.stat().st_size for path in out.rglob("*") if path.is_file() and path.name != MARK]
-    return Site(out, sum(sizes), len(sizes), core, sandbox, why_unbundled)
+    return Site(out, sum(sizes), len(sizes), core, sandbox, why_unbundled, manual_warning)
 
 
 def _chosen(logs: Path, run: str) -> Path:
@@ -165,14 +174,15 @@ def _claim(out: Path) -> None:
 
 def _move_in(new: Path, out: Path) -> None:
     """Replace the content of ``out`` with that of ``new``, a directory inside it."""
-    kept = {MARK, new.name, *(entry.name for entry in new.iterdir())}
+    kept = {out / MARK, out / new.name, *(out / path.relative_to(new) for path in new.rglob("*"))}
     files = [path for path in new.rglob("*") if path.is_file()]
     # Files move one by one and the pages last, so that a visitor never finds a file missing.
     for path in sorted(files, key=lambda path: path.parent == new):
         path.replace(_place(out, path.relative_to(new).as_posix()))
-    for old in list(out.iterdir()):
-        if old.name not in kept:
-            old.rename(new / f"old-{old.name}")
+    folders = (kept | {out}) - {out / new.name}
+    outdated = [path for path in out.rglob("*") if path.parent in folders and path not in kept]
+    for number, old in enumerate(outdated):
+        old.rename(new / f"old-{number}")
 
 
 def _name_by_content(folder: Path) -> str:

@@ -20,6 +20,7 @@ from packaging.requirements import Requirement
 from orchestrator.backends.docker import images
 
 LOCKS = ("node/requirements.txt", "requirements.txt", "requirements-dev.txt")
+MANUAL_LOCK = "requirements-manual.txt"
 OFFLINE = (
     "WARNING: Retrying after connection broken by 'NewConnectionError()'\n"
     "ERROR: No matching distribution found for click==1"
@@ -45,7 +46,7 @@ def targets(root: Path) -> set[str]:
 
 
 class TestLocks:
-    @pytest.mark.parametrize("name", LOCKS)
+    @pytest.mark.parametrize("name", [*LOCKS, MANUAL_LOCK])
     def test_every_package_is_pinned_and_hashed(self, root: Path, name: str) -> None:
         """A lock in which one package has no hash would be refused by pip."""
         text = (root / name).read_text(encoding="utf-8")
@@ -55,7 +56,7 @@ class TestLocks:
             assert "==" in entry, entry
             assert "--hash=sha256:" in entry, entry
 
-    @pytest.mark.parametrize("name", LOCKS)
+    @pytest.mark.parametrize("name", [*LOCKS, MANUAL_LOCK])
     def test_no_lock_names_a_package_index(self, root: Path, name: str) -> None:
         """The user's pip configuration decides where packages come from."""
         text = (root / name).read_text(encoding="utf-8")
@@ -66,6 +67,14 @@ class TestLocks:
         """A node in the image runs the versions that were tested."""
         node, lab, tests = (pins(root / name) for name in LOCKS)
         assert node.items() < lab.items() < tests.items()
+
+    def test_only_the_manual_lock_has_the_generator(self, root, project):
+        manual, tests = pins(root / MANUAL_LOCK), pins(root / "requirements-dev.txt")
+        extra = project["project"]["optional-dependencies"]["manual"]
+        assert extra == [f"zensical=={manual['zensical']}"]
+        assert "zensical" not in tests
+        # Both locks are installed into .venv, so they must agree.
+        assert manual | tests == tests | manual
 
     def test_the_lock_holds_what_the_project_depends_on(
         self, root: Path, project: dict[str, Any]
@@ -158,7 +167,7 @@ class TestLocking:
         """The two smaller locks are constrained to the versions of the largest."""
         code, asked = self.lock(root, tmp_path, UPGRADE=upgrade, UV_EXIT="0")
         assert code == 0
-        assert [" --constraint requirements-dev.txt" in one for one in asked] == [0, 1, 1]
+        assert [" --constraint requirements-dev.txt" in one for one in asked] == [0, 1, 1, 1]
         assert [" --upgrade" in one for one in asked] == [bool(upgrade)] * 3
 
     def test_unsolvable_lock_fails_the_script(self, root: Path, tmp_path: Path) -> None:

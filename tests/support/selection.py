@@ -44,10 +44,11 @@ ALWAYS_PATTERNS: Final = (
     "tests/project/test_moved_names.py",
     "tests/project/test_renamed_members.py",
     "tests/docker/test_lecture.py",
+    "tests/browser/shell/test_manual.py",
     "tests/unit/paxos/simulator/test_multi_progress.py",
     "tests/unit/paxos/simulator/test_multi_links.py",
 )
-"""Files that run at any cost: released names and data, the README's steps, and liveness."""
+"""Files that run at any cost: released names and data, the README, the manual, and liveness."""
 
 
 def groups_of(file: str) -> set[str]:

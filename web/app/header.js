@@ -53,6 +53,7 @@ export function header(app, act, headline) {
         ${navigation(app, act)}
         <span class="spacer wide"></span>
         ${latest === null ? nothing : html`<button class="wide latest" @click=${act.latest}>${texts.latest}</button>`}
+        ${manualLink("wide")}
         ${sheet("help", html`${texts.shortcuts} <kbd>?</kbd>`)}
         <button class="wide" @click=${act.fullScreen}>${texts.fullScreen} <kbd>f</kbd></button>
         <button class="wide" aria-label=${theme} title=${theme} @click=${act.theme}>◐</button>
@@ -67,6 +68,13 @@ export function header(app, act, headline) {
       </div>
     </header>
   `;
+}
+
+/** Return a link to the manual, which only a static site can have. @param {string} classes */
+function manualLink(classes) {
+  const { manual } = document.documentElement.dataset;
+  if (manual === undefined) return nothing;
+  return html`<a class="button ${classes}" href="${manual}index.html" target="_blank">${texts.manual}</a>`;
 }
 
 /** Whether Export and Compare are offered. The first screen, the tour and the lessons have them only in the details. @param {App} app */
@@ -126,6 +134,7 @@ function menu(app, act, theme) {
       ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : item(texts.replay, act.replay)}
       ${hasLatency(app) ? item(texts.latency, () => act.sheet("latency")) : nothing}
       ${hasTools(app) ? [item(texts.export, () => act.sheet("share")), item(texts.compare, () => act.sheet("compare"))] : nothing}
+      ${manualLink("")}
       ${item(words.sheets.help, () => act.sheet("help"))}
       ${document.fullscreenEnabled ? item(texts.fullScreen, act.fullScreen) : nothing} ${item(theme, act.theme)}
     </div>

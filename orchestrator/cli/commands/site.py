@@ -22,11 +22,12 @@ def site_command(out: Path, runs: tuple[str, ...]) -> None:
         from orchestrator.utils.paths import Places  # noqa: PLC0415 - fast --help
         from orchestrator.web.static_site import make_site  # noqa: PLC0415
 
-    made = make_site(out, Places.from_environment().logs, runs)
+    made = make_site(out, Places.from_environment().logs, runs, with_manual=True)
     click.echo(f"{made.folder}: {made.file_count} files, {made.byte_count / 1e6:.1f} MB.")
     if made.why_unbundled is not None:
         click.echo(f"The scripts are not bundled, because {made.why_unbundled}.")
         click.echo("The site works, but its first screen takes several times as long to load.")
+    click.echo(made.manual_warning or f"Manual: {made.folder / 'manual'}")
     click.echo(f"Sandbox: {made.sandbox['why']}")
     if made.core_byte_count:
         click.echo(f"The sandbox's Python archive is {made.core_byte_count / 1e3:.0f} kB.")

@@ -11,15 +11,11 @@ import re
 import shutil
 import subprocess
 import tempfile
-import threading
 from pathlib import Path
 from typing import Final
 
-import click
-
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.signals import interruptible_once, undisturbed
-from orchestrator.web.assets._npm import LIMIT_S, staged_packages
+from orchestrator.web.assets._npm import LIMIT_S, fetch
 from orchestrator.web.files import PAGE
 
 FOLDER: Final = PAGE / "esbuild"
@@ -38,15 +34,8 @@ def install() -> str | None:
         return "Node.js is not installed"
     if _is_installed():
         return None
-    npm = shutil.which("npm")
-    if npm is None:
-        return "npm is not installed"
-    click.echo(f"Downloading esbuild with npm (for at most {LIMIT_S} s) ...", err=True)
-    try:
-        with undisturbed(), interruptible_once(), staged_packages(npm, FOLDER, threading.Event()):
-            pass
-    except (LabError, OSError) as error:
-        return f"npm could not fetch esbuild ({error})"
+    if failure := fetch("esbuild", FOLDER):
+        return failure
     return None if _is_installed() else "esbuild does not run on this machine"
 
 

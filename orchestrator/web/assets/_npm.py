@@ -12,7 +12,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+import click
+
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.signals import interruptible_once, undisturbed
 
 LIMIT_S: Final = 120
 _POLL_S: Final = 0.1
@@ -24,6 +27,20 @@ _OPTIONS: Final = (
     "--ignore-scripts",
     "--loglevel=error",
 )
+
+
+def fetch(name: str, folder: Path) -> str | None:
+    """Download the tool that a folder pins. Return why that failed, or ``None``."""
+    npm = shutil.which("npm")
+    if npm is None:
+        return "npm is not installed"
+    click.echo(f"Downloading {name} with npm (for at most {LIMIT_S} s) ...", err=True)
+    try:
+        with undisturbed(), interruptible_once(), staged_packages(npm, folder, threading.Event()):
+            pass
+    except (LabError, OSError) as error:
+        return f"npm could not fetch {name} ({error})"
+    return None
 
 
 @contextlib.contextmanager

@@ -63,6 +63,10 @@ def opened(made: Path, browser: Browser) -> Iterator[Published]:
 
 @pytest.mark.timeout(600)
 class TestInTheBrowser:
+    def test_site_without_a_manual_has_no_link_to_it(self, opened: Published) -> None:
+        expect(opened.page.locator(".site-row")).to_be_visible()
+        expect(opened.page.locator(".site-row a")).to_have_count(0)
+
     def test_the_site_opens_with_a_story(self, opened: Published) -> None:
         page = opened.page
         expect(page.locator(".title")).to_contain_text(TOUR)

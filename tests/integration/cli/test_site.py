@@ -119,7 +119,8 @@ class TestFolder:
 class TestBuild:
     @pytest.fixture
     def bare(self, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
-        """A site directory. The stories are left out, because they take seconds."""
+        """A site directory. The stories and the manual are left out, because they take seconds."""
+        monkeypatch.setitem(sys.modules, "zensical", None)
         monkeypatch.setattr(static_site, "_write_stories", lambda _out: 0)
         return tmp_path / "site"
 
@@ -144,8 +145,9 @@ class TestBuild:
     def test_second_build_replaces_the_site(self, bare: Path) -> None:
         static_site.make_site(bare, bare.parent / "logs")
         (bare / "old.js").write_text("old", "utf-8")
+        (folder_of(bare, "app") / "old.js").write_text("old", "utf-8")
         static_site.make_site(bare, bare.parent / "logs")
-        assert not (bare / "old.js").exists()
+        assert not list(bare.rglob("old.js"))
         assert (bare / "index.html").exists()
 
     def test_only_a_folder_whose_content_changes_gets_a_new_name(self, bare, monkeypatch):
@@ -186,6 +188,17 @@ class TestBuild:
         assert "not bundled, because Node.js is not installed" in done.output
         assert (folder_of(bare, "app") / "app/page.js").is_file()
 
+    @pytest.mark.parametrize(
+        ("is_installed", "remedy"), [(False, "make setup-manual"), (True, "paxos-lab[manual]")]
+    )
+    def test_command_says_how_to_add_the_manual(self, bare, monkeypatch, is_installed, remedy):
+        monkeypatch.setenv("PAXOS_LAB_LOGS", str(bare.parent / "logs"))
+        monkeypatch.setattr("orchestrator.web._manual.build.IS_INSTALLED", is_installed)
+        done = CliRunner().invoke(app, ["site", "--out", str(bare)])
+        assert done.exit_code == 0, done.output
+        assert remedy in done.output
+        assert "data-manual" not in (bare / "index.html").read_text("utf-8")
+
     def test_other_directory_is_never_emptied(self, bare: Path) -> None:
         bare.mkdir()
         (bare / "thesis.tex").write_text("years", "utf-8")
@@ -213,7 +226,7 @@ class TestBuild:
 def test_make_site_leaves_the_description_of_the_sandbox_to_the_export(root):
     need_engine()
     # Run the target's own steps, without the set-up and the slow export.
-    command = ["make", "--old-file=setup", "site", "LAB=true"]
+    command = ["make", "--old-file=setup", "site", "LAB=true", "install_zensical=false"]
     done = subprocess.run(command, cwd=root, capture_output=True, text=True, check=True)
     assert "Traceback" not in done.stderr
     assert pyodide.sandbox_json()["why"] not in done.stdout

@@ -41,13 +41,13 @@ def folder_of(site: Path, kind: str) -> Path:
     return folder
 
 
-def small_site(out: Path, *names: str) -> static_site.Site:
+def small_site(out: Path, *names: str, with_manual: bool = False) -> static_site.Site:
     """Build a site with only these stories, because each takes time."""
     entries = [one for one in static_site.stories.list_stories() if one["name"] in names]
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(static_site.stories, "list_stories", lambda: entries)
         patch.setattr(static_site.stories, "stories_json", lambda: {"v": 1, "stories": entries})
-        return static_site.make_site(out, out.parent / "logs")
+        return static_site.make_site(out, out.parent / "logs", with_manual=with_manual)
 
 
 @pytest.fixture(scope="module")

@@ -1,0 +1,139 @@
+"""The manual of the static site, served from a sub-path."""
+
+import re
+from collections import Counter
+from html import unescape
+from urllib.parse import unquote, urlsplit
+
+import pytest
+from markdown_it import MarkdownIt
+from playwright.sync_api import expect
+
+from orchestrator.utils.errors import LabError
+from orchestrator.web._manual import build, sources
+from tests.support.skips import missing_tool
+from tests.support.web.static_site import served, small_site
+
+pytestmark = pytest.mark.needs("npm")
+
+PHONE = {"width": 390, "height": 800}
+LAPTOP = {"width": 1366, "height": 650}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def generator():
+    if not build.has_generator():
+        missing_tool("Zensical is not installed: run `make setup-manual`")
+
+
+@pytest.fixture(scope="module")
+def manual(tmp_path_factory):
+    out = tmp_path_factory.mktemp("published") / "course"
+    assert small_site(out, "tour", with_manual=True).manual_warning is None
+    return (out / "manual").resolve()
+
+
+@pytest.fixture
+def tab(manual, browser):
+    """A tab that must request nothing outside the site."""
+    requested = []
+    with (
+        served(manual.parents[1]) as url,
+        browser.new_context(base_url=f"{url}course/", viewport=LAPTOP) as context,
+    ):
+        context.on("request", lambda request: requested.append(request.url))
+        yield context.new_page()
+    assert [one for one in requested if f"{url}course/" not in one] == []
+
+
+@pytest.fixture
+def project(tmp_path):
+    (tmp_path / "docs").mkdir()
+    for name in sources.TOP_PAGES:
+        (tmp_path / name).write_text("# Title")
+    return tmp_path
+
+
+def test_every_link_anchor_and_picture_exists(manual):
+    """Zensical checks only the links that are written in Markdown."""
+    pages = {path: path.read_text("utf-8") for path in manual.rglob("*.html")}
+    assert len(pages) > 40
+    for path, html in pages.items():
+        for tag, link in set(re.findall(r'<(\w+) [^>]*?\b(?:href|src|srcset)="([^"]*)"', html)):
+            url = urlsplit(unescape(link))
+            if url.netloc:
+                assert tag == "a", (path, link)
+                continue
+            target = (path.parent / url.path).resolve() if url.path else path
+            assert target.exists(), (path, link)
+            if url.fragment and target in pages:
+                assert f'id="{unquote(url.fragment)}"' in pages[target], (path, link)
+
+
+def test_pages_have_the_structure_that_they_have_on_github(manual, root):
+    def blocks(html):
+        return Counter(re.findall(r"<(ol|ul|li|table|td|pre|h[1-4]|img|em|strong)\b", html))
+
+    files = {path: path.relative_to(root / "docs") for path in root.glob("docs/**/*.md")}
+    files |= {root / name: page for name, page in sources.TOP_PAGES.items()}
+    expected, found = {}, {}
+    for path, page in files.items():
+        expected[page] = blocks(MarkdownIt().enable("table").render(path.read_text("utf-8")))
+        html = (manual / page).with_suffix(".html").read_text("utf-8")
+        found[page] = blocks(html[html.index("<article") : html.index("</article>")])
+    assert found == expected
+
+
+@pytest.mark.parametrize("size", [LAPTOP, PHONE], ids=["laptop", "phone"])
+def test_web_ui_links_to_the_manual(tab, size):
+    tab.set_viewport_size(size)
+    tab.goto("index.html")
+    if size == PHONE:
+        tab.locator(".menu-place > button").click()
+    with tab.context.expect_page() as opened:
+        tab.locator('a[href^="manual/"]:visible').click()
+    expect(opened.value.locator("h2#tutorial")).to_be_visible()
+
+
+def test_link_into_the_tour_opens_the_tour_of_this_site(tab):
+    tab.goto("manual/how-to/teach-a-class.html")
+    tab.locator('a[href="../../index.html#intro=2"]').first.click()
+    expect(tab.locator(".guide-head")).to_be_visible()
+
+
+def test_search_leads_to_the_page(tab):
+    tab.goto("manual/reference/glossary.html")
+    tab.locator(".md-search__button").click()
+    tab.get_by_role("combobox").fill("GitHub Pages")
+    tab.locator('ol a[href*="publish-a-site"]').first.click()
+    expect(tab.locator("#github-pages")).to_be_visible()
+
+
+@pytest.mark.parametrize(("colors", "scheme"), [("light", "default"), ("dark", "slate")])
+def test_diagram_is_drawn_on_a_phone(tab, colors, scheme):
+    tab.set_viewport_size(PHONE)
+    tab.emulate_media(color_scheme=colors)
+    tab.goto("manual/explanation/paxos.html")
+    # The theme replaces the <pre> with a <div> when Mermaid has drawn the diagram.
+    expect(tab.locator("div.mermaid")).to_be_visible()
+    expect(tab.locator("body")).to_have_attribute("data-md-color-scheme", scheme)
+    assert tab.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
+
+
+@pytest.mark.parametrize("link", ["absent.md", "../README.md#absent"])
+def test_broken_link_fails_the_build(project, link):
+    (project / "docs/index.md").write_text(f"See [this]({link}).")
+    with pytest.raises(LabError, match=r"(?s)index\.md.*absent"):
+        build.write_manual(project, project / "manual")
+    assert not (project / "manual").exists()
+
+
+def test_diagram_stays_text_without_mermaid(project, monkeypatch):
+    """Otherwise the theme would load Mermaid from another host."""
+    monkeypatch.setattr(build, "_MERMAID", project / "absent")
+    monkeypatch.setenv("PATH", str(project))
+    (project / "docs/index.md").write_text("```mermaid\nsequenceDiagram\n```")
+    assert "npm" in build.write_manual(project, project / "manual")
+    html = (project / "manual/index.html").read_text("utf-8")
+    assert "sequenceDiagram" in html
+    assert "mermaid" not in html
