@@ -12,6 +12,7 @@ In reading order:
 ``serve``        the server process: HTTP on a thread, the live run on the main thread;
 ``daemon``       the same server in the background, for a cluster started by ``up``;
 ``static_site``  the web UI as a directory that any web server can publish.
+``_manual``      the manual that is published with it.
 """
 
 from orchestrator.web.app import create_app

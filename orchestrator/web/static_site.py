@@ -112,7 +112,9 @@ class Site:
     manual_warning: str | None = None
 
 
-def make_site(out: Path, logs: Path, runs: Sequence[str] = (), *, with_manual: bool = False) -> Site:
+def make_site(
+    out: Path, logs: Path, runs: Sequence[str] = (), *, with_manual: bool = False
+) -> Site:
     """Write the site to ``out``, replacing a site that was generated there before.
 
     The old site stays complete until the new one is.

@@ -10,7 +10,6 @@ theme:
   logo: icon.svg
   features:
     - content.code.copy
-    - navigation.footer
     - navigation.indexes
     - search.highlight
   # There is no switch, because the pictures can follow only the system's setting.
