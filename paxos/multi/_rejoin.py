@@ -13,7 +13,7 @@ decides when a disk may send one:
    has left no trace in the log, so only the time in its name can show that. A wrong clock can make
    the wrong disk give way, but cannot affect safety.
 
-docs/internals/design/storage.md has the argument for the first rule, and what it cannot prevent.
+docs/internals/storage.md has the argument for the first rule, and what it cannot prevent.
 """
 
 import re

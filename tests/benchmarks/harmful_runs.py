@@ -2,7 +2,7 @@
 
 python -m tests.benchmarks.harmful_runs [--half held-out|development] [--count 12] [--seed 1]
 
-``docs/internals/rule-check.md`` describes the method.
+``docs/internals/trials.md`` describes the method.
 """
 
 import argparse
