@@ -11,7 +11,7 @@ In reading order:
 ``live``         the event stream of a live run (``orchestrator.live``), and the proxy to a daemon;
 ``serve``        the server process: HTTP on a thread, the live run on the main thread;
 ``daemon``       the same server in the background, for a cluster started by ``up``;
-``static_site``  the web UI as a directory that any web server can publish.
+``static_site``  the web UI as a directory that any web server can publish;
 ``_manual``      the manual that is published with it.
 """
 

@@ -20,13 +20,19 @@ theme:
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
 
+plugins:
+  - search:
+      # The default separators, and the most common words of a question. The search has no stop
+      # words, so it would otherwise answer "how do I ..." with any heading that starts with "How".
+      separator: '[\s\-_,:!?=\[\]()\\"`/]+|\.(?!\d)|\b(?:[Aa]n?|[Tt]he|[Hh]ow|[Ww]hat(?![ -]if)|is|are|do|does|[Ii]|my|to|can)\b'
+
 markdown_extensions:
   - sane_lists
   - tables
   - toc:
       permalink: true
       # This gives each heading the anchor that it has on GitHub.
-      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+      slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } }
   - pymdownx.highlight
   - pymdownx.superfences:
       custom_fences:

@@ -98,14 +98,14 @@ def test_web_ui_links_to_the_manual(tab, size):
 def test_link_into_the_tour_opens_the_tour_of_this_site(tab):
     tab.goto("manual/how-to/teach-a-class.html")
     tab.locator('a[href="../../index.html#intro=2"]').first.click()
-    expect(tab.locator(".guide-head")).to_be_visible()
+    expect(tab.locator("nav [aria-current]")).to_have_text("Tour")
 
 
-def test_search_leads_to_the_page(tab):
+def test_first_result_of_a_search_answers_the_question(tab):
     tab.goto("manual/reference/glossary.html")
     tab.locator(".md-search__button").click()
-    tab.get_by_role("combobox").fill("GitHub Pages")
-    tab.locator('ol a[href*="publish-a-site"]').first.click()
+    tab.get_by_role("combobox").fill("How do I publish on GitHub Pages?")
+    tab.locator('ol a[href*="?h="]').first.click()
     expect(tab.locator("#github-pages")).to_be_visible()
 
 
