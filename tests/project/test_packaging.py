@@ -168,7 +168,7 @@ class TestLocking:
         code, asked = self.lock(root, tmp_path, UPGRADE=upgrade, UV_EXIT="0")
         assert code == 0
         assert [" --constraint requirements-dev.txt" in one for one in asked] == [0, 1, 1, 1]
-        assert [" --upgrade" in one for one in asked] == [bool(upgrade)] * 3
+        assert [" --upgrade" in one for one in asked] == [bool(upgrade)] * 4
 
     def test_unsolvable_lock_fails_the_script(self, root: Path, tmp_path: Path) -> None:
         """This must hold however the shell handles the exit status in a trap."""
