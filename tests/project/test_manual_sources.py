@@ -10,16 +10,15 @@ from orchestrator.web._manual import sources
 def test_navigation_has_every_page_once(root):
     """If this fails, correct the lists in docs/index.md."""
     pages = sources.pages(root)
-    navigation = json.dumps(sources.navigation(pages))
+    navigation = json.dumps(sources.navigation(pages["index.md"]))
     assert [name for name in pages if navigation.count(f'"{name}"') != 1] == []
 
 
-def test_navigation_nests_headings_and_expands_a_folder():
-    index = "# Top\n- **See** [X](x.md)\n## A\n### B\n- [`X`](x.md)\n## C\n- [D](d/index.md)"
-    pages = {"index.md": index, "x.md": "", "d/e.md": "", "d/index.md": ""}
-    assert sources.navigation(pages)[1:] == [
+def test_navigation_follows_the_headings():
+    index = "# Top\n- **See** [X](x.md)\n## A\n### B\n- [`X`](x.md)\n## C\n- [D](d.md)"
+    assert sources.navigation(index)[1:] == [
         {"A": [{"B": [{"X": "x.md"}]}]},
-        {"C": [{"D": ["d/index.md", "d/e.md"]}]},
+        {"C": [{"D": "d.md"}]},
     ]
 
 

@@ -85,7 +85,7 @@ def _write_project(root: Path, work: Path, *, has_mermaid: bool) -> None:
         # If a page has a diagram but not Mermaid, the theme loads Mermaid from another host.
         adapted = _with_mermaid(text, name) if has_mermaid else text.replace(_DIAGRAM, "```text")
         (docs / name).write_text(adapted, "utf-8")
-    navigation = [*sources.navigation(pages), {"Open the web UI": _WEB_UI}]
+    navigation = [*sources.navigation(pages["index.md"]), {"Open the web UI": _WEB_UI}]
     settings = (_FOLDER / "zensical.yml").read_text("utf-8")
     (work / "mkdocs.yml").write_text(f"{settings}\nnav: {json.dumps(navigation)}\n", "utf-8")
 

@@ -32,21 +32,17 @@ def pages(root: Path) -> dict[str, str]:
     }
 
 
-def navigation(texts: dict[str, str]) -> list[Any]:
+def navigation(front_page: str) -> list[Any]:
     """Return Zensical's ``nav``: the front page's headings, and the links that start its items."""
     sections: list[list[Any]] = [[{"Contents": "index.md"}]]
-    for line in texts["index.md"].splitlines():
+    for line in front_page.splitlines():
         if heading := re.match(r"#(#+) (.*)", line):
             del sections[len(heading[1]) :]
             entries: list[Any] = []
             sections[-1].append({heading[2]: entries})
             sections.append(entries)
         elif link := re.match(r"- \[(.*?)\]\((.*?)\)", line):
-            title, path = link[1].replace("`", ""), link[2]
-            # A folder's index page stands for all pages in that folder.
-            folder = path.removesuffix("index.md")
-            others = [name for name in texts if name.startswith(folder) and name != path]
-            sections[-1].append({title: [path, *others] if others else path})
+            sections[-1].append({link[1].replace("`", ""): link[2]})
     return sections[0]
 
 
