@@ -5,7 +5,7 @@ parts with its predecessor. ``web/log/reducer.js`` is the JavaScript port. Tests
 the two after every event, so change them together. ``web/log/types.d.ts`` lists the fields.
 
 The state is a global view, not what any one node knows. As in
-``docs/reference/log-format.md``, a value is *chosen* when a quorum has accepted it at one
+``docs/explanation/checker.md``, a value is *chosen* when a quorum has accepted it at one
 ballot. An acceptance counts once it is on disk or its Accepted is sent, whichever is first.
 
 This module adds messages and instances to the node and link state of :mod:`paxos.events.cluster`.

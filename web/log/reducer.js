@@ -6,7 +6,7 @@
 // them together.
 //
 // The state is a global view of the cluster as the log shows it, not the knowledge of any one node.
-// As defined in docs/reference/log-format.md, a value is *chosen* once a phase 2 quorum has accepted
+// As defined in docs/explanation/checker.md, a value is *chosen* once a phase 2 quorum has accepted
 // it at one ballot. An acceptance counts when it is on disk or when the reply is sent, whichever comes
 // first.
 //
