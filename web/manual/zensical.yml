@@ -24,7 +24,7 @@ plugins:
   - search:
       # The default separators, and the most common words of a question. The search has no stop
       # words, so it would otherwise answer "how do I ..." with any heading that starts with "How".
-      separator: '[\s\-_,:!?=\[\]()\\"`/]+|\.(?!\d)|\b(?:[Aa]n?|[Tt]he|[Hh]ow|[Ww]hat(?![ -]if)|[Ii][st]?|[Aa]re|[Dd]o(?:es)?|[Cc]an|my|on|to)\b'
+      separator: '[\s\-_,:!?=\[\]()\\"`/]+|\.(?!\d)|\b(?:[Aa]n?|[Tt]he|[Hh]ow|[Ww]hat(?![ -]if)|[Ii][st]?|[Aa]re|[Dd]o(?:es)?|[Cc]an|my|on|to|from)\b'
 
 markdown_extensions:
   - sane_lists
