@@ -263,7 +263,6 @@ def test_run_that_grades_nothing_keeps_the_earlier_file(lab, tmp_path, target):
             *({name: source} for name, source, *_ in [*HARMLESS.values(), *STALLING.values()][::3]),
         ),
     ],
-    ids="+".join,
 )
 def test_downloaded_file_gets_the_results_that_the_web_ui_showed(lab, tmp_path, sources):
     def ask(do, **request):
