@@ -169,3 +169,12 @@ def test_jump_of_the_clock_ends_no_loop(monkeypatch):
     monkeypatch.setattr(loops.time, "monotonic", clock.__next__)
     text = RIGHT + "for _ in range(9): 'sleep()'"
     assert not check_answer(text, "my_paxos.py", EXERCISES[0]).skipped
+
+
+@pytest.mark.parametrize(
+    "call", ["super().on_accept(*given)", "paxos.Acceptor.on_accept(self, *given)"]
+)
+def test_answer_that_calls_our_handler_through_a_helper_is_missing(call):
+    source = f"def f(self, *given): return {call}\ndef on_accept(self, *x): return self.f(*x)"
+    graded = check_answer(with_answers(on_accept=source), "my_paxos.py", EXERCISES[1])
+    assert graded.grade == "missing"
