@@ -14,12 +14,15 @@ steps:
     put: {key: fruit, value: apple, at: n1}
   - applied: {}
   - say: Alice will ask n1 for the lock, but only n1 will accept that.
-    cut_one_way: {name: from-n1, from: n1, to: [n2, n3], kinds: accept}
+    cut_one_way: {name: from-n1, from: n1, to: [n2, n3], kinds: [accept, forward]}
   - cas: {name: alice, key: lock, expected: null, value: alice, at: n1, background: true}
   - wait: {event: multi_accepted_sent, node: n1, slot: 2}
   - say: Bob will ask n2, which will take over. Only its Commit will reach n1.
-    cut_one_way: {name: to-n1, from: [n2, n3], to: n1, kinds: [forward, prepare, accept]}
+    cut_one_way: {name: to-n1, from: [n2, n3], to: n1, kinds: [forward, prepare, accept, entries]}
   - cas: {name: bob, key: lock, expected: null, value: bob, at: n2}
+  - wait: {event: multi_commit_received, node: n1, slot: 2}
+  # A correct n1 needs the links to learn slot 2 and to answer Alice.
+  - heal: all
   - await: alice
 expectations:
   - answer: {of: bob, swapped: true}
