@@ -59,6 +59,16 @@ def test_the_correct_protocol_is_safe_under_the_same_steps(tmp_path, name):
     assert result.unmet, "the harm must not occur"
 
 
+def test_a_late_commit_of_another_ballot_still_does_harm(tmp_path):
+    """n1 times out before the Commit arrives, and asks its peers for the chosen value."""
+    delay = "  - delay: {name: late, to: n1, kinds: commit, delay_ms: 2000}\n"
+    text = find_scenario("commit-any-ballot").read_text()
+    path = tmp_path / "late-commit.yaml"
+    path.write_text(text.replace("steps:\n", f"steps:\n{delay}"))
+    result = simulate(tmp_path, read_scenario(path))
+    assert result.caught, result.unmet
+
+
 def test_a_stale_read_directly_after_the_write_is_not_linearizable(tmp_path):
     """The client's reply has the timestamp of the node's answer, and is merged before it."""
     result = simulate(tmp_path, read_scenario(find_scenario("leader-reads-alone")))
