@@ -3,6 +3,7 @@
 import ast
 import itertools
 import json
+from unittest.mock import Mock
 
 import pytest
 
@@ -166,7 +167,8 @@ def test_download_refuses_a_stored_answer_that_the_grader_would_refuse():
 
 def test_jump_of_the_clock_ends_no_loop(monkeypatch):
     clock = itertools.chain([0, 0], itertools.repeat(3_600))
-    monkeypatch.setattr(loops.time, "monotonic", clock.__next__)
+    # Servers of other tests run in this process, and need the real clock.
+    monkeypatch.setattr(loops, "time", Mock(wraps=loops.time, monotonic=clock.__next__))
     text = RIGHT + "for _ in range(9): 'sleep()'"
     assert not check_answer(text, "my_paxos.py", EXERCISES[0]).skipped
 
