@@ -17,7 +17,7 @@ steps:
     cut_one_way: {name: from-n1, from: n1, to: [n2, n3], kinds: [accept, forward]}
   - cas: {name: alice, key: lock, expected: null, value: alice, at: n1, background: true}
   - wait: {event: multi_accepted_sent, node: n1, slot: 2}
-  - say: Bob will ask n2, which will take over. Only its Commit will reach n1.
+  - say: Bob will ask n2, which will take over. n1 will miss n2's Accept.
     cut_one_way: {name: to-n1, from: [n2, n3], to: n1, kinds: [forward, prepare, accept, entries]}
   - cas: {name: bob, key: lock, expected: null, value: bob, at: n2}
   - wait: {event: multi_commit_received, node: n1, slot: 2}
