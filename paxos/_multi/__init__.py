@@ -19,6 +19,8 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
   *candidate* for leader.
 - ``clients``: keeps a command until it is applied, and gets it to the leader.
 - ``replica``: one node with all of these roles; the driver's entry point.
+- ``without_pre_vote``, ``mixing``: the simpler election of manual delivery, the model checker and
+  the broken variants.
 - ``outbox``, ``link``, ``admission``: flow control, which bounds what is on its way to each peer
   and to the leader. It surrounds the roles, and none of them calls it.
 - ``transfer``, ``source``, ``poll``: flow control for a node that is far behind.

@@ -314,7 +314,7 @@ class Tables:
             rules.Stored(learner.applied, store.revision, store.entries.get(KEY), store.dump())
         )
         # As in the simulator, a variant is exempt from the invariants, so it must really do harm.
-        for invariant in broken_invariants(replica) if type(replica) is Replica else ():
+        for invariant in broken_invariants(replica) if self.replica_class is Replica else ():
             text = f"{node_name(context.node_id)} broke the invariant that {invariant}"
             facts |= self._observe(rules.Failed(text))
         self._numbers[key] = len(self.nodes), facts

@@ -1,0 +1,41 @@
+"""The combination of a replica, such as a broken variant, with the election of another replica."""
+
+from functools import cache
+from typing import Any
+
+from paxos._multi.replica import Replica
+from paxos._multi.without_pre_vote import WithoutPreVote
+
+
+def without_pre_vote(replica_class: type[Replica]) -> type[Replica]:
+    """Return a replica class whose timeouts start a ballot at once."""
+    return with_election(replica_class, WithoutPreVote)
+
+
+@cache
+def with_election(replica_class: type[Replica], election: type[Replica]) -> type[Replica]:
+    """Return a class with the overrides of both classes. Those of ``replica_class`` come first."""
+    return _combined(
+        replica_class,
+        election,
+        elector_class=_combined(replica_class.elector_class, election.elector_class),
+        clients_class=_combined(replica_class.clients_class, election.clients_class),
+    )
+
+
+def switch_election(replica: Replica, replica_class: type[Replica]) -> None:
+    """Turn a running node's pre-vote on or off, when the kind of delivery changes.
+
+    Both classes must have the same fields. The objects stay, because the roles refer to each other.
+    """
+    replica.__class__ = replica_class
+    replica.elector.__class__ = replica_class.elector_class
+    replica.clients.__class__ = replica_class.clients_class
+
+
+def _combined(first: type[Any], second: type[Any], **fields: object) -> type[Any]:
+    if issubclass(first, second):
+        return first
+    if issubclass(second, first):
+        return second
+    return type(first.__name__, (first, second), fields)

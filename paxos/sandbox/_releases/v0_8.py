@@ -1,0 +1,53 @@
+"""What the nodes of 0.8.0 did differently from those of 0.9.0. They stand for all earlier ones."""
+
+from paxos._multi.effects import Effect, Timer
+from paxos._multi.marker import Marker
+from paxos.protocol import Ballot, NodeId
+from paxos.sandbox._releases.v0_9 import clients, election, replica
+
+
+class NoMarker(Marker):
+    """A marker that stores no chosen mark, so a restarted node has to learn its log again."""
+
+    def with_mark(self, effect: Effect) -> Effect:
+        """Return the effect unchanged."""
+        return effect
+
+
+class Elector(election.Elector):
+    """An elector that does not suspect a link of flapping, and keeps its back-off while idle."""
+
+    def should_lead(self) -> bool:
+        """Return whether this node votes and knows of no other leader that it can reach."""
+        return self.learner.votes and (self.leading_peer is None or self._has_lost_leader)
+
+    def on_detour(self, peer: NodeId) -> None:
+        """Ignore that a peer misses the leader too."""
+
+    @property
+    def _counts_other_elections(self) -> bool:
+        return True
+
+    def end_back_off(self) -> None:
+        """Keep the timeout."""
+
+
+class Clients(clients.Clients):
+    """A client side in which every new ballot ends a detour."""
+
+    def hear_of(self, ballot: Ballot, source: NodeId, *, is_prepare: bool = False) -> None:
+        """If this ballot is the highest so far, follow its owner and resubmit the commands."""
+        self._bypassed_ballot = None
+        super().hear_of(ballot, source, is_prepare=is_prepare)
+
+    def _time_new_commands(self) -> None:
+        if Timer.ELECTION not in self.context.timers:
+            self._begin_timeout()
+
+
+class Replica(replica.Replica):
+    """A node of 0.8.0."""
+
+    elector_class = Elector
+    clients_class = Clients
+    marker_class = NoMarker
