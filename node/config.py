@@ -266,6 +266,10 @@ class Config:
         "Manual delivery: the orchestrator delivers each message and fires each timer, "
         "so it can also forge messages. Never use with real data."
     )
+    unsafe_no_pre_vote: bool = _switch(
+        "Multi-Paxos: start a ballot without a pre-vote. "
+        "Rival leaders can then prevent progress, so use it only for experiments."
+    )
     unsafe_faults: bool = _switch(
         "Allow the orchestrator to inject disk faults. Never use with real data."
     )
@@ -581,6 +585,8 @@ def _check_consistency(config: Config) -> None:
         raise BadConfiguration("PAXOS_UNSAFE_CLASSES_BASE64 requires PAXOS_UNSAFE_CLASSES")
     if config.protocol != "multi" and config.unsafe_limits:
         raise BadConfiguration("PAXOS_UNSAFE_LIMITS requires PAXOS_PROTOCOL=multi")
+    if config.protocol != "multi" and config.unsafe_no_pre_vote:
+        raise BadConfiguration("PAXOS_UNSAFE_NO_PRE_VOTE requires PAXOS_PROTOCOL=multi")
     if config.unsafe_quorums and (problem := _quorums_problem(config)):
         raise BadConfiguration(f"PAXOS_UNSAFE_QUORUMS: {problem}")
     if config.control_listen in config.listen:

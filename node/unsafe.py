@@ -50,6 +50,7 @@ def played_by(config: Config) -> NodeParts:
         "PAXOS_UNSAFE_VARIANT": config.unsafe_variant,
         "PAXOS_UNSAFE_CLASSES": config.unsafe_classes,
         "PAXOS_UNSAFE_MANUAL": config.unsafe_manual,
+        "PAXOS_UNSAFE_NO_PRE_VOTE": config.unsafe_no_pre_vote,
         "PAXOS_UNSAFE_FAULTS": config.unsafe_faults,
         "PAXOS_UNSAFE_LIMITS": config.unsafe_limits,
         "PAXOS_UNSAFE_QUORUMS": config.unsafe_quorums,

@@ -45,6 +45,7 @@ class Unsafe:
             a separate cluster, because its replicated log must start at slot 1.
         limits: the lowered Multi-Paxos limits, as for ``--unsafe-limits``.
         quorums: the quorum sizes, as for ``--unsafe-quorums``, or empty for majorities.
+        pre_vote: whether correct Multi-Paxos nodes run the pre-vote under automatic delivery.
         snapshot: the file of ``--classes``; see :meth:`with_classes`.
     """
 
@@ -56,18 +57,27 @@ class Unsafe:
     protocol: str = field(default=SINGLE.name, kw_only=True)
     limits: str = field(default="", kw_only=True)
     quorums: str = field(default="", kw_only=True)
+    pre_vote: bool = field(default=True, kw_only=True)
     snapshot: ClassesFile | None = field(default=None, kw_only=True)
 
     @classmethod
     def of(cls, scenario: "Scenario") -> "Unsafe":
-        """Return the settings that a scenario needs."""
+        """Return the settings that a scenario needs.
+
+        A Multi-Paxos scenario that does not say whether it uses the pre-vote is simulated first.
+        """
         from paxos.scenario.model import DiskFault  # noqa: PLC0415 - slow to load
 
         faults = any(isinstance(step.action, DiskFault) for step in scenario.steps)
         protocol = scenario.protocol
         apart = scenario.name if faults or protocol == MULTI.name else ""
         variant, quorums = scenario.variant or "", ",".join(map(str, scenario.quorums or ()))
-        return cls(variant, scenario.manual, faults, apart, protocol=protocol, quorums=quorums)
+        unsafe = cls(variant, scenario.manual, faults, apart, protocol=protocol, quorums=quorums)
+        if protocol != MULTI.name:
+            return unsafe
+        from orchestrator.backends._election import needs_pre_vote  # noqa: PLC0415 - slow to load
+
+        return replace(unsafe, pre_vote=needs_pre_vote(scenario))
 
     @classmethod
     def live(cls, flag: str, *, protocol: str = SINGLE.name) -> "Unsafe":
@@ -105,6 +115,7 @@ class Unsafe:
             "PAXOS_UNSAFE_VARIANT": self.variant,
             "PAXOS_UNSAFE_CLASSES": self.classes,
             "PAXOS_UNSAFE_MANUAL": "yes" if self.manual else "",
+            "PAXOS_UNSAFE_NO_PRE_VOTE": "" if self.pre_vote else "yes",
             "PAXOS_UNSAFE_FAULTS": "yes" if self.faults else "",
             "PAXOS_UNSAFE_LIMITS": self.limits,
             "PAXOS_UNSAFE_QUORUMS": self.quorums,

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from orchestrator.backends.base import Unsafe
+from orchestrator.backends._own_cluster import needs_own_cluster
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.utils.errors import LabError
@@ -32,11 +32,11 @@ class Choice:
 
 def choose_world(world: str | None, scenario: "Scenario", counts: Sequence[int]) -> Choice:
     """Choose the requested world, or else Docker if a suitable cluster is up, or else local."""
-    if Unsafe.of(scenario).protocol == MULTI.name and world is None:
+    if scenario.protocol == MULTI.name and world is None:
         return Choice("local", counts, "World: local processes, on new disks.")
-    if Unsafe.of(scenario) and world is None:
+    if world is None and needs_own_cluster(scenario):
         return Choice("local", counts, "World: local processes, the default for unsafe nodes.")
-    if world == "docker" and not counts and not Unsafe.of(scenario):
+    if world == "docker" and not counts and not needs_own_cluster(scenario):
         return _docker(scenario)
     if world is not None:
         return Choice(world, counts, f"World: {world}, as requested.")

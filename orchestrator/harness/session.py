@@ -176,6 +176,7 @@ class Session(RenamedMethods):
                 "To mark one, add `look: SENTENCE` to a step."
             )
         with self._waiting(scenario):
+            scenario = self._with_election(scenario, world, node_count)
             result, record = self._run_and_save(scenario, world, node_count)
         self.results.append(result)
         if self._narrator is not None:
@@ -205,6 +206,18 @@ class Session(RenamedMethods):
         elif not self.silent and self.detail == BRIEF:
             report.show_row(self.console, result, self.name_width)
         return result
+
+    def _with_election(self, scenario: Scenario, world: str, node_count: int) -> Scenario:
+        """Decide which election a Multi-Paxos scenario uses, and say if it is the older one."""
+        if scenario.protocol != MULTI.name:
+            return scenario
+        from orchestrator.backends._election import decide_election  # noqa: PLC0415 - slow to load
+
+        seed = self.seed if world == "sim" else None
+        decided, notice = decide_election(scenario, node_count, seed)
+        if notice:
+            self._warn(notice)
+        return decided
 
     def _run_and_save(
         self, scenario: Scenario, world: str, node_count: int

@@ -99,7 +99,8 @@ class Notes:
         }
         if self._protocol == MULTI.name:
             del data["instances"]
-            return {"version": do.VERSION, "protocol": MULTI.name} | data | _MULTI_TEXTS
+            head = {"version": do.VERSION, "protocol": MULTI.name, "pre_vote": not self._manual}
+            return head | data | _MULTI_TEXTS
         return data
 
     def played(self, instances: Iterable[str]) -> Scenario:

@@ -2,6 +2,7 @@
 
 Before each command, the scenario waits for the event that preceded the command in the recipe's
 run. On the simulator and with the recipe's seed, the scenario therefore produces the same log.
+Another election would change those events, so an export names its recipe's release.
 """
 
 from collections.abc import Iterator, Mapping
@@ -11,7 +12,7 @@ from paxos._protocols import MULTI
 from paxos.events._quorums import sizes_field
 from paxos.sandbox._background import Awaitable, in_background
 from paxos.sandbox.play import Play
-from paxos.sandbox.recipe import Stories
+from paxos.sandbox.recipe import Recipe, Stories
 from paxos.scenario import VERSION
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import Applied
@@ -40,7 +41,7 @@ def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, st
     steps: list[Mapping[str, Any]] = []
     why = transcript.inexact
     if recipe.story is not None:
-        begun = stories[recipe.story]
+        begun = {**stories[recipe.story], **_release_field(recipe)}
         if not recipe.commands:
             if (name := recipe.parts.name) in {None, begun.get("variant")}:
                 return dict(begun), ""
@@ -76,6 +77,7 @@ def _written(
     is_multi = recipe.protocol == MULTI.name
     data: dict[str, Any] = {
         "version": VERSION,
+        **_release_field(recipe),
         "title": f"{play.title}, continued in the sandbox" if begun else play.title,
         # Only a recipe that starts with a scenario has a `predict` question.
         **({"predict": begun["predict"]} if "predict" in begun else {}),
@@ -83,6 +85,8 @@ def _written(
         **sizes_field(recipe.parts.roles.quorums),
         **({"protocol": MULTI.name} if is_multi else {"instances": list(recipe.instances)}),
     }
+    if begun.get("pre_vote") is False:
+        data["pre_vote"] = False
     if recipe.manual:
         data["manual"] = True
     if recipe.parts.name is not None:
@@ -99,6 +103,10 @@ def _written(
     classes = " --classes FILE" if recipe.parts.are_own else ""
     data["notice"] = f"Run it with --world sim --seed {recipe.seed}{classes}: {exact}"
     return data
+
+
+def _release_field(recipe: Recipe) -> dict[str, str]:
+    return {} if recipe.release is None else {"release": recipe.release}
 
 
 def _breaks(variant: str, is_multi: bool, stories: Stories) -> Any:

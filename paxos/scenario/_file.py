@@ -23,6 +23,7 @@ NODE_COUNTS = (3, 4, 5, 7, 9)
 RULES = (*RULEBOOK, "liveness")
 """The allowed values of ``breaks``."""
 _SIZES_AS_TEXT: Final = "^ *([0-9]{1,9}) *, *([0-9]{1,9}) *$"
+_RELEASE_PATTERN: Final = r"^[0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9}$"
 
 
 def _node_counts(node: DataNode, _names: Names) -> tuple[int, ...]:
@@ -61,6 +62,16 @@ def _quorums(node: DataNode, names: Names) -> tuple[int, ...]:
     if problem := problem_with(sizes or node.data, len(names.members)):
         raise node.error(problem)
     return sizes or tuple(size.whole(1, len(names.members)) for size in node.items())
+
+
+def _release(node: DataNode, _names: Names) -> str:
+    if not isinstance(node.data, str) or not re.fullmatch(_RELEASE_PATTERN, node.data):
+        raise node.error(f"must be a version such as 0.10.0, not {node.data!r:.40}")
+    return node.data
+
+
+def _refuse_pre_vote(node: DataNode, _names: Names) -> bool:
+    raise node.error("only Multi-Paxos has a pre-vote; add `protocol: multi`, or leave this out")
 
 
 def _instances(node: DataNode, _names: Names) -> tuple[str, ...]:
@@ -158,10 +169,26 @@ _PROTOCOL: Final = Field(
     "single for single-decree Paxos (the default), or multi for Multi-Paxos.",
     SINGLE.name,
 )
+_RELEASE: Final = Field(
+    "release",
+    replace(TEXT, read=_release, schema={"type": "string", "pattern": _RELEASE_PATTERN}),
+    "The release that exported the file, such as 0.11.0. The simulator runs Multi-Paxos with that "
+    "release's election.",
+    None,
+)
+_PRE_VOTE: Final = Field(
+    "pre_vote",
+    replace(TRUTH, read=_refuse_pre_vote, schema={"not": {}}),
+    "Multi-Paxos: whether a node runs the pre-vote before it starts a ballot. Broken variants and "
+    "manual delivery never do.",
+    None,
+)
 _STEPS: Final = replace(STEPS, schema={**STEPS.schema, "minItems": 1})
 FILE: Final = record(
     _VERSION,
+    _RELEASE,
     _PROTOCOL,
+    _PRE_VOTE,
     Field("title", TEXT, "A one-line description of the scenario."),
     Field("predict", TEXT, "A question for the reader to answer before the run.", ""),
     NODES,
@@ -207,6 +234,7 @@ _MULTI_EXPECTATION: Final = record(
     Field("answer", REPLY, "The reply that a client must receive."), EXPECTATION.fields[-1]
 )
 _MULTI_SHAPES: Final = {
+    "pre_vote": TRUTH,
     "settings": multi_fields.SETTINGS,
     "steps": multi_fields.with_multi_steps(_STEPS),
     "expectations": listed(_MULTI_EXPECTATION),

@@ -492,6 +492,8 @@ class Scenario:
         show: the events that the terminal must show, even when it shortens the run.
         protocol: ``single``, or ``multi`` for Multi-Paxos, which has no ``instances``.
         quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities.
+        pre_vote: whether Multi-Paxos nodes run the pre-vote; ``None`` if the file does not say.
+        release: the release that exported the scenario, such as ``0.11.0``, if the file names it.
     """
 
     name: str
@@ -511,6 +513,8 @@ class Scenario:
     show: tuple[Sight, ...] = ()
     protocol: str = field(default=SINGLE.name, kw_only=True)
     quorums: tuple[int, int] | None = field(default=None, kw_only=True)
+    pre_vote: bool | None = field(default=None, kw_only=True)
+    release: str | None = field(default=None, kw_only=True)
     measures: int = field(init=False, default=0)
 
     def __post_init__(self) -> None:

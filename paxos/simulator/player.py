@@ -1,5 +1,6 @@
 """Execution of a scenario in the simulator."""
 
+import warnings
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
@@ -10,6 +11,7 @@ from paxos.lab.operations import Operation
 from paxos.lab.run import Player, RunRecord
 from paxos.scenario import Scenario
 from paxos.simulator import _legacy
+from paxos.simulator._multi import election_choice
 from paxos.simulator._multi.virtual import MultiVirtualWorld
 from paxos.simulator._multi.world import MultiWorld
 from paxos.simulator._sizes import with_sizes
@@ -69,11 +71,36 @@ def play(
 ) -> SimulatedRun:
     """Run a scenario in the simulator.
 
+    A Multi-Paxos scenario that has neither ``pre_vote`` nor ``release`` runs with the election that
+    it needs. The result's ``scenario`` says which. Turning off the pre-vote causes a warning.
+
     Args:
         parts: the implementation to run. If the scenario names a variant, pass that variant.
         on_stop: called with the run so far after each step that has ``look``.
     """
     assert parts.name == scenario.variant, f"{scenario.name} needs variant {scenario.variant}"
+    trials: list[SimulatedRun] = []
+
+    def simulate(one: Scenario, its_seed: int) -> SimulatedRun:
+        trials.append(_play_as_written(one, node_count, its_seed, parts, conditions))
+        return trials[-1]
+
+    decided = election_choice.for_simulator(scenario, seed, simulate)
+    if scenario.pre_vote is None and decided.pre_vote is False:
+        warnings.warn(election_choice.fallback_notice(scenario, decided), stacklevel=2)
+    if on_stop is None and (same := [run for run in trials if run.scenario is decided]):
+        return same[0]
+    return _play_as_written(decided, node_count, seed, parts, conditions, on_stop)
+
+
+def _play_as_written(
+    scenario: Scenario,
+    node_count: int,
+    seed: int,
+    parts: Parts,
+    conditions: Conditions,
+    on_stop: Callable[[RunRecord], None] | None = None,
+) -> SimulatedRun:
     parts = with_sizes(parts, scenario.quorums)
     instances = script.number_instances(scenario, 1)
     world, virtual = _ready_cluster(scenario, node_count, seed, parts, conditions, instances)
@@ -119,7 +146,10 @@ def _ready_cluster(
 ) -> tuple[World, VirtualWorld]:
     """Start a cluster. As on every backend, the run begins once all nodes and links are ready."""
     if scenario.protocol == "multi":
+        parts = election_choice.parts_for(scenario, parts)
         multi = MultiWorld(seed, node_count, parts, conditions=conditions, manual=scenario.manual)
+        if scenario.pre_vote is False:
+            multi.has_pre_vote = False
         multi.run()
         return multi, MultiVirtualWorld(multi, instances)
     world = World(

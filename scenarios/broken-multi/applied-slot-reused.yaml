@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: A new leader overwrites a slot that it has applied
 variant: applied-slot-reused
 breaks: R5

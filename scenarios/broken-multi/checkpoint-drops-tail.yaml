@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: A checkpoint erases a vote
 variant: checkpoint-drops-tail
 breaks: R6

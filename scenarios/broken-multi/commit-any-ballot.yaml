@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: A node applies a value that was never chosen
 variant: commit-any-ballot
 breaks: R5

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: A late expiry ends a lease that was renewed
 variant: expire-ignores-renewal
 breaks: L3

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: Two nodes disagree on who holds a lock
 variant: expire-without-log
 breaks: L3

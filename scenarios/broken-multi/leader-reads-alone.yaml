@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: A replaced leader returns a stale value
 variant: leader-reads-alone
 breaks: L3

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: A restarted node applies a vote that lost
 variant: mark-covers-lost-vote
 breaks: R5

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: An empty disk votes as if nothing had happened
 variant: new-disk-votes
 breaks: R1

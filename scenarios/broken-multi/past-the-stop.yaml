@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: Two disks of one node vote in the same slot
 variant: past-the-stop
 breaks: R1

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: An old leader gets a second value chosen in a slot
 variant: promise-one-slot
 breaks: agreement

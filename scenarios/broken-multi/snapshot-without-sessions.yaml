@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: A restart makes a retried write look new
 variant: snapshot-without-sessions
 breaks: L2

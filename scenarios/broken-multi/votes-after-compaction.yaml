@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: A node forgets its vote and votes again
 variant: votes-after-compaction
 breaks: R2

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
+pre_vote: false
 title: A watch misses a change
 variant: watch-skips-gap
 breaks: L6

@@ -13,6 +13,7 @@ from orchestrator.admin._current import (
 )
 from orchestrator.admin.live_client import DaemonPlan
 from orchestrator.admin.live_session import borrowed
+from orchestrator.backends._own_cluster import needs_own_cluster
 from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.selection import Choice, choose_world
@@ -68,7 +69,7 @@ class Placement:
         for scenario, world, count in plays:
             if plan := self.throwaway_cluster(scenario, count):
                 throwaway = plan
-            elif not Unsafe.of(scenario):
+            elif not needs_own_cluster(scenario):
                 ordinary.append((world, count))
         return borrowed(self._places, ordinary, throwaway=throwaway)
 
@@ -89,7 +90,7 @@ class Placement:
             counts = self._counts or ([plan.node_count] if plan.world == "docker" else [])
             why = f"World: {plan.world} (the current cluster, {cluster.description})."
             return Choice(plan.world, counts, why)
-        if world == "docker" and (self.classes or Unsafe.of(scenario)):
+        if world == "docker" and (self.classes or needs_own_cluster(scenario)):
             self._need_free_containers(scenario)
         if self.classes:
             why = "World: local processes, the default for your classes."
@@ -114,11 +115,11 @@ class Placement:
 
     def _obstacle(self, cluster: RunningCluster, scenario: Scenario) -> str:
         """Return the reason why a scenario cannot use a cluster, or "" if it can."""
+        if scenario.protocol == MULTI.name:
+            return "a Multi-Paxos scenario needs new disks"
         plan, needed = cluster.plan, Unsafe.of(scenario)
         running = Unsafe.live(plan.unsafe)
         counts = self._counts or scenario.node_counts
-        if needed.protocol == MULTI.name:
-            return "a Multi-Paxos scenario needs new disks"
         if plan.protocol == MULTI.name:
             return "the scenario runs single-decree Paxos"
         if not _can_run_classes(scenario):
