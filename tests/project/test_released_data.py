@@ -39,16 +39,16 @@ from tests.released.played import (
     story_lines,
 )
 from tests.support.node_cluster import accept, cluster, prepare
-from tests.support.paths import RELEASED
+from tests.support.paths import RELEASED, released_folders
 from tests.support.web.nodejs import ask_node
 from tests.support.web.server import Page, serving
 
-RELEASES: Final = sorted(RELEASED.glob("[0-9]*/"))
+RELEASES: Final = released_folders()
 SINCE_0_2: Final = RELEASES[1:]
 """The releases that have live runs, ``recover``, ``runs`` and ``try``."""
 SINCE_0_8: Final = RELEASES[7:]
 """The releases that have ``--classes`` and stops."""
-MULTI: Final = sorted(RELEASED.glob("[0-9]*/multi/"))
+MULTI: Final = released_folders("multi")
 """The folders with Multi-Paxos data, which have the same layout as a release's folder."""
 SHOWN: Final = 10
 """The number of differences that a failure lists. Most share one cause."""

@@ -24,10 +24,10 @@ from tests.released.played import as_released, lines_of, recorded
 from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
 from tests.support.multi.etcdctl import etcdctl, need_etcd
 from tests.support.multi.nodes import get, multi_cluster, put, state, verdict_of
-from tests.support.paths import RELEASED
+from tests.support.paths import released_folders
 from tests.support.web.nodejs import ask_node
 
-FOLDERS = sorted(RELEASED.glob("[0-9]*/multi/"))
+FOLDERS = released_folders("multi")
 since_0_4 = pytest.mark.parametrize("release", FOLDERS[1:], ids=lambda path: path.parent.name)
 since_0_5 = pytest.mark.parametrize("release", FOLDERS[2:], ids=lambda path: path.parent.name)
 since_0_6 = pytest.mark.parametrize("release", FOLDERS[3:], ids=lambda path: path.parent.name)
