@@ -43,6 +43,7 @@ takes.test-slow := PYTEST_ARGS
 takes.test-changed := PYTEST_ARGS SINCE
 takes.test-all := PYTEST_ARGS
 takes.test-share := PYTEST_ARGS SHARE
+takes.compare-release := RELEASE SEED COUNT CASE JOBS
 takes.lock := UPGRADE
 
 # Expand to $(2) if the variable $(1) has a value from the command line, not from the environment.
@@ -259,6 +260,11 @@ test-share: setup-dev ## Run one share of test-all (SHARE=2; default: as in CI)
 		$(if $(filter always,$(shares)),$(call run_groups,--groups=always --without='$(numbered)' $(PYTEST_ARGS))) \
 		$(if $(numbered),$(call run_groups,--thorough --groups='$(numbered)' $(PYTEST_ARGS))) \
 		exit $$status
+
+.PHONY: compare-release
+compare-release: setup ## Replay a release's links (RELEASE= SEED= COUNT=)
+	@$(PY) -m tests.released.compare $(call if_given,RELEASE,'$(RELEASE)') $(seed) \
+		$(if $(COUNT),--count '$(COUNT)')$(call if_given,CASE, --case '$(CASE)')$(given_jobs)
 
 .PHONY: lint
 lint: setup-dev ## Check style and format

@@ -18,39 +18,47 @@ FAULTS = ("no-fault", "restart-some", "restart-all", "partition", "outages")
 MANUAL_MOVE_COUNT = 24
 
 
-def replies(lines):
+def replies(lines, events=("command_completed",)):
     """Return the outcome of each client request, in the order of the log."""
     log_fields = {"v", "event", "node", "incarnation", "seq", "at_ns", "lamport", "cause"}
     return [
         {name: value for name, value in line.items() if name not in log_fields}
         for line in lines
-        if line["event"] == "command_completed"
+        if line["event"] in events
     ]
 
 
 class User:
-    """A user of the sandbox, who makes each move at the end of the run."""
+    """A user of the sandbox, who builds a recipe move by move."""
 
-    def __init__(self, version, seed, *, is_manual):
+    def __init__(self, version, seed, *, is_manual, stories=None, **fields):
+        """Start a run. ``fields`` override those of the recipe."""
         self.random = random.Random(seed)
-        self.nodes = [f"n{number + 1}" for number in range(self.random.choice((3, 3, 5)))]
+        self.stories = stories or {}
+        node_count = self.random.choice((3, 3, 5))
         self.recipe = {
             "v": 1,
             "seed": self.random.randrange(1000),
-            "nodes": len(self.nodes),
+            "nodes": node_count,
             "protocol": "multi",
             "manual": is_manual,
             "commands": [],
+            **fields,
         }
-        if hasattr(Recipe, "release"):
+        if hasattr(Recipe, "release") and self.recipe["protocol"] == "multi":
             self.recipe["release"] = version
-        self.result = sandbox.run(self.recipe, {})
+        self.nodes = [f"n{number + 1}" for number in range(self.recipe["nodes"])]
+        self.result = sandbox.run(self.recipe, self.stories)
 
-    def move(self, step):
-        """Add a command to the recipe, unless the sandbox refuses it."""
-        end = self.result["line_count"] - self.result["closing"]
-        recipe = forked(self.recipe, self.result, end, step)
-        result = sandbox.run(recipe, {})
+    @property
+    def end(self):
+        """The number of events in the run, without those that only close the log."""
+        return self.result["line_count"] - self.result["closing"]
+
+    def move(self, step, at=None):
+        """Add a command after an event, by default the last, unless the sandbox refuses it."""
+        recipe = forked(self.recipe, self.result, self.end if at is None else at, step)
+        result = sandbox.run(recipe, self.stories)
         if not result["refused"]:
             self.recipe, self.result = recipe, result
 
