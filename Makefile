@@ -16,18 +16,29 @@ unexport PYTHONPATH PYTHONHOME PYTHONOPTIMIZE CDPATH
 LAB := .venv/bin/paxos-lab
 PY := .venv/bin/python
 
+# Expand to $(2) if the variable $(1) has a value from the command line, not from the environment.
+if_given = $(if $(and $(findstring command,$(origin $(1))),$($(1))),$(2))
+is_real := $(filter-out sim,$(WORLD))
+# A WORLD from the environment does not move `make fuzz` out of the simulator.
+fuzzes_real_nodes := $(call if_given,WORLD,$(is_real))
+# Multi-Paxos's models and the model `messages` do not have the bounds --nodes and --disk-faults.
+lacks_bounds := $(filter multi --protocol=multi messages,$(PROTOCOL) $(MODEL) $(EXPLORE_ARGS))
+# `make check` takes a path in RUN, but a site can include only a run in logs/, by its name.
+run_name := $(patsubst logs/%,%,$(RUN:/=))
+site_run := $(if $(findstring /,$(run_name))$(filter %.jsonl,$(run_name)),,$(run_name))
+
 # The variables that each target passes on. PYTHON applies to all targets.
 takes.demo := NODES PROTOCOL
 takes.scenario-NAME := WORLD NODES VARIANT SEED PROTOCOL STEP CLASSES
 takes.scenarios := WORLD NODES SEED PROTOCOL
 takes.web := PORT WORLD NODES DISK_FAULTS PROTOCOL
-takes.site := OUT RUNS RUN
+takes.site := OUT RUNS $(if $(site_run),RUN)
 takes.check := RUN WHY
-takes.fuzz := WORLD SEED SEEDS NODES VARIANT TIME PROTOCOL CLASSES JOBS
-takes.explore := MODEL EXPLORE_ARGS PROTOCOL VARIANT NODES DISK_FAULTS JOBS
+takes.fuzz := WORLD SEEDS NODES VARIANT TIME PROTOCOL CLASSES $(if $(fuzzes_real_nodes),SEED,JOBS)
+takes.explore := MODEL EXPLORE_ARGS PROTOCOL VARIANT JOBS $(if $(lacks_bounds),,NODES DISK_FAULTS)
 takes.variants := PROTOCOL VARIANT JOBS
-takes.up := WORLD NODES PROTOCOL CLASSES VARIANT DISK_FAULTS
-takes.down := WORLD NODES
+takes.up := $(if $(is_real),WORLD) NODES PROTOCOL CLASSES VARIANT DISK_FAULTS
+takes.down := $(if $(is_real),WORLD) NODES
 takes.recover := NODE WORLD NODES
 takes.replace := NODE WORLD NODES
 takes.clean := NODES FORCE
@@ -46,30 +57,30 @@ takes.test-share := PYTEST_ARGS SHARE
 takes.compare-release := RELEASE SEED COUNT CASE JOBS
 takes.lock := UPGRADE
 
-# Expand to $(2) if the variable $(1) has a value from the command line, not from the environment.
-if_given = $(if $(and $(findstring command,$(origin $(1))),$($(1))),$(2))
 taken_by = $(sort $(foreach goal,$(patsubst scenario-%,scenario-NAME,$(1)),$(takes.$(goal))))
 takers_of = $(strip $(foreach one,$(table_targets),$(if $(filter $(1),$(takes.$(one))),$(one))))
 table_targets := $(sort $(patsubst takes.%,%,$(filter takes.%,$(.VARIABLES))))
 goals := $(or $(MAKECMDGOALS),$(.DEFAULT_GOAL))
-# Stop if one of the variables $(2) is on the command line, and none of the targets $(1) takes it.
-refuse = $(foreach name,$(filter-out $(call taken_by,$(1)),$(2)),$(if $(call if_given,$(name),yes),\
-	$(error `make $(1)` does not take $(name). Leave it out or use one of: $(call takers_of,$(name)))))
+# Those of the variables $(2) that are on the command line, and that none of the targets $(1) takes.
+unused = $(foreach name,$(filter-out $(call taken_by,$(1)),$(2)),$(call if_given,$(name),$(name)))
 
-# These targets report on the code that they run, so it is not enough that another goal takes it.
+# If these targets ignored CLASSES or VARIANT, their verdict would be about other code.
 $(foreach target,$(filter demo scenarios explore variants bench,$(goals)),\
-	$(call refuse,$(target),CLASSES VARIANT))
-# A nested make cannot distinguish its own command line from that of the make that called it.
+	$(foreach name,$(call unused,$(target),CLASSES VARIANT),\
+	$(error `make $(target)` does not take $(name). Leave it out or use one of: $(call takers_of,$(name)))))
+# Other unused variables must not stop make, because scripts give the same ones to every target.
+# A nested make is silent: it cannot distinguish its own command line from that of its caller.
+advice.SEED := $(if $(filter fuzz,$(goals)),; use SEEDS=$(SEED)..$(SEED))
 ifeq ($(MAKELEVEL),0)
-$(call refuse,$(goals),$(call taken_by,$(table_targets)))
+$(foreach name,$(call unused,$(goals),$(call taken_by,$(table_targets))),\
+	$(warning warning: `make $(goals)` ignores $(name)=$($(name))$(advice.$(name))))
 endif
 
 # Each flag is passed only if its make variable is set; otherwise paxos-lab's default applies.
 nodes := $(if $(NODES),--nodes '$(NODES)')
 world := $(if $(WORLD),--world '$(WORLD)')
-real_world := $(if $(filter-out sim,$(WORLD)),$(world))
-# WORLD=sim in the environment is meant for scenarios, so the targets for a cluster ignore it.
-cluster_world := $(or $(real_world),$(call if_given,WORLD,$(world)))
+# WORLD=sim is meant for scenarios, so `make up` and `make down` ignore it.
+real_world := $(if $(is_real),$(world))
 force := $(if $(filter-out 0,$(FORCE)),--force)
 step := $(if $(filter-out 0,$(STEP)), --step)
 port := $(if $(PORT),--port '$(PORT)')
@@ -79,8 +90,8 @@ given_variant := $(call if_given,VARIANT, $(variant))
 given_jobs := $(call if_given,JOBS, --jobs '$(JOBS)')
 # `demo` and `scenarios` get this flag too, so that they also fail if it is in the environment.
 classes := $(if $(CLASSES), --classes '$(CLASSES)')
-# A WORLD from the environment does not move `make fuzz` out of the simulator.
-fuzz_world := $(if $(call if_given,WORLD,$(real_world)),$(real_world) $(seed) ,$(call if_given,SEED,$(seed) ))
+fuzz_world := $(if $(fuzzes_real_nodes),$(real_world) $(seed) )
+fuzz_jobs := $(if $(fuzzes_real_nodes),,$(given_jobs))
 # Run on all cores, report progress and list the slowest files. Bytecode caching must be on,
 # because the tests start hundreds of interpreters, and each would recompile everything.
 paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace
@@ -118,7 +129,7 @@ install_zensical := PIP_USER=0 $(PY) -m pip install --quiet --disable-pip-versio
 site: setup ## Export the web UI and the manual (OUT=site RUNS=)
 	@$(install_zensical) || true
 	@$(PY) -m orchestrator.web.assets.pyodide --no-summary || true
-	@$(LAB) site $(if $(OUT),--out '$(OUT)') $(foreach run,$(RUNS),--run '$(run)')$(call if_given,RUN, --run '$(RUN)')
+	@$(LAB) site $(if $(OUT),--out '$(OUT)') $(foreach run,$(RUNS),--run '$(run)')$(if $(site_run),$(call if_given,RUN, --run '$(site_run)'))
 
 .PHONY: check
 check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
@@ -128,12 +139,12 @@ check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
 
 .PHONY: fuzz
 fuzz: setup ## Fuzz (SEEDS= VARIANT= CLASSES= TIME= WORLD= PROTOCOL=)
-	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)$(classes)$(given_jobs)
+	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)$(classes)$(fuzz_jobs)
 
 explore_bounds := $(call if_given,NODES, $(nodes))$(call if_given,DISK_FAULTS, --disk-faults '$(DISK_FAULTS)')
 .PHONY: explore
 explore: setup ## Run the model checker (MODEL= PROTOCOL= EXPLORE_ARGS=)
-	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)$(cluster_protocol)$(given_variant)$(explore_bounds)$(given_jobs)
+	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)$(cluster_protocol)$(given_variant)$(if $(lacks_bounds),,$(explore_bounds))$(given_jobs)
 
 .PHONY: variants
 variants: setup ## Check that each broken variant is caught (PROTOCOL=)
@@ -143,11 +154,11 @@ variants: setup ## Check that each broken variant is caught (PROTOCOL=)
 
 .PHONY: up
 up: setup ## Start a cluster (WORLD= NODES=5 PROTOCOL=multi CLASSES=)
-	@$(LAB) up $(cluster_world) $(nodes)$(cluster_protocol)$(classes)$(given_variant)$(call if_given,DISK_FAULTS, $(disk_faults))
+	@$(LAB) up $(real_world) $(nodes)$(cluster_protocol)$(classes)$(given_variant)$(call if_given,DISK_FAULTS, $(disk_faults))
 
 .PHONY: down
 down: setup ## Stop the cluster and check the live run; keeps the disks
-	@$(LAB) down $(cluster_world) $(nodes)
+	@$(LAB) down $(real_world) $(nodes)
 
 .PHONY: recover
 recover: setup ## Bring back a node that lost its disk (NODE=n3)
@@ -155,7 +166,7 @@ recover: setup ## Bring back a node that lost its disk (NODE=n3)
 
 .PHONY: replace
 replace: setup ## Give a Multi-Paxos node a new disk that votes (NODE=n3)
-	@$(LAB) replace $(if $(NODE),'$(NODE)') $(cluster_world) $(nodes)
+	@$(LAB) replace $(if $(NODE),'$(NODE)') $(world) $(nodes)
 
 .PHONY: clean
 clean: setup ## Delete containers, volumes and local disks (FORCE=1)

@@ -24,10 +24,10 @@ shortcuts. Every command takes `-h` or `--help`, and `paxos-lab --version` print
 
 ## Variables of `make`
 
-`make` passes a variable such as `NODES=3` on as the option of the same name. It refuses a \
-variable on its command line if none of the given targets takes it, but ignores such a variable in \
-the environment. When another `make` calls it, it refuses only `CLASSES` and `VARIANT`, for targets \
-that would report on other code.
+`make` passes a variable such as `NODES=3` on as the option of the same name. If no given target \
+uses a variable on its command line, `make` prints a warning and continues; called by another \
+`make`, it omits the warning. It refuses only `CLASSES` and `VARIANT`, where the verdict would be \
+about other code.
 
 ## Shared options
 

@@ -1,4 +1,4 @@
-"""Each make target passes on or refuses each variable on its command line."""
+"""Each make target passes on each variable on its command line, or says that it does not."""
 
 import json
 import os
@@ -17,6 +17,13 @@ TARGETS = [one.replace("%", "basic") for one in re.findall(r"(?m)^([a-z%-]+):.*#
 INTERNAL = {"LAB", "PY", "MAKECMDGOALS", "MAKEFILE_LIST", "MAKELEVEL"}
 VARIABLES = sorted(set(re.findall(r"\$\(([A-Z_]+)\)", MAKEFILE)) - INTERNAL)
 RELEASED = json.loads((ROOT / "tests/released/interface.json").read_bytes())["make"]
+REFUSED = {
+    "demo": {"CLASSES", "VARIANT"},
+    "scenarios": {"CLASSES", "VARIANT"},
+    "bench": {"CLASSES", "VARIANT"},
+    "explore": {"CLASSES"},
+    "variants": {"CLASSES"},
+}
 
 
 def make(words, **environment):
@@ -28,6 +35,13 @@ def make(words, **environment):
         text=True,
         check=False,
     )
+
+
+def warned_about(done):
+    """Return the variable of each warning, which must be one short line."""
+    lines = done.stderr.splitlines()
+    assert all(len(line) <= 80 for line in lines), lines
+    return [re.search(r"warning: .* ([A-Z_]+)=", line.partition(";")[0])[1] for line in lines]
 
 
 def flag_of(variable):
@@ -45,23 +59,56 @@ def flags_of(recipe):
 
 
 @pytest.mark.parametrize("target", TARGETS)
-def test_target_passes_on_or_refuses_each_variable(target):
+def test_target_passes_on_warns_about_or_refuses_each_variable(target):
     plain = make(target)
-    assert plain.returncode == 0, plain.stderr
+    assert (plain.returncode, plain.stderr) == (0, "")
     flags = flags_of(plain.stdout)
-    # `demo` and `scenarios` have always failed with CLASSES.
-    released = set(RELEASED.get(f"make {target.replace('basic', 'NAME')}", ())) - {"CLASSES"}
+    released = RELEASED.get(f"make {target.replace('basic', 'NAME')}", ())
     for variable in VARIABLES:
         done = make(f"{target} {variable}=77")
-        if done.returncode:
+        if variable in REFUSED.get(target, ()):
+            assert (done.returncode, done.stdout) == (2, "")
             assert f"does not take {variable}." in done.stderr
-            assert not done.stdout
-            assert flag_of(variable) not in flags
-            assert variable not in released
+            continue
+        assert done.returncode == 0, done.stderr
+        if done.stderr:
+            assert warned_about(done) == [variable]
+            assert done.stdout == plain.stdout
+            # Only real nodes have a seed of their own; see the cases below.
+            if (target, variable) != ("fuzz", "SEED"):
+                assert flag_of(variable) not in flags
+                assert variable not in released
         else:
             added = set(done.stdout.split()) - set(plain.stdout.split())
             assert added, variable
             assert not flags or {word for word in added if word.startswith("--")} <= flags
+
+
+@pytest.mark.parametrize(
+    ("words", "arguments", "ignored"),
+    [
+        ("down PROTOCOL=multi", "down", "PROTOCOL"),
+        ("down WORLD=sim", "down", "WORLD"),
+        ("down WORLD=local VARIANT=x CLASSES=x.py", "down --world local", "CLASSES VARIANT"),
+        ("up WORLD=sim", "up", "WORLD"),
+        ("clean WORLD=local", "clean", "WORLD"),
+        ("demo WORLD=local", "demo", "WORLD"),
+        ("fuzz SEED=3 JOBS=2", "fuzz --jobs 2", "SEED"),
+        ("fuzz WORLD=sim SEED=3", "fuzz", "SEED"),
+        ("fuzz WORLD=local SEED=3 JOBS=2", "fuzz --world local --seed 3", "JOBS"),
+        ("explore NODES=3 DISK_FAULTS=1", "explore --nodes 3 --disk-faults 1", ""),
+        ("explore NODES=3 PROTOCOL=multi", "explore --protocol multi", "NODES"),
+        ("explore NODES=3 EXPLORE_ARGS=--protocol=multi", "explore --protocol=multi", "NODES"),
+        ("explore DISK_FAULTS=1 MODEL=messages", "explore messages", "DISK_FAULTS"),
+        ("site RUN=latest", "site --run latest", ""),
+        ("site RUN=logs/latest/", "site --run latest", ""),
+        ("site RUN=../other/run", "site", "RUN"),
+    ],
+)
+def test_variable_that_the_command_would_reject_is_left_out(words, arguments, ignored):
+    done = make(words)
+    assert shlex.split(done.stdout.splitlines()[-1])[1:] == arguments.split()
+    assert warned_about(done) == ignored.split()
 
 
 @pytest.mark.parametrize(
@@ -77,16 +124,14 @@ def test_target_passes_on_or_refuses_each_variable(target):
     ],
 )
 def test_variable_from_the_environment_is_still_ignored(target, variables):
-    assert make(target, **dict.fromkeys(variables.split(), "sim")).stdout == make(target).stdout
-
-
-@pytest.mark.parametrize("target", ["up", "down", "replace"])
-def test_simulator_on_the_command_line_does_not_select_a_real_cluster(target):
-    assert "--world 'sim'" in make(f"{target} WORLD=sim").stdout
+    done = make(target, **dict.fromkeys(variables.split(), "sim"))
+    assert (done.stdout, done.stderr) == (make(target).stdout, "")
 
 
 def test_one_of_several_goals_may_take_a_variable():
-    up, scenario = make("up scenario-partition STEP=1 PYTHON=python3 PORT=").stdout.splitlines()
+    done = make("up scenario-partition STEP=1 PYTHON=python3 PORT=")
+    up, scenario = done.stdout.splitlines()
+    assert not done.stderr
     assert "--step" in scenario
     assert "--step" not in up
 
@@ -98,7 +143,8 @@ def test_no_goal_checks_the_built_in_code_in_place_of_the_given_classes():
 
 
 def test_nested_make_accepts_the_variables_of_its_caller():
-    assert make("demo", MAKELEVEL="1", MAKEFLAGS=" -- PYTEST_ARGS=-x").returncode == 0
+    done = make("demo", MAKELEVEL="1", MAKEFLAGS=" -- PYTEST_ARGS=-x")
+    assert (done.returncode, done.stderr) == (0, "")
 
 
 def test_every_make_command_in_the_docs_and_messages_is_accepted():
@@ -108,4 +154,5 @@ def test_every_make_command_in_the_docs_and_messages_is_accepted():
     commands = re.findall(r"\bmake ([a-z][\w-]*(?: [A-Z_]+=[^\s`]+)+)", text)
     assert commands
     for command in {re.sub(r"=\S+", "=1", one) for one in commands}:
-        assert make(command).returncode == 0, command
+        done = make(command)
+        assert (done.returncode, done.stderr) == (0, ""), command
