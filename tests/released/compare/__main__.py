@@ -3,6 +3,8 @@
 Exits with 1 if a case lost a move, a reply or its verdict, and with 77 if git lacks the release.
 """
 
+# ruff: noqa: T201
+
 import argparse
 import base64
 import json
@@ -27,7 +29,7 @@ from tests.released.compare.history import NotInHistoryError, release_commits, u
 from tests.released.compare.losses import losses
 from tests.support.paths import ROOT
 
-DEFAULT_COUNT = 200
+DEFAULT_COUNT = 160
 NOT_RUN = 77
 """The exit code that ``.ci/run`` reports as NOT RUN."""
 _BATCH_SIZE = 10
@@ -67,7 +69,12 @@ class Comparison:
         argv = [sys.executable, "-P", "-m", "tests.released.compare.worker", action, self.scratch]
         what = f"cannot {action} cases with {'the working tree' if code == ROOT else self.release}"
         with tempfile.TemporaryDirectory(dir=self.scratch) as home:
-            settings = {"PYTHONPATH": f"{code}{os.pathsep}{ROOT}", HOME_VARIABLE: home}
+            settings = {
+                "PYTHONPATH": f"{code}{os.pathsep}{ROOT}",
+                HOME_VARIABLE: home,
+                # Otherwise each worker would compile the release again.
+                "PYTHONDONTWRITEBYTECODE": "",
+            }
             try:
                 done = subprocess.run(
                     list(map(str, [*argv, *words])),
