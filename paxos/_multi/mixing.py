@@ -1,10 +1,12 @@
 """The combination of a replica, such as a broken variant, with the election of another replica."""
 
-from functools import cache
-from typing import Any
+from typing import Any, Final
 
 from paxos._multi.replica import Replica
 from paxos._multi.without_pre_vote import WithoutPreVote
+
+_COMBINATIONS: Final[dict[tuple[type[Replica], type[Replica]], type[Replica]]] = {}
+"""Each pair is combined only once, so that equal replicas have the same class."""
 
 
 def without_pre_vote(replica_class: type[Replica]) -> type[Replica]:
@@ -12,15 +14,16 @@ def without_pre_vote(replica_class: type[Replica]) -> type[Replica]:
     return with_election(replica_class, WithoutPreVote)
 
 
-@cache
 def with_election(replica_class: type[Replica], election: type[Replica]) -> type[Replica]:
     """Return a class with the overrides of both classes. Those of ``replica_class`` come first."""
-    return _combined(
-        replica_class,
-        election,
-        elector_class=_combined(replica_class.elector_class, election.elector_class),
-        clients_class=_combined(replica_class.clients_class, election.clients_class),
-    )
+    if (replica_class, election) not in _COMBINATIONS:
+        _COMBINATIONS[replica_class, election] = _combined(
+            replica_class,
+            election,
+            elector_class=_combined(replica_class.elector_class, election.elector_class),
+            clients_class=_combined(replica_class.clients_class, election.clients_class),
+        )
+    return _COMBINATIONS[replica_class, election]
 
 
 def switch_election(replica: Replica, replica_class: type[Replica]) -> None:

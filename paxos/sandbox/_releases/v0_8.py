@@ -48,6 +48,6 @@ class Clients(clients.Clients):
 class Replica(replica.Replica):
     """A node of 0.8.0."""
 
-    elector_class = Elector
-    clients_class = Clients
-    marker_class = NoMarker
+    elector_class = Elector  # type: ignore[mutable-override]
+    clients_class = Clients  # type: ignore[mutable-override]
+    marker_class = NoMarker  # type: ignore[mutable-override]

@@ -30,9 +30,9 @@ class Admission(admission.Admission):
 class Replica(replica.Replica):
     """A node whose candidate withdraws if it keeps falling behind."""
 
-    elector_class = Elector
-    clients_class = Clients
-    admission_class = Admission
+    elector_class = Elector  # type: ignore[mutable-override]
+    clients_class = Clients  # type: ignore[mutable-override]
+    admission_class = Admission  # type: ignore[mutable-override]
     elector: Elector  # type: ignore[mutable-override]
     clients: Clients  # type: ignore[mutable-override]
 
