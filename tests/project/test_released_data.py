@@ -48,6 +48,8 @@ SINCE_0_2: Final = RELEASES[1:]
 """The releases that have live runs, ``recover``, ``runs`` and ``try``."""
 SINCE_0_8: Final = RELEASES[7:]
 """The releases that have ``--classes`` and stops."""
+SINCE_0_10: Final = RELEASES[9:]
+"""The releases whose recipes have a title and captions."""
 MULTI: Final = released_folders("multi")
 """The folders with Multi-Paxos data, which have the same layout as a release's folder."""
 SHOWN: Final = 10
@@ -109,6 +111,18 @@ def test_recipes_produce_the_same_events_and_command_positions(release: Path) ->
     assert_unchanged(
         release, "recipes", ((name, play_recipe(recipe)) for name, recipe in links.items())
     )
+
+
+@only(SINCE_0_10)
+@pytest.mark.parametrize("name", ["title and captions", "question"])
+def test_recipes_show_their_title_and_captions(release, name):
+    """The digests omit display text."""
+    recipe = recorded(release, "links")[name]["recipe"]
+    lines, _ = play_recipe(recipe)
+    titles = [line["title"] for line in lines if line["event"] == "run_started"]
+    assert titles == [recipe["title"]]
+    captions = [line["say"] for line in lines if line["event"] == "step_started"]
+    assert captions == [one["say"] for one in recipe["commands"] if "say" in one] != []
 
 
 def test_scenario_files_produce_the_same_events_and_verdicts(release: Path, tmp_path: Path) -> None:

@@ -11,7 +11,9 @@ from tests.support.paths import RELEASED
 
 
 def without_wording(rows):
-    return [row | {"reasons": bool(row["reasons"])} for row in rows]
+    return [
+        row | {key: bool(row[key]) for key in row.keys() & {"reasons", "notes"}} for row in rows
+    ]
 
 
 @pytest.mark.parametrize(

@@ -20,8 +20,8 @@ from paxos.events._multi.slots import parse_slot
 from paxos.judging import judge_path
 from tests.released import library, library_nodes
 from tests.released.lab_home import install_runs, lab, live_cluster
-from tests.released.played import as_released, lines_of, recorded
-from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
+from tests.released.played import as_released, lines_of, play_scenario, recorded
+from tests.released.played_multi import recipe_outcome, replies, scenario_outcome, served_store
 from tests.support.multi.etcdctl import etcdctl, need_etcd
 from tests.support.multi.nodes import get, multi_cluster, put, state, verdict_of
 from tests.support.paths import released_folders
@@ -34,6 +34,7 @@ since_0_6 = pytest.mark.parametrize("release", FOLDERS[3:], ids=lambda path: pat
 since_0_7 = pytest.mark.parametrize("release", FOLDERS[4:], ids=lambda path: path.parent.name)
 since_0_8 = pytest.mark.parametrize("release", FOLDERS[5:], ids=lambda path: path.parent.name)
 since_0_9 = pytest.mark.parametrize("release", FOLDERS[6:], ids=lambda path: path.parent.name)
+since_0_10 = pytest.mark.parametrize("release", FOLDERS[7:], ids=lambda path: path.parent.name)
 COMPLETE_LIVE_RUNS = ("live-new", "live-leases", "live-revisions", "live-outside-docker")
 
 
@@ -335,6 +336,17 @@ def test_scenario_files_have_the_same_outcome(release, tmp_path):
     """The files cover every step, and the exports of the sandbox and of live runs."""
     for name, then in recorded(release, "scenarios").items():
         assert scenario_outcome(release / "scenarios" / name, tmp_path) == then, name
+
+
+@since_0_10
+@pytest.mark.parametrize("name", ["requests", "failover", "leader crash", "isolated leader"])
+def test_exports_of_the_correct_protocol_run_to_their_end(release, name, tmp_path):
+    """An export waits for events by their numbers, so it needs the election of its release."""
+    path = release / "scenarios" / f"sandbox-{name.replace(' ', '-')}.yaml"
+    seed = recorded(release, "links")[name]["recipe"]["seed"]
+    lines, _ = play_scenario(path, seed, tmp_path)
+    assert [line["completed"] for line in lines if line["event"] == "run_finished"] == [True]
+    assert replies(lines) == recorded(release, "recipes")[name]["replies"]
 
 
 def test_recipes_have_the_same_outcome(release, played_recipes):

@@ -1,4 +1,4 @@
-"""Inputs for ``write_data.py``: scenarios, recipes, live commands and a faulty acceptor.
+"""Inputs for ``write_data.py``: scenarios, recipes, questions, live commands and a faulty acceptor.
 
 When a format gains a feature, use the feature here, so that the next release records it.
 """
@@ -6,6 +6,7 @@ When a format gains a feature, use the feature here, so that the next release re
 from typing import Any, Final
 
 from orchestrator.web.assets.core_archive import scenario_data
+from paxos.sandbox._questions import reach
 from tests.support.core.sandbox_recipes import APPLE, MANY, PEAR, fork, recipe
 
 Scenario = dict[str, Any]
@@ -244,6 +245,24 @@ STOPS: Final[Scenario] = {
     "notice": "With --step, the run waits after each step that has `look`.",
 }
 
+STAGED: Final[Scenario] = {
+    "version": 1,
+    "title": "A chosen round, and deliveries without a ballot",
+    "nodes": 3,
+    "manual": True,
+    "steps": [
+        {"next_round": {"node": "n1", "round": 5, "instance": "fruit"}},
+        {"propose": {"at": "n1", "value": "apple"}},
+        {"deliver": {"kind": "prepare", "from": "n1", "to": ["n3", "n2"]}},
+        {"deliver": {"kind": "promise", "from": "n2", "to": "n1"}},
+    ],
+    "expectations": [],
+    "must_happen": [
+        {"fact": "n1 used round 5", "lines": {"event": "promise_received", "ballot": "5.n1"}}
+    ],
+    "notice": "A proposer may skip rounds.",
+}
+
 SCENARIOS: Final = {
     "every-verb": EVERY_VERB,
     "by-hand": BY_HAND,
@@ -252,8 +271,27 @@ SCENARIOS: Final = {
     "torn": TORN,
     "quorums": QUORUMS,
     "stops": STOPS,
+    "staged": STAGED,
 }
 """The scenarios, by file name."""
+
+STAGED_QUESTION: Final = "1:x 3:x 4:y"
+"""The question whose history is recorded as a scenario file and as a recipe."""
+
+QUESTIONS: Final = (
+    STAGED_QUESTION,
+    "none none",
+    "1:x 2:x none",
+    "0:x 0:x none",
+    "1:x 2:y none@4",
+    "(1, x), (2, y), (3, z)",
+    "1.n1:x@2.n3 2.3:y none@2.n3",
+    "1:x 2:x 3:y none none",
+    "2:x 2:x 1:y 1:y",
+    "1:x 1:y none",
+    "1:x 1:x 2:y",
+)
+"""Questions for ``paxos-lab reach``, with every form of an entry and every kind of answer."""
 
 LIVE_FAULTS: Final = (
     "propose n1 apple",
@@ -316,6 +354,10 @@ def recipes() -> dict[str, Recipe]:
     )
     # The web UI's form produces this command.
     plum = {"propose": {"at": "n1", "value": "plum", "background": True, "instance": "second"}}
+    captions = [
+        {"after": 6, "do": PEAR, "say": "A client proposes pear."},
+        {"after": 40, "do": {}, "say": "This caption has no command."},
+    ]
     found = {
         **MANY,
         "crashes": crashes,
@@ -326,6 +368,8 @@ def recipes() -> dict[str, Recipe]:
         "disjoint quorums": recipe(scenario="disjoint-quorums"),
         "fork in the past": fork(crashes, 60, {"isolate": "n5"}),
         "fork of a fork": fork(fork(crashes, 60, {"isolate": "n5"}), 25, {"by_hand": True}),
+        "title and captions": recipe(title="A proposal with captions", commands=captions),
+        "question": reach(STAGED_QUESTION)["recipe"],
     }
     return {name: in_full(made) for name, made in found.items()}
 

@@ -4,6 +4,7 @@ When a format gains a feature, use the feature here, so that the next release re
 The outcome of a request must follow from the steps before it, and never from a race.
 """
 
+from importlib.metadata import version
 from typing import Any, Final
 
 from paxos.events import line_id
@@ -211,6 +212,43 @@ FLOW_CONTROL: Final[Scenario] = {
     "notice": "The Pong shows that the Accept was lost.",
 }
 
+PRE_VOTE: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "A node without a link to the leader uses a relay",
+    "nodes": 3,
+    "steps": [
+        _put("fruit", "apple"),
+        {"cut": ["n1", "n3"]},
+        {"delay": {"name": "slow", "kinds": ["prevote", "route"], "delay_ms": 2}},
+        _put("fruit", "pear", "n3", name="relayed", timeout_ms=60_000),
+        {"heal": "all"},
+        {"applied": {}},
+    ],
+    "expectations": [{"answer": {"of": "relayed", "outcome": ["ok"]}}],
+    "must_happen": [
+        {"fact": "n3 got a route", "lines": {"event": "multi_route_received", "node": "n3"}}
+    ],
+    "notice": "The write of n3 reaches the leader through n2.",
+}
+
+FORCED_ELECTION: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "An election timer that is not set starts phase 1",
+    "nodes": 3,
+    "manual": True,
+    "steps": [
+        {"fire": {"node": "n2", "timer": "election"}},
+        _deliver("prepare", "n2", "n3", ballot="1.n2"),
+    ],
+    "expectations": [],
+    "must_happen": [
+        {"fact": "n3 promised", "lines": {"event": "multi_promise_sent", "node": "n3"}}
+    ],
+    "notice": "No client has sent a request.",
+}
+
 SCENARIOS: Final = {
     "store": STORE,
     "faults": FAULTS,
@@ -218,6 +256,8 @@ SCENARIOS: Final = {
     "broken": BROKEN,
     "locks": LOCKS,
     "flow-control": FLOW_CONTROL,
+    "pre-vote": PRE_VOTE,
+    "forced-election": FORCED_ELECTION,
 }
 """The scenarios, by file name."""
 
@@ -308,6 +348,8 @@ def recipes() -> dict[str, Recipe]:
     found = {
         "requests": requests,
         "leader crash": _when_idle(apple, {"kill": "n1"}, pear, {"start": "all"}, read, nodes=5),
+        "failover": _when_idle(apple, {"kill": "n1"}, pear, read),
+        "isolated leader": _when_idle(apple, {"isolate": "n1"}, pear, {"heal": "all"}, read),
         "replace": _when_idle(
             apple,
             {"replace": "n3"},
@@ -322,14 +364,19 @@ def recipes() -> dict[str, Recipe]:
         "locks": _when_idle(*_LOCK_STEPS[2:5], {"watch": {"key": "account", "revision": 2}}),
         "mid-flight": _mid_flight(),
         "fork": fork(requests, 20, {"isolate": "n3"}),
-        "scenario": recipe(scenario="multi/retried-write", nodes=3),
+        "scenario": recipe(scenario="multi/retried-write", nodes=3, **_release()),
     }
     return {name: in_full(made) for name, made in found.items()}
 
 
+def _release() -> dict[str, str]:
+    """Return the field with which the web UI names its release in a Multi-Paxos recipe."""
+    return {"release": version("paxos-lab")}
+
+
 def _mid_flight() -> Recipe:
     """Build a recipe that drops an Accept, and writes another key before the first reply."""
-    write, fields = (4, _put("fruit", "apple")), {"nodes": 3, "protocol": "multi"}
+    write, fields = (4, _put("fruit", "apple")), {"nodes": 3, "protocol": "multi", **_release()}
     after, accept = next(
         (count, line)
         for count, line in enumerate(lines_of(played(write, **fields)), start=1)
@@ -342,4 +389,4 @@ def _mid_flight() -> Recipe:
 def _when_idle(*steps: dict[str, Any], **fields: Any) -> Recipe:
     """Build a recipe whose commands are each given when the cluster is idle."""
     commands = [(MOST_LINES, step) for step in steps]
-    return recipe(*commands, **{"nodes": 3, "protocol": "multi", **fields})
+    return recipe(*commands, **{"nodes": 3, "protocol": "multi", **_release(), **fields})

@@ -48,6 +48,7 @@ from tests.released.played import (
     play_seed,
     story_lines,
 )
+from tests.released.questions import write_questions
 from tests.released.recording import (
     copy_container_runs,
     copy_latest_run,
@@ -99,6 +100,7 @@ def main() -> None:
         made = home / folder.name
         made.mkdir()
         _write_scenarios(made, home)
+        write_questions(made, home / "questions")
         copy_container_runs(arguments.containers, made)
         _write_runs(made, home)
         _write_stepped_run(made, home / "stepped")

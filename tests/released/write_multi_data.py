@@ -38,6 +38,8 @@ from tests.support.multi.etcdctl import etcdctl
 MULTI: Final = ("--protocol", "multi")
 EXPORTED: Final = "variant"
 """The recipe whose log and scenario are recorded as the web UI exports them."""
+CORRECT_EXPORTS: Final = ("requests", "failover", "leader crash", "isolated leader")
+"""Recipes of correct Multi-Paxos with automatic delivery, whose scenarios are recorded too."""
 STORY: Final = "multi-leader-crash"
 EPOCH_SLOT_COUNT: Final = 1_000_000_000
 
@@ -76,8 +78,14 @@ def _verbs(steps: list[dict[str, Any]]) -> Iterator[str]:
 
 
 def _write_exports(made: Path) -> None:
-    """Record the log and the scenario that the sandbox exports."""
-    result = run(stored_multi.recipes()[EXPORTED], scenario_data())
+    """Record a log and the scenarios that the sandbox exports."""
+    recipes = stored_multi.recipes()
+    for name in CORRECT_EXPORTS:
+        result = run(recipes[name], scenario_data())
+        assert not result["scenario_why"], f"{name}: {result['scenario_why']}"
+        path = made / "scenarios" / f"sandbox-{name.replace(' ', '-')}.yaml"
+        write_scenario(path, result["scenario"])
+    result = run(recipes[EXPORTED], scenario_data())
     write_scenario(made / "scenarios" / "sandbox.yaml", result["scenario"])
     (made / "exported").mkdir()
     lines = lines_of(result["lines"].encode())
