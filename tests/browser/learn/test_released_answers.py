@@ -9,10 +9,17 @@ from playwright.sync_api import expect
 from paxos._exercises.file import assembled
 from paxos._exercises.texts import EXERCISES
 from tests.released.lab_home import lab
-from tests.support.paths import RELEASED
+from tests.support.paths import released_folders
 from tests.support.web.page import visiting
 
-FOLDERS = sorted(RELEASED.glob("[0-9]*/exercises/"))
+
+def contents(folder):
+    saved = json.loads((folder / "local-storage.json").read_bytes())
+    return frozenset(saved.items()), (folder / "my_paxos.py.txt").read_bytes()
+
+
+# Several releases stored the same data, and each test takes long, so one of them is enough.
+FOLDERS = list({contents(folder): folder for folder in released_folders("exercises")}.values())
 pytestmark = [
     pytest.mark.timeout(900),
     pytest.mark.parametrize("folder", FOLDERS, ids=lambda path: path.parent.name),
