@@ -24,7 +24,7 @@ fuzzes_real_nodes := $(call if_given,WORLD,$(is_real))
 # Multi-Paxos's models and the model `messages` do not have the bounds --nodes and --disk-faults.
 lacks_bounds := $(filter multi --protocol=multi messages,$(PROTOCOL) $(MODEL) $(EXPLORE_ARGS))
 # `make check` takes a path in RUN, but a site can include only a run in logs/, by its name.
-run_name := $(patsubst logs/%,%,$(RUN:/=))
+run_name := $(patsubst logs/%,%,$(patsubst %/,%,$(RUN)))
 site_run := $(if $(findstring /,$(run_name))$(filter %.jsonl,$(run_name)),,$(run_name))
 
 # The variables that each target passes on. PYTHON applies to all targets.
