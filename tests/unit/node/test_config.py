@@ -32,6 +32,7 @@ BAD = [
     ({}, ["--unsafe-limits", "bytes=1"], "--unsafe-limits must list name=number"),
     ({}, ["--unsafe-limits", "open_call_count=1025"], "--unsafe-limits sets open_call_count"),
     ({}, ["--unsafe-limits", "store_bytes=1"], "PAXOS_UNSAFE_LIMITS requires"),
+    ({"PAXOS_UNSAFE_NO_PRE_VOTE": "yes"}, [], "PAXOS_UNSAFE_NO_PRE_VOTE requires"),
     ({}, ["--unsafe-quorums", "3"], "--unsafe-quorums must be two sizes"),
     ({}, ["--unsafe-quorums", "4,1"], "PAXOS_UNSAFE_QUORUMS: the phase 1 quorum must be from 1"),
     ({"PAXOS_PROTOCOL": "multi"}, ["--unsafe-quorums", "3,1"], "PAXOS_UNSAFE_QUORUMS: Multi"),
