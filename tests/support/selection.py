@@ -47,6 +47,7 @@ ALWAYS_PATTERNS: Final = (
     "tests/browser/shell/test_manual.py",
     "tests/unit/paxos/simulator/test_multi_progress.py",
     "tests/unit/paxos/simulator/test_multi_links.py",
+    "tests/unit/paxos/multi/test_stalls.py",
 )
 """Files that run at any cost: released names and data, the README, the manual, and liveness."""
 

@@ -1,0 +1,137 @@
+"""The search for stalls, and the stalls that it found in 0.10.0. See docs/internals/fuzzer.md."""
+
+from dataclasses import replace
+
+import pytest
+
+from paxos._multi import effects
+from paxos._multi.messages import Accepted
+from paxos._multi.replica import Replica
+from tests.benchmarks.stalls import main
+from tests.support.multi.stall_search.plan import Flapping, Plan, draw_plan
+from tests.support.multi.stall_search.run import replica_of, run_plan
+from tests.support.multi.stall_search.timed_cluster import TimedCluster
+from tests.support.thorough import THOROUGH
+
+SEEDS = range(2000 if THOROUGH else 400)
+BATCH_COUNT = 4
+TIMING_SEEDS = range(8)
+STALLS = {
+    # Each is a drawn plan without the nodes, faults and clients that its stall does not need.
+    "new node beside a busy leader": Plan(
+        size=4,
+        leader=1,
+        pauses_ms={2: 400, 1: 100},
+        round_trip_ms=300,
+        far=(2,),
+        late_starters=(2,),
+        silent=((2, 1),),
+    ),
+    "leader restarts behind long links": Plan(
+        size=3,
+        leader=3,
+        pauses_ms={2: 400},
+        round_trip_ms=300,
+        far=(3,),
+        restart=(3, 300),
+        closed=((1, 2),),
+    ),
+    "leader restarts among slow disks": Plan(
+        size=3, leader=3, pauses_ms={2: 400}, sync_ms=600, slow=(1, 2, 3), restart=(3, 0)
+    ),
+    "leader's Accepts are lost": Plan(
+        size=3, leader=2, pauses_ms={2: 400}, lost=((2, 1, "Accept"), (2, 3, "Accept"))
+    ),
+    "Forwards to a busy leader are lost": Plan(
+        size=3, leader=1, pauses_ms={3: 400, 2: 400}, lost=((2, 1, "Forward"),)
+    ),
+    "link to the relay flaps": Plan(
+        size=3,
+        leader=2,
+        pauses_ms={3: 400},
+        silent=((2, 3), (3, 2)),
+        flapping=Flapping(link=(1, 3), up_ms=100, down_ms=100),
+    ),
+    # The same plan, with a leader that no node reaches.
+    "link flaps while the leader is silent": Plan(
+        size=3,
+        leader=2,
+        pauses_ms={3: 400},
+        silent=((1, 2), (2, 1), (2, 3), (3, 2)),
+        flapping=Flapping(link=(1, 3), up_ms=100, down_ms=100),
+    ),
+}
+
+
+def outcomes_of(stall, replica_class):
+    for seed in TIMING_SEEDS:
+        yield run_plan(replace(STALLS[stall], timing_seed=seed), replica_class)
+
+
+@pytest.mark.parametrize("stall", STALLS)
+def test_known_stall_gets_no_answer_with_the_election_of_0_10(stall):
+    assert any(one.has_no_answer for one in outcomes_of(stall, replica_of("0.10.0")))
+
+
+@pytest.mark.parametrize("stall", STALLS)
+def test_known_stall_is_answered_in_time(stall):
+    assert [one for one in outcomes_of(stall, Replica) if one.is_late] == []
+
+
+@pytest.mark.parametrize("batch", range(BATCH_COUNT))
+def test_seeds_are_safe_and_in_time_within_the_guarantee(batch):
+    outcomes = {seed: run_plan(draw_plan(seed)) for seed in SEEDS[batch::BATCH_COUNT]}
+    promised = {seed: one for seed, one in outcomes.items() if one and one.is_within_guarantee}
+    assert len(promised) > len(outcomes) / 3
+    assert {seed: one for seed, one in promised.items() if one.is_late} == {}
+
+
+def test_seeds_draw_every_fault():
+    plans = [draw_plan(seed) for seed in SEEDS]
+    plans = [plan for plan in plans if plan.covered_clients()]
+    for fault in ("late_starters", "restart", "silent", "closed", "lost", "flapping"):
+        assert {bool(getattr(plan, fault)) for plan in plans} == {False, True}, fault
+    assert {plan.size for plan in plans} == {3, 4, 5, 7}
+
+
+def test_vote_leaves_only_after_its_sync():
+    arrivals_ms = []
+
+    class Observed(Replica):
+        def step(self, given):
+            if isinstance(getattr(given, "message", None), Accepted) and given.source == 2:
+                arrivals_ms.append(cluster.now_ms - began_ms)
+            return super().step(given)
+
+    cluster = TimedCluster(Plan(size=3, leader=1, pauses_ms={}, sync_ms=100, slow=(2,)), Observed)
+    for _ in range(2):  # The first write also elects the leader.
+        began_ms = cluster.now_ms
+        cluster.request(1, "put", "k", "v")
+        cluster.run(5000)
+    assert arrivals_ms
+    assert min(arrivals_ms) >= 80
+
+
+def test_nodes_that_apply_different_values_are_caught():
+    class Disagreeing(Replica):
+        def step(self, given):
+            value = str(self.context.node_id)
+            return [
+                replace(one, value=value) if isinstance(one, effects.Applied) else one
+                for one in super().step(given)
+            ]
+
+    with pytest.raises(AssertionError, match="slot 1"):
+        run_plan(Plan(size=3, leader=1, pauses_ms={1: 400}), Disagreeing)
+
+
+def test_trace_does_not_change_a_run():
+    plan, lines = STALLS["leader restarts behind long links"], []
+    assert run_plan(plan, trace=lines.append) == run_plan(plan)
+    assert lines
+
+
+@pytest.mark.parametrize("mode", [["--trace", "3274"], ["--seeds", "3274", "3275"]])
+def test_command_fails_only_with_the_election_that_stalls(mode):
+    assert main([*mode, "--release", "0.10.0"]) == 1
+    assert main(mode) == 0
