@@ -9,6 +9,7 @@ import { NO_BALLOT, lineId, rowOf } from "../log/lines.js";
 import { countWhile } from "../log/lists.js";
 import { Names } from "../log/names.js";
 import { instanceOfSlot } from "../log/slots.js";
+import { Elections } from "./elections.js";
 import { History } from "./operations/history.js";
 import { Stores } from "./operations/stores.js";
 import { Replicas } from "./replicas.js";
@@ -69,6 +70,8 @@ export class MultiLog {
     this.replicas = new Replicas();
     /** The slot that playback shows at each position. */
     this.route = new Route();
+    /** Why each election starts. */
+    this.elections = new Elections();
     /** When each event happened, for the phases of faults. */
     this.times = new Times(this);
     /** The events that drop, hold or release a message, by the position of its send. @type {Map<number, number[]>} */
@@ -134,6 +137,7 @@ export class MultiLog {
     this.times.add(line);
     this.history.add(line, at);
     this.stores.add(line, at);
+    this.elections.add(line, at);
     const isShared = this.#isShared(line);
     if (isShared) this.shared.push(at);
     if (this.file !== null) this.offsets.push(end);

@@ -1,10 +1,11 @@
-// The route that playback takes through the slots of a run. It goes to a slot when a Prepare starts
-// there, when the leader proposes in it, when it is chosen, and when the leader learns that. It passes
+// The route that playback takes through the slots of a run. It goes to a slot when an election or a Prepare
+// starts there, when the leader proposes in it, when it is chosen, and when the leader learns that. It passes
 // over the slots of renewals and pulses, unless a scenario's step has announced one.
 
 /** @import {Line} from "../log/types.d.ts" */
 
 import { countWhile } from "../log/lists.js";
+import { ELECTION_EVENT } from "./elections.js";
 
 /** @typedef {{at: number, slot: number}} Stop from this position on, playback shows this slot */
 
@@ -20,8 +21,8 @@ export class Route {
     /** The positions of the scenario's steps. @type {number[]} */
     this.steps = [];
     /**
-     * The positions of the key moments that belong to no single slot: snapshots, new epochs, resignations, timeouts
-     * of leases, and the replies that say more than "ok".
+     * The positions of the key moments that belong to no single slot: snapshots, new epochs, elections, resignations,
+     * timeouts of leases, and the replies that say more than "ok".
      * @type {number[]}
      */
     this.notes = [];
@@ -60,6 +61,7 @@ export class Route {
 
   /** @param {Line} line */
   #isNote({ event, node, epoch, reason }) {
+    if (event === ELECTION_EVENT) return true;
     if (event === "leader_elected") this.leaders.add(node);
     // A candidate that gives up logs the same event as a leader. The end of an epoch has its own note.
     const hasEpochEnded = reason === "the epoch ended";
@@ -89,6 +91,10 @@ export class Route {
 
   /** @param {Line} line */
   #leadsToSlot({ event, node, slot, ballot }) {
+    if (event === ELECTION_EVENT) {
+      this.prepared.add(slot);
+      return true;
+    }
     if (event !== "multi_prepare_sent") return event === "slot_opened" || event === "leader_elected";
     const isNew = this.prepares.get(node) !== `${ballot} ${slot}`;
     this.prepares.set(node, `${ballot} ${slot}`);

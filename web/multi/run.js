@@ -5,6 +5,7 @@
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Turn} from "../ring/key_moments.js" */
 /** @import {Role} from "../ring/nodes.js" */
+/** @import {Cause} from "./elections.js" */
 /** @import {MultiLog} from "./log.js" */
 
 import { LogError, membersOf } from "../log/files.js";
@@ -14,6 +15,7 @@ import { narrate } from "../log/narration.js";
 import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
 import { turnAt, turnsOf } from "../ring/key_moments.js";
 import { batchStyles } from "./batches.js";
+import { ELECTION_EVENT } from "./elections.js";
 import { slotGrid } from "./grid.js";
 import { headlineViews } from "./headline.js";
 import { inOrder } from "./log.js";
@@ -419,8 +421,9 @@ export class SlotView {
       .filter((at) => at > after && !this.#isEarlier(at))
       .map((at) => ({ at, kind: "prepare", say: "", rest: at }));
     const noted = new Set(this.run.log.route.notesOf(this.slot));
+    const kindOf = (/** @type {Line} */ { event }) => (event === ELECTION_EVENT ? "election" : event);
     const notes = this.events.flatMap(({ real, at: position }, at) =>
-      at > after && noted.has(position) ? [{ at, kind: real.event, say: "", rest: at }] : [],
+      at > after && noted.has(position) ? [{ at, kind: kindOf(real), say: "", rest: at }] : [],
     );
     const hasResult = (/** @type {Turn} */ { kind, at }) =>
       kind in RESULTS && this.events[at + 1]?.real.event === RESULTS[kind] && this.lastBeforeExit(at) > at;
@@ -473,11 +476,19 @@ export class SlotView {
     return { node: [node], outcome, status, found, wanted: callLabel(operation), value: replyLabel(operation) };
   }
 
+  /** Return the facts about the election that starts at a position. @param {number} position */
+  #electionFacts(position) {
+    const { reason, demand, leader } = /** @type {Cause} */ (this.run.log.elections.causes.get(position));
+    const { clause, why = words.needsLeader } = words.demands[demand?.kind ?? "unknown"](demand?.peer);
+    return { reason, leader, demand: clause, demand_why: why };
+  }
+
   /** Return the facts that the captions of a slot need, besides the usual ones. @param {Turn} turn */
   facts({ kind, at }) {
     const common = { slot: this.name, empty: this.run.log.slots.length === 0 };
     if (at < 0) return common;
     const { line, real, at: position } = this.events[at];
+    if (kind === "election") return { ...common, ...this.#electionFacts(position) };
     if (kind === "prepare") return { ...common, ballot: line.ballot, first: slotName(real.slot) };
     if (kind === "quorum") return { ...common, earlier: this.#isEarlier(at), first: slotName(real.slot) };
     if (kind === "snapshot_installed") return { ...common, last: slotName(real.slot) };

@@ -76,6 +76,22 @@ export const multiWords = {
     upkeepBefore: "The slots before this one hold only renewals and pulses, and are left out",
     epochEnd: "A new disk was admitted, so a new epoch starts here",
   },
+  /**
+   * Why a node needs a leader: a clause for the caption of its election, and the first sentence of the explanation.
+   * @type {Record<string, (peer?: string) => {clause: string, why?: string}>}
+   */
+  demands: {
+    waiting: () => ({ clause: "it has a client's command" }),
+    late: () => ({ clause: "its client's command is late", why: "The command got no result in time." }),
+    forwarded: (peer) => ({ clause: `${peer} forwarded a command to it` }),
+    handed_over: (peer) => ({
+      clause: `${peer} handed it a late command`,
+      why: `${peer} got no result in time, so it passed the command on.`,
+    }),
+    expiry: () => ({ clause: "a lease has timed out", why: "Only a leader can propose to expire a lease." }),
+    unknown: () => ({ clause: "it has a command" }),
+  },
+  needsLeader: "Only a leader can propose a command.",
   informed: "v = {value}, as another node reports",
   fromDisk: "v = {value}, as its disk marks it",
   opened: "it opens this slot for {value}",
@@ -101,6 +117,67 @@ export const CAPTIONS = {
       text: "{All} nodes must agree on the commands in slot {slot}.",
       label: "start",
       why: "Each slot of the replicated log is one instance of Paxos, and its value is a batch of commands. Every node applies the slots in order.",
+    },
+  ],
+  election: [
+    {
+      when: { reason: "forced" },
+      text: "{node} is told to start an election.",
+      label: "{node}: election",
+      why: "The election is forced from outside, whether or not a leader works. That is safe: any node may run phase 1 at any time.",
+    },
+    {
+      when: { reason: "epoch" },
+      text: "{node} starts an election, because it has entered a new epoch.",
+      label: "{node}: election",
+      why: "The set of voting disks has changed, so the Promises of the old epoch no longer count.",
+    },
+    {
+      when: { reason: "outdated" },
+      text: "{node} starts another election, because its last Prepare began at a slot that is already chosen.",
+      label: "{node}: election",
+      why: "The candidate was behind, and has now applied that slot. It must not propose there, so it prepares the later slots with a new ballot.",
+    },
+    {
+      when: { reason: "no_route" },
+      text: "{node} starts an election: {demand}, and its pre-vote found no route to a leader.",
+      label: "{node}: election",
+      why: "{demand_why} In a pre-vote, a node asks its peers for a route to the leader. A majority, counting {node}, answered and offered none, so {node} tries to lead.",
+    },
+    {
+      when: { reason: "stalled_route" },
+      text: "{node} starts an election: {demand}, and its pre-vote found no route that works.",
+      label: "{node}: election",
+      why: "{demand_why} In a pre-vote, a node asks its peers for a route to the leader. A peer offered one, but the log of {node} has not grown, so {node} tries to lead.",
+    },
+    {
+      when: { reason: "leader_lost" },
+      text: "{node} starts an election: {demand}, and a majority has lost the leader.",
+      label: "{node}: election",
+      why: "{demand_why} {node} asked its peers about the leader (a pre-vote). For a majority, counting {node}, the link to the leader is down or the leader no longer leads. So {node} need not wait for a timeout.",
+    },
+    {
+      when: { reason: "no_leader_yet" },
+      text: "{node} starts an election: {demand}, and it knows of no leader yet.",
+      label: "{node}: election",
+      why: "{demand_why} {node} has heard of no ballot, so it tries to lead.",
+    },
+    {
+      when: { reason: "link_down" },
+      text: "{node} starts an election: {demand}, and its link to {leader} is down.",
+      label: "{node}: election",
+      why: "{demand_why} {leader} owns the highest ballot that {node} knows, but {node} cannot reach it. So {node} tries to lead.",
+    },
+    {
+      when: { reason: "timeout" },
+      text: "{node} starts an election: {demand}, and its election timer has expired.",
+      label: "{node}: election",
+      why: "{demand_why} The log of {node} has not grown during a whole timeout. {node} cannot tell a slow leader from a dead one, so it tries to lead.",
+    },
+    {
+      text: "{node} starts an election: {demand}, and it knows no leader that it can reach.",
+      label: "{node}: election",
+      why: "{demand_why} {node} has no leader to send it to, so it tries to lead.",
     },
   ],
   prepare: [

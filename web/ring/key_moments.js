@@ -71,7 +71,7 @@ const OPENS = new Set([
 /** The same fault at several nodes is one turn. */
 const JOINS = new Set(["kill", "restart", "pause", "resume"]);
 /** A node without a majority repeats these for as long as the fault lasts. */
-const RETRIES = new Set(["stuck", "prepare"]);
+const RETRIES = new Set(["stuck", "election", "prepare"]);
 /** A proposal ends with one of these. */
 const RESULTS = new Set(["all_learned", "answered"]);
 /** Events within this distance belong to the same moment. */
@@ -252,7 +252,10 @@ function isRepeated(timeline, turns, { kind, at }) {
   if (!RETRIES.has(kind)) return false;
   const retries = turns.slice(turns.findLastIndex((turn) => !RETRIES.has(turn.kind)) + 1);
   return retries.some(
-    (one) => timeline.nodeOf(one.at) === timeline.nodeOf(at) && timeline.instanceOf(one.at) === timeline.instanceOf(at),
+    (one) =>
+      one.kind === kind &&
+      timeline.nodeOf(one.at) === timeline.nodeOf(at) &&
+      timeline.instanceOf(one.at) === timeline.instanceOf(at),
   );
 }
 

@@ -16,7 +16,7 @@ import { stage as texts } from "./words.js";
 /** How many key moments are visible at once. */
 const IN_SIGHT = 11;
 /** The key moments that only a Multi-Paxos slot has, and whose signs they borrow. @type {Record<string, string>} */
-const SLOT_SIGNS = { prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "yield", leases_timed_out: "yield", command_completed: "answered", commands_answered: "answered" };
+const SLOT_SIGNS = { election: "stuck", prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "yield", leases_timed_out: "yield", command_completed: "answered", commands_answered: "answered" };
 /** The same for the key moments of both protocols that have no sign. @type {Record<string, string>} */
 const BORROWED_SIGNS = { disk: "kill", refused: "kill", rejected: "stuck" };
 /** The same for the key moments that only real nodes have. @type {Record<string, string>} */

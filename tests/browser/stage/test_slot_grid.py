@@ -68,6 +68,8 @@ def test_next_and_back_change_the_slot_unless_stay_is_checked(visit):
     expect_slot(page, 2)
     page.get_by_label("Stay in this slot").check()
     press(page, "Next")
+    expect_moment(page, "election", "n2")
+    press(page, "Next")
     expect_moment(page, "prepare", "2.n2")
     press(page, "Next")
     expect_moment(page, "quorum", "2.n2")

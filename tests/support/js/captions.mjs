@@ -25,7 +25,9 @@ function captionsOf(timeline, isShown = () => true) {
     .filter(isShown)
     .map((turn) => {
       const parts = captionOf(app, turn).parts.map((part) => (typeof part === "string" ? part : part.value));
-      return { kind: turn.kind, text: parts.join(""), event: turn.at < 0 ? null : timeline.nameOf(turn.at) };
+      const event = turn.at < 0 ? null : timeline.nameOf(turn.at);
+      const cause = timeline.multi?.run.log.elections.causes.get(timeline.multi.positionAt(turn.at));
+      return { kind: turn.kind, text: parts.join(""), event, cause };
     });
 }
 

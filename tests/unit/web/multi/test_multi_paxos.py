@@ -94,6 +94,7 @@ def test_captions_explain_why_a_leader_proposes_each_batch():
     slots = ask("slots", log("gap"))
     assert slots["1"]["captions"] == [
         "Three nodes must agree on the commands in slot 1.",
+        "n1 starts an election: it has a client's command, and it knows of no leader yet.",
         "n1 sends Prepare(1.n1) for all slots from 1 on.",
         "n1 has Promise(1.n1) from two of three: a majority for slot 1.",
         "The leader n1 proposes [fruit=plum] in slot 1.",
