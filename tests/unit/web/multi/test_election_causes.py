@@ -1,9 +1,15 @@
 """In a Multi-Paxos run, a key moment shows why a node starts an election, before its Prepare."""
 
 import zipfile
+from pathlib import Path
 
 import pytest
 
+from orchestrator.harness.simulation import play_sim
+from orchestrator.results.writer import collect
+from orchestrator.scenarios._multi_catalog import MULTI_DEMO
+from orchestrator.scenarios.files import read_with_data
+from orchestrator.utils.paths import Places
 from orchestrator.web.assets.stories import list_stories, story_files
 from paxos.events import decode, line_id
 from tests.support.paths import ROOT
@@ -51,6 +57,13 @@ def test_story_shows_the_cause_of_each_election(name):
     causes = shown_causes(story_files(name)["events.jsonl"])
     assert causes == CAUSES.get(name, causes)
     assert all(demand or reason in ("forced", "epoch") for _, reason, demand, _ in causes)
+
+
+@pytest.mark.parametrize("path", [*map(Path, MULTI_DEMO)], ids=lambda path: path.stem)
+def test_demo_shows_the_cause_of_each_election(path, tmp_path):
+    scenario, _ = read_with_data(path)
+    result = collect(Places(tmp_path), *play_sim(scenario, scenario.node_counts[0], 1, "demo"))
+    assert shown_causes((result.folder / "events.jsonl").read_bytes())[0] == FIRST
 
 
 @pytest.mark.parametrize("path", STORED_REASONS)
