@@ -17,6 +17,7 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``history``, ``watches``: a node's recent changes, and the clients that follow them.
 - ``election``: decides when to start an *election*, in which this node runs phase 1 as a
   *candidate* for leader.
+- ``late_commands``: the rule for a command that gets no result, and why no client waits forever.
 - ``clients``: keeps a command until it is applied, and gets it to the leader.
 - ``replica``: one node with all of these roles; the driver's entry point.
 - ``without_pre_vote``, ``mixing``: the simpler election of manual delivery, the model checker and

@@ -12,6 +12,7 @@ from paxos.lab.run import Player, RunRecord
 from paxos.scenario import Scenario
 from paxos.simulator import _legacy
 from paxos.simulator._multi import election_choice
+from paxos.simulator._multi.releases import parts_of_release
 from paxos.simulator._multi.virtual import MultiVirtualWorld
 from paxos.simulator._multi.world import MultiWorld
 from paxos.simulator._sizes import with_sizes
@@ -146,7 +147,7 @@ def _ready_cluster(
 ) -> tuple[World, VirtualWorld]:
     """Start a cluster. As on every backend, the run begins once all nodes and links are ready."""
     if scenario.protocol == "multi":
-        parts = election_choice.parts_for(scenario, parts)
+        parts = parts_of_release(parts, scenario.release)
         multi = MultiWorld(seed, node_count, parts, conditions=conditions, manual=scenario.manual)
         if scenario.pre_vote is False:
             multi.has_pre_vote = False

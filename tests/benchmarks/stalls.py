@@ -12,7 +12,7 @@ from functools import partial
 from pprint import pformat
 from statistics import mean
 
-from paxos.sandbox._releases import EARLIER_ELECTIONS
+from paxos.simulator._multi.releases import EARLIER_ELECTIONS
 from tests.support.multi.stall_search.plan import draw_plan
 from tests.support.multi.stall_search.run import GIVE_UP_MS, Outcome, replica_of, run_plan
 

@@ -74,12 +74,7 @@ RULES = {
         "kept_bytes <= _KEPT_LOG_FACTOR * (state_bytes + self.context.limits.window_bytes)",
         "False",
     ),
-    "probe of the direct link": Rule(
-        Clients,
-        "on_election_timer",
-        "elector.next_hop not in (None, elector.leading_peer)",
-        "False",
-    ),
+    "probe of the direct link": Rule(Clients, "on_election_timer", "elector.uses_relay", "False"),
     "heard back-off": Rule(Elector, "follow", "Timer.ELECTION in self.context.timers", "False"),
     "shorter timeout": Rule(
         Clients, "_time_new_commands", "self.elector.attempt_count <= 1", "True"

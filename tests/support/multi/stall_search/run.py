@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from paxos._multi import effects
 from paxos._multi.invariants import broken_invariants
 from paxos._multi.replica import Replica
-from paxos.sandbox._releases import parts_of_release
+from paxos.simulator._multi.releases import parts_of_release
 from paxos.simulator.parts import CORRECT
 from tests.support.multi.stall_search.timed_cluster import TimedCluster
 

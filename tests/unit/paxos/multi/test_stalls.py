@@ -60,7 +60,23 @@ STALLS = {
         silent=((1, 2), (2, 1), (2, 3), (3, 2)),
         flapping=Flapping(link=(1, 3), up_ms=100, down_ms=100),
     ),
+    "restarted leader's Prepares are lost": Plan(
+        size=3,
+        leader=1,
+        pauses_ms={1: 400},
+        restart=(1, 0),
+        lost=((1, 2, "Prepare"), (1, 3, "Prepare")),
+    ),
 }
+SLOW_NODE_BEHIND_A_RELAY = Plan(
+    size=3,
+    leader=2,
+    pauses_ms={1: 400, 2: 400},
+    deadline_ms=3900,
+    sync_ms=600,
+    slow=(1,),
+    silent=((1, 2),),
+)
 
 
 def outcomes_of(stall, replica_class):
@@ -76,6 +92,22 @@ def test_known_stall_gets_no_answer_with_the_election_of_0_10(stall):
 @pytest.mark.parametrize("stall", STALLS)
 def test_known_stall_is_answered_in_time(stall):
     assert [one for one in outcomes_of(stall, Replica) if one.is_late] == []
+
+
+def test_client_with_a_short_deadline_gets_answers_although_commits_are_lost():
+    """This is outside the guarantee, and some waits exceed the search's limit."""
+    lost = (1, 2, "Commit"), (1, 3, "Commit")
+    plan = Plan(size=3, leader=1, pauses_ms={3: 400}, deadline_ms=320, lost=lost)
+    plans = [replace(plan, timing_seed=seed) for seed in TIMING_SEEDS]
+    assert any(run_plan(one, replica_of("0.10.0")).has_no_answer for one in plans)
+    assert not any(run_plan(one).has_no_answer for one in plans)
+
+
+def test_slow_node_finds_its_relay_in_time():
+    """Its pre-votes end while it syncs, so it must take a route as soon as a reply shows one."""
+    plans = [replace(SLOW_NODE_BEHIND_A_RELAY, timing_seed=seed) for seed in TIMING_SEEDS]
+    assert any(run_plan(plan, replica_of("0.10.0")).is_late for plan in plans)
+    assert not any(run_plan(plan).is_late for plan in plans)
 
 
 @pytest.mark.parametrize("batch", range(BATCH_COUNT))

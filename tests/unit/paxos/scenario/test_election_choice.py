@@ -13,10 +13,10 @@ from paxos import sandbox
 from paxos.checker import merge
 from paxos.events import encode
 from paxos.parts import parts_of
-from paxos.sandbox._releases import EARLIER_ELECTIONS
 from paxos.sandbox.recipe import MOST_LINES
 from paxos.scenario import ScenarioError, parse
 from paxos.simulator._multi.election_choice import for_real_nodes, for_simulator
+from paxos.simulator._multi.releases import EARLIER_ELECTIONS
 from paxos.simulator.player import play
 
 OLD_FILES = sorted((PROJECT / "tests/data/before_pre_vote").glob("*.yaml"))

@@ -51,7 +51,7 @@ def give_up_on_a_silent_peer(patch):
 FIRST_SEEDS = {
     count_no_header_without_backstop: 37,
     never_repeat_a_ping: 10,
-    never_end_a_snapshot_delay: 2698,
+    never_end_a_snapshot_delay: 2912,
     give_up_on_a_silent_peer: 262,
 }
 """Where each search starts. Seeds shift with the plans, so a search goes on for a while."""

@@ -64,7 +64,7 @@ KILLED_SOURCE = Plan(
     clients="all",
     faults=(Fault("wipe", "follower", duration_s=0.3), Fault("kill", "sender", duration_s=12)),
 )
-SILENT_LEADERS = Plan(clients="all", faults=(Fault("pause", duration_s=0.3),) * 6)
+SILENT_LEADERS = Plan(seed=2, clients="all", faults=(Fault("pause", duration_s=0.3),) * 6)
 
 
 def store_no_mark(patch):

@@ -3,7 +3,7 @@
 from paxos._multi.effects import Effect, Timer
 from paxos._multi.marker import Marker
 from paxos.protocol import Ballot, NodeId
-from paxos.sandbox._releases.v0_9 import clients, election, replica
+from paxos.simulator._multi.releases.v0_9 import clients, election, replica
 
 
 class NoMarker(Marker):

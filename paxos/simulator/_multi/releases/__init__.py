@@ -3,15 +3,16 @@
 A recipe's commands name messages and count events, so a recipe needs the timing of the release that
 wrote it. It runs on today's acceptor, leader and learner, with that release's election.
 
-Each module here holds what its release did differently from the next one. Do not improve them:
-``make compare-release`` checks that they behave as the releases did.
+Each class here holds only what its release did differently from the class that it extends. Do not
+improve them: ``make compare-release`` checks that they behave as the releases did.
 """
 
 from dataclasses import replace
 from typing import Final
 
-from paxos.sandbox._releases.v0_8 import Replica as Replica08
-from paxos.sandbox._releases.v0_9.replica import Replica as Replica09
+from paxos.simulator._multi.releases import v0_10
+from paxos.simulator._multi.releases.v0_8 import Replica as Replica08
+from paxos.simulator._multi.releases.v0_9.replica import Replica as Replica09
 from paxos.simulator._multi.world import Elections, as_multi
 from paxos.simulator.parts import Parts
 
@@ -21,7 +22,7 @@ LAST_WITHOUT_MARK: Final = "0.8.0"
 """The last release without the chosen mark. It also stands for all earlier ones."""
 
 _ELECTIONS: Final = {
-    "0.10.0": Elections(),
+    "0.10.0": Elections(v0_10.Replica, v0_10.WithoutPreVote),
     "0.9.0": Elections(Replica09, Replica09),
     "0.8.0": Elections(Replica08, Replica08),
 }

@@ -20,7 +20,7 @@ from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
 from paxos._multi.messages import Forward, Have
 from paxos.protocol import Ballot, NodeId
-from paxos.sandbox._releases.v0_9.election import Elector
+from paxos.simulator._multi.releases.v0_9.election import Elector
 
 _DETOUR_COMMAND_COUNT: Final = 1000
 

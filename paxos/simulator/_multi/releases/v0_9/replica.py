@@ -3,8 +3,8 @@
 from paxos._multi import admission, replica
 from paxos._multi.messages import Entries
 from paxos.protocol import NodeId
-from paxos.sandbox._releases.v0_9.clients import Clients
-from paxos.sandbox._releases.v0_9.election import Elector
+from paxos.simulator._multi.releases.v0_9.clients import Clients
+from paxos.simulator._multi.releases.v0_9.election import Elector
 
 
 class Admission(admission.Admission):

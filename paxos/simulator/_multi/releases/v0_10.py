@@ -1,0 +1,72 @@
+"""What the nodes of 0.10.0 did differently from today's. A late command had no age."""
+
+from paxos._multi import election, replica, without_pre_vote
+from paxos._multi.late_commands import MAX_STALL_COUNT, Step
+from paxos._multi.messages import Have, Route
+from paxos.protocol import Ballot, NodeId
+
+
+class Elector(election.Elector):
+    """An elector that sends late commands along any route, until a ballot is due."""
+
+    # Today's `stall_count` is also reset by each applied slot.
+    _stalled_timeout_count = 0
+
+    def follow(self, ballot: Ballot) -> None:
+        """Also forget the stalls if the same node has started another ballot."""
+        super().follow(ballot)
+        self._stalled_timeout_count = 0
+
+    def on_route(self, peer: NodeId, reply: Route) -> None:
+        """Record a reply. Each reply that completes a majority restarts the timer."""
+        if self.replies is None or peer in self.links_down:
+            super().on_route(peer, reply)
+            return
+        other_count = len(self.replies) + 1
+        if peer not in self.replies and other_count + 1 == self.context.quorum:
+            self.restart_timer()
+        self.replies[peer] = reply
+        self._choose_next_hop(peer, reply)
+        if self.next_hop is None and reply.slot > self.learner.applied:
+            self.context.send(peer, Have(self.learner.applied, lacks=True))
+
+    def _has_missed_request(self, peer: NodeId) -> bool:  # noqa: ARG002
+        return False
+
+    def on_timeout(self, *, is_late: bool) -> Step | None:
+        """Take the best route that the pre-vote has found, and return the step for late commands."""
+        if self.replies is not None:
+            self._take_best_route()
+        if self.replies is None or not is_late:
+            self._stalled_timeout_count = 0
+            return None
+        is_stalled = not self.has_log_grown and self._is_majority(self.replies.values())
+        self._stalled_timeout_count = self._stalled_timeout_count + 1 if is_stalled else 0
+        limit_count = MAX_STALL_COUNT if self.path else 1
+        if self._stalled_timeout_count >= limit_count and not self.leader.leads:
+            return Step.START_BALLOT
+        is_working_leader = self.leader.leads and self.has_log_grown
+        return Step.RESEND if self.path or is_working_leader else Step.HAND_OVER
+
+
+class ElectorWithoutPreVote(without_pre_vote.ElectorWithoutPreVote, Elector):
+    """An elector under manual delivery, which may still get the replies to a pre-vote."""
+
+    def on_timeout(self, *, is_late: bool) -> Step | None:
+        """Also forget the stalls if no command is late."""
+        if not is_late:
+            self._stalled_timeout_count = 0
+        return super().on_timeout(is_late=is_late)
+
+
+class Replica(replica.Replica):
+    """A node of 0.10.0."""
+
+    elector_class = Elector  # type: ignore[mutable-override]
+    clients_class = without_pre_vote.RestartingClients  # type: ignore[mutable-override]
+
+
+class WithoutPreVote(without_pre_vote.WithoutPreVote):
+    """A node of 0.10.0 under manual delivery."""
+
+    elector_class = ElectorWithoutPreVote  # type: ignore[mutable-override]
