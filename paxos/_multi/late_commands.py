@@ -21,7 +21,8 @@ Why this ends every wait, if the node or one of its neighbours reaches a majorit
 
 A node keeps one age for all its late commands, because a client that gives up and tries again sends
 a new command. So the result of any of them resets the age, and so does a new slot if none is left.
-These steps affect only progress.
+A timeout that busy links excuse does not count; ``admission`` limits their number. These steps
+affect only progress.
 """
 
 from enum import Enum, auto

@@ -10,6 +10,8 @@ from paxos._multi.transfer import Transfer
 from paxos.simulator._multi import liveness, node
 from paxos.simulator._multi.fuzz import run_plan, run_seed
 from paxos.simulator._multi.plan import make_plan
+from paxos.simulator._multi.releases import parts_of_release
+from paxos.simulator.parts import CORRECT
 from tests.support.thorough import THOROUGH
 
 
@@ -55,12 +57,15 @@ FIRST_SEEDS = {
     give_up_on_a_silent_peer: 262,
 }
 """Where each search starts. Seeds shift with the plans, so a search goes on for a while."""
+PARTS = {count_no_header_without_backstop: parts_of_release(CORRECT, "0.10.0")}
+"""With today's election, this mistake stalls none of the 2,000 seeds from its first one on."""
 
 
-def first_failure(first, count=2_000):
+def first_failure(first, parts, count=2_000):
     """Search the seeds with a lowered window, in which flow control withholds the most."""
     plans = map(make_plan, range(first, first + count))
-    outcomes = (run_plan(plan) for plan in plans if plan.limits.window_bytes < LIMITS.window_bytes)
+    lowered = (plan for plan in plans if plan.limits.window_bytes < LIMITS.window_bytes)
+    outcomes = (run_plan(plan, parts) for plan in lowered)
     return next(outcome for outcome in outcomes if outcome.rule)
 
 
@@ -73,19 +78,21 @@ def patch(monkeypatch):
 
 @pytest.mark.parametrize("plant", FIRST_SEEDS)
 def test_planted_stall_violates_liveness(patch, plant):
+    parts = PARTS.get(plant, CORRECT)
     with patch.context() as planted:
         plant(planted)
-        found = first_failure(FIRST_SEEDS[plant])
+        found = first_failure(FIRST_SEEDS[plant], parts)
     assert found.rule == "liveness"
-    assert run_seed(found.plan.seed).rule is None
+    assert run_seed(found.plan.seed, parts).rule is None
 
 
 def test_backstop_turns_a_mistake_in_the_accounts_into_a_delay(patch):
+    parts = PARTS[count_no_header_without_backstop]
     with patch.context() as planted:
         count_no_header_without_backstop(planted)
-        seed = first_failure(FIRST_SEEDS[count_no_header_without_backstop]).plan.seed
+        seed = first_failure(FIRST_SEEDS[count_no_header_without_backstop], parts).plan.seed
     count_no_header(patch)
-    assert run_seed(seed).rule is None
+    assert run_seed(seed, parts).rule is None
 
 
 def test_transfers_are_safe_and_live_under_faults(monkeypatch):
