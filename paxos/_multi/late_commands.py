@@ -11,18 +11,20 @@ Only a result resets the age, and the age decides the next step:**
    in which a majority answered, no slot was applied and no ballot appeared. With a route it takes
    four stalls. A node that already has a ballot starts no other.
 
+A node does not wait for a stall if a majority reports that it has lost the leader.
+
 Why this ends every wait, if the node or one of its neighbours reaches a majority:
 
 - A route, a reconnection, another node's ballot and other nodes' results neither reset the age nor
   keep the timeout from ending. So the command soon gets to every neighbour, and is late there too.
 - If a leader has a majority, then every node with a majority has a route, and relays the command.
 - Otherwise the log stalls, and a node with a majority starts a ballot. Each ballot doubles the
-  timeouts, up to a limit, so the highest one gets the time to finish.
+  timeouts, up to eight times the setting. So the highest one finishes, if an election fits in that.
 
 A node keeps one age for all its late commands, because a client that gives up and tries again sends
 a new command. So the result of any of them resets the age, and so does a new slot if none is left.
-A timeout that busy links excuse does not count; ``admission`` limits their number. These steps
-affect only progress.
+On busy links, ``admission`` may start a timeout again without changing the age. These steps affect
+only progress.
 """
 
 from enum import Enum, auto

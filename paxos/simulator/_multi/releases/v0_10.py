@@ -12,6 +12,11 @@ class Elector(election.Elector):
     # Today's `stall_count` is also reset by each applied slot.
     _stalled_timeout_count = 0
 
+    @property
+    def has_new_ballot(self) -> bool:
+        """Never, because the client side itself decides whether a ballot restarts the timeout."""
+        return False
+
     def follow(self, ballot: Ballot) -> None:
         """Also forget the stalls if the same node has started another ballot."""
         super().follow(ballot)

@@ -46,6 +46,11 @@ class Elector(election.Elector):
         self._is_timer_moved = False
         self._has_hurried = False
 
+    @property
+    def has_new_ballot(self) -> bool:
+        """Never, because the client side itself decides whether a ballot restarts the timeout."""
+        return False
+
     def should_lead(self) -> bool:
         """Return whether this node votes and knows of no other leader that it can reach.
 

@@ -148,3 +148,9 @@ def test_detour_after_one_lost_command_does_not_multiply_a_later_burst():
         cluster.run(100)
     assert cluster.wait_for(request) == {"ok"}
     assert cluster.burst([2], 3_000_000, LARGE_BYTES).byte_ratio < 1.2
+
+
+def test_candidates_on_full_links_do_not_keep_preempting_each_other():
+    """One batch takes longer than a timeout here, so some elections are unavoidable."""
+    cluster = SlowCluster(5003, 5, mbit_s=0.25, round_trip_ms=5).elect()
+    assert cluster.burst(list(cluster.nodes), 600_000, LARGE_BYTES).duration_ms < 120_000
