@@ -80,9 +80,9 @@ def test_broken_variant_violates_the_same_rules_in_parts(variant, monkeypatch):
 
 def test_order_that_fits_only_one_part_is_not_called_linearizable(monkeypatch):
     monkeypatch.setattr(handover, "MIN_SLOT_COUNT", 2)
-    outcome = outcome_of("no-sessions", 5)
+    outcome = outcome_of("no-sessions", 11)
     assert "linearizable" in violated(outcome.verdict)
-    assert {part.rules["linearizable"].verdict for part in in_parts(outcome, 5)} != {"ok"}
+    assert {part.rules["linearizable"].verdict for part in in_parts(outcome, 11)} != {"ok"}
 
 
 def long_steady_run(count):
