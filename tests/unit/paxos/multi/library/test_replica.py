@@ -106,7 +106,7 @@ def test_counter_is_correct_despite_crashes_and_a_random_network(seed):
 @pytest.mark.parametrize("mistake", [{"variant": "leader-reads-alone"}, {"forgets": True}])
 def test_random_network_catches_a_mistake(mistake):
     with pytest.raises(AssertionError, match="not linearizable"):
-        Cluster(0, **mistake).run(20_000, faults=True)
+        Cluster(1, **mistake).run(20_000, faults=True)
 
 
 def test_node_catches_up_from_a_snapshot_and_old_records_are_replaced():
