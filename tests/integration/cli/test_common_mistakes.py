@@ -8,6 +8,7 @@ from orchestrator.cli.commands.steps import command_of, step_of
 from orchestrator.cli.main import app
 from orchestrator.live._not_sent import was_not_sent
 from orchestrator.results._latest import newer_unfinished_run
+from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.web.security import sentence
 from paxos.scenario.verbs import VERBS
 
@@ -26,8 +27,7 @@ def test_only_a_call_without_a_connection_counts_as_not_sent():
 
 def test_cluster_of_another_size_is_named(monkeypatch):
     monkeypatch.setattr(selection, "clusters_up", lambda: [3])
-    monkeypatch.setattr(selection.Unsafe, "of", lambda _: selection.Unsafe())
-    choice = selection.choose_world(None, None, [5])
+    choice = selection.choose_world(None, read_scenario(find_scenario("basic")), [5])
     assert choice.world == "local"
     assert "a cluster of 3 is up; this run needs 5 nodes" in choice.why
 
