@@ -13,12 +13,15 @@ from itertools import takewhile
 from typing import Final
 
 from paxos._exercises.source import take_future_flags
+from paxos._exercises.texts import EXERCISES
 
 SKIPPED_LIMIT_COUNT: Final = 200
 _EXTENSION_LIMIT_COUNT: Final = 500
 """How many lines of one statement may look like the start of another, as those of a string can."""
 _START: Final = re.compile(r"\s*(?!(else|elif|except|finally)\b)[^\s#]")
 _CLASS: Final = re.compile(r"class\s+(\w+)")
+_OWNER: Final = re.compile(rf"\s*class\s+({'|'.join(one.owner for one in EXERCISES)})\b")
+"""The header of a supplied class, which starts a statement even if it is indented by mistake."""
 _METHOD: Final = re.compile(r"\s+def\s+\w+\W+self\b")
 _DEFINED_NAME: Final = re.compile(r"\s*(?:@.*\s+)*(?:(?:def|class)\s+(\w+)|(\w+)\s*=)")
 
@@ -157,7 +160,7 @@ def _stray_lines(lines: list[str], bounds: Sequence[int]) -> Iterator[int]:
     """
     start = bounds[0]
     for _ in range(SKIPPED_LIMIT_COUNT):
-        if start == bounds[-1] or _CLASS.match(lines[start]):
+        if start == bounds[-1] or _CLASS.match(lines[start]) or _OWNER.match(lines[start]):
             return
         stops = [at for at in bounds if at > start][:_EXTENSION_LIMIT_COUNT]
         stop = next((at for at in stops if not _syntax_error("\n".join(lines[start:at]))), None)
@@ -184,7 +187,8 @@ def _may_start(line: str, indent: str) -> bool:
     """Return whether a line looks like the start of a statement with this indentation."""
     width = len(_indent(line))
     is_misaligned_method = width < 2 * len(indent) and _METHOD.match(line)
-    return bool(_START.match(line) and (width <= len(indent) or is_misaligned_method))
+    is_misaligned = is_misaligned_method or _OWNER.match(line)
+    return bool(_START.match(line) and (width <= len(indent) or is_misaligned))
 
 
 def _syntax_error(text: str, offset: int = 0) -> SyntaxError | None:

@@ -106,6 +106,9 @@ AWKWARD = {
     ),
     "reuses on_prepare": (with_answers(on_accept=ACCEPT_THROUGH_PREPARE), "ppppp", 0),
     "tests ours": (RIGHT + OWN_TEST_OF_OURS, "ppppp", 0),
+    "indented acceptor": (RIGHT.replace("class MyAcceptor", " class MyAcceptor"), "eeppp", 1),
+    "indented proposer": (RIGHT.replace("class MyProposer", " class MyProposer"), "ppepe", 1),
+    "indented learner": (RIGHT.replace("class MyLearner", "    class MyLearner"), "pppep", 1),
     "only super": (with_answers(on_accept=ONLY_SUPER), "pmppp", 0),
 }
 """Honest files, each with the initials of its five grades, and its number of skipped statements."""
