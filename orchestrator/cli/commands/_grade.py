@@ -2,6 +2,7 @@
 
 import json
 import os
+import shlex
 import shutil
 import sys
 import tempfile
@@ -15,17 +16,13 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TimeElapsedCo
 from orchestrator.console.narrator import make_console
 from orchestrator.trial.classes import _grade_table
 from orchestrator.trial.classes._grading import GradedFile, grade_each
-from orchestrator.trial.classes._submissions import Submission, from_paths, in_folder, is_archive
+from orchestrator.trial.classes._submissions import Found, Submission, from_paths, in_folder
+from orchestrator.trial.classes._submitted_files import is_archive, is_python_file
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible, undisturbed
 from orchestrator.utils.wrapping import text_width
 from paxos._exercises.grade import Grade
 from paxos._exercises.source import rename_advice
-
-
-def is_python_file(name: str) -> bool:
-    """Return whether a name is that of a Python file, also if an editor has added ``.txt``."""
-    return name.lower().removesuffix(".txt").endswith(".py")
 
 
 def are_submissions(words: Sequence[str]) -> bool:
@@ -35,11 +32,23 @@ def are_submissions(words: Sequence[str]) -> bool:
     return is_collection or (len(words) > 1 and all(map(is_python_file, words)))
 
 
+def folder_notice(words: Sequence[str]) -> str:
+    """Say how to grade folders that have been taken as a command, or return "" for other words."""
+    if not all(Path(one).is_dir() for one in words):
+        return ""
+    command = shlex.join(["paxos-lab", "try", f"./{words[0]}", *words[1:]])
+    return (
+        f"{words[0]} is both a folder and a program. Testing the program.\n"
+        f"To grade the folder instead, run: {command}"
+    )
+
+
 def grade(names: Sequence[str], time_s: int | None, csv: Path | None, *, as_json: bool) -> int:
     """Grade the files, write the CSV file, print the results, and return the exit code."""
     if csv and is_python_file(csv.name):
         raise click.UsageError(f"--csv would overwrite {csv}. Give it a name such as grades.csv.")
-    submissions = _submissions(names, [csv, _partial(csv)] if csv else [])
+    found = _find(names, [csv, _partial(csv)] if csv else [])
+    submissions = found.submissions
     if csv is None:
         logs = Places.from_environment().logs
         logs.mkdir(parents=True, exist_ok=True)
@@ -71,18 +80,18 @@ def grade(names: Sequence[str], time_s: int | None, csv: Path | None, *, as_json
     finally:
         if files := [graded[one] for one in submissions if one in graded]:
             with undisturbed():
-                _report(files, len(submissions), csv, as_json=as_json)
+                _report(files, found, csv, as_json=as_json)
     return 0 if all(one.has_passed for one in files) else 1
 
 
-def _submissions(names: Sequence[str], ignored: Sequence[Path]) -> list[Submission]:
+def _find(names: Sequence[str], ignored: Sequence[Path]) -> Found:
     first = Path(names[0])
     if not any(map(os.path.lexists, names)):
         advice = rename_advice(first) or "Give the folder that has the submissions."
         raise click.UsageError(f"{first} does not exist. {advice}")
     if len(names) == 1 and first.is_dir():
         found = in_folder(first, ignored)
-        if all(one.grade is Grade.MISSING for one in found):
+        if all(one.grade is Grade.MISSING for one in found.submissions):
             raise click.UsageError(
                 f"{first} is a directory without answers to Write Paxos. Give the folder that has "
                 "the submissions, or the command that runs your program."
@@ -90,11 +99,12 @@ def _submissions(names: Sequence[str], ignored: Sequence[Path]) -> list[Submissi
         return found
     if len(names) == 1 and is_archive(first.name):
         raise click.UsageError(f"{first} is an archive. Unpack it, and give its folder.")
-    return from_paths(names)
+    return Found(from_paths(names), [])
 
 
-def _report(files: Sequence[GradedFile], total_count: int, csv: Path, *, as_json: bool) -> None:
+def _report(files: Sequence[GradedFile], found: Found, csv: Path, *, as_json: bool) -> None:
     """Save and print the rows. Those of a run that has failed do not replace an earlier file."""
+    total_count = len(found.submissions)
     is_complete = len(files) == total_count
     has_failed = not is_complete or all(one.submission.problem for one in files)
     if has_failed and csv.is_file():
@@ -102,10 +112,12 @@ def _report(files: Sequence[GradedFile], total_count: int, csv: Path, *, as_json
     try:
         _write(csv, _grade_table.as_csv(files))
     finally:
-        report = {"files": _grade_table.as_json(files), "csv": str(csv)}
-        click.echo(
-            json.dumps(report, indent=2) if as_json else _grade_table.table(files, text_width())
-        )
+        if as_json:
+            rows = _grade_table.as_json(files)
+            report = {"files": rows, "csv": str(csv), "other_files": found.other_files}
+            click.echo(json.dumps(report, indent=2))
+        else:
+            click.echo(_grade_table.table(files, found.other_files, text_width()))
     if not as_json:
         extent = "All results" if is_complete else f"Only {len(files)} of {total_count} results"
         click.echo(f"{extent}, with the reason for each failure:\n  {Places.shown(csv)}")

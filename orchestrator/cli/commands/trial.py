@@ -13,7 +13,7 @@ from typing import Final
 
 import click
 
-from orchestrator.cli.commands._grade import are_submissions, grade, is_python_file
+from orchestrator.cli.commands._grade import are_submissions, folder_notice, grade
 from orchestrator.cli.options import JSON
 from orchestrator.trial import _crashes, _output, runner
 from orchestrator.trial._kv import parts as kv_parts
@@ -23,6 +23,7 @@ from orchestrator.trial.acceptor import _silence
 from orchestrator.trial.acceptor import checks as acceptor
 from orchestrator.trial.classes import launcher as classes
 from orchestrator.trial.classes._results import EXERCISE_PARTS, ClassesReport
+from orchestrator.trial.classes._submitted_files import is_python_file
 from orchestrator.trial.cluster import checks
 from orchestrator.trial.image import opened
 from orchestrator.trial.proposer import checks as proposer
@@ -205,6 +206,8 @@ def try_command(
         raise click.UsageError(
             f"{words[0]} is a directory: give the command that runs your program."
         )
+    if not (kv or image or has_dashes) and (notice := folder_notice(words)):
+        click.echo(notice, err=True)
     if junit:
         # Empty the report file before the tests start. An unwritable path then fails immediately,
         # and an interrupted run does not leave an old report that looks like its result.

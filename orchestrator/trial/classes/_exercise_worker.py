@@ -7,7 +7,6 @@ import os
 import sys
 from contextlib import suppress
 from dataclasses import asdict, replace
-from itertools import islice
 from pathlib import Path
 from typing import Final
 
@@ -20,6 +19,7 @@ from orchestrator.trial.classes._results import (
     publish,
 )
 from orchestrator.trial.classes._user_errors import check_result, error_result, located
+from orchestrator.trial.classes._working_copy import copy_folder
 from orchestrator.trial.report import Outcome, Result
 from paxos._exercises.grade import Grade
 from paxos._exercises.missing import Missing
@@ -27,19 +27,17 @@ from paxos._exercises.source import cache_lines, decoded, rename_advice
 from paxos._exercises.statements import Skipped
 from paxos._exercises.texts import Exercise
 from paxos.sandbox._checks import Check
+from paxos.sandbox._grading.attribution import CheckerError, checker_error
 from paxos.sandbox._grading.calls import InvalidCall
 from paxos.sandbox._grading.check import Graded, SeveralClasses, check_answer
 from paxos.sandbox._grading.loading import Failure
 
-_LINK_LIMIT_COUNT: Final = 1_000
 _FATAL_LIMIT_COUNT: Final = 5
 """How many statements outside the answers may end the process, or use up its time."""
 
 
 def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
     publish(folder, HEADING, "Checking each exercise, with Paxos Lab's code for the others.\n")
-    # Append, so that the user's files cannot shadow Paxos Lab's modules.
-    sys.path.append(str(path.parent))
     sys.dont_write_bytecode = True
     sys.argv = [path.name]
     try:
@@ -49,10 +47,18 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         for part in parts:
             publish(folder, part, asdict(ExerciseResult(Outcome.UNUSABLE, sentence=sentence)))
         return
+    copy_folder(path.parent, folder / "submission")
+    path = folder / "submission" / path.name
+    # Append, so that the user's files cannot shadow Paxos Lab's modules.
+    sys.path.append(str(path.parent))
     cache_lines(path, text)
     fatal: list[Failure] = []
     for part in parts:
-        _grade(folder, path, text, part, time_s, fatal)
+        try:
+            _grade(folder, path, text, part, time_s, fatal)
+        except Exception as error:  # No code of the student runs in this process.
+            result = ExerciseResult(Outcome.UNUSABLE, sentence=str(CheckerError(error)))
+            publish(folder, part, asdict(result))
 
 
 def _grade(
@@ -64,7 +70,14 @@ def _grade(
     def check() -> None:
         _link_neighbours(path)
         graded = check_answer(text, str(path), exercise, None, lambda _: loaded.touch(), fatal)
-        publish(folder, part, asdict(_result(graded, exercise, path)))
+        try:
+            result = _result(graded, exercise, path)
+        except Exception as error:
+            # Describing an exception runs its __str__, which the student may have written.
+            if not (ours := checker_error(error, str(path), lambda: None)):
+                raise
+            result = ExerciseResult(Outcome.UNUSABLE, sentence=str(ours))
+        publish(folder, part, asdict(result))
 
     while stopped := run_limited(check, time_s):
         lines = [line for name, line in stopped.frames if name == str(path)]
@@ -84,7 +97,7 @@ def _grade(
 def _link_neighbours(path: Path) -> None:
     """Let the code read the files beside it from the working directory, which gets its new files."""
     with suppress(OSError):
-        for neighbour in islice(path.parent.iterdir(), _LINK_LIMIT_COUNT):
+        for neighbour in path.parent.iterdir():
             Path(neighbour.name).symlink_to(neighbour)
 
 
@@ -103,6 +116,8 @@ def _result(graded: Graded, exercise: Exercise | None, path: Path) -> ExerciseRe
             result = Result(Outcome.UNUSABLE, sentence=described(cause))
         case SeveralClasses():
             result = Result(Outcome.UNUSABLE, sentence=f"{path.name}: {cause}.")
+        case CheckerError():
+            result = error_result(cause)
         case InvalidCall():
             result = error_result(located(path, cause))
             if isinstance(cause.problem, MemoryError):

@@ -17,7 +17,7 @@ _CELL_WIDTH: Final = max(map(len, Grade))
 _FORMULA_STARTS: Final = ("=", "+", "-", "@")
 
 
-def table(files: Sequence[GradedFile], width: int) -> str:
+def table(files: Sequence[GradedFile], other_files: Sequence[str], width: int) -> str:
     """Format a row for each file, with the reason below it if its code did not run to its end."""
     names = [_one_line(one.submission.student) for one in files]
     heads = [*map(str, range(1, len(EXERCISES) + 1)), "Together"]
@@ -39,6 +39,8 @@ def table(files: Sequence[GradedFile], width: int) -> str:
         )
         for reason in [*dict.fromkeys(one.sentence for one in stopped), *file.notes]:
             rows += wrapped(_one_line(reason), width, "    ")
+    if other_files:
+        rows += ["", *wrapped(_one_line(f"Not submissions: {', '.join(other_files)}"), width)]
     legend = ", ".join(f"{number} is {one.name}" for number, one in enumerate(EXERCISES, start=1))
     passed_count = sum(one.has_passed for one in files)
     summary = f"{passed_count} of {len(files)} submissions passed every exercise, and all of them together."

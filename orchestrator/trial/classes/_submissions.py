@@ -1,28 +1,27 @@
 """The students in a folder of submissions, and the file of answers of each. No file is executed."""
 
-import ast
 import os
-import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
-from paxos._exercises.file import has_empty_body
+from orchestrator.trial.classes._submitted_files import (
+    Kind,
+    has_given_name,
+    is_archive,
+    kind_of,
+    text_of,
+)
+from paxos._exercises.file import FILE_NAME
 from paxos._exercises.grade import Grade
-from paxos._exercises.source import decoded
-from paxos._exercises.statements import without_syntax_errors
-from paxos._exercises.texts import EXERCISES
 
 _FILE_LIMIT_COUNT: Final = 5_000
-_SIZE_LIMIT_BYTES: Final = 1 << 20
 _LISTED_COUNT: Final = 5
-_ARCHIVES: Final = (".zip", ".tar", ".tgz", ".gz", ".bz2", ".xz", ".7z", ".rar")
-_TOOL_FOLDERS: Final = frozenset({"__MACOSX", "__pycache__", "site-packages"})
-_NAMES: Final = frozenset(one.name for one in EXERCISES)
-_METHOD: Final = re.compile(rf"(?m)^[ \t]*def +({'|'.join(_NAMES)})\b")
-_CLASS: Final = re.compile(r"(?m)^class \w+ *\(.*(Acceptor|Proposer|Learner)\b")
+_TOOL_FOLDERS: Final = frozenset({"__MACOSX", "__pycache__", "node_modules", "site-packages"})
+_SUBMITTED: Final = (Kind.ANSWERS, Kind.UNANSWERED, Kind.OTHER_CODE, Kind.UNREADABLE)
+"""The kinds of file that count as a student without a folder."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,22 +42,27 @@ class Submission:
     note: str = ""
 
 
-def is_archive(name: str) -> bool:
-    """Return whether a file's name is that of an archive."""
-    return name.lower().endswith(_ARCHIVES)
+class Found(NamedTuple):
+    """The students' submissions, and the names of the files that are not submissions."""
+
+    submissions: list[Submission]
+    other_files: list[str]
 
 
-def in_folder(folder: Path, ignored: Sequence[Path] = ()) -> list[Submission]:
-    """Take each file or folder in a folder as one student's submission."""
+def in_folder(folder: Path, ignored: Sequence[Path] = ()) -> Found:
+    """Take each folder, and each file that may have answers, as one student's submission."""
     skipped = {os.path.realpath(one) for one in ignored}
     visible = (one for one in folder.iterdir() if _may_be_student(one))
     entries = [one for one in visible if os.path.realpath(one) not in skipped]
-    found = [_search(one.name, one) for one in sorted(entries, key=lambda one: one.name.casefold())]
+    entries.sort(key=lambda one: one.name.casefold())
+    students = list(filter(_is_submission, entries))
+    other_files = [one.name for one in entries if one not in students]
     # An archive often unpacks to a single folder around the students.
-    if len(entries) == 1 and entries[0].is_dir() and not entries[0].is_symlink():
-        inner = in_folder(entries[0], ignored)
-        return inner if len(inner) > 1 else found
-    return found
+    if len(students) == 1 and students[0].is_dir() and not students[0].is_symlink():
+        inner = in_folder(students[0], ignored)
+        if len(inner.submissions) > 1:
+            return Found(inner.submissions, other_files + inner.other_files)
+    return Found([_search(one.name, one) for one in students], other_files)
 
 
 def from_paths(paths: Sequence[str]) -> list[Submission]:
@@ -71,33 +75,62 @@ def from_paths(paths: Sequence[str]) -> list[Submission]:
     ]
 
 
-def _search(student: str, entry: Path) -> Submission:
-    def listed(files: Sequence[Path]) -> str:
-        names = [one.name if one == entry else str(one.relative_to(entry)) for one in files]
-        more = f" and {len(names) - _LISTED_COUNT} more" if names[_LISTED_COUNT:] else ""
-        return ", ".join(names[:_LISTED_COUNT]) + more
+def is_left_by_tool(path: Path) -> bool:
+    """Return whether a path is hidden, a cache or a virtual environment."""
+    return _is_hidden(path) or _is_environment(path)
 
+
+def _is_submission(entry: Path) -> bool:
+    try:
+        return not entry.is_file() or kind_of(entry, None) in _SUBMITTED
+    except OSError:
+        return True  # Its row reports the error.
+
+
+def _search(student: str, entry: Path) -> Submission:
     try:
         files = list(islice(_files(entry), _FILE_LIMIT_COUNT + 1))
         if len(files) > _FILE_LIMIT_COUNT:
             problem = f"There are more than {_FILE_LIMIT_COUNT:,} files. Keep only the answers."
             return Submission(student, str(entry), problem)
-        texts = {one: text for one in files if _METHOD.search(text := _text(one))}
+        kinds = {one: kind_of(one, None if one == entry else entry) for one in files}
+        return _choose(student, entry, kinds)
     except OSError as error:
         return Submission(student, str(entry), f"{error.filename}: {error.strerror}.")
-    archives = [one for one in files if is_archive(one.name)]
-    answered = [one for one, text in texts.items() if _has_answers(text)]
-    if archives and not answered:
-        return Submission(student, str(entry), f"Unpack {listed(archives)}, and grade again.")
+
+
+def _choose(student: str, entry: Path, kinds: Mapping[Path, Kind]) -> Submission:
+    """Choose the file with answers, by its name if there are several."""
+
+    def files(*wanted: Kind) -> list[Path]:
+        return [path for path, kind in kinds.items() if kind in wanted]
+
+    def listed(paths: Sequence[Path]) -> str:
+        names = [one.name if one == entry else str(one.relative_to(entry)) for one in paths]
+        more = f" and {len(names) - _LISTED_COUNT} more" if names[_LISTED_COUNT:] else ""
+        return ", ".join(names[:_LISTED_COUNT]) + more
+
+    def ungraded(problem: str, grade: Grade = Grade.ERROR) -> Submission:
+        return Submission(student, str(entry), problem, grade)
+
+    if not files(Kind.ANSWERS) and (unreadable := files(Kind.UNREADABLE)):
+        remedy = "Unpack it" if is_archive(unreadable[0].name) else f"Save its code as {FILE_NAME}"
+        return ungraded(f"Cannot read {listed(unreadable)}. {remedy}, and grade again.")
     # A file without answers is still graded, because that explains what each exercise lacks.
-    candidates = answered or list(texts)
+    candidates = files(Kind.ANSWERS) or files(Kind.UNANSWERED)
+    candidates = list(filter(has_given_name, candidates)) or candidates
+    if not candidates and (unused := files(Kind.EXCLUDED, Kind.UNKNOWN)):
+        return ungraded(
+            f"Not graded: {listed(unused)}. Answers must be the student's own Python code, "
+            "and not in a backup, a test or a report."
+        )
     if not candidates:
-        problem = f"No answers were found in {listed(files)}." if files else "There is no file."
-        return Submission(student, str(entry), problem, Grade.MISSING)
-    if len({texts[one].strip() for one in candidates}) > 1:
-        problem = f"Several files differ: {listed(candidates)}. Keep one, and grade again."
-        return Submission(student, str(entry), problem)
-    others = [one for one in (*texts, *archives) if one not in candidates]
+        problem = f"No answers were found in {listed([*kinds])}." if kinds else "There is no file."
+        return ungraded(problem, Grade.MISSING)
+    if len({(text_of(one) or "").strip() for one in candidates}) > 1:
+        return ungraded(f"Several files differ: {listed(candidates)}. Keep one, and grade again.")
+    with_code = files(Kind.ANSWERS, Kind.UNANSWERED, Kind.UNREADABLE, Kind.EXCLUDED)
+    others = [one for one in with_code if one not in candidates]
     note = f"Graded {listed(candidates[:1])}, and not {listed(others)}." if others else ""
     return Submission(student, str(candidates[0]), note=note)
 
@@ -107,7 +140,7 @@ def _files(entry: Path) -> Iterator[Path]:
         yield entry
     elif entry.is_dir():
         for one in sorted(entry.iterdir()):
-            if not (_is_hidden(one) or _is_environment(one) or (one.is_symlink() and one.is_dir())):
+            if not (is_left_by_tool(one) or (one.is_symlink() and one.is_dir())):
                 yield from _files(one)
 
 
@@ -125,27 +158,6 @@ def _is_environment(path: Path) -> bool:
 def _is_hidden(path: Path) -> bool:
     """Recognise what tools leave behind, such as .git or __pycache__."""
     return path.name.startswith(".") or path.name in _TOOL_FOLDERS
-
-
-def _text(path: Path) -> str:
-    """Return a file's text, or "" if it cannot be a program's source."""
-    if path.stat().st_size > _SIZE_LIMIT_BYTES:
-        return ""
-    text = decoded(path.read_bytes())
-    return "" if "\0" in text else text
-
-
-def _has_answers(text: str) -> bool:
-    """Return whether a file has a role's class, and an exercise that is not empty."""
-    if not _CLASS.search(text):
-        return False
-    try:
-        valid, _ = without_syntax_errors(text)
-    except SyntaxError:
-        return True
-    methods = (one for one in ast.walk(ast.parse(valid)) if isinstance(one, ast.FunctionDef))
-    empty_count = sum(one.name in _NAMES and has_empty_body(one) for one in methods)
-    return len(_METHOD.findall(text)) > empty_count
 
 
 def _short_names(names: Sequence[str]) -> list[str]:

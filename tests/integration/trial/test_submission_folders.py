@@ -1,12 +1,37 @@
 """Finding each student's answers in the folder that a course platform provides."""
 
+import json
+import os
+import shutil
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
 from orchestrator.trial.classes._submissions import from_paths, in_folder
-from paxos._exercises.file import skeleton
-from tests.support.core.submissions import FIRST_ONLY, RIGHT, SAVED
+from paxos._exercises.file import assembled, skeleton
+from tests.released.grades import csv_rows
+from tests.support.core.submissions import FIRST_ONLY, RIGHT, SAVED, SOLUTIONS
+from tests.support.paths import ROOT
+
+EXAMPLE = (ROOT / "examples/acceptor_class.py").read_text()
+NOTEBOOK = json.dumps({"cells": [{"source": RIGHT.splitlines(keepends=True)}]}, indent=1)
+SUBCLASS = "class Mute(MyAcceptor):\n    def on_prepare(self, *_):\n        return self, []\n"
+NEVER_GRADED = {
+    "my_paxos.py~": RIGHT,
+    "my_paxos.py.bak": RIGHT,
+    "my_paxos_old.py": RIGHT,
+    "Backup 2/my_paxos.py": RIGHT,
+    "README.md": f"# My answers\n\n```python\n{RIGHT}```\n",
+    "report.txt": f"This is what I have written:\n\n{RIGHT}",
+    "test_paxos.py": RIGHT,
+    "tests/reference.py": RIGHT,
+    "check.py": f"from my_paxos import *\n{SUBCLASS}",
+    "acceptor_class.py": EXAMPLE,
+    "renamed.py": f"# My notes\n{EXAMPLE}".replace("\n", "\r\n"),
+    "variant.py": (ROOT / "paxos/variants/acceptors/accepts_once.py").read_text(),
+}
 
 
 def write(folder, files):
@@ -41,7 +66,7 @@ def test_every_student_folder_has_one_file_or_a_reason(tmp_path, wrapper):
     }
     write(tmp_path / wrapper, files)
     write(tmp_path, {"__MACOSX/._renamed": b"\0"})
-    found = {one.student: one for one in in_folder(tmp_path)}
+    found = {one.student: one for one in in_folder(tmp_path).submissions}
     assert outcomes(found.values()) == {
         "renamed": "my_paxos (2).py",
         "nested": "answers.TXT",
@@ -50,7 +75,7 @@ def test_every_student_folder_has_one_file_or_a_reason(tmp_path, wrapper):
         "untouched": "my_paxos.py",
         "versions": "error",
         "packed": "error",
-        "report": "missing",
+        "report": "error",
         "nothing": "missing",
     }
     assert "a.py, b.py" in found["versions"].problem
@@ -60,11 +85,12 @@ def test_every_student_folder_has_one_file_or_a_reason(tmp_path, wrapper):
     assert named == list(found.values())
 
 
-def test_every_file_of_a_flat_list_has_a_row_except_the_grades(tmp_path):
+def test_every_file_of_a_flat_list_is_reported_except_the_grades(tmp_path):
     files = {"ada_1_my_paxos.py": RIGHT, "bo_2_my_paxos-1.py": RIGHT}
     write(tmp_path, files | {"cy_3.zip": "", "di_4.pdf": "", "grades.csv": ""})
-    expected = {name: name for name in files} | {"cy_3.zip": "error", "di_4.pdf": "missing"}
-    assert outcomes(in_folder(tmp_path, [tmp_path / "grades.csv"])) == expected
+    expected = {name: name for name in files} | {"cy_3.zip": "error"}
+    found = in_folder(tmp_path, [tmp_path / "grades.csv"])
+    assert (outcomes(found.submissions), found.other_files) == (expected, ["di_4.pdf"])
 
 
 def test_student_is_not_mistaken_for_the_folder_of_a_tool(tmp_path):
@@ -73,4 +99,141 @@ def test_student_is_not_mistaken_for_the_folder_of_a_tool(tmp_path):
     write(tmp_path / "ada", environment | {"my_paxos.py": RIGHT})
     # An archiver may replace each letter outside ASCII with an underscore.
     write(tmp_path, {"___17/my_paxos.py": RIGHT, "__pycache__/my_paxos.pyc": b"\0"})
-    assert outcomes(in_folder(tmp_path)) == {"ada": "my_paxos.py", "___17": "my_paxos.py"}
+    assert outcomes(in_folder(tmp_path).submissions) == {
+        "ada": "my_paxos.py",
+        "___17": "my_paxos.py",
+    }
+
+
+@pytest.mark.parametrize("name", NEVER_GRADED)
+def test_other_file_neither_outranks_the_answers_nor_earns_points(tmp_path, name):
+    own_files = {
+        "answered": {"my_paxos.py": FIRST_ONLY},
+        "renamed": {"solution.py": FIRST_ONLY},
+        "untouched": {"my_paxos.py": skeleton()},
+        "blank": {"my_paxos.py": ""},
+        "none": {},
+    }
+    for student, files in own_files.items():
+        write(tmp_path / student, files | {name: NEVER_GRADED[name]})
+    found = {one.student: one for one in in_folder(tmp_path).submissions}
+    assert found.pop("none").grade == "error"
+    for student, submission in found.items():
+        assert Path(submission.path) == tmp_path / student / next(iter(own_files[student]))
+        assert name in submission.note
+
+
+def test_given_name_comes_first_among_files_with_answers(tmp_path):
+    write(tmp_path / "ada", {"a.py": RIGHT, "Test 1/My_Paxos.py": FIRST_ONLY, "z.py": RIGHT})
+    write(tmp_path / "bo", {"a/my_paxos.py": RIGHT, "b/my_paxos.py": FIRST_ONLY})
+    assert outcomes(in_folder(tmp_path).submissions) == {"ada": "My_Paxos.py", "bo": "error"}
+
+
+@pytest.mark.parametrize("own_file", [skeleton(), FIRST_ONLY], ids=["untouched", "answered"])
+def test_clone_of_the_project_does_not_compete(tmp_path, own_file):
+    for part in ("paxos/variants", "paxos/protocol", "tests/released/0.10.0/exercises"):
+        shutil.copytree(ROOT / part, tmp_path / "ada" / part)
+    write(tmp_path / "ada", {"examples/acceptor_class.py": EXAMPLE, "my_paxos.py": own_file})
+    (found,) = from_paths([str(tmp_path / "ada")])
+    assert (Path(found.path), found.problem) == (tmp_path / "ada/my_paxos.py", "")
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"answers.ipynb": NOTEBOOK},
+        {"answers.ipynb": NOTEBOOK, "my_paxos.py": skeleton()},
+        {"answers.html": f"<pre>{RIGHT.replace('def ', '<b>def</b> ')}</pre>"},
+        {"answers.docx": b"PK\3\4\0"},
+        {"my_paxos.py": RIGHT + "#" * (1 << 20)},
+        {"my_paxos.py": EXAMPLE},
+    ],
+)
+def test_work_that_cannot_be_graded_is_an_error(tmp_path, files):
+    write(tmp_path, files)
+    (found,) = from_paths([str(tmp_path)])
+    assert found.grade == "error"
+    assert next(iter(files)) in found.problem
+
+
+@pytest.mark.parametrize("wrapper", ["", "Assignment 1"])
+def test_loose_file_is_a_student_or_is_listed_once(tmp_path, wrapper):
+    students = {
+        "old_1_my_paxos.py": RIGHT,
+        "test_student_2.py": FIRST_ONLY,
+        "cy_3.py": "",
+        "di_4.ipynb": NOTEBOOK,
+        "ed_5_my_paxos.docx": b"PK\3\4\0",
+    }
+    others = {
+        "old_1.txt": "Name: Old\nFiles: my_paxos.py\nComment: pick_value was hard\n",
+        "old_1_my_paxos.py~": RIGHT,
+        "old_1_report.pdf": b"%PDF\0",
+        "old_1_check.py": NEVER_GRADED["check.py"],
+        "old_1_acceptor_class.py": EXAMPLE,
+        "metadata.yml": "old_1: {score: 0}\n",
+    }
+    write(tmp_path / wrapper, students | others)
+    write(tmp_path, {"index.html": "<p>Submissions</p>"})
+    found = in_folder(tmp_path)
+    assert sorted(found.other_files) == sorted([*others, "index.html"])
+    assert outcomes(found.submissions) == {
+        "old_1_my_paxos.py": "old_1_my_paxos.py",
+        "test_student_2.py": "test_student_2.py",
+        "cy_3.py": "missing",
+        "di_4.ipynb": "error",
+        "ed_5_my_paxos.docx": "error",
+    }
+
+
+def test_search_shows_no_warning_about_a_students_code(tmp_path, recwarn):
+    write(tmp_path, {"ada/my_paxos.py": RIGHT + "if 1:\n\tPATTERN = '\\d'\n", "bo.py": RIGHT})
+    assert len(in_folder(tmp_path).submissions) == 2
+    assert not recwarn.list
+
+
+def run_try(folder, *words):
+    command = [sys.executable, "-m", "orchestrator", "try", *words]
+    path = f"{folder / 'bin'}{os.pathsep}{os.environ['PATH']}"
+    environment = os.environ | {"PAXOS_LAB_HOME": str(folder), "PATH": path}
+    return subprocess.run(
+        command, cwd=folder, env=environment, capture_output=True, text=True, check=False
+    )
+
+
+def test_grading_changes_no_submitted_file_and_lists_the_others(tmp_path):
+    only_pick = assembled({"pick_value": SOLUTIONS["pick_value"]})[0]
+    writes = (
+        "import helper, logging\n"
+        "logging.basicConfig(filename='debug.log', filemode='w', force=True)\n"
+        "assert open('data/input.txt').read() == 'kept'\n"
+        "open('data/output.txt', 'w').close()\n"
+        "open(__file__, 'w').close()\n"
+    )
+    files = {
+        "ada/my_paxos.py": only_pick + writes,
+        "ada/helper.py": "open(__file__ + '.log', 'w').close()",
+        "ada/data/input.txt": "kept",
+        "ada/data/output.txt": "kept",
+        "ada/debug.log": "kept",
+        "bo/my_paxos.py": only_pick.replace("class MyAcceptor", " class MyAcceptor"),
+        "receipt.txt": "Received",
+    }
+    write(folder := tmp_path / "class", files)
+    done = run_try(tmp_path, "class", "--csv=grades.csv", "--time=900")
+    now = (one for one in folder.rglob("*") if one.is_file())
+    assert {str(one.relative_to(folder)): one.read_text() for one in now} == files
+    assert done.stdout.count("receipt.txt") == 1
+    ada, bo = csv_rows(tmp_path)
+    assert (ada["pick_value"], ada["notes"]) == ("passed", "")
+    assert (bo["on_prepare"], bo["pick_value"]) == ("error", "passed")
+
+
+def test_folder_with_the_name_of_a_program_is_graded_by_the_suggested_command(tmp_path):
+    write(tmp_path, {"groups/ada.py": skeleton(), "bin/groups": "#!/bin/sh\nexit 1\n"})
+    (tmp_path / "bin/groups").chmod(0o755)
+    done = run_try(tmp_path, "groups", "--json")
+    assert "parts" in json.loads(done.stdout)
+    words = done.stderr.partition("paxos-lab try ")[2].splitlines()[0].split()
+    (row,) = json.loads(run_try(tmp_path, *words, "--json").stdout)["files"]
+    assert row["student"] == "ada.py"
