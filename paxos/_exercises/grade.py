@@ -11,7 +11,7 @@ class Grade(enum.StrEnum):
     """The answer breaks a rule, is not valid Python, raises an exception or loops forever."""
     MISSING = "missing"
     ERROR = "error"
-    """The file or the answer's class cannot be loaded, so the answer was not checked."""
+    """The file or the answer's class cannot be loaded, or Paxos Lab itself has failed."""
     TIMED_OUT = "timed out"
 
     @property

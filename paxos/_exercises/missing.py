@@ -5,7 +5,6 @@ The loaded classes show whether a method is there. The source is searched only f
 
 import ast
 import difflib
-import inspect
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
@@ -78,22 +77,21 @@ def missing_exercises(
         if exercise in empty or not any(_answers(one, exercise) for one in classes):
             line, problem = next(_explanations(text, tree, exercise))
             found.append(Missing(exercise, line, problem))
-        elif exercise.name in CALLERS and not any(_calls(one, exercise) for one in classes):
-            problem = f"nothing calls it; restore the supplied method {CALLERS[exercise.name]}"
-            line = next((node.lineno for node, _ in _definitions(tree, exercise.name)), None)
-            found.append(Missing(exercise, line, problem))
     return found
+
+
+def never_called(text: str, exercise: Exercise) -> Missing:
+    """Describe an answer that was not called when it was needed."""
+    problem = "nothing calls it"
+    if exercise.name in CALLERS:
+        problem += f"; restore the supplied method {CALLERS[exercise.name]}"
+    lines = (node.lineno for node, _ in _definitions(ast.parse(text), exercise.name))
+    return Missing(exercise, next(lines, None), problem)
 
 
 def _answers(own: type, exercise: Exercise) -> bool:
     base = solved_names()[exercise.owner].__base__
     return getattr(own, exercise.name, None) is not getattr(base, exercise.name, None)
-
-
-def _calls(own: type, exercise: Exercise) -> bool:
-    members = (member for owner in own.__mro__ for member in vars(owner).values())
-    functions = map(inspect.unwrap, filter(inspect.isfunction, members))
-    return any(exercise.name in one.__code__.co_names for one in functions)
 
 
 def _explanations(

@@ -5,9 +5,10 @@ from pathlib import Path
 
 from orchestrator.trial.classes.purity import Guard
 from paxos._exercises.file import SUPPLIED, fill_in, role_classes
-from paxos._exercises.missing import Missing, missing_exercises
+from paxos._exercises.missing import Missing
 from paxos._exercises.texts import EXERCISES
 from paxos.protocol import ROLES, Learner
+from paxos.sandbox._grading.usage import missing_or_uncalled
 
 
 class AnswerGuard(Guard):
@@ -25,7 +26,7 @@ class AnswerGuard(Guard):
         self._replaced: set[str] = set()
 
     def _prepare(self, text: str, classes: list[type]) -> None:
-        self.missing = missing_exercises(text, classes)
+        self.missing = missing_or_uncalled(text, classes)
         replaced = [one.exercise for one in self.missing]
         fill_in(classes, replaced)
         # The loader refuses a class that overrides nothing, which would cost the other exercises

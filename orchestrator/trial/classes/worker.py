@@ -30,6 +30,8 @@ from orchestrator.utils.errors import LabError
 from paxos._exercises.missing import missing_text
 from paxos._exercises.texts import EXERCISES
 from paxos.protocol import Roles
+from paxos.sandbox._grading.attribution import checker_error
+from paxos.sandbox._grading.check import check_our_solution
 
 _HANG_SHARE: Final = 1 / 30
 """A method of the user's class counts as hung if it runs for this fraction of the time limit."""
@@ -90,9 +92,16 @@ def _tested(
 def _guarded(check: Callable[[], Result], path: Path) -> Result:
     try:
         return check()
-    except (BadClass, LabError) as error:
+    except LabError as error:
         return error_result(error)
+    except BadClass as error:
+        # Its cause is the exception of a handler, which may be one of ours.
+        cause = error.__cause__
+        ours = checker_error(cause, str(path), check_our_solution) if cause else None
+        return error_result(ours or error)
     except Exception as error:  # The user's code can cause any error in the checks.
+        if ours := checker_error(error, str(path), check_our_solution):
+            return error_result(ours)
         sentence = f"Testing {path.name} stopped with an unexpected error: {error!r}."
         return Result(Outcome.UNUSABLE, sentence=sentence)
 

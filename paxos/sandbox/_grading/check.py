@@ -2,25 +2,29 @@
 
 1. Our code takes the place of the other answers, except for an earlier one that this answer calls.
 2. A statement that fails is skipped. An answer fails if it is or uses such a statement.
-3. An answer is missing if it leaves its work to our own method for the same rule.
+3. An answer is missing if it leaves its work to our own method for the same rule, or never runs.
+4. If an edited supplied method overrules an answer, the answer must also pass with the original.
 """
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from paxos._exercises.dependencies import dependencies
-from paxos._exercises.file import fill_in, role_classes
+from paxos._exercises.file import fill_in, role_classes, solved_names
 from paxos._exercises.grade import Grade
-from paxos._exercises.missing import Missing, missing_exercises
+from paxos._exercises.missing import Missing, missing_exercises, never_called
 from paxos._exercises.statements import Skipped
 from paxos._exercises.texts import EXERCISES, Exercise
 from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import Config, Roles
 from paxos.sandbox._checks import QUICK_STATES, Check, Subject, run_checks
+from paxos.sandbox._grading.attribution import CheckerError, checker_error
 from paxos.sandbox._grading.calls import CallMonitor, InvalidCall
 from paxos.sandbox._grading.loading import Failure, LoadedFile, load
 from paxos.sandbox._grading.observer import AnswerObserver
+from paxos.sandbox._grading.usage import is_overruled, uncalled_answers, with_supplied_caller
 from paxos.sandbox.recipe import Stories
 from paxos.simulator.fuzz import rare_collections
 from paxos.simulator.parts import Parts
@@ -63,9 +67,11 @@ def check_answer(
     with observer.watching_our_method(exercise):
         try:
             file = load(text, filename, known_failures)
-            graded = _graded(file, exercise, observer, stories, on_check)
+            graded = _graded(file, filename, exercise, observer, stories, on_check)
         except (SyntaxError, SeveralClasses) as error:
             return Graded(Grade.ERROR, error)
+        except Exception as error:
+            return Graded(Grade.ERROR, CheckerError(error))
     if observer.borrowed:
         graded = Graded(Grade.MISSING, observer.borrowed)
     return replace(graded, skipped=file.skipped)
@@ -91,12 +97,23 @@ def check_roles(
         return run_checks(subject, on_check)[1]
 
 
+def check_our_solution(exercise: Exercise | None = None) -> Check:
+    """Run the checks on our own answers, as a control for an exception with a student's."""
+    solved = {
+        one.role: solved_names()[one.owner] for one in ([exercise] if exercise else EXERCISES)
+    }
+    # The monitor changes the classes that it is given.
+    classes = {role: type(one.__name__, (one,), {}) for role, one in solved.items()}
+    return _monitored_check(classes, exercise, None, None)
+
+
 class SeveralClasses(Exception):
     """The file does not show which of its classes has an answer."""
 
 
 def _graded(
     file: LoadedFile,
+    filename: str,
     exercise: Exercise | None,
     observer: AnswerObserver,
     stories: Stories | None,
@@ -123,19 +140,59 @@ def _graded(
         classes["config"] = configs[-1]
     fill_in(classes.values(), [one for one in EXERCISES if one not in kept])
     methods = [f"{classes[one.role].__name__}.{one.name}" for one in kept]
+    run = partial(_monitored_check, exercise=exercise, stories=stories, on_check=on_check)
+    try:
+        result = _check_if_used(file.text, classes, exercise, kept, observer, run)
+    except BaseException as error:  # User code may raise anything, even SystemExit.
+        if ours := checker_error(error, filename, partial(check_our_solution, exercise)):
+            return Graded(Grade.ERROR, ours)
+        last_call = observer.last_call() if isinstance(error, InvalidCall) else ""
+        return Graded(Grade.FAILED, error, methods=methods, last_call=last_call)
+    if isinstance(result, Missing):
+        return Graded(Grade.MISSING, result)
+    return Graded(Grade.FAILED if result.failure else Grade.PASSED, result, methods=methods)
+
+
+def _check_if_used(
+    text: str,
+    classes: Mapping[str, Any],
+    exercise: Exercise | None,
+    kept: Sequence[Exercise],
+    observer: AnswerObserver,
+    run: Callable[[Mapping[str, Any]], Check],
+) -> Check | Missing:
+    """Run the checks, and verify that their result says something about the student's answer."""
+    check = run(classes)
+    if uncalled := uncalled_answers(text, classes.values(), [exercise] if exercise else kept):
+        return uncalled[0]
+    if check.failure or exercise is None:
+        return check
+    if not observer.has_run:
+        return never_called(text, exercise)
+    if not is_overruled(classes[exercise.role], exercise):
+        return check
+    restored = with_supplied_caller(classes[exercise.role], exercise)
+    if is_overruled(restored, exercise):
+        problem = f"another method of {exercise.owner} ignores its result; remove that method"
+        return Missing(exercise, None, problem)
+    return run({exercise.role: restored})
+
+
+def _monitored_check(
+    classes: Mapping[str, Any],
+    exercise: Exercise | None,
+    stories: Stories | None,
+    on_check: OnCheck,
+) -> Check:
     monitor = CallMonitor()
     for role, own in classes.items():
         monitor.wrap(role, own)
-    try:
-        check = check_roles(
-            Roles(**classes), exercise, stories or {}, on_check, shows_harm=stories is not None
-        )
-        if not check.failure:
-            monitor.repeat_calls()
-    except BaseException as error:  # User code may raise anything, even SystemExit.
-        last_call = observer.last_call() if isinstance(error, InvalidCall) else ""
-        return Graded(Grade.FAILED, error, methods=methods, last_call=last_call)
-    return Graded(Grade.FAILED if check.failure else Grade.PASSED, check, methods=methods)
+    check = check_roles(
+        Roles(**classes), exercise, stories or {}, on_check, shows_harm=stories is not None
+    )
+    if not check.failure:
+        monitor.repeat_calls()
+    return check
 
 
 def _role_class(file: LoadedFile, exercise: Exercise) -> type | None:

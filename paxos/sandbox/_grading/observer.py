@@ -25,6 +25,11 @@ class AnswerObserver:
         self._is_running = False
         self._latest: tuple[Exercise, object, list[object]] | None = None
 
+    @property
+    def has_run(self) -> bool:
+        """Whether the answer has been called."""
+        return self._latest is not None
+
     def wrap(self, own: type, exercise: Exercise) -> None:
         """Observe the answer in a student's class."""
         answer = inspect.getattr_static(own, exercise.name)
