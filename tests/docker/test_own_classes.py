@@ -17,6 +17,7 @@ from paxos._exercises.file import assembled
 from tests.support.core.exercise_answers import SOLUTIONS, edited
 from tests.support.docker_lab import lab_of
 from tests.support.terminal import Terminal, latest_verdict
+from tests.support.thorough import THOROUGH
 
 
 @pytest.mark.timeout(600)
@@ -55,6 +56,23 @@ def test_scenario_and_state_use_the_containers_of_up_with_classes(tmp_path):
             terminal.done("down")
         assert not volumes_of(lab.api, own)
         assert not volumes_of(lab.api, ordinary)
+
+
+@pytest.mark.skipif(not THOROUGH, reason="starts two clusters; use --thorough")
+@pytest.mark.timeout(600)
+def test_up_works_with_the_corrected_file_after_an_import_failed_in_the_containers(tmp_path):
+    file = tmp_path / "mine.py"
+    file.write_text(assembled(SOLUTIONS)[0] + "import rich\n")
+    up = "up", "--nodes", "3", "--classes", str(file)
+    with lab_of(3, tmp_path) as lab:
+        _, own = layouts_of(3)
+        failed = lab.run(*up)
+        assert (failed.returncode, "'rich'" in failed.stderr) == (2, True), failed.stderr
+        assert not containers_of(lab.api, own)
+        assert not volumes_of(lab.api, own)
+        assert current_cluster(Places(lab.home)) is None
+        file.write_text(assembled(SOLUTIONS)[0])
+        lab.done(*up)
 
 
 @pytest.mark.timeout(600)

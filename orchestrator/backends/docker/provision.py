@@ -62,19 +62,35 @@ def start_majority(
 
     Raises:
         LabError: there is no engine or no image, too many disks are lost, or a node does not
-            start. The containers are kept for inspection, unless Compose failed to create a
-            cluster that did not exist before.
+            start. A new cluster is then removed if it has throwaway disks, or if Compose failed
+            to create it. Any other is kept for inspection.
     """
     layout = layout_for(node_count, unsafe, protocol)
     with own_for_start(places, layout, say), engine.connect() as api:
-        if unsafe and settings_of_up(api, node_count) != unsafe:
+        is_new_throwaway = bool(unsafe) and settings_of_up(api, node_count) != unsafe
+        if is_new_throwaway:
             _need_no_cluster_of_up(api, node_count)
             # A killed run may have left containers, or disks that other code has written.
             teardown.remove_with_disks(api, layout)
         _need_same_protocol(api, layout)
         _need_supported_engine(api)
         build_images(PROJECT, say, [layout.target])
-        return start_cluster(api, places, layout, say)
+        try:
+            return start_cluster(api, places, layout, say)
+        except BaseException:
+            # Also on Ctrl-C: the containers would block an `up` with a corrected file.
+            if is_new_throwaway:
+                say("removing the containers, because the cluster did not start")
+                with contextlib.suppress(LabError):
+                    _remove_if_own(api, places, layout)
+            raise
+
+
+def _remove_if_own(api: docker.APIClient, places: Places, layout: Layout) -> None:
+    """Remove a cluster with its disks and owner record, unless another lab directory owns it."""
+    if other_owner(api, places, layout) is None:
+        teardown.remove_with_disks(api, layout)
+        release(api, layout)
 
 
 def _need_no_cluster_of_up(api: docker.APIClient, node_count: int) -> None:
@@ -289,9 +305,7 @@ class UnsafeDockerCluster(DockerCluster):
 
     def _let_go(self, layout: Layout) -> None:
         with self._held, engine.connect() as api:
-            if other_owner(api, self._places, layout) is None:
-                teardown.remove_with_disks(api, layout)
-                release(api, layout)
+            _remove_if_own(api, self._places, layout)
 
 
 def _await_answers(

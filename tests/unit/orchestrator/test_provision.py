@@ -15,9 +15,11 @@ from node.state.formatting import make_ready
 from node.state.inspection import Finding, Health, Survey
 from orchestrator.__main__ import app
 from orchestrator.admin.discovery import inside
+from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import _override, _start_lock, compose_cli, provision, teardown
 from orchestrator.backends.docker._containers import published_endpoints
 from orchestrator.backends.docker._disk_commands import survey_copies
+from orchestrator.backends.docker._throwaway import layout_for
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.engine import connect, layout_of
 from orchestrator.backends.docker.ownership import claim
@@ -539,6 +541,44 @@ def test_failed_compose_start_of_a_new_cluster_leaves_nothing(
     if not disks:
         assert engine.things == {"containers": {}, "networks": {}, "volumes": {}}
         assert refusal(tmp_path / "ours") == "Compose refused"
+
+
+@pytest.mark.parametrize("failure", [LabError("n1 stopped"), KeyboardInterrupt()], ids=repr)
+@pytest.mark.parametrize("wait", ["_await_answers", "await_links"])
+@pytest.mark.parametrize("kind", ["new throwaway", "existing throwaway", "ordinary"])
+@pytest.mark.usefixtures("sound_disks")
+def test_failed_wait_removes_only_a_new_throwaway_cluster(
+    tmp_path, engine, programs, monkeypatch, kind, wait, failure
+):
+    unsafe = Unsafe() if kind == "ordinary" else Unsafe.live("disk-faults")
+    layout = layout_for(3, unsafe)
+
+    def create(*_):
+        own = labels() | {"com.docker.compose.project": layout.project}
+        for number in layout.node_ids:
+            engine.add("containers", layout.container_name(number), own, "exited")
+            engine.add("volumes", layout.volume_name(number), own)
+
+    def fail(*_):
+        raise failure
+
+    add_compose(programs, "exit 0")
+    engine.add("volumes", f"{NAME}_n1", labels())
+    if kind == "existing throwaway":
+        create()
+        monkeypatch.setattr(provision, "settings_of_up", lambda *_: unsafe)
+    monkeypatch.setattr(provision, "compose_up", create)
+    monkeypatch.setattr(provision, "_await_answers", lambda *_: None)
+    monkeypatch.setattr(provision, wait, fail)
+    with pytest.raises(type(failure)) as caught:
+        provision.start_majority(Places(tmp_path), 3, print, unsafe=unsafe)
+    assert caught.value is failure
+    containers, volumes = set(engine.things["containers"]), set(engine.things["volumes"])
+    if kind == "new throwaway":
+        assert (containers, volumes) == (set(), {f"{NAME}_n1"})
+    else:
+        assert containers == set(map(layout.container_name, layout.node_ids))
+        assert volumes >= set(map(layout.volume_name, layout.node_ids))
 
 
 def test_moved_lab_directory_keeps_its_cluster(
