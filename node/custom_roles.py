@@ -5,7 +5,6 @@ node's settings, never from a scenario, log, recipe or link, which contain only 
 """
 
 import ast
-import difflib
 import inspect
 import os
 import re
@@ -17,20 +16,14 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
 
-from paxos import protocol
 from paxos._exercises.clashes import file_clashes
 from paxos._exercises.loops import EndlessLoop, compile_limited
 from paxos._exercises.source import cache_lines, decoded, rename_advice, take_future_flags
 from paxos._exercises.texts import EXERCISES, method_hint
 from paxos._handler_errors import CHANGED_IN_PLACE, attribute_hint
+from paxos._own_classes import classes_by_role, override_problem
 
 IN_PLACE: Final = CHANGED_IN_PLACE
-_BASES: Final = {
-    "acceptor": protocol.Acceptor,
-    "proposer": protocol.Proposer,
-    "learner": protocol.Learner,
-    "config": protocol.Config,
-}
 _MODULE: Final = "_paxos_own_classes"
 """Module name for the loaded file. Under its own name, ``node.py`` would hide the package node."""
 _MESSAGE_LIMIT_COUNT: Final = 300
@@ -57,15 +50,15 @@ def load(path: Path, prepare: Callable[[str, list[type]], None] | None = None) -
     things = [one for one in vars(_run(path, text)).values() if isinstance(one, type)]
     if prepare:
         prepare(text, things)
-    own = [one for one in dict.fromkeys(things) if not one.__module__.startswith("paxos.protocol")]
-    bases = {base for one in own for base in one.__mro__[1:]}
     found = {}
-    for role, base in _BASES.items():
-        match [one for one in own if issubclass(one, base) and one not in bases]:
+    for role, classes in classes_by_role(things).items():
+        match classes:
             case []:
                 continue
             case [one]:
-                _check_overrides(path, one, base)
+                if wrong := override_problem(one, role):
+                    culprit, problem = wrong
+                    raise BadClass(f"{place_of(path, culprit)}: {problem}")
                 found[role] = one
             case several:
                 names = " and ".join(f"{one.__name__} ({place_of(path, one)})" for one in several)
@@ -73,28 +66,6 @@ def load(path: Path, prepare: Callable[[str, list[type]], None] | None = None) -
     if not found:
         raise _no_class(path, text)
     return found
-
-
-def _check_overrides(path: Path, own: type, base: type) -> None:
-    """Reject a misspelt or missing override, because the built-in handler would run instead."""
-    parents = [one for one in own.__mro__ if one not in base.__mro__]
-    names = {name: thing for one in parents for name, thing in vars(one).items()}
-    # ``ABCMeta`` adds ``_abc_impl`` to every proposer class, so it is not an override.
-    known = [name for name in dir(base) if not name.startswith(("__", "_abc_"))]
-    inherited = [name for name in known if name.startswith("on_") and name not in names]
-    for name in sorted(names.keys() - set(known)):
-        meant = difflib.get_close_matches(name.lower(), inherited, n=1, cutoff=0.85)
-        if meant and callable(names[name]) and not name.startswith("_"):
-            where = place_of(path, names[name])
-            raise BadClass(
-                f"{where}: {name} is not a handler of {base.__name__}; did you mean {meant[0]}?"
-            )
-    if names.keys().isdisjoint(known):
-        raise BadClass(
-            f"{place_of(path, own)}: {own.__name__} overrides nothing in {base.__name__}, "
-            "so only the built-in code would be tested. "
-            "See docs/how-to/use-the-library.md for an example."
-        )
 
 
 def place(path: Path, frames: Iterable[tuple[str, int | None]]) -> str:
@@ -135,8 +106,9 @@ def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadCla
         did = "exits, which would end the node"
     elif isinstance(error, ImportError):
         did += (
-            ". It can import the packages installed with Paxos Lab, "
-            "and files in its own directory by their plain names (no relative imports)"
+            ". Import only the standard library and paxos, because a node's container lacks most "
+            "other packages. With --classes, all your code must be in this one file. Otherwise, "
+            "it can import files in its own directory by their plain names (no relative imports)"
         )
     elif stack[-1].name == "__setattr__":
         did = IN_PLACE

@@ -18,10 +18,11 @@ from node._guarded_roles import load_guarded
 from orchestrator.harness.variants import parts_of
 from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
-from paxos._exercises.missing import missing_exercises, missing_text
+from paxos._exercises.missing import missing_text
 from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import ROLES, Instance, Roles, Settings
 from paxos.sandbox._grading.output import CallOutput
+from paxos.sandbox._grading.usage import missing_or_uncalled
 from paxos.simulator.parts import Parts
 
 _PRINT_LIMIT_CHARS: Final = 20_000
@@ -74,7 +75,7 @@ class LoadedClasses:
             self._printable_chars = 0
 
     def _require_exercises(self, text: str, classes: list[type]) -> None:
-        if missing := missing_exercises(text, classes):
+        if missing := missing_or_uncalled(text, classes):
             raise ClassesError(f"{missing_text(missing, self._path.name)} Finish the file first.")
 
     def _capturing(self, handler: Callable[..., Any]) -> Callable[..., Any]:
@@ -107,7 +108,7 @@ class LoadedClasses:
             raise self._error(located) from error
 
     def _error(self, error: custom_roles.BadClass) -> ClassesError:
-        text = _with_import_advice(error)
+        text = str(error)
         if printed := self._output.text.rstrip():
             text += f"\nThe last call printed:\n{textwrap.indent(printed, '  | ')}"
         return ClassesError(text)
@@ -139,14 +140,3 @@ def running_parts(
     # The simulator caches the result of each call, so classes that ran before would print nothing.
     loaded = LoadedClasses(classes) if prints else load_classes(classes)
     return loaded.running(prints=prints)
-
-
-def _with_import_advice(error: custom_roles.BadClass) -> str:
-    """Correct the loader's advice on imports, because a snapshot has no neighbouring files."""
-    problem, has_advice, _ = str(error).partition(". It can import ")
-    if not has_advice:
-        return problem
-    return (
-        f"{problem}. With --classes, all your code must be in this one file. "
-        "It can import the standard library and paxos."
-    )

@@ -9,13 +9,11 @@ import io
 import tokenize
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final
 
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import object_in
 from paxos._exercises.source import decoded, rename_advice
-
-_SIZE_LIMIT_BYTES: Final = 64 * 1024
+from paxos._own_classes import FILE_LIMIT_BYTES
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,11 +81,11 @@ def read_snapshot(path: Path) -> ClassesFile:
                 raise LabError(f"{path} {problem}. {advice}")
             raise LabError(f"{path} {problem}; give the path of your Python file")
         with path.open("rb") as file:
-            data = file.read(_SIZE_LIMIT_BYTES + 1)
+            data = file.read(FILE_LIMIT_BYTES + 1)
     except OSError as error:
         raise LabError(f"{path} cannot be read: {error.strerror}") from error
-    if len(data) > _SIZE_LIMIT_BYTES:
+    if len(data) > FILE_LIMIT_BYTES:
         raise LabError(
-            f"{path} is larger than {_SIZE_LIMIT_BYTES // 1024} KiB; keep only your classes in it"
+            f"{path} is larger than {FILE_LIMIT_BYTES // 1024} KiB; keep only your classes in it"
         )
     return ClassesFile.of(path, data)

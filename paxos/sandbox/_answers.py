@@ -5,9 +5,12 @@ from the editor, never from a link, and runs only in the student's own browser t
 """
 
 import ast
+import io
 import re
+import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from types import ModuleType
 from typing import Any, Final
 
 from paxos._exercises.clashes import answer_clashes, file_clashes
@@ -24,10 +27,13 @@ from paxos._exercises.missing import Missing
 from paxos._exercises.statements import Skipped
 from paxos._exercises.texts import EXERCISES, Exercise, label
 from paxos._handler_errors import attribute_hint, content_error, shape_error
+from paxos._own_classes import FILE_LIMIT_BYTES, classes_by_role, override_problem
 from paxos.protocol import Roles
 from paxos.sandbox._edited_code import described, error_lines, execute, normalized, parsed
+from paxos.sandbox._grading.attribution import CheckerError
 from paxos.sandbox._grading.calls import InvalidCall
 from paxos.sandbox._grading.loading import new_module
+from paxos.sandbox._grading.output import CallOutput
 from paxos.sandbox._printing import CallPrinter, printed_before
 from paxos.sandbox.recipe import SandboxError
 
@@ -58,6 +64,54 @@ class EditorFile:
         if current in empty_exercises(self.text):
             raise SandboxError(f"this exercise is still empty: write the body of {current.name}")
 
+    def run(self) -> tuple[ModuleType, CallPrinter]:
+        """Run the file as a node does, without skipping any statement.
+
+        Raises:
+            SandboxError: a statement fails, or replaces a name that the lab needs.
+        """
+        for clash in file_clashes(ast.parse(self.text)):
+            raise SandboxError(self.at(clash.line, clash.sentence))
+        module = new_module(FILE_NAME)
+        try:
+            return module, execute(ast.parse(self.text), FILE_NAME, vars(module))
+        except BaseException as error:  # Even SystemExit must not stop the tab's Python.
+            # Name the outermost line, because a wrong call also fails inside a correct function.
+            lines = (one for one in error_lines(error, FILE_NAME) if one in self._origins)
+            problem = "the file cannot be loaded unless you correct or remove this line: "
+            text = self.at(next(lines, None), problem + described(error))
+            raise SandboxError(text + printed_before(error)) from error
+
+    def need_loadable(self) -> None:
+        """Check that ``try`` and ``--classes`` would load the file, once no exercise is empty.
+
+        Raises:
+            SandboxError: they would refuse it.
+        """
+        if len(self.text.encode(errors="replace")) > FILE_LIMIT_BYTES:
+            raise SandboxError(
+                f"your answers make a file of more than {FILE_LIMIT_BYTES // 1024} KiB, "
+                "which a node cannot load; shorten them"
+            )
+        with _streams_for_loading():
+            module, _ = self.run()
+        for role, classes in classes_by_role(vars(module).values()).items():
+            if len(classes) > 1:
+                extra = next(one for one in classes if one.__name__ not in _OWNERS)
+                problem = f"a file can have only one {role}; remove the class {extra.__name__}"
+                raise SandboxError(self.at(self._line_of(extra), problem))
+            if classes and (wrong := override_problem(classes[0], role)):
+                culprit, problem = wrong
+                raise SandboxError(self.at(self._line_of(culprit), problem))
+
+    def _line_of(self, thing: Any) -> int | None:
+        """Find the line in an answer that defines a class or a function."""
+        name = getattr(thing, "__name__", "")
+        nodes = ast.walk(ast.parse(self.text))
+        definitions = (one for one in nodes if isinstance(one, ast.ClassDef | ast.FunctionDef))
+        lines = (one.lineno for one in definitions if one.name == name)
+        return next((line for line in lines if line in self._origins), None)
+
     def at(self, line: int | None, text: str) -> str:
         """Start a text with the place in the editors from which a line of the file comes."""
         origin = self._origins.get(line or 0)
@@ -68,6 +122,8 @@ class EditorFile:
         match cause:
             case Missing() | Skipped():
                 return self.at(cause.line, cause.problem)
+            case CheckerError():
+                return str(cause)
             case InvalidCall(problem=str(problem)):
                 named = (one for one in EXERCISES if one.name == cause.call.name)
                 text = f"{cause.call.name} {problem}"
@@ -84,17 +140,13 @@ class EditorFile:
 def guarded_roles(sources: Mapping[str, str]) -> Iterator[Roles]:
     """Load the answers for a run in a ``with`` block, with our code for missing or empty ones.
 
-    Like a real node, and unlike a check, this refuses a file in which any statement fails.
-
     Raises:
         SandboxError: an answer is unusable. Or, within the block, it raised an exception, did not
             end, or returned the wrong type. The message gives the line in the editor.
     """
     file = EditorFile(sources)
-    for clash in file_clashes(ast.parse(file.text)):
-        raise SandboxError(file.at(clash.line, clash.sentence))
     try:
-        yield _roles(file.text)
+        yield _roles(file)
     except SandboxError:
         raise
     except BaseException as error:  # Even SystemExit must not stop the tab's Python.
@@ -104,6 +156,18 @@ def guarded_roles(sources: Mapping[str, str]) -> Iterator[Roles]:
 def file_text(sources: Mapping[str, str]) -> str:
     """Return the text of ``my_paxos.py`` with these answers, without checking or running them."""
     return assembled({name: normalized(one) for name, one in sources.items() if one.strip()})[0]
+
+
+@contextmanager
+def _streams_for_loading() -> Iterator[None]:
+    """Provide an empty standard input, and the same standard output as ``--classes`` does."""
+    stdin, sys.stdin = sys.stdin, io.StringIO()
+    try:
+        with CallOutput() as output:
+            output.is_muted = True
+            yield
+    finally:
+        sys.stdin = stdin
 
 
 def _validated(sources: Mapping[str, str], current: Exercise | None) -> dict[str, str]:
@@ -141,10 +205,9 @@ def _check_definitions(exercise: Exercise, tree: ast.Module, earlier: Mapping[st
         raise SandboxError(f"the code must define the method of this exercise: {signature}")
 
 
-def _roles(text: str) -> Roles:
-    empty = empty_exercises(text)
-    module = new_module(FILE_NAME)
-    printer = execute(ast.parse(text), FILE_NAME, vars(module))
+def _roles(file: EditorFile) -> Roles:
+    empty = empty_exercises(file.text)
+    module, printer = file.run()
     classes = [getattr(module, owner) for owner in _OWNERS]
     fill_in(classes, empty)
     for exercise in EXERCISES:

@@ -1,4 +1,7 @@
-"""The web UI's checks of "Write Paxos", which grade the file that the student would download."""
+"""The web UI's checks of "Write Paxos", which grade the file that the student would download.
+
+Unlike the grader of ``try``, they skip no statement, because the student can still correct it.
+"""
 
 from collections.abc import Mapping
 from typing import Any, Final
@@ -29,14 +32,16 @@ def check_exercise(
         if there is one, and a ``violation`` if a run has one.
 
     Raises:
-        SandboxError: the code is empty or unusable, or it raised an exception.
+        SandboxError: the code is empty, the file cannot be loaded, or a call raised an exception.
     """
     if name not in _BY_NAME:
         raise SandboxError(f"unknown exercise {quoted(name)}; use one of {', '.join(_BY_NAME)}")
     exercise = _BY_NAME[name]
     earlier = [one.name for one in EXERCISES[: EXERCISES.index(exercise)]]
     sources = {one: solutions[one] for one in earlier if one in solutions} | {name: source}
-    result = _result(EditorFile(sources, exercise), exercise, stories, on_check)
+    file = EditorFile(sources, exercise)
+    file.need_loadable()
+    result = _result(file, exercise, stories, on_check)
     return {**result, "source": normalized(source)}
 
 
@@ -52,9 +57,10 @@ def check_answers(
         the text of the ``file``.
 
     Raises:
-        SandboxError: an answer is unusable, or it raised an exception.
+        SandboxError: the file cannot be loaded, or a call raised an exception.
     """
     file = EditorFile(sources)
+    file.need_loadable()
     empty = empty_exercises(file.text)
     result: dict[str, Any] = {}
     for exercise in (*(one for one in EXERCISES if one not in empty), None):
@@ -71,17 +77,13 @@ def _result(
     file: EditorFile, exercise: Exercise | None, stories: Stories, on_check: OnCheck
 ) -> dict[str, Any]:
     graded = check_answer(file.text, FILE_NAME, exercise, stories, on_check)
-    notes = "".join(
-        f" A statement was skipped ({file.at(one.line, one.problem)})."
-        for one in graded.skipped
-        if one is not graded.cause
-    )
-    if not isinstance(check := graded.cause, Check):
-        text, blank_line, printed = file.describe(check, exercise).partition("\n\n")
-        raise SandboxError(text + (notes and f".{notes}") + blank_line + printed)
+    # A statement that ran the first time may still fail when the file is loaded again.
+    check = graded.skipped[0] if graded.skipped else graded.cause
+    if not isinstance(check, Check):
+        raise SandboxError(file.describe(check, exercise))
     return {
         "passed": not check.failure,
-        "sentence": check.sentence + notes,
+        "sentence": check.sentence,
         "call": check.call and check.call.as_json(),
         "violation": check.run and explained(check.run, check.call),
     }

@@ -127,20 +127,21 @@ function showResult() {
 /**
  * Run a check and show its progress. Return its result, if that is about the code on the screen.
  * @param {Acts} acts @param {() => string} currentSource @param {Task["check"]} check
- * @param {number} [repeatCount] how often the series of checks runs
+ * @param {{repeatCount?: number, prefix?: string}} [options] how often the series of checks runs, and the start of its
+ *   progress text
  */
-export async function runCheck(acts, currentSource, check, repeatCount = 1) {
+export async function runCheck(acts, currentSource, check, { repeatCount = 1, prefix = "" } = {}) {
   if (acts.get().learn.repair.running) return undefined;
   const set = (/** @type {Partial<Repair>} */ part) => acts.update((now) => checkChanged(now, part));
   const [source, page] = [currentSource(), learnHash(acts.get())];
   stopping = new AbortController();
   const { signal } = stopping;
-  set({ ...NO_RESULT, running: true, progress: words.engineStarts });
+  set({ ...NO_RESULT, running: true, progress: prefix + words.engineStarts });
   showResult();
   const count = repeatCount * CHECK_COUNTS[acts.get().learn.page === "write" ? "exercise" : "repair"];
   let number = 0;
   const onCheck = (/** @type {CheckName} */ name) =>
-    set({ progress: words.checking((number += 1), count, words.checks[name]) });
+    set({ progress: prefix + words.checking((number += 1), count, words.checks[name]) });
   /** @type {Partial<Repair>} */
   let result;
   try {

@@ -13,7 +13,9 @@ import { loadError } from "./list.js";
 import { asSentence } from "./variants.js";
 import { words } from "./words.js";
 import { workbench } from "./workbench.js";
+import { atFaultButton } from "./write_at_fault.js";
 import { checkOf } from "./write_check.js";
+import { solutions } from "./write_drafts.js";
 import { filePage } from "./write_file.js";
 import { showRunButton } from "./write_run.js";
 import { runMineButton } from "./write_sandbox.js";
@@ -129,7 +131,9 @@ function exercisePage(app, acts, course, exercise) {
     <p class="small muted">${texts.example}</p>
     <pre>${example}</pre>
   `;
+  const atFault = atFaultButton(app, acts, course, solutions(course), (other) => openExercise(acts, other));
   const result = html`
+    ${atFault === nothing ? nothing : html`<p class="guide-ways">${atFault}</p>`}
     ${answer === null ? nothing : verdict(acts, course, app.learn.exercise, answer)}
     ${helpCount > 0 ? html`<p data-help="hint"><strong>${texts.more[0]}:</strong> ${hint}</p>` : nothing}
     ${helpCount > 1 ? html`<pre data-help="solution">${solution}</pre>` : nothing}

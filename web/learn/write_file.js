@@ -5,7 +5,7 @@
 /** @import {Course} from "./write.js" */
 
 import { MULTI_LESSONS } from "../lessons/multi_lessons.js";
-import { checkChanged, guided, learned, NO_RESULT } from "../state/learn.js";
+import { checkChanged, guided, learned, learnHash, NO_RESULT } from "../state/learn.js";
 import { download } from "../utils/download.js";
 import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -13,13 +13,12 @@ import { failedCall } from "./failed_call.js";
 import { canRunCode } from "./next_steps.js";
 import { words } from "./words.js";
 import { checkStatus, runCheck, stopButton } from "./workbench.js";
+import { atFaultButton } from "./write_at_fault.js";
 import { draftOf, hasUnpassedDraft, numbersOf, solutions } from "./write_drafts.js";
 import { runMineButton } from "./write_sandbox.js";
 
 const texts = words.write;
 
-/** The start of an exception's message, with the name of the exercise that raised it. */
-const IN_EXERCISE = /^In exercise \d+ \((\w+)\)/;
 /** The start of an unindented definition with its decorators, of an import, or of an assignment. */
 const STATEMENT_START = /^(?<!^@.*\n)(?=@|(?:def|class|import|from) |\w+(?::.+)? *=)/m;
 
@@ -81,15 +80,25 @@ function contents({ learn }, acts, open, unpassed) {
 /** @param {Course} course @param {string} text */
 const save = (course, text) => download(new File([text], course.file, { type: "text/x-python" }));
 
-/** @param {Acts} acts @param {Course} course */
+/** Check the file, and save it if it passes. The student may open another page meanwhile. @param {Acts} acts @param {Course} course */
 async function checkAndSave(acts, course) {
-  const answer = await runCheck(
-    acts,
-    () => JSON.stringify(sourcesOf(acts.get(), course)),
-    (engine, sources, signal, onCheck) => engine.answers(JSON.parse(sources), signal, onCheck),
-    Object.keys(sourcesOf(acts.get(), course)).length + 1,
-  );
-  if (answer?.passed) save(course, answer.file);
+  if (acts.get().learn.repair.running) return;
+  // Remove the notice about an earlier attempt.
+  acts.update((now) => ({ ...now, trouble: null }));
+  const currentSources = () => JSON.stringify(sourcesOf(acts.get(), course));
+  const [sources, page] = [currentSources(), learnHash(acts.get())];
+  let file = "";
+  /** @type {import("./workbench.js").Task["check"]} */
+  const check = async (engine, _, signal, onCheck) => {
+    const answer = await engine.answers(JSON.parse(sources), signal, onCheck);
+    if (answer.passed) file = answer.file;
+    return answer;
+  };
+  const repeatCount = Object.keys(JSON.parse(sources)).length + 1;
+  await runCheck(acts, currentSources, check, { repeatCount, prefix: texts.beforeDownload(course.file) });
+  const isEdited = currentSources() !== sources;
+  if (file !== "" && !isEdited) save(course, file);
+  else if (isEdited || learnHash(acts.get()) !== page) acts.trouble(texts.notSaved(course.file));
 }
 
 /** @param {App} app @param {Acts} acts @param {Course} course @param {(number: number) => void} openExercise */
@@ -99,16 +108,7 @@ function result(app, acts, course, openExercise) {
   if (answer?.passed) {
     return html`<p data-verdict="passed"><strong class="good">✓ ${texts.passed}</strong> ${answer.sentence}</p>`;
   }
-  const name = answer?.exercise ?? IN_EXERCISE.exec(error ?? "")?.[1];
-  const number = course.exercises.findIndex((one) => one.name === name) + 1;
   const sources = sourcesOf(app, course);
-  const openAtFault = () => {
-    openExercise(number);
-    // The result is about the code in the file, and the editor may have a later draft.
-    if (draftOf(name).trimEnd() !== sources[name]?.trimEnd()) return;
-    const ownError = error?.replace(new RegExp(`${IN_EXERCISE.source}, line`), "Line") ?? null;
-    acts.update((now) => checkChanged(now, { answer, error: ownError }));
-  };
   const assembled = () =>
     acts
       .engine()
@@ -118,7 +118,7 @@ function result(app, acts, course, openExercise) {
   return html`
     ${answer?.call ? failedCall(answer.call, nothing) : answer && html`<p class="reveal bad" data-verdict="failed">${answer.sentence}</p>`}
     <p class="guide-ways">
-      ${number === 0 ? nothing : html`<button class="primary" data-at-fault=${name} @click=${openAtFault}>${texts.goToExercise(number)} →</button>`}
+      ${atFaultButton(app, acts, course, sources, openExercise)}
       <button data-action="save-anyway" @click=${saveAnyway}>${texts.saveAnyway}</button>
     </p>
   `;

@@ -43,6 +43,15 @@ export const write = {
   download: (file) => `Download ${file}`,
   checkedFirst: "Your answers are first checked one by one, and then together.",
   notChecked: "Without Pyodide, your answers cannot be checked together here. The command below does that.",
+  /** @param {string} file */
+  beforeDownload: (file) => `Preparing the download of ${file}. `,
+  /** @param {string} file */
+  notSaved: (file) =>
+    `${file} was not downloaded, because its check failed or was stopped, or because your code has changed. ` +
+    "Open “Your file” in Write Paxos, and press Download again.",
+  laterDraft:
+    "The mistake is in the code with which you last passed this exercise. The editor has a later draft, " +
+    "which replaces that code when it passes.",
   /** @param {number} number */
   goToExercise: (number) => `Go to exercise ${number}`,
   saveAnyway: "Save the file anyway",

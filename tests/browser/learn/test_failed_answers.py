@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import border
 from tests.support.core.exercise_answers import OTHER_STYLE, SOLUTIONS, edited
+from tests.support.thorough import if_thorough
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.lessons import replace_code
 from tests.support.web.stage import CALM
@@ -100,6 +101,46 @@ def test_a_failure_before_the_download_leads_to_its_exercise(visit, name, change
     page.locator("[data-at-fault]").click(timeout=CHECK_MS)
     expect(page.locator(f"[data-exercise={name}] {marked}")).to_be_visible()
     assert downloads == []
+
+
+FAILING_LINE = {"pick_value": SOLUTIONS["pick_value"] + "print(pick_value(None, [], 'a'))\n"}
+
+
+@pytest.mark.parametrize(
+    ("link", "button"), [("#write=4", "Run"), *if_thorough(("#write=6", "Download"))]
+)
+def test_a_failing_line_that_passed_in_an_earlier_release_can_be_corrected(visit, link, button):
+    page = open_page(visit, link, SOLUTIONS | FAILING_LINE)
+    page.get_by_role("button", name=button).and_(page.locator(".primary")).click()
+    page.locator("[data-at-fault=pick_value]").click(timeout=CHECK_MS)
+    expect(page.locator("[data-exercise=pick_value] .error-line")).to_contain_text("print(")
+    run(page, SOLUTIONS["pick_value"])
+    page.locator("[data-verdict=passed]").wait_for(timeout=CHECK_MS)
+
+
+def download_and_open_an_exercise(page):
+    """Do both in one task of the browser, so that the check cannot end in between."""
+    page.get_by_role("button", name="Download").evaluate(
+        "button => { button.click(); document.querySelector('.write-steps button').click(); }"
+    )
+    expect(page.locator("[data-exercise=on_prepare]")).to_be_visible()
+
+
+def test_the_file_is_saved_if_an_exercise_is_opened_during_its_check(visit):
+    page = open_page(visit, "#write=6", {"pick_value": OTHER_STYLE["pick_value"]})
+    with page.expect_download(timeout=CHECK_MS) as download:
+        download_and_open_an_exercise(page)
+    assert "best = report" in download.value.path().read_text()
+
+
+def test_a_failed_download_is_reported_if_an_exercise_is_opened_during_its_check(visit):
+    page = open_page(visit, "#write=6", FAILING_LINE)
+    download_and_open_an_exercise(page)
+    expect(page.get_by_role("alert")).to_contain_text("my_paxos.py", timeout=CHECK_MS)
+    page.locator(".write-steps button").last.click()
+    page.get_by_role("button", name="Download").click()
+    page.locator("[data-at-fault=pick_value]").wait_for(timeout=CHECK_MS)
+    expect(page.get_by_role("alert")).to_have_count(0)
 
 
 def test_some_of_the_answers_can_be_downloaded(visit):

@@ -153,11 +153,14 @@ def ask(do, **request):
     return json.loads(border.answer(json.dumps({"do": do, **request}), {})[0])
 
 
-def test_web_ui_reports_a_skipped_statement_with_its_line_in_the_editor():
+def test_web_ui_refuses_a_statement_that_the_grader_skips():
     source = f"\nassert False\n{SOLUTIONS['pick_value']}"
-    result = ask("exercise", exercise="pick_value", source=source)["result"]
-    assert result["passed"]
-    assert "line 2: AssertionError" in result["sentence"]
+    assert (
+        check_answer(with_answers(pick_value=source), "my_paxos.py", EXERCISES[2]).grade == "passed"
+    )
+    error = ask("exercise", exercise="pick_value", source=source)["error"]
+    assert error.startswith("Line 2: ")
+    assert "AssertionError" in error
 
 
 def test_download_refuses_a_stored_answer_that_the_grader_would_refuse():

@@ -1,0 +1,54 @@
+"""Selection of the role classes in a user's file, which is the same in a node and in the web UI."""
+
+import difflib
+from collections.abc import Iterable
+from typing import Any, Final
+
+from paxos import protocol
+
+FILE_LIMIT_BYTES: Final = 64 * 1024
+"""The size limit of ``--classes``, which passes the file to a container in a variable."""
+
+_BASES: Final = {
+    "acceptor": protocol.Acceptor,
+    "proposer": protocol.Proposer,
+    "learner": protocol.Learner,
+    "config": protocol.Config,
+}
+
+
+def classes_by_role(things: Iterable[object]) -> dict[str, list[type]]:
+    """Group the user's classes by ``Roles`` field, without those that are a base of another."""
+    classes = dict.fromkeys(one for one in things if isinstance(one, type))
+    own = [one for one in classes if not one.__module__.startswith("paxos.protocol")]
+    bases = {base for one in own for base in one.__mro__[1:]}
+    return {
+        role: [one for one in own if issubclass(one, base) and one not in bases]
+        for role, base in _BASES.items()
+    }
+
+
+def override_problem(own: type, role: str) -> tuple[Any, str] | None:
+    """Find a misspelt or missing override, in whose place the built-in handler would run.
+
+    Returns:
+        The method or class at fault, and what is wrong with it.
+    """
+    base = _BASES[role]
+    parents = [one for one in own.__mro__ if one not in base.__mro__]
+    names = {name: thing for one in parents for name, thing in vars(one).items()}
+    # ``ABCMeta`` adds ``_abc_impl`` to every proposer class, so it is not an override.
+    known = [name for name in dir(base) if not name.startswith(("__", "_abc_"))]
+    inherited = [name for name in known if name.startswith("on_") and name not in names]
+    for name in sorted(names.keys() - set(known)):
+        meant = difflib.get_close_matches(name.lower(), inherited, n=1, cutoff=0.85)
+        if meant and callable(names[name]) and not name.startswith("_"):
+            problem = f"{name} is not a handler of {base.__name__}; did you mean {meant[0]}?"
+            return names[name], problem
+    if names.keys().isdisjoint(known):
+        return own, (
+            f"{own.__name__} overrides nothing in {base.__name__}, "
+            "so only the built-in code would be tested. "
+            "See docs/how-to/use-the-library.md for an example."
+        )
+    return None
