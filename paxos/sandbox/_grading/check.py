@@ -104,7 +104,7 @@ def check_our_solution(exercise: Exercise | None = None) -> Check:
     }
     # The monitor changes the classes that it is given.
     classes = {role: type(one.__name__, (one,), {}) for role, one in solved.items()}
-    return _monitored_check(classes, exercise, None, None)
+    return _monitored_check(CallMonitor(), exercise, None, None, classes)
 
 
 class SeveralClasses(Exception):
@@ -140,7 +140,7 @@ def _graded(
         classes["config"] = configs[-1]
     fill_in(classes.values(), [one for one in EXERCISES if one not in kept])
     methods = [f"{classes[one.role].__name__}.{one.name}" for one in kept]
-    run = partial(_monitored_check, exercise=exercise, stories=stories, on_check=on_check)
+    run = partial(_monitored_check, CallMonitor(), exercise, stories, on_check)
     try:
         result = _check_if_used(file.text, classes, exercise, kept, observer, run)
     except BaseException as error:  # User code may raise anything, even SystemExit.
@@ -179,12 +179,12 @@ def _check_if_used(
 
 
 def _monitored_check(
-    classes: Mapping[str, Any],
+    monitor: CallMonitor,
     exercise: Exercise | None,
     stories: Stories | None,
     on_check: OnCheck,
+    classes: Mapping[str, Any],
 ) -> Check:
-    monitor = CallMonitor()
     for role, own in classes.items():
         monitor.wrap(role, own)
     check = check_roles(

@@ -15,6 +15,7 @@ from orchestrator.utils._classes_file import ClassesFile
 from paxos._exercises.texts import EXERCISES
 from paxos.sandbox import _checks, border
 from paxos.sandbox._grading.attribution import CheckerError
+from paxos.sandbox._grading.calls import InvalidCall
 from paxos.sandbox._grading.check import check_answer
 from tests.support.core import submissions
 from tests.support.core.exercise_answers import SOLUTIONS
@@ -47,7 +48,7 @@ def with_supplied(text, name, change):
 
 
 def body(*lines):
-    return lambda method: "\n    ".join([*method.split("\n")[:2], *lines])
+    return lambda method: "\n    ".join([*map(str.strip, method.split("\n")[:2]), *lines])
 
 
 def editing(old, new):
@@ -95,7 +96,7 @@ DAMAGE = {
         f"{method}\ndef _push(self):\n    self.highest_report()\n"
         "    ours = paxos.Proposer(*(getattr(self, one) for one in self.__dataclass_fields__))\n"
         "    after, effects = ours.start_phase_2()\n"
-        "    return MyProposer(*(getattr(after, one) for one in self.__dataclass_fields__)), effects"
+        "    return type(self)(*(getattr(after, one) for one in self.__dataclass_fields__)), effects"
     ),
     ("on_accepted", "ignores"): body(OUR_COUNT),
     ("on_accepted", "discards"): body(FIND, OUR_COUNT),
@@ -115,6 +116,8 @@ def test_wrong_answer_never_passes_with_a_damaged_supplied_method(method, how):
             text = with_answers(**{name: answer + NAMES_THEM})
             result = graded(with_supplied(text, method, DAMAGE[method, how]), name)
             assert result.grade in ("failed", "missing"), answer
+            assert bool(result.skipped) == (how == "invalid")
+            assert not isinstance(getattr(result.cause, "problem", ""), InvalidCall)
 
 
 HONEST = [
