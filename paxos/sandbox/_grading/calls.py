@@ -67,6 +67,10 @@ class CallMonitor:
         for call, result in self._results.items():
             self._compare(call, result, self._result(call, is_repeat=True))
 
+    def forget_calls(self) -> None:
+        """Discard the stored calls, because the classes have changed since."""
+        self._results.clear()
+
     def _checked(self, name: str, handler: Callable[..., Any]) -> Callable[..., Any]:
         def checked(state: Any, *given: Any, **named: Any) -> Any:
             if self.running is not None:

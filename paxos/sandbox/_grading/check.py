@@ -185,6 +185,8 @@ def _monitored_check(
     on_check: OnCheck,
     classes: Mapping[str, Any],
 ) -> Check:
+    # After an earlier check, the monitor has also seen calls in which a stub was the answer.
+    monitor.forget_calls()
     for role, own in classes.items():
         monitor.wrap(role, own)
     check = check_roles(
