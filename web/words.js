@@ -20,7 +20,7 @@ export const words = {
 
   // First screen
   welcome: "Learn Paxos by watching it run",
-  welcomeHow: "Consensus means that several computers agree on one value, even if some crash or messages are lost. Paxos is the classic algorithm for it. Here, five nodes use Paxos to agree on one value in each instance.",
+  welcomeHow: "Consensus means that several computers agree on one value, even if some crash or messages are lost. Paxos is the classic algorithm for it. Here, five nodes use Paxos to agree on one value.",
   takeTour: "Take the tour (10 minutes)",
   breakIt: "Break it yourself",
   knowPaxos: "Already know Paxos?",
@@ -37,7 +37,7 @@ export const words = {
     export: "Export",
     compare: "Compare",
     latency: "Latency",
-    manual: "Manual",
+    manual: "Docs",
     shortcuts: "Shortcuts",
     fullScreen: "Full screen",
     more: "More",

@@ -4,7 +4,7 @@
 /** @import {App, Sheet} from "../state/app.js" */
 
 import { guideTitle } from "../learn/guide.js";
-import { showsWelcome } from "../state/welcome.js";
+import { leadsWithWelcome, showsWelcome } from "../state/welcome.js";
 import { isSimplified } from "../state/challenges.js";
 import { tabOf } from "../state/app.js";
 import { hasLatency } from "../latency/index.js";
@@ -35,6 +35,8 @@ export function header(app, act, headline) {
   // A run's title states its outcome, which would answer a guide's question.
   const title = guideTitle(app) ?? titleOf(app);
   const hidesRun = isSimplified(app) || app.sheet === "reach";
+  // The first screen plays only the beginning of its run, which the title and the verdict are not about.
+  const describesRun = !hidesRun && !leadsWithWelcome(app);
   const theme = app.theme === "dark" ? words.light : words.dark;
   const latest = latestRun(app);
   const sheet = (/** @type {Sheet} */ name, /** @type {unknown} */ label) =>
@@ -42,7 +44,7 @@ export function header(app, act, headline) {
   const runTools = html`
     ${headline !== undefined && guideTitle(app) === null && marksAt(app).mark === "violated" ? headline : nothing}
     ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
-    ${verdict(app, act)}
+    ${describesRun ? verdict(app, act) : nothing}
     <button aria-pressed=${app.details} @click=${act.details}>${texts.details} <kbd>d</kbd></button>
     ${hasLatency(app) ? sheet("latency", texts.latency) : nothing} ${hasTools(app) ? [sheet("share", texts.export), sheet("compare", texts.compare)] : nothing}
   `;
@@ -59,7 +61,7 @@ export function header(app, act, headline) {
         <button class="wide" aria-label=${theme} title=${theme} @click=${act.theme}>◐</button>
       </div>
       <div class="run-row">
-        <p class="title" data-run=${app.source?.name ?? ""} title=${title}><span class="run-title">${hidesRun ? nothing : title}</span></p>
+        <p class="title" data-run=${app.source?.name ?? ""} title=${describesRun ? title : nothing}><span class="run-title">${describesRun ? title : nothing}</span></p>
         ${hidesRun ? nothing : runTools}
         <div class="menu-place">
           <button aria-haspopup="true" aria-expanded=${app.menu} @click=${act.menu}>${texts.more} <span aria-hidden="true">▾</span></button>

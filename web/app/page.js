@@ -14,6 +14,7 @@ import { gridPlace } from "../learn/multi_figures.js";
 import { learnPanel } from "../learn/panel.js";
 import { violationCard } from "../learn/write_run.js";
 import { showsOwnRun } from "../state/learn.js";
+import { leadsWithWelcome } from "../state/welcome.js";
 import { stateAt } from "../log/timeline.js";
 import { reachSheet } from "../sandbox/reach.js";
 import { shareMenu } from "../share/index.js";
@@ -23,7 +24,7 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { acceptors, choice, meters } from "../details/acceptors.js";
 import { controls } from "../details/controls.js";
 import { events } from "../details/events.js";
-import { header, latestRun } from "./header.js";
+import { header } from "./header.js";
 import { loadingStage, stage } from "../ring/view.js";
 import { chooser, help, runBar, sheetCard } from "./frame.js";
 import { eventPanel, sentenceAt } from "../details/event_panel.js";
@@ -55,8 +56,10 @@ export function page(state, act) {
   const menu = act.menu(app);
   const toolbar = act.controls(app);
   const welcome = welcomeCard(app, act);
-  const greeting = welcome === nothing ? nothing : [welcome, latestRunOffer(app, act)];
+  const welcomeLeads = leadsWithWelcome(app);
+  // The card precedes the header, so that the keyboard and screen readers reach it first.
   return html`
+    ${welcomeLeads ? welcome : nothing}
     ${header(app, act.header, timeline?.multi?.headline.link(app, acts, (aside || nothing) === nothing))}
     <main class="stack mode-${app.mode} ${deep ? "deep" : "staged"}">
       ${sheet ?? errorCard(app)}
@@ -70,23 +73,11 @@ export function page(state, act) {
       ${act.stage(app)}
       ${timeline === null
         ? [waits(app, aside), aside === nothing ? act.challenge(app, nothing) : nothing]
-        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, headline: timeline.multi?.headline.caption(app, acts) ?? stopHeadline(app), aside: aside || nothing, challenge: showsOwnRun(app) ? violationCard(app, acts) : act.challenge(app, toolbar), menu: menu === nothing ? nothing : [menu, act.disk.opener(app)], disk: act.disk.view(app), controls: toolbar, hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
+        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, headline: timeline.multi?.headline.caption(app, acts) ?? stopHeadline(app), aside: aside || nothing, challenge: showsOwnRun(app) ? violationCard(app, acts) : act.challenge(app, toolbar), menu: menu === nothing ? nothing : [menu, act.disk.opener(app)], disk: act.disk.view(app), controls: toolbar, hint: act.hint(app), beside: [welcomeLeads ? nothing : welcome, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
     </main>
     ${newVersionNotice(app, acts)}
     <div class="toast-place" role="status">${app.toast === null ? nothing : html`<p class="toast">${app.toast}</p>`}</div>
   `;
-}
-
-/** On the first screen, a link to the newest run that the user has recorded. @param {App} app @param {PageActs} act */
-function latestRunOffer(app, act) {
-  const latest = latestRun(app);
-  if (latest === null) return nothing;
-  const count = app.runs?.length ?? 0;
-  return html`<p class="latest-run">
-    <span class="muted">${words.latestRun}</span>
-    <button class="link" @click=${() => act.choose.run(latest.run)}>${latest.title || latest.run}</button>
-    ${count > 1 ? html`<button class="link muted" @click=${act.header.sections.runs}>${words.allRuns(count)}</button>` : nothing}
-  </p>`;
 }
 
 /** What each sheet holds. @type {Record<Sheet, (app: App, act: PageActs) => unknown>} */

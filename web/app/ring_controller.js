@@ -18,6 +18,7 @@ import { ring } from "../ring/ring.js";
 import { drawLine, sides } from "../ring/partition_drag.js";
 import { sceneFor } from "../ring/scene.js";
 import { fitScreen } from "./screen.js";
+import { hasPlainRing } from "./welcome.js";
 import { speedChanged } from "../ring/speed.js";
 import { makeTime } from "../ring/time.js";
 import { turnAt, turnsOf } from "../ring/key_moments.js";
@@ -81,6 +82,7 @@ export function makeStage(store, acts, player, commands) {
         picker && { width: picker.offsetWidth + 4, height: picker.offsetHeight + 4 },
       ),
       batches: timeline.multi !== null,
+      isPlain: hasPlainRing(app),
     };
     // Setting the attribute makes the browser lay out the whole drawing again, even if the value is the same.
     const viewBox = `0 0 ${width} ${height}`;

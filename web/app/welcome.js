@@ -7,7 +7,8 @@ import { drawn } from "../utils/field.js";
 import { framed } from "../learn/scenes.js";
 import { find } from "../log/moments.js";
 import { withTerms } from "../learn/terms.js";
-import { showsWelcome } from "../state/welcome.js";
+import { leadsWithWelcome, showsWelcome } from "../state/welcome.js";
+import { latestRun } from "./header.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
@@ -22,6 +23,17 @@ function played({ timeline }) {
   const from = find(timeline, { event: "propose_received", instance: INSTANCE });
   const to = find(timeline, { point: "all_learned", instance: INSTANCE });
   return from < 0 || to < from ? null : [from, to];
+}
+
+/**
+ * Whether the ring leaves out ballot numbers, timeouts and disk writes, which the captions of the played
+ * instance do not mention. The answer to "Why?" and the rest of the run need them.
+ * @param {App} app
+ */
+export function hasPlainRing(app) {
+  if (!leadsWithWelcome(app) || app.why) return false;
+  const window = played(app);
+  return window !== null && app.cursor <= window[1];
 }
 
 /** Move to the start of the instance, and hide later events. @param {App} app @returns {App} */
@@ -62,6 +74,19 @@ export function welcomeCard(app, act) {
         <button class="close" aria-label=${words.closeWelcome} title=${words.closeWelcome} @click=${() => act.obey("close")}>✕</button>
       </div>
       <p class="small">${words.knowPaxos} <button class="link" data-action="multi-paxos" @click=${act.multiPaxos}>${words.toMultiPaxos}</button></p>
+      ${latestRunOffer(app, act)}
     </section>
   `;
+}
+
+/** A link to the newest run that the user has recorded. @param {App} app @param {import("../main.js").PageActs} act */
+function latestRunOffer(app, act) {
+  const latest = latestRun(app);
+  if (latest === null) return nothing;
+  const count = app.runs?.length ?? 0;
+  return html`<p class="latest-run">
+    <span class="muted">${words.latestRun}</span>
+    <button class="link" @click=${() => act.choose.run(latest.run)}>${latest.title || latest.run}</button>
+    ${count > 1 ? html`<button class="link muted" @click=${act.header.sections.runs}>${words.allRuns(count)}</button>` : nothing}
+  </p>`;
 }

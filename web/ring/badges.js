@@ -58,8 +58,8 @@ export function badgesOf(timeline, cursor, state, instance, geo) {
         node,
         spot,
         text: texts.proposer(valueIn(sentAccept ? value : wanted, geo)),
-        replies: isWaiting ? replies : null,
-        timer: runningTimer(timeline, cursor, instance, node),
+        replies: isWaiting && !geo.isPlain ? replies : null,
+        timer: geo.isPlain ? null : runningTimer(timeline, cursor, instance, node),
       },
     ];
   });

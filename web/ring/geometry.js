@@ -15,6 +15,7 @@
  * @property {number} tagFont the font size of a tag on a node's edge
  * @property {number} margin the free space around the nodes
  * @property {boolean} [batches] whether values are Multi-Paxos batches, whose names are longer
+ * @property {boolean} [isPlain] whether to leave out instances, ballots, reply counts, timers and unfinished disk writes
  * @property {boolean} small whether the ring is about as small as on a phone
  * @property {[Box, Box]} corners reserved at the top: left for the current instance, right for the other instances
  * @property {Map<string, Circle>} spots by node, in clockwise order

@@ -52,7 +52,7 @@ export const colourOf = (timeline, value) => (value == null ? "" : `sv${styleOf(
 export function messageRows({ kind, ballot, value, accepted, promised }, geo, narrow = false) {
   const carried = ["prepare", "promise", "nack"].includes(kind) ? null : value;
   const parts = texts.message(kind, [
-    ...(ballot === null ? [] : [ballot]),
+    ...(ballot === null || geo.isPlain ? [] : [ballot]),
     ...(carried === null ? [] : [valueIn(carried, geo)]),
   ]);
   /** @type {Row[]} */

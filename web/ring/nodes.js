@@ -28,13 +28,14 @@ import { fitting, widthOf } from "./text.js";
  * @property {string} status
  * @property {string | undefined} change a fault that is starting or ending
  * @property {boolean} isGuest
- * @property {Memory} memory for a node that is down, the same as `disk`
+ * @property {Memory} memory for a node that is down, and on a plain ring, the same as `disk`
  * @property {Memory} disk
  * @property {Condition} diskCondition
  * @property {import("../log/types.d.ts").Value | null} learned
  * @property {Badge | undefined} badge
  * @property {Role | undefined} role
  * @property {Tag[]} tags
+ * @property {boolean} showsBallots
  */
 
 /** Where the line between `promised` and `accepted` runs, as a fraction of the radius below the centre. */
@@ -52,7 +53,7 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = (
     const diskCondition = diskOf(name);
     const stored = isStateGone(diskCondition) ? undefined : view.acceptors[name];
     const disk = stored?.disk ?? { promised: NO_BALLOT, accepted: null };
-    const memory = status === "down" ? disk : (view.acceptors[name]?.memory ?? disk);
+    const memory = status === "down" || geo.isPlain ? disk : (view.acceptors[name]?.memory ?? disk);
     const learned = view.learned[name]?.value ?? null;
     const badge = badges.find(({ node }) => node === name);
     const recovered = diskCondition === "recovered" ? { leader: null, disk: words.diskTags.recovered } : undefined;
@@ -88,6 +89,7 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = (
       badge,
       role,
       tags,
+      showsBallots: !geo.isPlain,
     };
   });
 }
@@ -160,10 +162,15 @@ const valueText = (timeline, value) => shortText(value, timeline.multi ? MAX_BAT
  * Return a node's accessible name. It starts with the visible text, so that speech input can find the node.
  * @param {Timeline} timeline @param {NodeShape} node @param {string | null} notice shown instead of the acceptor's state
  */
-function nodeLabel(timeline, { name, status, change = status, memory, disk, learned, badge, role, tags }, notice) {
+function nodeLabel(timeline, node, notice) {
+  const { name, status, change = status, memory, disk, learned, badge, role, tags, showsBallots } = node;
+  const withBallot = (/** @type {string} */ word, /** @type {string} */ ballot) =>
+    showsBallots ? `${word} ${ballot}` : word;
   const vote = (/** @type {Memory["accepted"]} */ one) =>
-    one === null ? texts.nothingAccepted : `${texts.accepted} ${one.ballot} ${valueText(timeline, one.value)}`;
-  const promise = memory.promised === NO_BALLOT ? texts.nothingPromised : `${texts.promised} ${memory.promised}`;
+    one === null
+      ? texts.nothingAccepted
+      : `${withBallot(texts.accepted, one.ballot)} ${valueText(timeline, one.value)}`;
+  const promise = memory.promised === NO_BALLOT ? texts.nothingPromised : withBallot(texts.promised, memory.promised);
   const parts = new Set([
     name,
     ...(notice === null ? [promise, vote(disk.accepted ?? memory.accepted)] : [notice]),
@@ -180,20 +187,20 @@ function nodeLabel(timeline, { name, status, change = status, memory, disk, lear
 const wordSize = (r) => Math.min(Math.max(r * 0.195, 11), r * 0.235);
 
 /** @param {NodeShape} node */
-function promised({ spot: { x, y, r }, memory, disk }) {
+function promised({ spot: { x, y, r }, memory, disk, showsBallots }) {
   const top = y - r * 0.14;
   if (memory.promised === NO_BALLOT)
     return svg`<text class="promised minor" x=${x} y=${top} font-size=${wordSize(r)}>${texts.nothingPromised}</text>`;
   const size = fitting(`${texts.promised} ${memory.promised}`, wordSize(r), r * 1.8);
   return svg`<text class="promised state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top}
-    font-size=${size}>${texts.promised} <tspan class="ballot">${memory.promised}</tspan></text>`;
+    font-size=${size}>${texts.promised} <tspan class="ballot">${showsBallots ? memory.promised : nothing}</tspan></text>`;
 }
 
 /**
  * The lower half: filled with the value's colour once it is on disk, and dashed before that.
  * @param {Timeline} timeline @param {NodeShape} node
  */
-function accepted(timeline, { spot, memory, disk }) {
+function accepted(timeline, { spot, memory, disk, showsBallots }) {
   const { x, y, r } = spot;
   const shown = disk.accepted ?? memory.accepted;
   if (shown === null) {
@@ -227,7 +234,7 @@ function accepted(timeline, { spot, memory, disk }) {
     ${savedFill}
     ${unsavedOutline}
     <text class="state ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.21 : 0.26)}
-      font-size=${ballotSize}>${texts.accepted} <tspan>${shown.ballot}</tspan></text>
+      font-size=${ballotSize}>${texts.accepted} <tspan>${showsBallots ? shown.ballot : nothing}</tspan></text>
     ${valueRows}`;
 }
 

@@ -48,7 +48,9 @@ export function drawResults(timeline, cursor, instance, view, geo, decider) {
   const beganEarlier = timeline.multi?.isFromEarlierRun || timeline.core.earlierStates.has(instance);
   const isEarlier = !timeline.core.isMine(instance) || (first === undefined && beganEarlier);
   const chosenBy = () =>
-    line("minor", texts.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor);
+    geo.isPlain
+      ? nothing
+      : line("minor", texts.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor);
   const violation = () => line("violated", texts.twoChosen, 3.5, minor);
   const result =
     first === undefined || isEarlier
@@ -74,7 +76,7 @@ export function drawResults(timeline, cursor, instance, view, geo, decider) {
       : svg`<text class="minor end" x=${end} y=${font * (TOP + 3.5)}
         font-size=${minor}>${texts.moreChosen(more)}</text>`;
   return svg`<g class="results" data-slot=${timeline.multi?.slot ?? nothing}>
-    ${line("instance", timeline.multi?.title ?? texts.instance(instance), 0.8, font * 1.2)}
+    ${geo.isPlain ? nothing : line("instance", timeline.multi?.title ?? texts.instance(instance), 0.8, font * 1.2)}
     ${result}
     <g class="other-instances">
       ${others}

@@ -9,6 +9,11 @@ export function showsWelcome(app) {
   return app.mode === "story" && app.learn.page === null && app.sheet === null;
 }
 
+/** Whether the card comes before the run. The details need that room, so they have it below the caption. @param {App} app */
+export function leadsWithWelcome(app) {
+  return showsWelcome(app) && !app.details;
+}
+
 /** Close the card for good, and stop hiding later events. @param {App} app @returns {App} */
 export function welcomed(app) {
   return app.welcome === null ? app : { ...app, welcome: null, future: true };

@@ -131,3 +131,10 @@ def test_the_latest_run_is_offered_only_if_there_is_one(browser: Browser, tmp_pa
         write_run(tmp_path, "mine", recorded("local-crash-after-promise"), title=MARKUP)
         page.goto(address)
         expect(page.locator(".latest-run button")).to_have_text(MARKUP)
+
+
+def test_no_control_of_the_header_has_the_name_of_a_sandbox_tool(visit):
+    page = visit("#story=basic", **CALM)
+    header = text_from(page, "words.js", "words.header")
+    tools = text_from(page, "command/words.js", "command.tools")
+    assert [name for name in header.values() if name in tools.values()] == []

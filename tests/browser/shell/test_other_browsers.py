@@ -56,7 +56,6 @@ def test_the_welcome_screen_plays_and_leads_to_the_tour(window: Session) -> None
     window.find("#ring .result-chosen", "lemon")
     for underlined in (".welcome .term", ".welcome .link"):
         assert style(window, underlined, "textDecorationLine") == "underline"
-    assert style(window, "#ring .node tspan", "dominantBaseline") == "central"
     window.click('[data-action="tour"]')
     window.find('.guide[data-arrived][data-place^="intro/"]')
 
@@ -66,6 +65,7 @@ def test_an_answered_question_stays_in_view(window: Session) -> None:
     window.click(".guide[data-arrived] .guess", "cherry")
     window.find(".guide[data-arrived] .reveal .good")
     window.find('.algorithm .active[data-rule="2a"]', "v = cherry")
+    assert style(window, "#ring .node tspan", "dominantBaseline") == "central"
     window.until(f"({OUT_OF_VIEW})().length === 0")
 
 

@@ -24,6 +24,14 @@ from tests.support.web.tools import PARTITION
 __all__ = ["shared"]
 PLAY = ".go .primary"
 STORY = "**/stories/tour/events.jsonl"
+RECORD_RING = """
+    window.ringTexts = new Set();
+    new MutationObserver(() => {
+        const ring = document.querySelector("#page:has(.welcome) #ring");
+        if (ring !== null) window.ringTexts.add(ring.textContent);
+    }).observe(document, { subtree: true, childList: true, characterData: true });
+"""
+DETAILS = [r"\d\.n\d", "timeout", "on disk", "Promises for", "Instance"]
 
 
 @pytest.fixture(scope="module")
@@ -44,6 +52,48 @@ class TestWelcome:
         expect(page.get_by_role("button", name="Still to come").first).to_be_visible()
         # The URL has no link, so a reload shows the welcome screen again.
         assert page.evaluate("location.hash") == ""
+
+    @pytest.mark.parametrize("width", [1366, 390])
+    def test_the_card_comes_first_for_the_eye_and_the_keyboard(self, visit, width):
+        viewport = {"width": width, "height": 650}
+        page = visit(details=False, reduced_motion="reduce", viewport=viewport, fresh=True)
+        expect_moment(page, "all_learned", "lemon")
+        card, ring = (page.locator(part).bounding_box() for part in (".welcome", "#ring"))
+        start, size = ("x", "width") if width == 1366 else ("y", "height")
+        assert card[start] + card[size] <= ring[start]
+        expect(page.locator(".welcome")).to_be_in_viewport(ratio=1)
+        for control in (page.locator(".welcome .term"), action(page, "tour")):
+            page.keyboard.press("Tab")
+            expect(control).to_be_focused()
+        expect(page.locator('[tabindex]:not([tabindex="0"], [tabindex="-1"])')).to_have_count(0)
+        page.keyboard.press("Enter")
+        expect(page).to_have_url(re.compile("#intro=1"))
+
+    def test_the_ring_shows_details_only_after_the_card_is_closed(self, visit):
+        page = visit(details=False, prepare=lambda page: page.add_init_script(RECORD_RING))
+        for _ in range(2):
+            page.locator(".stage-speed button").last.click()
+        expect_moment(page, "all_learned", "lemon")
+        frames = " ".join(page.evaluate("[...window.ringTexts]"))
+        assert "Accept(lemon)" in frames
+        assert [detail for detail in DETAILS if re.search(detail, frames)] == []
+        page.locator(".turn-button").nth(2).click()
+        page.locator(".welcome .close").click()
+        for detail in (r"\d\.n\d", "timeout", "Instance"):
+            expect(page.locator("#ring")).to_contain_text(re.compile(detail))
+
+    def test_the_ring_shows_ballots_beside_an_explanation_and_in_later_instances(self, visit):
+        page = visit(details=False, reduced_motion="reduce")
+        expect_moment(page, "all_learned", "lemon")
+        ring, ballot = page.locator("#ring"), re.compile(r"\d\.n\d")
+        page.locator(".turn-button").nth(2).click()
+        page.locator(".go [aria-expanded]").click()
+        expect(ring).to_contain_text(ballot)
+        page.locator(".go [aria-expanded]").click()
+        expect(ring).not_to_contain_text(ballot)
+        page.locator(".turn-button").last.click()
+        expect(ring).to_contain_text(ballot)
+        expect(page.locator(".welcome")).to_be_visible()
 
     def test_with_reduced_motion_the_end_is_shown_at_once(self, visit: Visit) -> None:
         page = visit(
