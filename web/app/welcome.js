@@ -84,7 +84,7 @@ function latestRunOffer(app, act) {
   const latest = latestRun(app);
   if (latest === null) return nothing;
   const count = app.runs?.length ?? 0;
-  return html`<p class="latest-run">
+  return html`<p class="latest-run small">
     <span class="muted">${words.latestRun}</span>
     <button class="link" @click=${() => act.choose.run(latest.run)}>${latest.title || latest.run}</button>
     ${count > 1 ? html`<button class="link muted" @click=${act.header.sections.runs}>${words.allRuns(count)}</button>` : nothing}
