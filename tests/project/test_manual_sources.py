@@ -27,7 +27,9 @@ def test_navigation_follows_the_headings():
     [
         ("[CI](../../CONTRIBUTING.md#ci)", "[CI](../contributing.md#ci)"),
         ("[`b`](b.md)", "[`b`](b.md)"),
-        ("[a node](../../examples/node.py)", "a node (`examples/node.py`)"),
+        ("[a node](../../node/serve.py)", "a node (`node/serve.py`)"),
+        ("[a node](../../examples/node.py)", "[a node](../examples/node-py.md)"),
+        ("[all](../../examples)", "[all](../examples/index.md)"),
         ("[`paxos/`](../../paxos/)", "`paxos/`"),
         ("`calls[0](../../x)`", "`calls[0](../../x)`"),
         ("1. a\n   - b", "1. a\n\n    - b"),
@@ -38,6 +40,7 @@ def test_navigation_follows_the_headings():
 def test_markdown_for_github_is_adapted(tmp_path, written, adapted):
     (tmp_path / "docs/how-to").mkdir(parents=True)
     (tmp_path / "docs/how-to/a.md").write_text(written)
-    for name in sources.TOP_PAGES:
+    (tmp_path / "examples").mkdir()
+    for name in [*sources.TOP_PAGES, "examples/node.py"]:
         (tmp_path / name).touch()
     assert sources.pages(tmp_path)["how-to/a.md"].strip() == adapted

@@ -2,6 +2,8 @@
 site_name: Paxos Lab manual
 # A page stays in its source's folder, so that the relative URLs in <picture> stay valid.
 use_directory_urls: false
+extra_css:
+  - manual.css
 
 theme:
   # The default fonts come from another host.
@@ -22,9 +24,18 @@ theme:
 
 plugins:
   - search:
-      # The default separators, and the most common words of a question. The search has no stop
-      # words, so it would otherwise answer "how do I ..." with any heading that starts with "How".
-      separator: '[\s\-_,:!?=\[\]()\\"`/]+|\.(?!\d)|\b(?:[Aa]n?|[Tt]he|[Hh]ow|[Ww]hat(?![ -]if)|[Ii][st]?|[Aa]re|[Dd]o(?:es)?|[Cc]an|my|on|to|from)\b'
+      # A result must contain every word of a question, and the search has no stop words. So the
+      # default separators are followed by English function words, a line for each class: articles,
+      # question words, pronouns, auxiliary verbs, prepositions and conjunctions.
+      # "what if" and "--why" are names in the lab.
+      separator: "[\\s\\-_,:!?=\\[\\]()\\\\\"`/]+|\\.(?!\\d)|\\b(?:\
+        [Aa]n?|[Tt]he|[Tt]h(?:is|at|ese|ose)|\
+        [Hh]ow|[Ww]hat(?![ -]if)|(?<!--)[Ww]hy|[Ww]h(?:en|ere|ich|o)|\
+        [Ii]|me|my|[Ww]e|our|[Yy]our?|[Ii]ts?|[Tt]he(?:y|m|ir|re)|\
+        am|[Ii]s|[Aa]re|[Ww]as|[Ww]ere|be(?:en)?|[Dd]o(?:es)?|[Dd]id|[Hh]a(?:s|ve)|\
+        [Cc]an|[Cc]ould|[Mm]ay|[Mm]ust|[Ss]hould|[Ww]ill|[Ww]ould|\
+        about|as|at|between|by|for|from|in|into|of|on|to|with|\
+        and|but|(?<![Ww]hat[ -])if|or|than)\\b"
 
 markdown_extensions:
   - sane_lists
@@ -33,7 +44,10 @@ markdown_extensions:
       permalink: true
       # This gives each heading the anchor that it has on GitHub.
       slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } }
-  - pymdownx.highlight
+  - pymdownx.highlight:
+      # manual.css needs these to tell a command from its output.
+      line_spans: __span
+      pygments_lang_class: true
   - pymdownx.superfences:
       custom_fences:
         - name: mermaid

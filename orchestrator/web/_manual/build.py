@@ -2,6 +2,7 @@
 
 import importlib.util
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -13,7 +14,7 @@ import click
 
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import IS_INSTALLED
-from orchestrator.web._manual import sources
+from orchestrator.web._manual import examples, glossary, sources
 from orchestrator.web.assets._npm import fetch
 from orchestrator.web.files import PAGE
 
@@ -24,6 +25,9 @@ _DIAGRAM: Final = "```mermaid"
 _WEB_UI: Final = "http://127.0.0.1:8642/#"
 """The start of the pages' links into the web UI."""
 _LIMIT_S: Final = 300
+_INLINE_CODE: Final = re.compile(r'(?<!"mermaid"><code>)(?<=<code>)[^<]+(?=</code>)')
+_HYPHENATED_NAME: Final = re.compile(r"(?<![\w-])(?=\w*-)[\w-]{2,32}(?![\w-])")
+"""A name such as ``--timeout-ms``, if it is short enough for one line on a phone."""
 
 
 def has_generator() -> bool:
@@ -57,11 +61,18 @@ def write_manual(root: Path, out: Path) -> str | None:
         _run_zensical(work)
         # These two files would need the site's address, which is not known.
         shutil.copytree(work / "site", out, ignore=shutil.ignore_patterns("404.html", "sitemap.*"))
+    glossary.index_terms(out)
     for page in out.rglob("*.html"):
         web_ui = "../" * len(page.relative_to(out).parts) + "index.html#"
         html = page.read_text("utf-8").replace(f'href="{_WEB_UI}', f'href="{web_ui}')
-        page.write_text(html, "utf-8")
+        page.write_text(_with_unbroken_names(html), "utf-8")
     return why_no_diagrams and f"The manual shows its diagrams as text, because {why_no_diagrams}."
+
+
+def _with_unbroken_names(html: str) -> str:
+    """Mark the names with hyphens, because no style can forbid a line break only at a hyphen."""
+    marked = r'<span class="unbroken">\g<0></span>'
+    return _INLINE_CODE.sub(lambda code: _HYPHENATED_NAME.sub(marked, code[0]), html)
 
 
 def _install_mermaid() -> str | None:
@@ -77,6 +88,10 @@ def _write_project(root: Path, work: Path, *, has_mermaid: bool) -> None:
     docs = work / "docs"
     shutil.copytree(root / "docs", docs)
     shutil.copyfile(PAGE / "icon.svg", docs / "icon.svg")
+    shutil.copyfile(_FOLDER / "manual.css", docs / "manual.css")
+    (docs / "examples").mkdir()
+    for name, text in examples.pages(root).items():
+        (docs / name).write_text(text, "utf-8")
     if has_mermaid:
         shutil.copyfile(_MERMAID / "dist/mermaid.tiny.js", docs / "mermaid.js")
         shutil.copyfile(_MERMAID / "LICENSE", docs / "mermaid.LICENSE")

@@ -7,6 +7,8 @@ from typing import Any, Final
 
 from markdown_it import MarkdownIt
 
+from orchestrator.web._manual import examples
+
 TOP_PAGES: Final = {
     # Zensical would take a README.md for the front page.
     "README.md": "overview.md",
@@ -26,8 +28,11 @@ _PICTURE: Final = re.compile(r'( (?:src|srcset)=")docs/')
 def pages(root: Path) -> dict[str, str]:
     """Return the Markdown of each page of a project, by its path in the manual."""
     in_docs = [path.relative_to(root).as_posix() for path in root.glob("docs/**/*.md")]
+    published = TOP_PAGES | examples.paths(root)
     return {
-        _manual_path(name): _with_links(_with_blocks((root / name).read_text("utf-8")), name)
+        _manual_path(name): _with_links(
+            _with_blocks((root / name).read_text("utf-8")), name, published
+        )
         for name in sorted([*in_docs, *TOP_PAGES])
     }
 
@@ -50,16 +55,21 @@ def _manual_path(name: str) -> str:
     return TOP_PAGES.get(name, name.removeprefix("docs/"))
 
 
-def _with_links(text: str, page: str) -> str:
-    """Point a page's links into the manual. Replace a link to any other file with its path."""
+def _with_links(text: str, page: str, published: dict[str, str]) -> str:
+    """Point a page's links into the manual. Replace a link to any other file with its path.
+
+    Args:
+        published: the files outside ``docs/`` that the manual shows, and their paths in it.
+    """
 
     def rewrite(link: re.Match[str]) -> str:
         if link["path"] is None:
             return link[0]
         target = posixpath.normpath(posixpath.join(posixpath.dirname(page), link["path"]))
-        if not target.startswith("docs/") and target not in TOP_PAGES:
+        if not target.startswith("docs/") and target not in published:
             return link["text"] if target in link["text"] else f"{link['text']} (`{target}`)"
-        path = posixpath.relpath(_manual_path(target), posixpath.dirname(_manual_path(page)) or ".")
+        in_manual = published.get(target) or _manual_path(target)
+        path = posixpath.relpath(in_manual, posixpath.dirname(_manual_path(page)) or ".")
         return f"[{link['text']}]({path}{link['anchor'] or ''})"
 
     return _PICTURE.sub(r"\1", _CODE_OR_LINK.sub(rewrite, text))

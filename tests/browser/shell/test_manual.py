@@ -11,7 +11,9 @@ from playwright.sync_api import expect
 
 from orchestrator.utils.errors import LabError
 from orchestrator.web._manual import build, sources
+from orchestrator.web.assets._docs import table_rows
 from tests.support.skips import missing_tool
+from tests.support.thorough import THOROUGH
 from tests.support.web.static_site import served, small_site
 
 pytestmark = pytest.mark.needs("npm")
@@ -107,6 +109,92 @@ def test_first_result_of_a_search_answers_the_question(tab):
     tab.get_by_role("combobox").fill("How do I publish on GitHub Pages?")
     tab.locator('ol a[href*="?h="]').first.click()
     expect(tab.locator("#github-pages")).to_be_visible()
+
+
+def test_search_for_a_glossary_term_finds_its_definition_first(tab, root):
+    glossary = root / "docs/reference/glossary.md"
+    sections = re.findall(r"^## (.*)", glossary.read_text("utf-8"), re.MULTILINE)
+    terms = [row[0] for row in table_rows(glossary, *sections)]
+    assert len(terms) > 70
+    if not THOROUGH:
+        # These start a longer term or the title of a page, or consist of several words.
+        terms = ["Accept", "Learn", "node", "run", "checker", "no-op", "power loss"]
+    tab.goto("manual/index.html")
+    tab.locator(".md-search__button").click()
+    first = tab.get_by_role("option").first
+    questions = {term: term for term in terms} | {"Why should there be a quorum?": "quorum"}
+    for question, term in questions.items():
+        tab.get_by_role("combobox").fill(question)
+        expect(first.locator("h2")).to_have_text(term)
+        assert "/glossary.html" in first.get_attribute("href")
+    first.click()
+    expect(tab.locator("tr:target td").first).to_have_text("quorum")
+    expect(tab.locator("tr:target")).to_be_in_viewport()
+
+
+def test_front_page_links_students_into_the_web_ui_of_this_site(manual):
+    links = re.findall(r'href="\.\./index\.html#(\w+)', (manual / "index.html").read_text("utf-8"))
+    assert links == ["intro", "lessons", "write"]
+
+
+def copied_blocks(tab, selector):
+    """Press the copy button of each of these blocks, and return the texts from the clipboard."""
+    tab.context.grant_permissions(["clipboard-read"])
+    texts = []
+    for block in tab.locator(selector).all():
+        block.locator("[data-clipboard-target]").click()
+        texts.append(tab.evaluate("navigator.clipboard.readText()"))
+    return texts
+
+
+def test_example_that_a_guide_names_can_be_copied(tab, root):
+    tab.goto("manual/how-to/replicate-a-service.html")
+    tab.get_by_role("link", name="tickets.py").click()
+    tab.wait_for_url("**/examples/*")
+    source = (root / "examples/tickets.py").read_text("utf-8")
+    assert copied_blocks(tab, ".highlight") == [source.rstrip()]
+
+
+def test_copy_button_copies_only_the_commands(tab, root):
+    pages = sources.pages(root)
+    for name in pages if THOROUGH else ["overview.md", "tutorial/your-own-paxos.md"]:
+        expected = []
+        for block in MarkdownIt().parse(pages[name]):
+            if block.info == "console":
+                expected.append(re.findall(r"^\$ (.*)", block.content, re.MULTILINE))
+            elif block.info == "sh":
+                expected.append(re.sub(r"(?m)(^| )# .*", "", block.content).splitlines())
+        if expected:
+            tab.goto(f"manual/{name.removesuffix('.md')}.html")
+            texts = copied_blocks(tab, ".language-console, .language-sh")
+            assert [commands(text.splitlines()) for text in texts] == [*map(commands, expected)]
+            expect(tab.locator(".language-text button:visible")).to_have_count(0)
+
+
+def commands(lines):
+    return [line.strip() for line in lines if line.strip()]
+
+
+@pytest.mark.parametrize("size", [LAPTOP, PHONE], ids=["laptop", "phone"])
+@pytest.mark.parametrize("name", ["settings", "cli"] if THOROUGH else ["settings"])
+def test_no_name_breaks_across_lines(tab, size, name):
+    tab.set_viewport_size(size)
+    tab.goto(f"manual/reference/{name}.html")
+    broken = tab.locator("article :not(pre) > code").evaluate_all(
+        """all => all.filter(code => /^[\\w-]+$/.test(code.textContent))
+            .filter(code => new Set([...code.getClientRects()].map(box => box.top)).size > 1)
+            .map(code => code.textContent)"""
+    )
+    assert broken == []
+    assert tab.evaluate("document.documentElement.scrollWidth") <= size["width"]
+
+
+def test_rules_get_most_of_the_width_of_a_phone(tab):
+    tab.set_viewport_size(PHONE)
+    tab.goto("manual/explanation/paxos.html")
+    rule = tab.locator("#the-rules ~ div table").first.locator("td").last.bounding_box()
+    assert rule["width"] > PHONE["width"] * 0.55
+    assert rule["x"] + rule["width"] <= PHONE["width"]
 
 
 @pytest.mark.parametrize(("colors", "scheme"), [("light", "default"), ("dark", "slate")])

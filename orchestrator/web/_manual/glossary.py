@@ -1,0 +1,48 @@
+"""The glossary's terms as search results. Zensical would index each table as one long text."""
+
+import json
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, Final
+
+_PAGE: Final = "reference/glossary.html"
+_ROW: Final = re.compile(r"<tr>(\s*<td>(?P<term>[^<]+)</td>.*?)</tr>", re.DOTALL)
+
+
+def index_terms(manual: Path) -> None:
+    """Give each row of the rendered glossary an anchor and its own entry in the search index."""
+    page, index_file = manual / _PAGE, manual / "search.json"
+    if not page.is_file():
+        return
+    html = page.read_text("utf-8")
+    with_anchors = _ROW.sub(lambda row: f'<tr id="{_anchor(row["term"])}">{row[1]}</tr>', html)
+    page.write_text(with_anchors, "utf-8")
+
+    # Equally good results keep the order of the index. A word also matches longer words, so
+    # "Accept" must come before "acceptor".
+    terms = sorted(_entries(html), key=lambda entry: len(entry["title"]))
+    index = json.loads(index_file.read_bytes())
+    others = [item for item in index["items"] if not item["location"].startswith(f"{_PAGE}#")]
+    index_file.write_text(json.dumps({**index, "items": terms + others}), "utf-8")
+
+
+def _entries(html: str) -> Iterator[dict[str, Any]]:
+    for table in re.findall(r"<table>.*?</table>", html, re.DOTALL):
+        _, *columns = re.findall(r"<th>(.*?)</th>", table)
+        for row in _ROW.finditer(table):
+            term, *cells = re.findall(r"<td>(.*?)</td>", row[0])
+            parts = [f"{column}: {cell}" for column, cell in zip(columns, cells, strict=True)]
+            # The search ranks by how early the title, the path and the text match, in that order.
+            yield {
+                "location": f"{_PAGE}#{_anchor(term)}",
+                "level": 3,
+                "title": term,
+                "path": ["Glossary", term],
+                "text": " ".join([f"{term}.", *parts]),
+                "tags": [],
+            }
+
+
+def _anchor(term: str) -> str:
+    return term.lower().replace(" ", "-")
