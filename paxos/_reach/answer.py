@@ -5,7 +5,7 @@ from typing import Any, Final
 
 from paxos._reach import staging
 from paxos._reach.question import Question, read_question
-from paxos._reach.reasons import assumptions, first_obstacle, joined, names
+from paxos._reach.reasons import assumptions, disagreement, first_obstacle, joined, names
 from paxos._reach.search import History, find_continuation, find_history, proposable_values
 
 _ANY: Final = ""
@@ -25,6 +25,7 @@ class Answer:
     chosen: dict[str, Any] | None = None
     can_be_chosen: dict[str, Any] | None = None
     obstacle: dict[str, str] | None = None
+    disagreement: str | None = None
     scenario: dict[str, Any] | None = None
 
     def as_json(self) -> dict[str, Any]:
@@ -54,16 +55,17 @@ def answer(text: str) -> Answer:
     can_be_chosen, future = choosable_values(question)
     scenario = staging.scenario_of(question, history, past)
     staging.confirm(question, history, scenario)
-    rows = _rows(question, history)
+    rows, difference = _rows(question, history), disagreement(question)
     return Answer(
         str(question),
         possible=True,
-        headline="Possible.",
+        headline="Possible in the paper, but not in Paxos Lab." if difference else "Possible.",
         explanation=[*_unseen(question, history), past, future, _confirmation(question, rows)],
         assumptions=assumptions(question),
         history=rows,
         chosen=chosen,
         can_be_chosen=can_be_chosen,
+        disagreement=difference,
         scenario=scenario,
     )
 
@@ -105,11 +107,12 @@ def choosable_values(question: Question) -> tuple[dict[str, Any], str]:
         return {"any": False, "values": direct}, text
     value, history = next(iter(late.items()))
     run = next(one for one in history if one.late)
+    ballot = question.name(run.ballot)
     text = (
         f"A new ballot that finds this table can choose only {joined(direct, 'or')}. In some "
         f"histories, {joined(late, 'or') or 'any other value'} can still be chosen too: for "
-        f"example, a delayed Accept({question.name(run.ballot)}, {value or 'that value'}) may "
-        f"first reach {joined(names(run.late))}."
+        f"example, if ballot {ballot} completes phase 1, its Accept({ballot}, "
+        f"{value or 'that value'}) may reach {joined(names(run.late))} before the new ballot does."
     )
     return {
         "any": _ANY in late,
@@ -145,6 +148,8 @@ def _confirmation(question: Question, rows: list[dict[str, Any]]) -> str:
     if not rows:
         return "This is the state in which the acceptors start."
     text = "This history ran on Paxos Lab's roles, and passed the checker."
+    if question.with_promise_below_vote():
+        text += f" Because of rule 2b, it ends in {question.with_raised_promises()}."
     pairs = ((row["ballot"], row["ballot_in_run"]) for row in rows)
     if renamed := [f"{given} is {real}" for given, real in pairs if given != real]:
         text += f" In that run, ballot {joined(renamed)}."

@@ -1,9 +1,10 @@
 """A table of acceptor states, read from the forms in which people write one."""
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final, NamedTuple
 
+from paxos._reach.acceptor_names import positions
 from paxos.protocol import node_name
 
 NEVER: Final = -1
@@ -13,7 +14,13 @@ _ROUND_LIMIT: Final = 1_000_000
 _LIMIT_CHARS: Final = 500
 
 _BALLOT: Final = r"[0-9]+(?:\.n?[1-9])?"
-_NONE: Final = r"none|nothing|null|nil|empty|n/a|[-_⊥∅Ø\u2013\u2014]+"
+_NONE: Final = r"none|nothing|null|nil|empty|n/a|[-_⊥⟂∅⌀Ø\u2013\u2014]+"
+_MAYBE_NONE: Final = r"[εϵɛ]|undef(?:ined)?|unset|nan|\$?\\(?:bot|perp|emptyset|epsilon)\$?"
+_MAYBE_NONE_IN_ROUND_0: Final = (
+    r"0+|-1|[φϕλ]|na|nul|void|blank|bot(?:tom)?|eps(?:ilon)?|no[-_]?val(?:ue)?"
+    r"|[^\w\U0001f300-\U0001faff]+"
+)
+"""Round 0 often stands for the initial state. The last pattern matches symbols, but not emoji."""
 _WORD: Final = r"""[^\s,;:|@()<>\[\]{}⟨⟩'"\u2018\u2019“”]+(?<![.?])"""
 """A value without quotes. A final full stop or question mark belongs to the sentence."""
 _VALUE: Final = rf"""{_WORD}|"[^"]+"|'[^'"]+'|“[^”"]+”|\u2018[^\u2019"]+\u2019"""
@@ -24,15 +31,37 @@ _ENTRY: Final = re.compile(
     (?:(?P<ballot>{_BALLOT}|-1|{_NONE})\s*(?(open)[,:;]|[:=])\s*(?P<value>{_VALUE})|{_NONE})
     (?(open)\s*[)>\]}}⟩])
     (?:[\s,]*(?:@|promised)\s*(?P<promised>{_BALLOT}|{_NONE}))?
-    (?:\.?[\s,;|]+(?:and\s+)?|$|(?=[(<\[⟨]))
+    (?P<separator>\.?[\s,;|]+(?:and\s+)?|$|(?=[(<\[⟨]))
     """,
     re.VERBOSE | re.IGNORECASE,
 )
-_FORMS: Final = "Write the ballot and then the value, as in 1:x, (1, x) or 2.n3:x, or write none"
+_IN_A_SHELL: Final = "in a shell, put single quotes around the whole table"
+_WRITE_NONE: Final = "Write none for an acceptor that has accepted nothing"
+_FORMS: Final = (
+    "Write the ballot and then the value, as in 1:x, (1, x) or 2.n3:x, or write none. Add a promise "
+    f'as in 1:x@4. A value with a space needs quotes, as in 1:"a b"; {_IN_A_SHELL}'
+)
 
 
 class QuestionError(ValueError):
     """A question that cannot be read, or is beyond the limits."""
+
+
+class _Row(NamedTuple):
+    """An entry as text, with "" for none, and ``None`` for a promise that is not given."""
+
+    name: str
+    ballot: str
+    value: str
+    promised: str | None
+
+    def __str__(self) -> str:
+        word = "none"
+        if self.value:
+            is_mark = _is_none(self.value) or _could_mean_nothing(self.ballot, self.value)
+            is_plain = re.fullmatch(_WORD, self.value) and not is_mark
+            word = f"{self.ballot}:{self.value}" if is_plain else f'{self.ballot}:"{self.value}"'
+        return word if self.promised is None else f"{word}@{self.promised or 'none'}"
 
 
 class Entry(NamedTuple):
@@ -81,14 +110,24 @@ class Question:
         round_, owner = divmod(ballot, self.owner_count)
         return f"{round_}.{node_name(owner + 1)}" if self.owner_count > 1 else str(round_)
 
+    def with_promise_below_vote(self) -> list[int]:
+        """List the acceptors whose given promise is below the ballot that they have accepted."""
+        return [at for at, one in enumerate(self.entries) if not one.may_have_promised(one.ballot)]
+
+    def with_raised_promises(self) -> "Question":
+        """Return the table that results if accepting a ballot also promises it."""
+        entries = (
+            one if one.may_have_promised(one.ballot) else one._replace(promised=one.ballot)
+            for one in self.entries
+        )
+        return replace(self, entries=tuple(entries))
+
     def __str__(self) -> str:
-        words = []
-        for ballot, value, promised in self.entries:
-            is_plain = re.fullmatch(_WORD, value) and not _is_none(value)
-            shown = value if is_plain else f'"{value}"'
-            word = f"{self.name(ballot)}:{shown}" if value else "none"
-            words.append(word if promised is None else f"{word}@{self.name(promised)}")
-        return " ".join(words)
+        rows = (
+            _Row("", self.name(ballot), value, None if promised is None else self.name(promised))
+            for ballot, value, promised in self.entries
+        )
+        return " ".join(map(str, rows))
 
 
 def read_question(text: str) -> Question:
@@ -98,7 +137,7 @@ def read_question(text: str) -> Question:
         QuestionError: an entry cannot be read, or the table is beyond the limits.
     """
     rows = _rows(text)
-    ballots = [one for ballot, _, promised in rows for one in (ballot, promised) if one]
+    ballots = [one for row in rows for one in (row.ballot, row.promised) if one]
     if any(int(one.partition(".")[0]) > _ROUND_LIMIT for one in ballots):
         raise QuestionError(f"ballots may be at most {_ROUND_LIMIT:,}; use smaller numbers")
     owners = [int(one[-1]) for one in ballots if "." in one]
@@ -112,48 +151,123 @@ def read_question(text: str) -> Question:
 
     entries = tuple(
         Entry(number(ballot), value, None if promised is None else number(promised))
-        for ballot, value, promised in rows
+        for _, ballot, value, promised in rows
     )
     has_round_0 = any(number(one) < owner_count for one in ballots)
     return Question(entries, 0 if has_round_0 else owner_count, owner_count)
 
 
-def _rows(text: str) -> list[tuple[str, str, str | None]]:
-    """Return each entry's ballot, value and promise as text, with "" for none."""
-    rest = " ".join(text.replace("\ufeff", "").replace("\u2212", "-").split())
-    rest = rest.removesuffix("?").removesuffix(".").strip(" |")
-    if len(rest) > _LIMIT_CHARS or not rest.isprintable():
-        raise QuestionError(f"a question must have at most {_LIMIT_CHARS} printable characters")
-    if rest[:1] + rest[-1:] in ("[]", "{}") and not _ENTRY.match(rest):
-        rest = rest[1:-1].strip()
-    rows: list[tuple[str, str, str | None]] = []
+def _rows(text: str) -> list[_Row]:
+    """Split a table into its entries, in the order of the acceptors."""
+    rest = _without_frame(text)
+    rows: list[_Row] = []
     while rest:
         place = f"entry {len(rows) + 1}, at {rest[:20]!r}"
         if not (found := _ENTRY.match(rest)):
-            raise QuestionError(f"cannot read {place}. {_FORMS}. Add a promise as in 1:x@4")
-        name, ballot, value, promised = found.group("name", "ballot", "value", "promised")
-        if re.fullmatch("n[0-9]", name or "") and name != node_name(len(rows) + 1):
-            raise QuestionError(
-                f"{place}, would be called {node_name(len(rows) + 1)} in the answer. List the "
-                "acceptors in order from n1, or leave out their names"
-            )
-        has_ballot = not _is_none(ballot) and ballot != "-1"
-        if _is_none(value) and (not has_ballot or ballot == "0"):
-            ballot = value = ""
-        elif _is_none(value) or not has_ballot:
-            raise QuestionError(f"{place}, needs a ballot and a value. For a promise, write none@4")
-        elif not re.fullmatch(_WORD, value):
-            value = value[1:-1]
-        rows.append((ballot, value, promised and ("" if _is_none(promised) else promised)))
+            raise QuestionError(f"cannot read {place}. {_FORMS}")
+        rows.append(_row(found, place))
+        if len(re.findall("[,;|]", found["separator"])) > 1:
+            raise QuestionError(f"entry {len(rows) + 1} is empty. {_WRITE_NONE}")
         rest = rest[found.end() :]
+    rows = _in_order(rows)
     if len(rows) not in _ACCEPTOR_COUNTS:
         raise QuestionError(
             f"give an entry for each of 2 to 5 acceptors, not {len(rows)}, as in: 1:x 2:y none"
         )
-    if any(ballot == "0" for ballot, _, _ in rows):
+    if any(row.ballot == "0" for row in rows):
         return rows
     # Many courses start each acceptor with the promise 0.
-    return [(ballot, value, "" if promise == "0" else promise) for ballot, value, promise in rows]
+    return [row._replace(promised="") if row.promised == "0" else row for row in rows]
+
+
+def _without_frame(text: str) -> str:
+    """Remove the brackets or bars around a table, and the punctuation that ends its sentence."""
+    text = re.sub(r"\|\s*\n\s*\|", "|", text.replace("\ufeff", "").replace("\u2212", "-").strip())
+    rest = " ".join(text.split())
+    if len(rest) > _LIMIT_CHARS or not rest.isprintable():
+        raise QuestionError(f"a question must have at most {_LIMIT_CHARS} printable characters")
+    if re.search(r"[ ,;|][.?]$", rest):
+        raise QuestionError(
+            f"the final {rest[-1]!r} could be an acceptor. {_WRITE_NONE}, or remove the {rest[-1]!r}"
+        )
+    rest = rest.removesuffix("?").removesuffix(".")
+    if re.search(r"^\| ?\||\| ?\|$", rest):
+        raise QuestionError(f"the first or last entry is empty. {_WRITE_NONE}")
+    rest = rest.strip(" |")
+    if rest[:1] + rest[-1:] in ("[]", "{}") and not _ENTRY.match(rest):
+        return rest[1:-1].strip()
+    return rest
+
+
+def _row(found: re.Match[str], place: str) -> _Row:
+    """Decide whether an entry is a vote, or says that the acceptor has accepted nothing."""
+    name, ballot, value, promised = found.group("name", "ballot", "value", "promised")
+    has_ballot = not _is_none(ballot) and ballot != "-1"
+    if _is_none(value) and (not has_ballot or ballot == "0"):
+        ballot = value = ""
+    elif _is_none(value) or not has_ballot:
+        raise QuestionError(
+            f"{place}, needs a ballot and a value. {_WRITE_NONE}, or none@4 if it has promised 4"
+        )
+    elif not re.fullmatch(_WORD, value):
+        value = value[1:-1].strip()
+        if not value:
+            raise QuestionError(f"{place}, has a blank value. {_WRITE_NONE}")
+    elif _could_mean_nothing(ballot, value):
+        raise QuestionError(
+            f"{place}, could be a vote or a mark for nothing. {_WRITE_NONE}. For a vote, write "
+            f'{ballot}:"{value}"; {_IN_A_SHELL}'
+        )
+    return _Row(name or "", ballot, value, promised and ("" if _is_none(promised) else promised))
+
+
+def _in_order(rows: list[_Row]) -> list[_Row]:
+    """Sort the entries by the numbers in their names, and check that each acceptor has one."""
+    names = [row.name for row in rows if row.name]
+    if repeated := [name for name in names if names.count(name) > 1]:
+        raise QuestionError(
+            f"{repeated[0]} has two entries. Give only the proposal that it has accepted last"
+        )
+    places = positions([row.name for row in rows])
+    # A single name may be the title of the table.
+    is_partly_named = 1 < len(names) < len(rows)
+    if (is_partly_named and places != list(range(len(rows)))) or (
+        places and len(set(places)) < len(rows)
+    ):
+        raise QuestionError(
+            "cannot tell which entry belongs to which acceptor. Give each acceptor one entry, "
+            "with a name and a number of its own, as in: A1: 1:x, A2: 2:y, A3: none"
+        )
+    by_place = dict(zip(places or range(len(rows)), rows, strict=True))
+    if by_place and max(by_place) >= len(rows):
+        raise QuestionError(_gap_message(by_place))
+    for at, row in enumerate(rows, start=1):
+        if re.fullmatch("n[0-9]", row.name) and row.name != node_name(at):
+            raise QuestionError(
+                f"{row.name} would be called {node_name(at)} in the answer. List all acceptors "
+                "in order from n1"
+            )
+    return [by_place[at] for at in sorted(by_place)]
+
+
+def _gap_message(by_place: dict[int, _Row]) -> str:
+    """Show the table with and without the acceptors that its numbered names leave out."""
+    rows, count = [by_place[at] for at in sorted(by_place)], max(by_place) + 1
+    names = ", ".join(row.name for row in rows if row.name)
+    text = f"the names ({names}) skip a number, but each of 2 to 5 acceptors needs an entry."
+    if count in _ACCEPTOR_COUNTS:
+        filled = " ".join(str(by_place.get(at, "none")) for at in range(count))
+        text += f" If the others have accepted nothing, write: {filled}."
+    if len(rows) in _ACCEPTOR_COUNTS:
+        text += f" If there are no others, write: {' '.join(map(str, rows))}."
+    return text + (f" Note: {_IN_A_SHELL}." if '"' in text else "")
+
+
+def _could_mean_nothing(ballot: str, value: str) -> bool:
+    """Return whether some courses write this pair for an acceptor that has accepted nothing."""
+    is_round_0 = int(ballot.partition(".")[0]) == 0
+    marks = f"{_MAYBE_NONE}|{_MAYBE_NONE_IN_ROUND_0}" if is_round_0 else _MAYBE_NONE
+    return bool(re.fullmatch(marks, value, re.IGNORECASE))
 
 
 def _is_none(text: str | None) -> bool:

@@ -1,11 +1,14 @@
 """The sentences that explain a history, or why a table has none."""
 
 from collections.abc import Iterable
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from paxos._reach.question import NEVER, Question
 from paxos._reach.search import BallotRun, History, can_propose, majorities
 from paxos.protocol import node_name
+
+_SPARE_VALUES: Final = "wvutsr"
+"""More values than a table can hold."""
 
 
 class Obstacle(NamedTuple):
@@ -27,12 +30,31 @@ def joined(words: Iterable[str], conjunction: str = "and") -> str:
     return f"{', '.join(first)} {conjunction} {last}" if first else last
 
 
+def client_value(question: Question, history: History, run: BallotRun) -> str:
+    """Return the value that a ballot's client requests.
+
+    If a Promise reports a proposal, it is a value outside the table, so that the proposer must
+    give it up.
+    """
+    if _highest_report(history, run) is None:
+        return run.value
+    taken = {one.value.lower() for one in question.entries}
+    return next(value for value in _SPARE_VALUES if value not in taken)
+
+
+def _highest_report(history: History, run: BallotRun) -> BallotRun | None:
+    reports = [one for one in history if one.ballot < run.ballot and one.voters & run.promisers]
+    return reports[-1] if reports else None
+
+
 def ballot_text(question: Question, history: History, run: BallotRun) -> str:
     """Describe one ballot of a history in a line."""
-    reports = [one for one in history if one.ballot < run.ballot and one.voters & run.promisers]
     reported = "nothing is reported"
-    if reports:
-        reported = f"highest report ({question.name(reports[-1].ballot)}, {reports[-1].value})"
+    if report := _highest_report(history, run):
+        reported = (
+            f"the highest report is ({question.name(report.ballot)}, {report.value}), so the "
+            f"proposer gives up its client's value {client_value(question, history, run)}"
+        )
     return (
         f"Ballot {question.name(run.ballot)}: {' '.join(names(run.promisers))} promise; {reported}; "
         f"{' '.join(names(run.voters))} accept{'s' if len(run.voters) == 1 else ''} {run.value}."
@@ -104,6 +126,18 @@ def _forced_values(question: Question, ballot: int, value: str) -> str:
     )
 
 
+def disagreement(question: Question) -> str | None:
+    """Explain why a table that the paper allows is impossible under our rule 2b, if it is."""
+    if not (acceptors := question.with_promise_below_vote()):
+        return None
+    return (
+        f"The promise of {joined(names(acceptors))} is below the accepted ballot. "
+        '"Paxos Made Simple" allows that, because there only a Prepare raises the promise. In '
+        "Paxos Lab (rule 2b) and in many courses, accepting a ballot also promises it, so this "
+        "state is impossible. Check which rule your course uses."
+    )
+
+
 def assumptions(question: Question) -> list[str]:
     """State the model in which the answer holds."""
     found = [
@@ -120,10 +154,6 @@ def assumptions(question: Question) -> list[str]:
     ]
     if any(one.promised is None for one in question.entries):
         found.append("A promise that is not given may be for any ballot.")
-    if any(not one.may_have_promised(one.ballot) for one in question.entries):
-        found.append(
-            "A promise may be below the accepted ballot, as in the paper. That is impossible if "
-            "accepting also raises the promise, as it does in Paxos Lab, whose run shows the "
-            "higher number."
-        )
+    if question.with_promise_below_vote():
+        found.append("A promise may be below the accepted ballot, as in the paper.")
     return found

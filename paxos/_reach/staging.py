@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from paxos._reach.question import NEVER, Question
-from paxos._reach.reasons import ballot_text, joined, names
+from paxos._reach.reasons import ballot_text, client_value, joined, names
 from paxos._reach.search import History
 from paxos.protocol import Acceptor, Ballot, Proposal, node_name
 from paxos.scenario import parse
@@ -54,7 +54,7 @@ def scenario_of(question: Question, history: History, notice: str) -> dict[str, 
     """Return the scenario that ends with the table on the acceptors' disks."""
     return {
         "version": 1,
-        "title": f"How the acceptors reach {question}",
+        "title": f"How the acceptors reach {question.with_raised_promises()}",
         "manual": True,
         "predict": "Is a value chosen at the end, and which values can still be chosen?",
         "nodes": node_count(question),
@@ -77,13 +77,13 @@ def confirm(question: Question, history: History, scenario: Mapping[str, Any]) -
     is_chosen = any(len(one.voters) >= question.majority for one in history)
     assert any(verdict.chosen.values()) == is_chosen, f"the checker disagrees about {question}"
     ballots = real_ballots(question, history) | {NEVER: Ballot.ZERO}
-    for node, entry in enumerate(question.entries, start=1):
+    for node, entry in enumerate(question.with_raised_promises().entries, start=1):
         instance = run.world.instance(node)
         acceptor = instance.acceptor if instance else Acceptor(1)
         expected = Proposal(ballots[entry.ballot], entry.value) if entry.value else None
         assert acceptor.accepted == expected, f"the history of {question} ends in {acceptor}"
         if entry.promised is not None:
-            promised = ballots[max(entry.promised, entry.ballot)]
+            promised = ballots[entry.promised]
             assert acceptor.promised == promised, f"the history of {question} ends in {acceptor}"
 
 
@@ -108,7 +108,7 @@ def _steps(question: Question, history: History) -> Iterator[Step]:
             yield {"start": owner}
         used.add(owner)
         yield {"say": lines[number], "next_round": {"node": owner, "round": ballot.round}}
-        value = run.value if run else "unused"
+        value = client_value(question, history, run) if run else "unused"
         yield {"propose": {"name": f"client-{ballot.round}-{owner}", "at": owner, "value": value}}
         promisers = names(run.promisers) if run else []
         others = _other_promisers(question, history, number)

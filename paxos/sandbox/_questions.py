@@ -14,6 +14,10 @@ from paxos.sandbox.recipe import MOST_LINES, MOST_TEXT, VERSION, SandboxError, r
 from paxos.sandbox.running import played
 
 _LAST_CAPTION: Final = "The acceptors are now in the state that the question describes."
+_LAST_CAPTION_WITH_RAISED_PROMISES: Final = (
+    "The acceptors have now accepted the question's proposals. But its state is not reached: "
+    "in Paxos Lab, accepting a ballot also raises the promise to that ballot."
+)
 
 
 def reach(text: str) -> dict[str, Any]:
@@ -26,7 +30,8 @@ def reach(text: str) -> dict[str, Any]:
         found = answer(text)
     except QuestionError as error:
         raise SandboxError(str(error)) from error
-    recipe = None if found.scenario is None else _recipe(found.scenario)
+    last_caption = _LAST_CAPTION_WITH_RAISED_PROMISES if found.disagreement else _LAST_CAPTION
+    recipe = None if found.scenario is None else _recipe(found.scenario, last_caption)
     return {**found.as_json(), "table": _table(read_question(text)), "recipe": recipe}
 
 
@@ -41,9 +46,9 @@ def _table(question: Question) -> list[dict[str, str | None]]:
     ]
 
 
-def _recipe(scenario: Mapping[str, Any]) -> dict[str, Any]:
+def _recipe(scenario: Mapping[str, Any], last_caption: str) -> dict[str, Any]:
     commands: list[dict[str, Any]] = []
-    for step in [*scenario["steps"], {"say": _LAST_CAPTION}]:
+    for step in [*scenario["steps"], {"say": last_caption}]:
         caption = {"say": shorten(step["say"], MOST_TEXT)} if "say" in step else {}
         action = {key: value for key, value in step.items() if key != "say"}
         commands.append({"after": MOST_LINES, "do": action, **caption})

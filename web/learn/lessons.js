@@ -8,7 +8,7 @@ import { SINGLE_LESSONS } from "../lessons/single_lessons.js";
 import { MULTI_LESSONS } from "../lessons/multi_lessons.js";
 import { guided, left, writing } from "../state/learn.js";
 import { WRITE_KEY } from "../state/progress.js";
-import { liveStep, repairStep } from "./next_steps.js";
+import { examStep, liveStep, repairStep } from "./next_steps.js";
 import { progressRow, resultMark } from "./progress.js";
 import { words } from "./words.js";
 
@@ -41,7 +41,7 @@ export function lessonList(app, acts) {
         ${MULTI_LESSONS.map(({ id }, index) => card(acts, id, SINGLE_LESSONS.length + index + 1))}
       </ol>
       <h3>${words.afterLessons}</h3>
-      ${repairStep(app)} ${liveStep()}
+      ${examStep()} ${repairStep(app)} ${liveStep()}
     </section>
   `;
 }

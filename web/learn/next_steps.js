@@ -11,6 +11,8 @@ export function canRunCode({ sandbox }) {
   return sandbox.engine !== "missing" && sandbox.runsOn !== "server";
 }
 
+export const examStep = () => html`<p data-step="exam"><a href="#reach">${words.examTitle}</a> ${words.examStep}</p>`;
+
 /** @param {App} app */
 export const repairStep = (app) => html`<p data-step="repair">
   <a href="#variants&fix">${words.repairStart}</a>: ${words.repairStep}

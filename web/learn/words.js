@@ -53,6 +53,8 @@ export const words = {
   resetProgress: "Reset progress",
   confirmReset: "Forget all answers, results and code",
   afterLessons: "After the lessons",
+  examTitle: "Can this happen?",
+  examStep: "Type the acceptor states of an exam question, and see whether Paxos can reach them.",
   repairStep: "open a broken variant, edit its Python code, and let the checkers test your fix.",
   repairCommand: "This needs Pyodide: run `make pyodide` in a clone of the project, and then `make web`.",
   liveTitle: "Go on to a live cluster",

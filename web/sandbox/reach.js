@@ -6,6 +6,7 @@
 
 import { recipe } from "../recipe/recipes.js";
 import { sentenceOf } from "../state/actions.js";
+import { left } from "../state/learn.js";
 import { NO_QUESTION } from "../state/sandbox.js";
 import { drawn, typed } from "../utils/field.js";
 import { prose } from "../utils/prose.js";
@@ -111,12 +112,16 @@ function prediction(acts) {
 
 /** @param {Reach} reach @param {Acts} acts */
 function result({ answer, guess }, acts) {
-  const isRight = guess === answer.possible;
   const history = answer.history.map((/** @type {{text: string}} */ ballot) => ballot.text);
-  const watch = () => acts.openSandbox(recipe(answer.recipe), 0);
+  const watch = () => {
+    // The list of lessons may be open behind the sheet, and would hide the run.
+    acts.update(left);
+    return acts.openSandbox(recipe(answer.recipe), 0);
+  };
   return html`
-    ${guess === null ? nothing : html`<p data-right=${isRight}>${isRight ? texts.right : texts.wrong}</p>`}
+    ${guess === null ? nothing : feedback(guess, answer)}
     <h3 id="reach-step" tabindex="-1" data-possible=${answer.possible}>${answer.headline}</h3>
+    ${answer.disagreement ? html`<p data-note="disagreement">${answer.disagreement}</p>` : nothing}
     <p>${answer.explanation.join(" ")}</p>
     ${folded(texts.history, history)} ${folded(texts.assumptions, answer.assumptions)}
     <p class="reach-row">
@@ -124,6 +129,13 @@ function result({ answer, guess }, acts) {
       <button data-action="reach-again" @click=${() => advance(acts, NO_QUESTION)}>${texts.again}</button>
     </p>
   `;
+}
+
+/** @param {boolean} guess @param {{possible: boolean, disagreement: string | null}} answer */
+function feedback(guess, { possible, disagreement }) {
+  if (disagreement) return html`<p data-right="either">${texts.either}</p>`;
+  const isRight = guess === possible;
+  return html`<p data-right=${isRight}>${isRight ? texts.right : texts.wrong}</p>`;
 }
 
 /** @param {string} title @param {string[]} sentences */

@@ -25,6 +25,7 @@ export const reachWords = {
   skip: "Show me the answer",
   right: "✓ Your prediction is right.",
   wrong: "✗ Your prediction is wrong.",
+  either: "Either prediction can be right: it depends on the rules.",
   history: "The history, ballot by ballot",
   assumptions: "Assumptions",
   watch: "Watch the run",

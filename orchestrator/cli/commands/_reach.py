@@ -1,5 +1,6 @@
 """The ``reach`` command, implemented in :mod:`paxos._reach`."""
 
+import re
 import shlex
 import sys
 from pathlib import Path
@@ -14,7 +15,23 @@ from paxos._reach.answer import Answer, answer
 from paxos._reach.question import QuestionError
 
 
-@click.command("reach")
+class _ReachCommand(click.Command):
+    """A command that does not silently drop ``--``, which tables also use as a mark for nothing."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        after = args[args.index("--") + 1 :] if "--" in args else None
+        rest = super().parse_args(ctx, args)
+        # An entry such as -1:none would look like an option without the "--".
+        if ctx.resilient_parsing or after is None or any(re.match(r"-\d", one) for one in after):
+            return rest
+        advice = "Write none for an acceptor that has accepted nothing"
+        if len(ctx.params["entries"]) > len(after):
+            raise LabError(f"'--' could be an acceptor or the end of the options. {advice}")
+        click.echo(f"The first '--' ends the options, and is not an acceptor.\n{advice}.", err=True)
+        return rest
+
+
+@click.command("reach", cls=_ReachCommand)
 @click.argument("entries", nargs=-1, metavar="ENTRY...")
 @click.option(
     "--save",
@@ -65,6 +82,7 @@ def _text(found: Answer, width: int) -> str:
     assumed = [row for one in found.assumptions for row in wrapped(one, width, "- ", "  ")]
     paragraphs = [
         wrapped(f"{found.headline.removesuffix('.')}: {found.question}", width),
+        wrapped(found.disagreement, width) if found.disagreement else [],
         history,
         [row for one in found.explanation for row in wrapped(one, width)],
         ["Assumptions:", *assumed],

@@ -127,6 +127,45 @@ def test_command_exits_with_the_answer_and_saves_a_possible_history(tmp_path, ca
         assert [(one.ballot.round, one.value) for one in held] == [(1, "no"), (2, "7"), (20, "no")]
 
 
+@pytest.mark.parametrize(
+    ("arguments", "code", "has_note"),
+    [
+        ("1:x -- 2:x", 2, True),
+        ("1:x 2:x --", 2, True),
+        ("-- 1:x 2:x", 0, True),
+        ("1:x -- -1:none", 0, False),
+    ],
+)
+def test_command_never_drops_two_dashes_silently(capsys, arguments, code, has_note):
+    with pytest.raises(SystemExit) as end:
+        run(["reach", "--json", *arguments.split()])
+    assert (end.value.code, "'--'" in capsys.readouterr().err) == (code, has_note)
+
+
+def test_state_that_only_the_paper_allows_is_marked_before_its_history(capsys):
+    found = answer("2:x@1 2:x@2 none@2")
+    assert found.possible
+    assert found.scenario["title"].endswith("2:x@2 2:x@2 none@2")
+    agreed = answer("2:x@2 2:x@2 none@2")
+    assert agreed.disagreement is None
+    assert agreed.headline != found.headline
+    with pytest.raises(SystemExit) as end:
+        run(["reach", found.question])
+    assert end.value.code == 0
+    assert capsys.readouterr().out.split("\n\n")[1].split() == found.disagreement.split()
+
+
+def test_client_requests_another_value_exactly_if_a_promise_reports_one():
+    found = answer("1:w 3:w 4:y")
+    requested = [step["propose"]["value"] for step in found.scenario["steps"] if "propose" in step]
+    assert requested == ["w", "y", "v", "v"]
+    assert [one["value"] for one in found.history] == ["w", "y", "w", "y"]
+
+
+def test_ballot_without_a_vote_is_not_said_to_have_sent_its_accept():
+    assert "if ballot 2 completes phase 1" in answer("1:x none 3:y").explanation[1]
+
+
 def test_answer_names_the_checker_only_if_there_were_events_to_check():
     assert "checker" in answer("none none@1 none").explanation[-1]
     assert "checker" not in answer("none none none").explanation[-1]

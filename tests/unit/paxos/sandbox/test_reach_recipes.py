@@ -58,6 +58,12 @@ def test_fork_at_a_caption_keeps_the_events_before_it() -> None:
         assert played(fork(recipe, at, {"kill": "n3"}, {}))[1][:at] == lines[:at]
 
 
+def test_last_caption_differs_if_the_run_cannot_end_in_the_table() -> None:
+    raised, exact = (ask(f"2:x@{promise} 2:x none")["result"]["recipe"] for promise in (1, 2))
+    assert raised["title"] == exact["title"]
+    assert raised["commands"][-1]["say"] != exact["commands"][-1]["say"]
+
+
 def test_impossible_table_has_no_recipe() -> None:
     found = ask("1:x 1:x 2:y@3")["result"]
     assert (found["possible"], found["recipe"]) == (False, None)

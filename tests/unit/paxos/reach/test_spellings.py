@@ -1,0 +1,113 @@
+"""Each spelling of a table is read as that table, or is refused with advice that works."""
+
+import random
+import re
+
+import pytest
+
+from paxos._reach.question import QuestionError, read_question
+from tests.support.thorough import THOROUGH
+
+VOTES = ["{}:{}", "({},{})", "({}, {})", "<{}, {}>", "⟨{}, {}⟩", '({}, "{}")']
+NOTHING = [
+    *(
+        "none",
+        "-",
+        "--",
+        "⊥",
+        "⟂",
+        "N/A",
+        "?",
+        "",
+        "ε",
+        "0",
+        "()",
+        "(-,-)",
+        "(-1,-1)",
+        "(-1, null)",
+    ),
+    *("(0,0)", "(0,⊥)", "(0,⟂)", "(0,ε)", "(0,-1)", "(0,*)", "(0,?)", "(0,λ)", "(0, undefined)"),
+    *('(0, "")', '(0, " ")', r"(0,\bot)"),
+]
+NAMES = [None, "n{}", "S{}", "a_{}", "Acceptor {}"]
+
+
+def spelling(generator, table):
+    """Write a table in a random way. With names, it may be shuffled and omit an empty acceptor."""
+    vote, nothing, name = map(generator.choice, (VOTES, NOTHING, NAMES))
+    entries = [vote.format(*one) if one else nothing for one in table]
+    if name:
+        entries = [f"{name.format(at)}: {one}" for at, one in enumerate(entries, start=1)]
+        # Nothing reveals a missing last acceptor.
+        omissible = [at for at, one in enumerate(table[:-1]) if not one]
+        if omissible and generator.random() < 0.5:
+            del entries[generator.choice(omissible)]
+        if generator.random() < 0.3:
+            generator.shuffle(entries)
+    if not nothing:  # An empty entry is visible only between bars.
+        return f"| {' | '.join(entries)} |"
+    text = generator.choice([" ", ", ", "; ", " | ", "\n"]).join(entries)
+    return generator.choice(["{}", "{}", "{}.", "[{}]"]).format(text)
+
+
+def test_each_spelling_gives_the_same_table_or_a_refusal():
+    generator = random.Random(1)
+    count, read_count = 10_000 if THOROUGH else 2_000, 0
+    for _ in range(count):
+        votes = [(0, "x"), (1, "x"), (1, "0"), (2, "y"), (20, "5"), None, None, None]
+        table = generator.choices(votes, k=generator.randint(2, 5))
+        plain = " ".join(f"{one[0]}:{one[1]}" if one else "none" for one in table)
+        text = spelling(generator, table)
+        try:
+            question = read_question(text)
+        except QuestionError:
+            continue
+        assert str(question) == plain, text
+        read_count += 1
+    assert count / 4 < read_count < count
+
+
+@pytest.mark.parametrize(
+    ("text", "meaning"),
+    [
+        ("0:x (0, 5) 0:🍎", "0:x 0:5 0:🍎"),
+        ('0:"0" 1:0 (2, "ε")', '0:"0" 1:0 2:"ε"'),
+        ('(1, " x ") none', "1:x none"),
+        ("S0: 1:x, S1: none, S2: 2:y", "1:x none 2:y"),
+        ("S3: 1:x, S1: none, S2: 2:y", "none 2:y 1:x"),
+        ("node101: 1:x, node102: none", "1:x none"),
+        ("east1: 1:x, west1: none", "1:x none"),
+        ("state: 1:x none 2:y", "1:x none 2:y"),
+        ("| A: 1:x |\n| B: none |\n", "1:x none"),
+        ("[(1, x), (2, y),]", "1:x 2:y"),
+    ],
+)
+def test_clear_spelling_is_read(text, meaning):
+    assert str(read_question(text)) == meaning
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        *("(1,x) (2,y) ?", "1:x,,2:y", '(1, " ") none', "A: 1:x, A: 2:y", "S1: 1:x, S9: 2:y"),
+        *("- A: 1:x\n- B: 2:y", "A: (1,x) (2,y) B: (2,y)"),
+    ],
+)
+def test_doubtful_spelling_is_refused(text):
+    with pytest.raises(QuestionError):
+        read_question(text)
+
+
+@pytest.mark.parametrize(
+    ("text", "meanings"),
+    [
+        ("S1: (1,x), S2: (1,x), S5: (2,y)", ["1:x 1:x none none 2:y", "1:x 1:x 2:y"]),
+        ('n2: (1,"a b")@3, n3: none@0', ['none 1:"a b"@3 none@none', '1:"a b"@3 none@none']),
+        ("S3: 1:x", ["none none 1:x"]),
+    ],
+)
+def test_gap_in_the_names_is_refused_with_the_tables_that_it_may_mean(text, meanings):
+    with pytest.raises(QuestionError) as error:
+        read_question(text)
+    advised = re.findall(r"write: (.*?\.)(?: |$)", str(error.value))
+    assert [str(read_question(one)) for one in advised] == meanings
