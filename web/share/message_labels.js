@@ -14,9 +14,11 @@ export const LANE_GAP_PX = 110;
 const ROWS_PX = [36, 74, 22];
 const MARGIN_PX = 6;
 
-/** Return a name such as "Accept(2.n1, x)". @param {Flight} flight */
-function nameOf({ kind, ballot, value }) {
-  const contents = [ballot, value === null ? null : shortText(value, 12)].filter((part) => part !== null);
+/** Return a name such as "Accept(2.n1, x)" or "Promise(3.n2, (2.n1, x))". @param {Flight} flight */
+function nameOf({ kind, ballot, value, accepted }) {
+  const report = accepted === null ? "none" : `(${accepted.ballot}, ${shortText(accepted.value, 12)})`;
+  const payload = kind === "promise" ? report : value === null ? null : shortText(value, 12);
+  const contents = [ballot, payload].filter((part) => part !== null);
   return words.kinds[kind] + (contents.length === 0 ? "" : `(${contents.join(", ")})`);
 }
 
@@ -30,8 +32,15 @@ function crossings(geo, points) {
   });
 }
 
+/** Return the points below a node's message to itself, which crosses no row. @param {number[][]} points */
+function pointsBelow(points) {
+  const [[fromX, y], [toX]] = points;
+  return ROWS_PX.toSorted((one, other) => one - other).map((offset) => ({ x: (fromX + toX) / 2, y: y + offset }));
+}
+
 /**
- * Write each name once, on the first of its arrows that has room. Messages that arrived are preferred.
+ * Name each Promise, because their reports differ. Write any other name once, on the first of its
+ * arrows that has room. Messages that arrived are preferred.
  * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Palette} palette
  * @param {Drawn[]} arrows @param {number} endX where the arrows are cut off
  */
@@ -43,10 +52,11 @@ export function labelMessages(ctx, geo, palette, arrows, endX) {
   ctx.font = LABEL_FONT;
   for (const { flight, way, alpha } of arrows.toSorted((one, other) => rank(one) - rank(other))) {
     const name = nameOf(flight);
-    const key = `${flight.instance} ${name}`;
+    const key = `${flight.instance} ${name} ${flight.kind === "promise" ? flight.source : ""}`;
     if (named.has(key)) continue;
     const half = (ctx.measureText(name).width + MARGIN_PX) / 2;
-    const point = crossings(geo, way.points)
+    const isOwnPromise = flight.kind === "promise" && flight.source === flight.to;
+    const point = (isOwnPromise ? pointsBelow(way.points) : crossings(geo, way.points))
       .filter(({ x }) => x - half >= geo.gutter && x + half <= geo.width && x <= endX)
       .find(({ x, y }) => placed.every((other) => other.y !== y || Math.abs(other.x - x) >= other.half + half));
     if (point === undefined) continue;

@@ -7,11 +7,12 @@
 import { narrate } from "../log/narration.js";
 import { firstAt, geometry, laneWidth, layout } from "../spacetime/layout.js";
 import { nowX, paint, paintedArrows } from "../spacetime/spacetime.js";
+import { captionsOf } from "./captions.js";
 import { legendOf } from "./legend.js";
 import { LANE_GAP_PX, labelMessages } from "./message_labels.js";
 import { momentText, titleOf } from "./names.js";
 import { ShareError } from "../utils/pace.js";
-import { SvgContext } from "./svg.js";
+import { estimatedWidth, SvgContext } from "./svg.js";
 import { shareWords as words } from "./words.js";
 
 /** A wider picture would be unusable, and its PNG would exceed the limit on canvas size. */
@@ -93,21 +94,24 @@ function mainInstance(timeline, first, end) {
 }
 
 /**
- * Lay out the diagram with its message names and its legend.
+ * Lay out the diagram with its message names, its captions and its legend.
  * @param {View} view @param {number} width @param {Lit} lit @param {Palette} palette
+ * @param {(font: string, text: string) => number} [measure]
  */
-function annotated(view, width, lit, palette) {
+function annotated(view, width, lit, palette, measure = estimatedWidth) {
   const scene = { ...view, timeline: /** @type {Timeline} */ (view.timeline), ...lit };
   const geo = geometry(scene.timeline, view, width, LANE_GAP_PX);
   const arrows = paintedArrows(geo, scene);
   const legend = legendOf(geo, palette, arrows);
+  const captions = captionsOf(geo, scene, palette, measure);
   return {
-    height: geo.height + legend.height,
+    height: geo.height + legend.height + captions.height,
     /** @param {CanvasRenderingContext2D} ctx */
     draw(ctx) {
-      paint(ctx, geo, scene, palette);
+      paint(ctx, geo, { ...scene, stepLabels: captions.labels }, palette);
       labelMessages(ctx, geo, palette, arrows, nowX(geo, view.cursor));
       legend.draw(ctx);
+      captions.draw(ctx, geo.height + legend.height);
     },
   };
 }
@@ -118,7 +122,7 @@ function annotated(view, width, lit, palette) {
  */
 function drawn({ view, width }, lit, palette, { title, measure, ids }) {
   const timeline = /** @type {Timeline} */ (view.timeline);
-  const { height, draw } = annotated(view, width, lit, palette);
+  const { height, draw } = annotated(view, width, lit, palette, measure);
   const svg = new SvgContext(width, height, measure);
   draw(/** @type {CanvasRenderingContext2D} */ (/** @type {unknown} */ (svg)));
   const describe = (/** @type {string} */ name) => describeMessage(timeline, name);
@@ -137,7 +141,7 @@ function describeMessage(timeline, name) {
  */
 export async function pngPicture(app, lit, palette, whole) {
   const { view, width } = framed(app, whole);
-  const { height, draw } = annotated(view, width, lit, palette);
+  const { height, draw } = annotated(view, width, lit, palette, screenMeasure());
   const canvas = document.createElement("canvas");
   [canvas.width, canvas.height] = [width * 2, height * 2];
   const ctx = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));

@@ -19,6 +19,9 @@ export function fontOf(font) {
   return { style, weight, size: Number(size), family };
 }
 
+/** Estimate the width of a text in pixels. @param {string} font @param {string} text */
+export const estimatedWidth = (font, text) => [...text].length * fontOf(font).size * LETTER;
+
 /** Format a coordinate with few digits. @param {number} value */
 const short = (value) => String(Math.round(value * 100) / 100);
 
@@ -38,7 +41,7 @@ export class SvgContext {
    * @param {number} width in pixels @param {number} height
    * @param {(font: string, text: string) => number} [measure] how wide a text is
    */
-  constructor(width, height, measure = (font, text) => [...text].length * fontOf(font).size * LETTER) {
+  constructor(width, height, measure = estimatedWidth) {
     this.width = width;
     this.height = height;
     this.measure = measure;

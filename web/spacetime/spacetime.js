@@ -32,6 +32,7 @@ import { words } from "../words.js";
  * @property {number} selected a message, -1 for none
  * @property {Uint8Array | null} related the highlighted causal history
  * @property {Map<number, number>} [pins] a violation's evidence: events and their numbers
+ * @property {string[]} [stepLabels] what to write at each step instead of its caption
  */
 
 /** With more arrows or events than this, only their density is drawn. */
@@ -150,8 +151,8 @@ function axis(ctx, geo, { timeline, cursor, future }, palette) {
  * The scenario's steps, as chapters.
  * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette
  */
-function steps(ctx, geo, { timeline, cursor, future }, palette) {
-  const { stepTexts, steps: places } = timeline;
+function steps(ctx, geo, { timeline, cursor, future, stepLabels = timeline.stepTexts }, palette) {
+  const places = timeline.steps;
   ctx.font = `12.5px ${FACE}`;
   ctx.textAlign = "left";
   places.forEach((at, index) => {
@@ -164,7 +165,7 @@ function steps(ctx, geo, { timeline, cursor, future }, palette) {
     ctx.fillStyle = palette.line;
     ctx.fillRect(x, 28, 1, geo.height - geo.bottom - 28);
     const left = Math.max(x, geo.gutter) + 5;
-    const text = cutTo(ctx, stepTexts[index], end - left);
+    const text = cutTo(ctx, stepLabels[index], end - left);
     ctx.fillStyle = palette.muted;
     if (text !== "") ctx.fillText(text, left, 38);
   });

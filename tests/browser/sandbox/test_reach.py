@@ -1,6 +1,7 @@
 """The sheet "Can this happen?", from a question to its run in the sandbox."""
 
 import re
+import xml.etree.ElementTree as ET
 from pathlib import Path
 
 from playwright.sync_api import Browser, Page, expect
@@ -61,6 +62,34 @@ def test_examples_ask_for_a_prediction_first(browser: Browser, sandbox_address: 
             expect(page.locator("[data-right]")).to_have_attribute("data-right", possible)
             expect(action(page, "reach-watch")).to_have_count(int(possible == "true"))
             action(page, "reach-again").click()
+
+
+def test_lessons_lead_to_an_answer_and_a_picture_of_its_run(
+    browser: Browser, sandbox_address: str
+) -> None:
+    with visiting(browser, sandbox_address) as visit:
+        page = visit("#lessons")
+        page.locator("[data-step=exam] a").click()
+        expect(page.locator(".sheet-reach input")).to_be_visible()
+        page.evaluate("location.hash = '#reach=1:x+2:x@1+none'")
+        action(page, "reach-no").click()
+        expect(page.locator("[data-right]")).to_have_attribute("data-right", "either")
+        expect(page.locator("[data-note=disagreement]")).to_be_visible()
+        action(page, "reach-watch").click()
+        expect(page).to_have_url(LINK)
+        captions = [one["say"] for one in unpacked(page.url)["commands"] if "say" in one]
+        page.keyboard.press("End")
+        page.get_by_role("button", name="Export").click()
+        page.get_by_label("the whole run").check()
+        with page.expect_download() as download:
+            page.get_by_role("button", name="SVG picture", exact=True).click()
+        picture = ET.parse(download.value.path())  # noqa: S314
+        texts = [one.text or "" for one in picture.iterfind(".//{*}text")]
+        assert [one for one in captions if one not in " ".join(texts)] == []
+        assert sorted(one for one in texts if one.startswith("Promise(2.")) == [
+            "Promise(2.n3, (1.n1, x))",
+            "Promise(2.n3, none)",
+        ]
 
 
 def test_link_to_a_question_works_on_the_static_site(browser: Browser, tmp_path: Path) -> None:
