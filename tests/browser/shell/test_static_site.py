@@ -69,12 +69,13 @@ class TestInTheBrowser:
 
     def test_the_site_opens_with_a_story(self, opened: Published) -> None:
         page = opened.page
-        expect(page.locator(".title")).to_contain_text(TOUR)
         expect(page.locator(".say")).not_to_be_empty()
         expect(action(page, "tour")).to_be_visible()
         assert any("/stories/tour/" in url for url, _ in opened.asked)
         page.wait_for_load_state("networkidle")
         assert len(opened.asked) <= 20
+        page.locator(".welcome .close").click()
+        expect(page.locator(".title")).to_contain_text(TOUR)
 
     def test_a_lesson_opens_and_advances(self, opened: Published) -> None:
         opened.follow("#exhibit=binding")
