@@ -20,8 +20,8 @@ from paxos._exercises.grade import Grade
 _FILE_LIMIT_COUNT: Final = 5_000
 _LISTED_COUNT: Final = 5
 _TOOL_FOLDERS: Final = frozenset({"__MACOSX", "__pycache__", "node_modules", "site-packages"})
-_SUBMITTED: Final = (Kind.ANSWERS, Kind.UNANSWERED, Kind.OTHER_CODE, Kind.UNREADABLE)
-"""The kinds of file that count as a student without a folder."""
+_NOT_SUBMISSIONS: Final = (Kind.EXCLUDED, Kind.UNKNOWN, Kind.TEXT)
+"""The kinds of file that do not count as a student if they are outside any student's folder."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,7 +60,9 @@ def in_folder(folder: Path, ignored: Sequence[Path] = ()) -> Found:
     # An archive often unpacks to a single folder around the students.
     if len(students) == 1 and students[0].is_dir() and not students[0].is_symlink():
         inner = in_folder(students[0], ignored)
-        if len(inner.submissions) > 1:
+        has_several = inner.submissions and len([*inner.submissions, *inner.other_files]) > 1
+        is_one_student = other_files and any(map(has_given_name, students[0].iterdir()))
+        if has_several and not is_one_student:
             return Found(inner.submissions, other_files + inner.other_files)
     return Found([_search(one.name, one) for one in students], other_files)
 
@@ -81,8 +83,10 @@ def is_left_by_tool(path: Path) -> bool:
 
 
 def _is_submission(entry: Path) -> bool:
+    if not entry.is_file() or entry.name.lower().endswith(FILE_NAME):
+        return True
     try:
-        return not entry.is_file() or kind_of(entry, None) in _SUBMITTED
+        return kind_of(entry, entry.parent) not in _NOT_SUBMISSIONS
     except OSError:
         return True  # Its row reports the error.
 
@@ -93,7 +97,7 @@ def _search(student: str, entry: Path) -> Submission:
         if len(files) > _FILE_LIMIT_COUNT:
             problem = f"There are more than {_FILE_LIMIT_COUNT:,} files. Keep only the answers."
             return Submission(student, str(entry), problem)
-        kinds = {one: kind_of(one, None if one == entry else entry) for one in files}
+        kinds = {one: kind_of(one, entry.parent if one == entry else entry) for one in files}
         return _choose(student, entry, kinds)
     except OSError as error:
         return Submission(student, str(entry), f"{error.filename}: {error.strerror}.")
@@ -113,11 +117,11 @@ def _choose(student: str, entry: Path, kinds: Mapping[Path, Kind]) -> Submission
     def ungraded(problem: str, grade: Grade = Grade.ERROR) -> Submission:
         return Submission(student, str(entry), problem, grade)
 
-    if not files(Kind.ANSWERS) and (unreadable := files(Kind.UNREADABLE)):
+    if not files(Kind.ANSWERS, Kind.RESERVE) and (unreadable := files(Kind.UNREADABLE)):
         remedy = "Unpack it" if is_archive(unreadable[0].name) else f"Save its code as {FILE_NAME}"
         return ungraded(f"Cannot read {listed(unreadable)}. {remedy}, and grade again.")
     # A file without answers is still graded, because that explains what each exercise lacks.
-    candidates = files(Kind.ANSWERS) or files(Kind.UNANSWERED)
+    candidates = files(Kind.ANSWERS) or files(Kind.UNANSWERED) or files(Kind.RESERVE)
     candidates = list(filter(has_given_name, candidates)) or candidates
     if not candidates and (unused := files(Kind.EXCLUDED, Kind.UNKNOWN)):
         return ungraded(
@@ -129,7 +133,7 @@ def _choose(student: str, entry: Path, kinds: Mapping[Path, Kind]) -> Submission
         return ungraded(problem, Grade.MISSING)
     if len({(text_of(one) or "").strip() for one in candidates}) > 1:
         return ungraded(f"Several files differ: {listed(candidates)}. Keep one, and grade again.")
-    with_code = files(Kind.ANSWERS, Kind.UNANSWERED, Kind.UNREADABLE, Kind.EXCLUDED)
+    with_code = files(Kind.ANSWERS, Kind.RESERVE, Kind.UNANSWERED, Kind.UNREADABLE, Kind.EXCLUDED)
     others = [one for one in with_code if one not in candidates]
     note = f"Graded {listed(candidates[:1])}, and not {listed(others)}." if others else ""
     return Submission(student, str(candidates[0]), note=note)

@@ -23,8 +23,15 @@ _METHOD: Final = re.compile(rf"(?m)^[ \t]*def +({'|'.join(_NAMES)})\b")
 _METHOD_IN_MARKUP: Final = re.compile(rf"def\b.{{1,200}}({'|'.join(_NAMES)})")
 _CLASS: Final = re.compile(r"(?m)^[ \t]*class (\w+) *\(.*(?:Acceptor|Proposer|Learner)\b")
 _IMPORTS_ANSWERS: Final = re.compile(rf"(?m)^[ \t]*(from|import) +{_STEM}\b")
-_BACKUP: Final = re.compile(r"(?<![a-z])(backups?|old)(?![a-z])|(~|\.bak|\.orig)$")
-_TEST: Final = re.compile(r"(^|/)tests/|(?<![a-z])tests?(?![a-z])[^/]*$")
+_GIVEN_NAME: Final = re.compile(rf"{_STEM}( ?\(\d+\)|-\d+)?\.py(\.txt)?", re.IGNORECASE)
+_OWNERS: Final = frozenset(one.owner for one in EXERCISES)
+_BACKUP_OR_TEST: Final = re.compile(
+    rf"(~|\.bak|\.orig)$|{_STEM}[\W_]*(backup|old)[\W\d_]*\.py$|(^|/)tests/"
+)
+_MAYBE_BACKUP_OR_TEST: Final = re.compile(
+    r"(?<![a-z])((backups?|old)(?![a-z])|tests?(?![a-z])[^/]*$)"
+)
+"""These words may also be part of the name of a student or an assignment."""
 
 
 class Kind(enum.Enum):
@@ -32,6 +39,8 @@ class Kind(enum.Enum):
 
     ANSWERS = enum.auto()
     """Python code with a role's class, and an exercise that is not empty."""
+    RESERVE = enum.auto()
+    """Answers under the name of a backup or a test, which count only if no other file is there."""
     UNANSWERED = enum.auto()
     """The file of the exercises, without any answer."""
     OTHER_CODE = enum.auto()
@@ -57,22 +66,21 @@ def is_python_file(name: str) -> bool:
 
 
 def has_given_name(path: PurePath) -> bool:
-    """Return whether a file has the name that the web UI gives it."""
-    return path.name.lower().removesuffix(".txt") == FILE_NAME
+    """Return whether a file has the name that the web UI gives it, perhaps with a browser's number."""
+    return bool(_GIVEN_NAME.fullmatch(path.name))
 
 
-def kind_of(path: Path, folder: Path | None) -> Kind:
-    """Classify a file in a student's ``folder``, or one that is the student's only file."""
+def kind_of(path: Path, folder: Path) -> Kind:
+    """Classify a file. Only the part of its path below ``folder`` says what it is."""
     if is_archive(path.name):
         return Kind.UNREADABLE
-    name = path.name.lower()
-    # A single file is named after its student, who may be called Old. Ignore that part.
-    chosen_name = path.relative_to(folder).as_posix().lower() if folder else _ending(name)
-    text = text_of(path)
+    place, text = path.relative_to(folder).as_posix().lower(), text_of(path)
     with warnings.catch_warnings(action="ignore"):  # They would be about the student's code.
-        kind = _kind_by_content(name, text)
-    if _BACKUP.search(chosen_name) or _TEST.search(chosen_name) or _is_not_own_work(path, text):
+        kind = _kind_by_content(path.name.lower(), text)
+    if _BACKUP_OR_TEST.search(place) or _is_not_own_work(text or ""):
         return Kind.TEXT if kind in (Kind.TEXT, Kind.OTHER_CODE) else Kind.EXCLUDED
+    if kind is Kind.ANSWERS and _MAYBE_BACKUP_OR_TEST.search(place):
+        return Kind.RESERVE
     return Kind.UNANSWERED if kind is Kind.OTHER_CODE and has_given_name(path) else kind
 
 
@@ -83,11 +91,6 @@ def text_of(path: Path) -> str | None:
     with warnings.catch_warnings(action="ignore"):
         text = decoded(path.read_bytes())
     return None if "\0" in text else text
-
-
-def _ending(name: str) -> str:
-    """Return what follows ``my_paxos`` in a name, or else its suffix."""
-    return name.partition(_STEM)[2] or PurePath(name).suffix
 
 
 def _kind_by_content(name: str, text: str | None) -> Kind:
@@ -101,17 +104,17 @@ def _kind_by_content(name: str, text: str | None) -> Kind:
         has_code = text.lstrip().startswith(("{", "<")) and _METHOD_IN_MARKUP.search(text)
         return Kind.UNREADABLE if has_code else Kind.TEXT
     is_plain_text = PurePath(name).suffix in ("", ".txt")
-    if is_python_file(name) or (is_plain_text and (is_meant_as_code or _is_valid_python(text))):
+    if is_python_file(name) or (is_plain_text and (is_meant_as_code or _has_no_prose(text))):
         return Kind.ANSWERS if _has_answers(text) else Kind.UNANSWERED
     return Kind.UNREADABLE if is_meant_as_code else Kind.EXCLUDED
 
 
-def _is_not_own_work(path: Path, text: str | None) -> bool:
+def _is_not_own_work(text: str) -> bool:
     """Return whether a file has only Paxos Lab's classes, or imports the answers, as a test does."""
-    classes = set(_CLASS.findall(text or ""))
+    classes = set(_CLASS.findall(text))
     if classes and classes <= _our_classes():
         return True
-    return not has_given_name(path) and bool(_IMPORTS_ANSWERS.search(text or ""))
+    return classes.isdisjoint(_OWNERS) and bool(_IMPORTS_ANSWERS.search(text))
 
 
 @cache
@@ -122,12 +125,12 @@ def _our_classes() -> frozenset[str]:
     return frozenset(name for text in texts for name in _CLASS.findall(text))
 
 
-def _is_valid_python(text: str) -> bool:
+def _has_no_prose(text: str) -> bool:
+    """Return whether a text is Python code, with syntax errors at most inside its classes."""
     try:
-        ast.parse(text)
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        return all(one.owner for one in without_syntax_errors(text)[1])
+    except SyntaxError:
         return False
-    return True
 
 
 def _has_answers(text: str) -> bool:

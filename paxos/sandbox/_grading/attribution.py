@@ -15,6 +15,8 @@ _USERS_OF_RESULTS: Final = (
     "paxos.sandbox._grading.calls",
 )
 """The modules that run the handlers and carry out their effects, and so need valid results."""
+_STATE_SEARCH: Final = "paxos._rule_check.search"
+"""It stores the student's states. The rules that it calls must cope with any answer."""
 _LOG_CHECKER: Final = "paxos.checker"
 """It must cope with any log, also when the simulator calls it."""
 _MESSAGE_LIMIT_CHARS: Final = 200
@@ -49,6 +51,7 @@ def checker_error(
     if places[-1:] == [filename]:
         return None
     uses_results = any(one.startswith((filename, *_USERS_OF_RESULTS)) for one in places)
+    uses_results = uses_results or places[-1:] == [_STATE_SEARCH]
     if not uses_results or any(one.startswith(_LOG_CHECKER) for one in places):
         return CheckerError(cause)
     try:

@@ -3,6 +3,7 @@
 import inspect
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import wraps
 from typing import Any
 
 from paxos._exercises.loops import running_frames
@@ -70,6 +71,7 @@ class AnswerObserver:
         owner = next(one for one in getattr(ROLES, exercise.role).__mro__ if name in vars(one))
         ours = vars(owner)[name]
 
+        @wraps(ours)
         def watched(*given: object, **named: object) -> Any:
             if not self._is_running:
                 return ours(*given, **named)

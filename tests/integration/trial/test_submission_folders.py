@@ -22,10 +22,8 @@ NEVER_GRADED = {
     "my_paxos.py~": RIGHT,
     "my_paxos.py.bak": RIGHT,
     "my_paxos_old.py": RIGHT,
-    "Backup 2/my_paxos.py": RIGHT,
     "README.md": f"# My answers\n\n```python\n{RIGHT}```\n",
     "report.txt": f"This is what I have written:\n\n{RIGHT}",
-    "test_paxos.py": RIGHT,
     "tests/reference.py": RIGHT,
     "check.py": f"from my_paxos import *\n{SUBCLASS}",
     "acceptor_class.py": EXAMPLE,
@@ -105,7 +103,10 @@ def test_student_is_not_mistaken_for_the_folder_of_a_tool(tmp_path):
     }
 
 
-@pytest.mark.parametrize("name", NEVER_GRADED)
+ONLY_ALONE = dict.fromkeys(["Backup 2/my_paxos.py", "test_paxos.py", "tom_old_my_paxos.py"], RIGHT)
+
+
+@pytest.mark.parametrize("name", NEVER_GRADED | ONLY_ALONE)
 def test_other_file_neither_outranks_the_answers_nor_earns_points(tmp_path, name):
     own_files = {
         "answered": {"my_paxos.py": FIRST_ONLY},
@@ -115,9 +116,9 @@ def test_other_file_neither_outranks_the_answers_nor_earns_points(tmp_path, name
         "none": {},
     }
     for student, files in own_files.items():
-        write(tmp_path / student, files | {name: NEVER_GRADED[name]})
+        write(tmp_path / student, files | {name: (NEVER_GRADED | ONLY_ALONE)[name]})
     found = {one.student: one for one in in_folder(tmp_path).submissions}
-    assert found.pop("none").grade == "error"
+    assert bool(found.pop("none").problem) == (name in NEVER_GRADED)
     for student, submission in found.items():
         assert Path(submission.path) == tmp_path / student / next(iter(own_files[student]))
         assert name in submission.note
@@ -126,7 +127,32 @@ def test_other_file_neither_outranks_the_answers_nor_earns_points(tmp_path, name
 def test_given_name_comes_first_among_files_with_answers(tmp_path):
     write(tmp_path / "ada", {"a.py": RIGHT, "Test 1/My_Paxos.py": FIRST_ONLY, "z.py": RIGHT})
     write(tmp_path / "bo", {"a/my_paxos.py": RIGHT, "b/my_paxos.py": FIRST_ONLY})
-    assert outcomes(in_folder(tmp_path).submissions) == {"ada": "My_Paxos.py", "bo": "error"}
+    write(tmp_path / "cy", {"my_paxos (1).py": RIGHT, "my_paxos.py": FIRST_ONLY})
+    expected = {"ada": "My_Paxos.py", "bo": "error", "cy": "error"}
+    assert outcomes(in_folder(tmp_path).submissions) == expected
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("my_paxos_tom_old.py", RIGHT),
+        ("hal_my_paxos_with_tests.py", RIGHT),
+        ("ivy.txt", RIGHT + "    def unfinished(\n"),
+        ("jo.py", f'"""Usage:\nfrom my_paxos import MyAcceptor\n"""\n{RIGHT}'),
+    ],
+    ids=range(4),
+)
+def test_only_file_with_answers_is_graded_in_a_folder_and_in_a_flat_list(tmp_path, name, content):
+    write(tmp_path, {name: content, f"ada/{name}": content})
+    assert outcomes(in_folder(tmp_path).submissions) == {name: name, "ada": name}
+
+
+def test_single_folder_is_a_student_or_is_around_the_students(tmp_path):
+    write(tmp_path / "a", {"ada/my_paxos.py": RIGHT, "ada/helpers.py": "", "receipt.txt": ""})
+    write(tmp_path / "b", {"export/ada.py": RIGHT, "export/bo.pdf": b"%PDF"})
+    assert outcomes(in_folder(tmp_path / "a").submissions) == {"ada": "my_paxos.py"}
+    found = in_folder(tmp_path / "b")
+    assert (outcomes(found.submissions), found.other_files) == ({"ada.py": "ada.py"}, ["bo.pdf"])
 
 
 @pytest.mark.parametrize("own_file", [skeleton(), FIRST_ONLY], ids=["untouched", "answered"])
@@ -162,6 +188,7 @@ def test_loose_file_is_a_student_or_is_listed_once(tmp_path, wrapper):
         "old_1_my_paxos.py": RIGHT,
         "test_student_2.py": FIRST_ONLY,
         "cy_3.py": "",
+        "fay_6_my_paxos.py": EXAMPLE,
         "di_4.ipynb": NOTEBOOK,
         "ed_5_my_paxos.docx": b"PK\3\4\0",
     }
@@ -181,6 +208,7 @@ def test_loose_file_is_a_student_or_is_listed_once(tmp_path, wrapper):
         "old_1_my_paxos.py": "old_1_my_paxos.py",
         "test_student_2.py": "test_student_2.py",
         "cy_3.py": "missing",
+        "fay_6_my_paxos.py": "error",
         "di_4.ipynb": "error",
         "ed_5_my_paxos.docx": "error",
     }

@@ -120,13 +120,16 @@ def test_wrong_answer_never_passes_with_a_damaged_supplied_method(method, how):
             assert not isinstance(getattr(result.cause, "problem", ""), InvalidCall)
 
 
+UNHASHABLE = "class MyAcceptor(paxos.Acceptor):\n    def __eq__(self, other): return self is other"
 HONEST = [
     ("highest_report", lambda method: method),
     ("highest_report", lambda method: f"import functools\n@functools.cache\n{method}"),
     ("highest_report", editing("self.pick_value", "getattr(self, 'pick_' + 'value')")),
     ("highest_report", editing("self.pick_value(", "MyProposer.pick_value(self, ")),
     ("highest_report", editing("in self.promises]", "in self.promises if one.accepted]")),
+    ("highest_report", editing("Supplied: ", "")),
     ("on_accepted", lambda method: method),
+    ("on_accepted", editing("Supplied: ", "")),
     ("on_accepted", lambda method: f"import functools\n@functools.cache\n{method}"),
     (
         "on_accepted",
@@ -178,6 +181,11 @@ def ask(name, source):
 def test_web_ui_does_not_pass_an_answer_that_never_runs():
     source = f"{submissions.CLIENT_VALUE}{NAMES_THEM}def highest_report(self): {OUR_PICK}"
     assert "highest_report" in ask("pick_value", source)["error"]
+
+
+def test_state_that_the_checks_cannot_hash_is_the_students_mistake():
+    text = RIGHT.replace("class MyAcceptor(paxos.Acceptor):", UNHASHABLE)
+    assert graded(text, "on_prepare").grade == "failed"
 
 
 def bug(*_, **__):
