@@ -1,12 +1,14 @@
 """The released names of renamed methods, parameters and attributes still work."""
 
 import contextlib
+import io
 import json
 from dataclasses import asdict, replace
 from itertools import product
 from unittest import mock
 
 import pytest
+from rich.console import Console
 
 from orchestrator.admin import live_client, live_session
 from orchestrator.admin.discovery import FoundCluster
@@ -16,13 +18,16 @@ from orchestrator.live.backend import LabWorld
 from orchestrator.live.controller import LiveController, NoWorld
 from orchestrator.live.terminal_api import SharedWorld
 from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.utils._classes_file import read_snapshot
 from orchestrator.utils.paths import Places
 from orchestrator.web import create_app, serve
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.sse import EventStream
 from paxos._renamed import RenamedMethods, old_method
+from paxos.events.rules import OWN_CLASSES
 from paxos.lab.run import Player
 from paxos.lab.stage import Stage
+from tests.support.paths import ROOT
 
 DAEMON = live_client.LiveClient(
     "run", "local", 3, None, is_keeper=True, process=1, port=1, token=""
@@ -160,3 +165,21 @@ def test_scenario_calls_the_released_overrides_in_their_released_order(tmp_path,
     assert session.results[0].exit_code == 0
     expected = of_session + of_player + of_stage
     assert calls[: len(expected)] == expected
+
+
+def test_session_follows_changed_fields_and_an_override_of_say(tmp_path):
+    class Recording(Session):
+        def say(self, text, style=""):
+            said.append((text, style))
+
+    said = []
+    classes = read_snapshot(ROOT / "examples/acceptor_class.py")
+    session = Recording(Places(tmp_path), silent=True, classes=classes)
+    session.console = Console(file=(output := io.StringIO()))
+    play = replace(read_scenario(FOLDER / "basic.yaml"), variant=OWN_CLASSES), "sim", 5
+    session.play(*play)
+    assert (output.getvalue(), said) == ("", [])
+    session.silent = False
+    session.play(*play)
+    assert play[0].title in output.getvalue()
+    assert said == [(classes.sentence, "")]
