@@ -27,9 +27,10 @@ from node.config import (
 from node.runtime._event_loop import run_event_loop
 from node.runtime._signals import stop_signals_deferred
 from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
+from node.state._failure_codes import DisksInaccessible, FailureCode
 from node.state._identity_file import read_identity, write_identity
 from node.state._multi.disk_swap import new_disk, restore_disk, with_replace_advice
-from node.state.formatting import format_all, format_one, make_ready, read_directory
+from node.state.formatting import DiskLost, format_all, format_one, make_ready, read_directory
 from node.state.inspection import survey
 from node.state.recovery import INCARNATION_LIMIT, replace_disk
 from paxos.protocol import NodeId, node_name
@@ -197,15 +198,28 @@ def _format_all(arguments: list[str]) -> int:
     given = parser.parse_args(arguments)
     root, cluster, members = _disks(given)
     if given.majority or given.identity_file:
-        found = make_ready(root, cluster, members, protocol=_protocol(given))
-        if given.identity_file:
-            write_identity(Path(given.identity_file), found.identity)
+        try:
+            found = make_ready(root, cluster, members, protocol=_protocol(given))
+            if given.identity_file:
+                write_identity(Path(given.identity_file), found.identity)
+        except StorageError as error:
+            # Flush, so that the message is last where both outputs are shown together.
+            print(json.dumps({"error": _failure_code(error)}), flush=True)
+            raise
         print(json.dumps(asdict(found)))
     elif format_all(root, cluster, members, protocol=_protocol(given)):
         print(f"formatted {len(members)} nodes of {cluster}")
     else:
         print(f"all {len(members)} nodes of {cluster} are already formatted")
     return 0
+
+
+def _failure_code(error: StorageError) -> FailureCode:
+    if isinstance(error, DiskLost):
+        return FailureCode.DISKS_LOST
+    if isinstance(error, DisksInaccessible):
+        return FailureCode.DISKS_INACCESSIBLE
+    return FailureCode.OTHER
 
 
 def _survey(arguments: list[str]) -> int:

@@ -7,6 +7,7 @@ from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Any
 
+from node.state._failure_codes import DisksInaccessible
 from node.state.files import RealFiles, sync_folder
 from node.state.inspection import Health, Survey, read_steadily, survey
 from paxos._multi.records import Pairs, recover
@@ -84,7 +85,7 @@ def make_ready(
     if len(sound) < found.quorum:
         reasons = "; ".join(f"{node_name(one.node_id)}: {one.reason}" for one in found.out)
         if found.having(Health.UNREADABLE, Health.UNWRITABLE):
-            raise StorageFailed(f"{reasons}. Fix those disks and try again")
+            raise DisksInaccessible(f"{reasons}. Fix those disks and try again")
         raise DiskLost(
             f"the cluster needs {found.quorum} healthy disks of {len(members)}, but has "
             f"{len(sound)}{f' ({names_of(sound)})' if sound else ''}. {reasons}. "

@@ -9,7 +9,7 @@ import shutil
 import time
 from collections import Counter
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from pathlib import Path
 from typing import Any, Final, Self
@@ -64,16 +64,23 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Survey:
-    """One finding per member, and the most common cluster identity ("" if there is none)."""
+    """One finding per member, and the most common cluster identity ("" if there is none).
+
+    Attributes:
+        permission_denied: the nodes whose disks this user may not read or write. It is not a
+            field of ``Finding``, because older releases reject a finding with an unknown field.
+    """
 
     identity: str
     findings: tuple[Finding, ...]
+    permission_denied: tuple[NodeId, ...] = field(default=(), kw_only=True, compare=False)
 
     @classmethod
     def from_json(cls, printed: dict[str, Any]) -> Self:
         """Parse the output of ``python -m node survey``."""
         found = (Finding(**one | {"health": Health(one["health"])}) for one in printed["findings"])
-        return cls(printed["identity"], tuple(found))
+        denied = tuple(printed.get("permission_denied", ()))
+        return cls(printed["identity"], tuple(found), permission_denied=denied)
 
     def having(self, *healths: Health) -> list[NodeId]:
         """Return the nodes whose disks are in one of these conditions."""
@@ -104,8 +111,9 @@ def survey(
     """
     protocol_info(protocol)  # Reject an unknown name.
     claims: dict[NodeId, Claim] = {}
+    denied: list[NodeId] = []
     findings = [
-        _inspect(root / node_name(member), (cluster, member, members), protocol, claims)
+        _inspect(root / node_name(member), (cluster, member, members), protocol, claims, denied)
         for member in members
     ]
     counts = Counter(found.identity for found in findings if found.identity)
@@ -118,7 +126,7 @@ def survey(
     if protocol == "multi":
         voters = voters_among(claims)
         findings = [replace(found, votes=found.node_id in voters) for found in findings]
-    return Survey(identity, tuple(findings))
+    return Survey(identity, tuple(findings), permission_denied=tuple(denied))
 
 
 def read_steadily(files: RealFiles) -> storage.Recovered:
@@ -146,14 +154,20 @@ def _inspect(
     whose: tuple[str, NodeId, tuple[NodeId, ...]],
     protocol: str,
     claims: dict[NodeId, Claim],
+    denied: list[NodeId],
 ) -> Finding:
-    """Examine one disk. If it is a healthy Multi-Paxos disk, also add it to ``claims``."""
+    """Examine one disk.
+
+    Add a healthy Multi-Paxos disk to ``claims``, and a disk with a permission error to ``denied``.
+    """
     node_id = whose[1]
     try:
         found = _read(RealFiles(folder))
     except storage.NotFormatted:
         return Finding(node_id, Health.LOST, "its disk is lost")
     except storage.StorageError as error:
+        if isinstance(error.__cause__, PermissionError):
+            denied.append(node_id)
         healths = {
             storage.Damaged: Health.DAMAGED,
             StrayFile: Health.DAMAGED,
@@ -171,24 +185,29 @@ def _inspect(
         return Finding(node_id, Health.FOREIGN, reason)
     if isinstance(found, FormatRecord):
         return Finding(node_id, Health.PREPARED, "its format was not finished", found.identity)
-    if problem := _write_problem(folder):
-        return Finding(node_id, Health.UNWRITABLE, f"its disk is {problem}", found.identity)
+    if not _may_write(folder):
+        denied.append(node_id)
+        return Finding(node_id, Health.UNWRITABLE, "its disk is not writable", found.identity)
+    if _is_full(folder):
+        return Finding(node_id, Health.UNWRITABLE, "its disk is full", found.identity)
     if protocol == "multi":
         claims[node_id] = Claim.of(found)
     return Finding(node_id, Health.SOUND, "", found.identity, found.votes)
 
 
-def _write_problem(folder: Path) -> str:
-    """Return why a start could not rewrite the last segment, or "" if it could."""
-    if any(path.exists() and not os.access(path, os.W_OK) for path in (folder, folder / LOCK)):
-        return "not writable"
+def _may_write(folder: Path) -> bool:
+    return all(os.access(path, os.W_OK) for path in (folder, folder / LOCK) if path.exists())
+
+
+def _is_full(folder: Path) -> bool:
+    """Return whether a start would lack the space to rewrite the last segment."""
     total, _, free = shutil.disk_usage(folder)
     needed = SEGMENT_BYTES
     # A running Multi-Paxos node may remove the segment at any moment.
     with suppress(FileNotFoundError):
         needed += max(folder.glob("segment-*"), default=folder).stat().st_size
     # Some file systems report a total size of 0.
-    return "full" if total and free < needed else ""
+    return total > 0 and free < needed
 
 
 def _read(files: RealFiles) -> storage.Recovered | FormatRecord:

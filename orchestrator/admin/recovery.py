@@ -14,6 +14,7 @@ from orchestrator.backends._multi.directory_swapper import DirectorySwapper
 from orchestrator.backends.docker._containers import as_named
 from orchestrator.backends.docker._disk_commands import survey_with
 from orchestrator.backends.docker._start_lock import own_for_start
+from orchestrator.backends.docker._streams import with_timeout
 from orchestrator.backends.docker.cluster import DockerCluster, disk_folder
 from orchestrator.backends.docker.engine import connect, containers_of, doing, layout_of
 from orchestrator.backends.docker.images import Say, build_images
@@ -26,6 +27,7 @@ from orchestrator.backends.membership import Membership
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.topology import Layout
+from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
 from paxos.events import node_key
@@ -82,9 +84,8 @@ def _about(found: FoundCluster, node: str) -> Iterator[None]:
     try:
         yield
     except StorageError as error:
-        raise LabError(
-            f"{error}. For the next step, run `make status WORLD={found.world} NODES={count}`"
-        ) from error
+        status = ClusterHints(found.world, count).make("status")
+        raise LabError(f"{error}. For the next step, run `{status}`") from error
 
 
 def _of_local(places: Places, count: int, node: str, say: Say) -> Recovery:
@@ -128,7 +129,8 @@ def _known_of_container(
     names = there.keys() & map(as_named(layout, there).container_name, layout.node_ids)
     for name in names:
         with doing(f"reading the log of {name}"):
-            yield highest_in(node, api.logs(name, stderr=False, stream=True, follow=False))
+            log = api.logs(name, stderr=False, stream=True, follow=False)
+            yield highest_in(node, with_timeout(log, api.timeout))
     if names:
         cluster = DockerCluster(places, layout.node_count, only_look=True)
         with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:

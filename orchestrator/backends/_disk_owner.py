@@ -15,7 +15,8 @@ NODE_USER: Final = 10_001
 
 _OWNER: Final = f"{NODE_USER}:{NODE_USER}"
 
-PERMISSION_DENIED: Final = "Permission denied"
+_PERMISSION_DENIED: Final = "Permission denied"
+"""The operating system's text for ``EACCES``, which also appears in a traceback."""
 
 OWNER_PROBLEM: Final = "owner_problem"
 """The key of :func:`volume_problem`'s result in the contents of a copied disk."""
@@ -45,7 +46,7 @@ def volume_problem(error_output: str, container: Mapping[str, Any], folder: str)
     """Return a node's last error and advice if it was denied access to ``folder``, or else ""."""
     error = error_output.rpartition("\n")[2]
     paths = re.findall(r"/[\w./-]+", error)
-    if PERMISSION_DENIED not in error or not any(Path(it).is_relative_to(folder) for it in paths):
+    if _PERMISSION_DENIED not in error or not any(Path(it).is_relative_to(folder) for it in paths):
         return ""
     mounts = {mount["Destination"]: mount.get("Name") for mount in container["Mounts"]}
     if not mounts.get(folder) or container["Config"]["User"] != _OWNER:

@@ -14,6 +14,7 @@ import os
 import secrets
 import socket
 from dataclasses import asdict, dataclass
+from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
@@ -25,12 +26,15 @@ from orchestrator.admin._clients.http_client import DaemonPlan, LiveClient
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker._lab import exec_socket, lab_service
 from orchestrator.backends.docker._names import LAB_LABEL
+from orchestrator.backends.docker._streams import with_timeout
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import IN_CONTAINER, PASSED_SETTINGS
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 
 _DAEMON_FLAG: Final = "--daemon"
+_START_LIMIT_S: Final = 600
+"""This is long, because the daemon first waits for the nodes, and reports its own timeouts."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +139,8 @@ def _start(api: docker.APIClient, container: str) -> str:
         # The stream's own close() leaks its socket.
         with output._response:
             api.start(container)
-            return bytes(next(output, b"")).decode(errors="replace")
+            first = with_timeout(islice(output, 1), _START_LIMIT_S)
+            return b"".join(first).decode(errors="replace")
     except BaseException:
         # Also on Ctrl-C. The next run undoes any faults that the daemon has left active.
         with contextlib.suppress(APIError):

@@ -3,6 +3,7 @@
 import docker
 
 from orchestrator.backends.docker._disk_commands import NoSuchCommand, image_for, run_disk_command
+from orchestrator.backends.docker._streams import with_timeout
 from orchestrator.backends.docker.engine import doing
 from orchestrator.backends.incarnations import highest_in, highest_in_files, logs_of_runs
 from orchestrator.backends.topology import Layout
@@ -30,7 +31,8 @@ class VolumeSwapper:
         runs = logs_of_runs(self._places.logs, "docker", self._layout.node_count)
         container = self._layout.container_name(node_key(node))
         with doing(f"reading the log of {node}"):
-            own = self._api.logs(container, stderr=False, stream=True, follow=False)
+            log = self._api.logs(container, stderr=False, stream=True, follow=False)
+            own = with_timeout(log, self._api.timeout)
             return max(highest_in(node, own), highest_in_files(node, runs))
 
     def _swap(self, command: str, node: str, *flags: object) -> str:

@@ -13,6 +13,7 @@ from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker._containers import as_named, protocol_of
 from orchestrator.backends.docker._sources import CHECKSUMS_FILE
+from orchestrator.backends.docker._streams import with_timeout
 from orchestrator.backends.docker._throwaway import layout_for
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import IN_CONTAINER, START_MULTI_NODES, START_NODES
@@ -58,6 +59,7 @@ def _read_list(api: docker.APIClient, container: str) -> str:
             # This raises if the container is missing, rather than the file.
             api.inspect_container(container)
             return ""
-        with tarfile.open(fileobj=io.BytesIO(b"".join(stream))) as archive:
+        data = b"".join(with_timeout(stream, api.timeout))
+        with tarfile.open(fileobj=io.BytesIO(data)) as archive:
             file = archive.extractfile(CHECKSUMS_FILE.lstrip("/"))
             return file.read().decode(errors="replace") if file else ""

@@ -20,11 +20,14 @@ import docker
 from docker.errors import NotFound
 from docker.types import LogConfig
 
+from node.state._failure_codes import FailureCode
 from node.state.files import LOCK
 from node.state.inspection import Finding, Health, Survey, survey
-from orchestrator.backends._disk_owner import PERMISSION_DENIED, volume_advice, volume_problem
+from orchestrator.backends._disk_owner import volume_advice, volume_problem
 from orchestrator.backends._throwaway_membership import ThrowawayMembership
 from orchestrator.backends._uninspected import Uninspected
+from orchestrator.backends.docker import _older_images
+from orchestrator.backends.docker._streams import with_timeout
 from orchestrator.backends.docker.engine import COUNT_LABEL, LABEL, doing, inspect, volumes_of
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.topology import STATES_FOLDER, Layout
@@ -42,6 +45,14 @@ _COPY_COUNT: Final = 3
 
 class NoSuchCommand(LabError):
     """The image is missing, or is from release 0.1.0 and lacks the command."""
+
+
+class CommandFailed(LabError):
+    """A disk command failed. ``code`` names the cause."""
+
+    def __init__(self, message: str, code: FailureCode) -> None:
+        super().__init__(message)
+        self.code = code
 
 
 def membership_by_disks(
@@ -72,14 +83,17 @@ def survey_with(api: docker.APIClient, layout: Layout, image: str) -> Survey | N
 
 def parse_survey(answer: Any, layout: Layout) -> Survey:
     """Parse a container's survey, and add advice to each permission error in it."""
+    found = Survey.from_json(answer)
+    if "permission_denied" not in answer:
+        found = replace(found, permission_denied=_older_images.permission_denied_in(found))
 
     def with_advice(finding: Finding) -> Finding:
-        if PERMISSION_DENIED not in finding.reason and "not writable" not in finding.reason:
+        # Another owner would not make the disk of another cluster usable.
+        if finding.node_id not in found.permission_denied or finding.health is Health.FOREIGN:
             return finding
         advice = volume_advice(layout.volume_name(finding.node_id), layout.image)
         return replace(finding, reason=f"{finding.reason}; {advice}")
 
-    found = Survey.from_json(answer)
     return replace(found, findings=tuple(map(with_advice, found.findings)))
 
 
@@ -144,14 +158,28 @@ def answer_of(api: docker.APIClient, container: str) -> Any:
     """
     with doing(f"waiting for {container}"):
         code = api.wait(container, timeout=_LIMIT_S)["StatusCode"]
-        output = api.logs(container, stdout=code == 0, stderr=code != 0)
-    last = output.decode("utf-8", errors="replace").strip().rpartition("\n")[2]
-    if code == 0:
-        return json.loads(last)
+        output = _last_line(api.logs(container, stdout=True, stderr=False))
+        if code == 0:
+            return json.loads(output)
+        last = _last_line(api.logs(container, stdout=False, stderr=True))
     from node.runtime.shutdown import EXIT_CONFIGURATION  # noqa: PLC0415 - loads structlog
 
     refusal = last.removeprefix("error: ").rstrip(".") or f"{container} exited with code {code}"
-    raise (NoSuchCommand if code == EXIT_CONFIGURATION else LabError)(refusal)
+    if code == EXIT_CONFIGURATION:
+        raise NoSuchCommand(refusal)
+    raise CommandFailed(refusal, _printed_code(output) or _older_images.failure_code_of(refusal))
+
+
+def _last_line(output: bytes) -> str:
+    return output.decode("utf-8", errors="replace").strip().rpartition("\n")[2]
+
+
+def _printed_code(output: str) -> FailureCode | None:
+    """Return the code in a failed command's output, or ``None`` if it has no known code."""
+    try:
+        return FailureCode(json.loads(output)["error"])
+    except (ValueError, KeyError, TypeError):
+        return None
 
 
 def run_disk_command(api: docker.APIClient, layout: Layout, image: str, argv: Sequence[str]) -> Any:
@@ -207,7 +235,7 @@ def copy_state(api: docker.APIClient, container: str, folder: str, target: Path)
     """
     with doing(f"copying {folder} of {container}"):
         stream, _ = api.get_archive(container, folder)
-        data = io.BytesIO(b"".join(stream))
+        data = io.BytesIO(b"".join(with_timeout(stream, api.timeout)))
     fresh = target.with_name(f".{target.name}.new")
     try:
         shutil.rmtree(fresh, ignore_errors=True)

@@ -46,6 +46,7 @@ from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.topology import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
+from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import own_folder
@@ -294,7 +295,7 @@ class DockerCluster:
             )
             try:
                 self._api.start(made)
-                code = int(self._api.wait(made)["StatusCode"])
+                code = int(self._api.wait(made, timeout=self._api.timeout)["StatusCode"])
             finally:
                 self._api.remove_container(made, force=True)
         if code != 0:
@@ -355,9 +356,10 @@ class DockerCluster:
     def _find_removed(self, there: Collection[str]) -> list[str]:
         missing = [node for node in self.members if self._container(node) not in there]
         if len(missing) == len(self.members):
+            up = ClusterHints(None, self._layout.node_count, self._layout.protocol).make("up")
             raise LabError(
                 f"the cluster {self._layout.project} has no container for {', '.join(missing)}: "
-                f"create the containers with `make up NODES={self._layout.node_count}`"
+                f"create the containers with `{up}`"
             )
         return missing
 

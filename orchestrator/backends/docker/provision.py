@@ -6,6 +6,7 @@ from typing import Final
 
 import docker
 
+from node.state._failure_codes import FailureCode
 from node.state.inspection import Health, Survey
 from orchestrator.backends._timeouts import LabTimeout, NodesIsolated
 from orchestrator.backends.base import SAFE, Unsafe
@@ -14,7 +15,7 @@ from orchestrator.backends.docker._containers import (
     as_named,
     protocol_of,
 )
-from orchestrator.backends.docker._disk_commands import parse_survey
+from orchestrator.backends.docker._disk_commands import CommandFailed, parse_survey
 from orchestrator.backends.docker._override import override_notices
 from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker._throwaway import layout_for, settings_of_up, temporary_layout
@@ -40,10 +41,6 @@ _ANSWER_LIMITS_S: Final = (2.0, 15.0, 160.0)
 
 _LINK_NOTICE_S: Final = 10.0
 """If no link is ready after this time, the likely cause is printed while the wait continues."""
-
-
-# If the error from formatting the disks contains this text, only new disks can repair the cluster.
-_LOST: Final = "format all nodes of the cluster"
 
 
 def bring_up(places: Places, node_count: int, say: Say) -> Layout:
@@ -225,11 +222,13 @@ def make_disks_ready(
     try:
         return parse_survey(answer_of(api, maker), layout)
     except LabError as error:
-        if _LOST in str(error):
-            clean = f"make {'down' if layout.unsafe else 'clean'} NODES={layout.node_count}"
+        code = error.code if isinstance(error, CommandFailed) else FailureCode.OTHER
+        if code is FailureCode.DISKS_LOST:
+            hints = ClusterHints(node_count=layout.node_count)
+            clean = hints.make("down" if layout.unsafe else "clean")
             raise LabError(f"{error}. `{clean}` deletes all disks") from error
         message = f"cannot prepare the disks of {layout.project}: {error}"
-        if "Fix those disks" in message:
+        if code is FailureCode.DISKS_INACCESSIBLE:
             state = ClusterHints("docker", layout.node_count, layout.protocol).make("state")
             message += f". `{state}` checks who owns them"
         raise LabError(message) from error
@@ -272,7 +271,7 @@ class UnsafeDockerCluster(DockerCluster):
         need_host(
             "a cluster of throwaway containers",
             "it needs Compose and an image build",
-            "add `--world local` to use local processes",
+            "add WORLD=local to use local processes",
         )
         layout = temporary_layout(node_count, unsafe)
         self._places = places
