@@ -305,10 +305,16 @@ class Config:
         "Multi-Paxos: how long shutdown first waits for open client calls.", 2_000, 0, 60_000
     )
     reconnect_least_ms: int = _number(
-        "Initial delay before reconnecting to a peer.", 100, 10, 60_000
+        "Initial delay before reconnecting to a peer. gRPC raises values below 100 to 100.",
+        100,
+        10,
+        60_000,
     )
     reconnect_most_ms: int = _number(
-        "Maximum delay before reconnecting to a peer.", 500, 10, 60_000
+        "Maximum delay before reconnecting to a peer. gRPC raises values below 100 to 100.",
+        500,
+        10,
+        60_000,
     )
     connect_timeout_ms: int = _number("Timeout of one connection attempt.", 2_000, 2_000, 600_000)
     keepalive_time_ms: int = _number(

@@ -36,12 +36,12 @@ _ATTEMPTS_S: Final = (1.0, 2.0, 4.0, 8.0, 15.0, 30.0)
 """The deadline of each attempt. Early ones are short, so that a node's exit is noticed soon."""
 _TRANSIENT: Final = frozenset({"DEADLINE_EXCEEDED", "UNAVAILABLE", "CANCELLED"})
 
-# A restarted node has the same address, so reconnect often. gRPC also uses the minimum
-# backoff as its connection timeout, so the minimum must be long enough for a busy machine.
 _MAX_REPLY_BYTES: Final = 64 << 20
 """Enough for the whole store of a Multi-Paxos node."""
 CHANNEL_OPTIONS: Final = (
-    ("grpc.initial_reconnect_backoff_ms", 50),
+    # A restarted node has the same address, so reconnect often. gRPC raises smaller values to 100.
+    ("grpc.initial_reconnect_backoff_ms", 100),
+    # Despite its name, this is the timeout of one connection attempt. It allows for a busy machine.
     ("grpc.min_reconnect_backoff_ms", 2_000),
     ("grpc.max_reconnect_backoff_ms", 200),
     ("grpc.enable_http_proxy", 0),
