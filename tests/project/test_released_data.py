@@ -8,7 +8,7 @@ never regenerated. If a test here fails, fix the code. The tests compare facts, 
 import json
 import shutil
 from collections.abc import Iterable, Mapping
-from functools import reduce
+from functools import cache, reduce
 from pathlib import Path
 from typing import Any, Final
 
@@ -84,20 +84,29 @@ def assert_unchanged(release: Path, kind: str, played: Played) -> None:
 # --- simulated runs ------------------------------------------------------------------------
 
 
-def test_seeds_produce_the_same_events_and_disks(release: Path) -> None:
+@pytest.fixture(scope="module")
+def play_seed_once():
+    """Return ``play_seed`` with a cache, because the releases have recorded the same seeds."""
+    return cache(play_seed)
+
+
+@pytest.fixture(scope="module")
+def played_stories():
+    with rare_collections():
+        return [(f"story {name}", (lines, {})) for name, lines in story_lines()]
+
+
+def test_seeds_produce_the_same_events_and_disks(release: Path, play_seed_once) -> None:
     """Events may gain fields. Their count and order, and the bytes on disk, must not change."""
     names = recorded(release, "seeds")
     with rare_collections():
-        played = {name: play_seed(int(name.removeprefix("seed "))) for name in names}
+        played = {name: play_seed_once(int(name.removeprefix("seed "))) for name in names}
     assert_unchanged(release, "seeds", played.items())
 
 
-def test_stories_produce_the_same_events(release: Path) -> None:
+def test_stories_produce_the_same_events(release: Path, played_stories) -> None:
     """Stored links refer to the events of a story by their IDs."""
-    with rare_collections():
-        assert_unchanged(
-            release, "stories", ((f"story {name}", (lines, {})) for name, lines in story_lines())
-        )
+    assert_unchanged(release, "stories", played_stories)
 
 
 def test_recipes_produce_the_same_events_and_command_positions(release: Path) -> None:
