@@ -12,6 +12,8 @@ PYTHON ?=
 export PYTHON
 # Ignore the user's own settings, so that a paxos.py on PYTHONPATH cannot shadow ours.
 unexport PYTHONPATH PYTHONHOME PYTHONOPTIMIZE CDPATH
+# Tell paxos-lab to suggest make variables instead of flags.
+export PAXOS_LAB_FROM_MAKE := 1
 
 LAB := .venv/bin/paxos-lab
 PY := .venv/bin/python
@@ -43,8 +45,8 @@ takes.recover := NODE WORLD NODES
 takes.replace := NODE WORLD NODES
 takes.clean := NODES FORCE
 takes.compose := NODES
-takes.state := WORLD NODES PROTOCOL RECORDS
-takes.logs := WORLD NODES PROTOCOL
+takes.state := WORLD NODES PROTOCOL RECORDS LAST INSTANCE
+takes.logs := WORLD NODES PROTOCOL LAST
 takes.status := WORLD NODES PROTOCOL
 takes.bench := WORLD NODES PROTOCOL
 takes.mutants := SEED COUNT JOBS EXCLUDE ONLY MUTANTS_ARGS
@@ -182,13 +184,16 @@ compose: setup ## Regenerate the Docker Compose file (NODES=5)
 
 ##@ Inspect and measure
 
+last := $(call if_given,LAST, --last '$(LAST)')
+instance := $(call if_given,INSTANCE, --instance '$(INSTANCE)')
+
 .PHONY: state
 state: setup ## Show each acceptor's state, or one disk (RECORDS=n4)
-	@$(LAB) state $(world) $(nodes)$(cluster_protocol)$(if $(RECORDS), --records '$(RECORDS)')
+	@$(LAB) state $(world) $(nodes)$(cluster_protocol)$(if $(RECORDS), --records '$(RECORDS)')$(last)$(instance)
 
 .PHONY: logs
 logs: setup ## Follow the merged log of all nodes
-	@$(LAB) logs $(world) $(nodes)$(cluster_protocol)
+	@$(LAB) logs $(world) $(nodes)$(cluster_protocol)$(last)
 
 .PHONY: status
 status: setup ## Show nodes, links and faults

@@ -31,6 +31,8 @@ settings.register_profile("local", deadline=None)
 # CI must be reproducible for a commit. Local runs search for new examples.
 settings.register_profile("ci", deadline=None, derandomize=True, print_blob=True)
 settings.load_profile("ci" if os.environ.get("CI") == "true" else "local")
+# Messages must not depend on whether make started the tests.
+os.environ.pop("PAXOS_LAB_FROM_MAKE", None)
 
 
 def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:

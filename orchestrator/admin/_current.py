@@ -14,6 +14,7 @@ from functools import cache
 from pathlib import Path
 from typing import IO, Any
 
+from orchestrator.admin._up_options import up_options
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, run_owners
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS
 from orchestrator.utils._classes_file import ClassesFile
@@ -48,7 +49,7 @@ class RunningCluster:
         nodes = f"{plan.node_count} {protocol}{kind}"
         if plan.classes:
             return f"{nodes} with {plan.classes.name}"
-        return f"{nodes} with --{plan.unsafe}" if plan.unsafe else nodes
+        return f"{nodes} with {up_options(plan.unsafe)}" if plan.unsafe else nodes
 
 
 def make_current(places: Places, plan: DaemonPlan) -> None:

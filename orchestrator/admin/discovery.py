@@ -10,6 +10,7 @@ from orchestrator.admin._current import (
     running_clusters,
     started_clusters,
 )
+from orchestrator.admin._up_options import up_options
 from orchestrator.admin.live_client import DaemonPlan, LiveClient
 from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
@@ -123,7 +124,7 @@ def _of_running(running: RunningCluster) -> FoundCluster:
     if plan.classes:
         sentences.append(plan.classes.sentence)
     elif plan.unsafe:
-        sentences.append(f"The nodes were started with --{plan.unsafe}.")
+        sentences.append(f"The nodes were started with {up_options(plan.unsafe)}.")
     rows = [row for text in filter(None, sentences) for row in wrapped(text, text_width())]
     return replace(found, why="\n".join(rows), daemon=running.daemon, plan=plan)
 
@@ -150,7 +151,7 @@ def _first(found: Sequence[_Candidate]) -> FoundCluster:
     what = "docker" if world == "docker" else "local processes"
     why = f"World: {what}, {count} nodes{', Multi-Paxos' if protocol == MULTI.name else ''}."
     if protocol == SINGLE.name and any(other == MULTI.name for _, _, other in found):
-        why += " For the Multi-Paxos disks, add --protocol multi."
+        why += "\nMulti-Paxos disks also exist; `state` shows them if you add PROTOCOL=multi."
     return FoundCluster(world, count, why, protocol=protocol)
 
 

@@ -24,6 +24,7 @@ from typing import Final
 from orchestrator.admin._clients.http_client import TOKEN_HEADER as TOKEN_HEADER
 from orchestrator.admin._clients.http_client import DaemonPlan as DaemonPlan
 from orchestrator.admin._clients.http_client import LiveClient as LiveClient
+from orchestrator.admin._up_options import up_options
 from orchestrator.utils import interpreter
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils._protocol_errors import other_is_running
@@ -184,7 +185,7 @@ def ensure_daemon(places: Places, plan: DaemonPlan) -> LiveClient:
     if starts_nodes and found.protocol != plan.protocol:
         raise other_is_running(found.cluster, found.protocol, plan.protocol)
     if found.unsafe != plan.unsafe:
-        how = f"with --{found.unsafe}" if found.unsafe else f"without --{plan.unsafe}"
+        how = f"{'with' if found.unsafe else 'without'} {up_options(found.unsafe or plan.unsafe)}"
         raise LabError(f"{found.cluster} are already running {how}; stop them with `make down`")
     if plan.classes and (running := found.state()["classes"]) != plan.classes.as_json():
         version = "another version of " if running["name"] == plan.classes.name else ""

@@ -179,8 +179,8 @@ def _confirm_undo(daemon: LiveClient, orders: list[str]) -> None:
         # Scripts use `make up` to repair what their Docker commands have broken.
         return
     raise LabError(
-        f"injected faults {faults}. Nothing was done. Undo them (`paxos-lab heal`, `start all`, "
-        "`resume all`), or end the live run with `make down`"
+        f"injected faults {faults}. Nothing was done. Undo them (`paxos-lab heal`, "
+        "`paxos-lab start all`, `paxos-lab resume all`), or end the live run with `make down`"
     )
 
 

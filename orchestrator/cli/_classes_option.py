@@ -35,7 +35,7 @@ def read_classes(
             )
         return None
     if protocol == "multi":
-        raise LabError("--classes applies only to single-decree Paxos; leave out --protocol multi")
+        raise LabError("--classes applies only to single-decree Paxos; leave out PROTOCOL=multi")
     if variant is not None:
         raise LabError("--classes and --variant both replace the roles; leave out one of the two")
     from orchestrator.harness._classes import load_classes  # noqa: PLC0415 - fast --help

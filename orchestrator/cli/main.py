@@ -514,7 +514,7 @@ def _end_early(error: BaseException) -> NoReturn:
     reason = error.__cause__ or error.__context__ or error
     if isinstance(reason, EOFError):
         click.echo(err=True)
-        print_error("cancelled: the confirmation prompt got no answer; use --force to skip it")
+        print_error("cancelled: the prompt got no answer; repeat the command, and answer it")
         sys.exit(2)
     click.echo("; ".join(["Interrupted", *map(str, reason.args)]) + ".", err=True)
     sys.exit(130)

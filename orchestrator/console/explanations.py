@@ -46,7 +46,7 @@ def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> st
         cited = [why for why in found["whys"] if wanted in why["events"]]
         if not cited:
             raise LabError(
-                f"there is no explanation for the event {wanted!r}; `--why all` lists the events that have one"
+                f"there is no explanation for the event {wanted!r}; WHY=all lists the events that have one"
             )
         rows = [
             f"{wanted} is evidence for:",
@@ -67,7 +67,7 @@ def _slot_text(paths: Sequence[str | Path], slot: int, width: int) -> str:
         raise LabError("only the log of one Multi-Paxos run has slots; give an event ID or `all`")
     if not found["whys"]:
         raise LabError(
-            f"no event of slot {slot_name(slot)} has an explanation; `--why all` lists the slots"
+            f"no event of slot {slot_name(slot)} has an explanation; WHY=all lists the slots"
         )
     return "\n".join([f"Slot {slot_name(slot)}:", *(_row(why, width) for why in found["whys"])])
 

@@ -301,7 +301,8 @@ def show_places(console: Console, results: Sequence[Result], state_places: Seque
     folder = results[-1].folder
     whole(console, f"Logs: saved in {Places.shown(folder.parent if len(results) > 1 else folder)}/")
     for place in dict.fromkeys(state_places):
-        whole(console, typed(f"Disks: {place}."))
+        for row in wrapped(typed(f"{place}."), console.width, first="Disks: ", later="  "):
+            whole(console, row)
 
 
 def show_next(console: Console, results: Sequence[Result]) -> None:

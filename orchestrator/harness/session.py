@@ -26,6 +26,7 @@ from orchestrator.results._scenario_faults import sharing_faults
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.writer import Result, collect, new_run_name
 from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import UNDONE, braked
@@ -220,8 +221,11 @@ class Session(RenamedMethods):
         """Return the hint for reading the disks."""
         if unsafe:
             return ""
-        size = "" if node_count == DEFAULT_NODE_COUNT else f" NODES={node_count}"
-        return f"; `make state{' WORLD=local' if world == 'local' else ''}{size}` reads them"
+        hints = ClusterHints(
+            world if world == "local" else None,
+            None if node_count == DEFAULT_NODE_COUNT else node_count,
+        )
+        return f"; `{hints.make('state')}` reads them"
 
     def _has_stops(self, scenario: Scenario) -> bool:
         return self.step and any(step.look for step in scenario.steps)

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple, Protocol, runtime_checkable
 
+from orchestrator.admin._up_options import up_options
 from orchestrator.admin.live_client import DaemonPlan
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
@@ -64,7 +65,7 @@ def check_containers_run(node_count: int, choice: Choice | None) -> None:
 def check_throwaway_runs(plan: DaemonPlan, choice: Choice | None) -> None:
     """Do the same as :func:`check_containers_run` for the throwaway containers of ``up``."""
     if choice not in {None, Choice(plan.protocol, Unsafe.live(plan.unsafe).variant)}:
-        raise _cannot_choose(f"were started with --{plan.unsafe}")
+        raise _cannot_choose(f"were started with {up_options(plan.unsafe)}")
 
 
 def _cannot_choose(reason: str) -> LabError:

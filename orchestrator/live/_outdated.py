@@ -21,7 +21,7 @@ def code_check(owner: LiveClient) -> Callable[[], str]:
             _container_code.containers_warning, owner.node_count, Unsafe.live(owner.unsafe)
         )
     hints = ClusterHints(owner.world, owner.node_count, owner.protocol)
-    start = f"repeat your `up --{owner.unsafe}`" if owner.unsafe else f"`{hints.up}`"
+    start = "repeat your `up` command" if owner.unsafe else f"`{hints.up}`"
     remedy = f"run `{hints.make('down')}` and then {start}"
     code = _local_code() if owner.world == "local" else current_code()
     return partial(outdated_warning, [code], remedy if owner.is_daemon else "restart `make web`")

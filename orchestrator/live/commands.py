@@ -288,11 +288,11 @@ def _need_possible(action: do.Action, roster: Membership | None) -> None:
         if node in roster.out:
             first = "" if roster.protocol == MULTI.name else " End the live run first."
             raise Refusal(409, typed(f"{roster.told(node)}{first}"))
-    absence = roster.out.get(action.node) if isinstance(action, Replace) else None
-    if absence is not None and absence.cause == NO_CONTAINER:
-        raise Refusal(
-            409, typed("The node has no container: run `paxos-lab replace` in a terminal.")
-        )
+    if isinstance(action, Replace):
+        absence = roster.out.get(action.node)
+        if absence is not None and absence.cause == NO_CONTAINER:
+            advice = f"run `paxos-lab replace {action.node}` in a terminal"
+            raise Refusal(409, typed(f"The node has no container: {advice}."))
     if isinstance(action, do.Propose) and not roster.can_choose:
         raise Refusal(409, typed(f"{roster.margin()} {roster.way_to_whole()}"))
 
@@ -304,7 +304,6 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
     verb = str(given[0])
     table = verbs_of(situation.protocol)
     protocol = protocol_info(situation.protocol)
-    up, web = f"paxos-lab up{protocol.option}", f"make web{protocol.make_setting}"
     if reason := wrong_protocol(verb, situation.protocol):
         raise Refusal(400, sentence(reason))
     if verb in table and table[verb].role is Role.WAITS:
@@ -319,15 +318,17 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
         raise Refusal(
             400,
             f"This run delivers messages and fires timers automatically, so {verb} is not "
-            f"available: {instead}. For manual delivery, use `{up} --manual`, the "
-            "sandbox, or a scenario with `manual: true`.",
+            f"available: {instead}. For manual delivery, use "
+            f"`paxos-lab up{protocol.option} --manual`, the sandbox, or a scenario with `manual: true`.",
         )
     if verb in _DISK_FAULTS and not situation.hurts_disks:
         raise Refusal(
             400,
             "Disk faults are not allowed here, because this cluster's disks outlive the run and "
-            f"the damage cannot be undone. End this run, then use `{up} --disk-faults`, "
-            f"`{web} DISK_FAULTS=1`, `{web} WORLD=local` or the sandbox.",
+            "the damage cannot be undone. End this run, then use "
+            f"`paxos-lab up{protocol.option} --disk-faults`, "
+            f"`make web{protocol.make_setting} DISK_FAULTS=1`, "
+            f"`make web{protocol.make_setting} WORLD=local` or the sandbox.",
         )
     if verb not in situation.verbs:
         raise Refusal(400, f"Unknown command {verb!r}; use one of {', '.join(situation.verbs)}.")

@@ -142,5 +142,5 @@ def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
                 tally.unknown_count += 1
     except ClassesError as error:
         seed = seeds.start + tally.seed_count
-        raise ClassesError(f"{error}\nTo repeat this, use --seeds {seed}..{seed}.") from error
+        raise ClassesError(f"{error}\nTo repeat this, use SEEDS={seed}..{seed}.") from error
     return tally, None if outcome is None else outcome.plan.seed

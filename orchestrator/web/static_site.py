@@ -166,10 +166,10 @@ def _claim(out: Path) -> None:
     if out.is_dir() and any(out.iterdir()):
         if not (out / MARK).is_file():
             raise LabError(
-                f"{out} is not empty and is not a generated site: choose another with --out"
+                f"{out} is not empty and is not a generated site: choose another with OUT=DIR"
             )
     elif out.exists() and not out.is_dir():
-        raise LabError(f"{out} is not a directory: choose another with --out")
+        raise LabError(f"{out} is not a directory: choose another with OUT=DIR")
     out.mkdir(parents=True, exist_ok=True)
     (out / MARK).write_text("Made by paxos-lab site, which may empty this folder.\n", "utf-8")
 

@@ -35,7 +35,10 @@ def subject_of(variant: str | None, classes: SourceFile | None = None) -> str:
 
 def subject_sentence(*subjects: str) -> str:
     """Return the sentence that follows a verdict on one or more runs."""
-    return f"This verdict is about {' and '.join(dict.fromkeys(subjects))}."
+    # The reader may have edited the source, as the tutorial asks. No log shows that.
+    own_code = "the Paxos Lab code that ran (including any edits)"
+    phrases = (own_code if subject == BUILT_IN else subject for subject in dict.fromkeys(subjects))
+    return f"This verdict is about {' and '.join(phrases)}."
 
 
 def _shown(name: str) -> str:

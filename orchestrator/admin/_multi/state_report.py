@@ -102,7 +102,7 @@ def _show_slots(console: Console, data: Data) -> None:
     if not slots:
         paragraph(console, f"Replicated log: no disk holds {'this' if count else 'a'} slot.")
         return
-    more = f" ({len(slots)} of {count:,} slots; --last 0 shows all)" if len(slots) < count else ""
+    more = f" ({len(slots)} of {count:,} slots; LAST=0 shows all)" if len(slots) < count else ""
     paragraph(console, f"Replicated log on the disks{more}:")
     table = new_table("slot", "ballot", "accepted by", "commands")
     for slot in slots:
@@ -123,7 +123,11 @@ def _show_store(console: Console, store: Data) -> None:
         "rebuilt from the disks" if store["from"] == "disks" else f"in {store['from']}'s memory"
     )
     count, shown = store["key_count"], store["entries"][:_SHOWN_KEY_COUNT]
-    more = f" The first {len(shown)} (--json lists more):" if len(shown) < count else ""
+    more = (
+        f" The first {len(shown)} (`paxos-lab state --json` lists more):"
+        if len(shown) < count
+        else ""
+    )
     paragraph(
         console,
         f"Store after slot {slot_name(store['slot'])}, {source}: revision {store['revision']}, "

@@ -15,7 +15,7 @@ def show_records(console: Console, listing: Mapping[str, Any]) -> None:
     records, total = listing["records"], count(listing["record_count"], "record")
     paragraph(console, f"{listing['node']} has {total} in the {listing['place']}.")
     if listing["earlier_count"]:
-        paragraph(console, f"The list has the last {len(records):,}; --last 0 shows all.", "dim")
+        paragraph(console, f"The list has the last {len(records):,}; LAST=0 shows all.", "dim")
     width = len(str(max((record["number"] or 0 for record in records), default=0)))
     for file, in_file in groupby(records, lambda record: record["file"]):
         whole(console, f"\n{file}", "bold")

@@ -6,8 +6,11 @@ from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin import live_client, live_session
 from orchestrator.admin._current import RunningCluster, make_current, throwaway_containers
+from orchestrator.admin._up_options import up_options
+from orchestrator.backends.base import Unsafe
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, ComposeSettings, Layout
 from orchestrator.console.spinner import waiting
+from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._protocol_errors import other_is_running
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
@@ -31,7 +34,9 @@ def need_variant(variant: str, protocol: str) -> None:
         LabError: there is no such Multi-Paxos variant.
     """
     if protocol != MULTI.name:
-        raise LabError("`up --variant` needs --protocol multi; `scenario --variant` does not")
+        raise LabError(
+            "`up` runs only variants of Multi-Paxos; add PROTOCOL=multi, or run a scenario with this variant"
+        )
     from paxos.variants._multi import VARIANTS
 
     if variant not in VARIANTS:
@@ -75,10 +80,12 @@ def _print_endpoints(ports: Sequence[int], running: Sequence[str], *, flag: str 
             hints[f"paxos-lab deliver prepare {first} {second}"] = "deliver a message"
         else:
             print(f"  etcdctl --endpoints {endpoints[node_key(first) - 1]} put fruit apple")
-            fault = f"disk-fault {third} fail_sync" if flag == "disk-faults" else f"kill {first}"
-            hints[f"paxos-lab {fault}"] = "inject a fault; --help-all lists more"
+            if flag == "disk-faults":
+                hints[f"paxos-lab disk-fault {third} fail_sync"] = "fail a sync"
+            else:
+                hints[f"paxos-lab kill {first}"] = "inject a fault; --help-all lists more"
             hints["paxos-lab get fruit"] = "read with the lab's own client"
-    _print_hints(hints | {"make state": "show the leader, the slots and the store"})
+    _print_hints(hints | {"make state": "show the leader, slots and store"})
 
 
 def _running(seen: Mapping[str, Any]) -> list[str]:
@@ -97,6 +104,14 @@ def _print_hints(hints: Mapping[str, str]) -> None:
         print(f"  {command(hint):<{width}}  {meaning}")
 
 
+def _variant_warning(plan: live_client.DaemonPlan) -> list[str]:
+    """Return a sentence that says that the code is broken, if the nodes run a variant."""
+    variant = Unsafe.live(plan.unsafe).variant
+    if not variant or plan.classes:
+        return []
+    return [f"The code is broken on purpose: `paxos-lab variant {variant}` shows how."]
+
+
 def up_local(places: Places, plan: live_client.DaemonPlan) -> None:
     """Start local processes and their live run, and print how to use them."""
     from orchestrator.backends.local.cluster import CONTROL_ABOVE, PORT_BASE
@@ -111,6 +126,7 @@ def up_local(places: Places, plan: live_client.DaemonPlan) -> None:
     orders, running = seen["standing"], _running(seen)
     live_session.tell(
         f"The cluster is up{' already' if was_up else ''}. {daemon.state()['why']}",
+        *_variant_warning(plan),
         *([_THROWAWAY] if plan.unsafe else []),
         *([f"Active faults: {'; '.join(orders)}."] if orders else []),
         *([seen["warning"]] if "warning" in seen else []),
@@ -168,26 +184,28 @@ def print_docker_summary(
 ) -> None:
     """Print the state and the ports of a cluster of containers, and commands to try."""
     count = layout.node_count
-    sized = "" if count == DEFAULT_NODE_COUNT else f" NODES={count}"
+    hints = ClusterHints(node_count=None if count == DEFAULT_NODE_COUNT else count)
     scenario = "partition" if count == DEFAULT_NODE_COUNT and roster.is_whole else "sizes"
     up_count = len(roster.present)
     link_count = up_count * (up_count - 1) // 2
     healthy = f"{up_count} of {count}" if roster.out else count
     links = "1 link is" if link_count == 1 else f"{link_count} links are"
-    print(
-        f"\n{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
+    print()
+    live_session.tell(
+        f"{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
     )
     live_session.tell(*roster.sentences())
     if plan.unsafe:
-        code = f"run {plan.classes.name}" if plan.classes else f"run with --{plan.unsafe}"
+        code = plan.classes.name if plan.classes else f"with {up_options(plan.unsafe)}"
         live_session.tell(
-            f"These nodes are separate from the ordinary ones. They {code}. {_THROWAWAY}"
+            f"These nodes are separate from the ordinary ones. They run {code}. {_THROWAWAY}",
+            *_variant_warning(plan),
         )
     if roster.protocol == MULTI.name:
         ports = [layout.paxos_port(number) for number in layout.node_ids]
         _print_endpoints(ports, roster.present, flag=plan.unsafe)
         return
-    print(_describe_ports(layout))
+    live_session.tell(*_describe_ports(layout).splitlines())
     if plan.unsafe:
         _print_next_commands(roster.present, plan.unsafe)
         return
@@ -202,4 +220,4 @@ def print_docker_summary(
     if "n1" in roster.out or not roster.can_choose:
         del commands[f"scenario-{scenario}"]
     for verb, meaning in commands.items():
-        print(f"  {command(f'make {verb}{sized}'):<25}  {meaning}".rstrip())
+        print(f"  {command(hints.make(verb)):<25}  {meaning}".rstrip())

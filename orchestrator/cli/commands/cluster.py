@@ -15,6 +15,7 @@ from orchestrator.backends import topology as names
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.cli._classes_option import CLASSES, read_classes
+from orchestrator.cli._confirm import confirm_removal
 from orchestrator.cli._slot_option import SLOT
 from orchestrator.cli.commands._kept_volumes import describe_kept_volumes
 from orchestrator.cli.commands._up import (
@@ -32,6 +33,7 @@ from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import PROJECT, Places
+from orchestrator.utils.wrapping import text_width, wrapped
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE
 
 if TYPE_CHECKING:
@@ -311,13 +313,13 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
         return
     print("This permanently removes:")
     for row in found.rows():
-        print(f"  {row}")
+        print(*wrapped(row, text_width(), first="  ", later="    "), sep="\n")
     if found.volumes:
         print("The volumes hold everything that the acceptors promised and accepted.")
     daemons = [one for one in live_client.run_owners(places, None, _count(nodes)) if one.is_daemon]
     for daemon in daemons:
         print(f"The live run on {daemon.cluster} will be ended first.")
-    if not force and not _confirm_removal():
+    if not force and not confirm_removal("Remove it?"):
         print("Nothing was removed.")
         return
     for daemon in daemons:
@@ -325,23 +327,6 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     with _Progress() as progress:
         teardown.remove(places, _counts(nodes), found, progress.say)
     print("Removed. Runs in logs/ are kept.")
-
-
-def _confirm_removal() -> bool:
-    """Ask for confirmation.
-
-    Raises:
-        LabError: standard input ended without an answer.
-    """
-    try:
-        return click.confirm("Remove it?")
-    except click.Abort as abort:
-        if not isinstance(abort.__context__, EOFError):
-            raise
-        print()
-        raise LabError(
-            "cancelled: the confirmation prompt got no answer; use FORCE=1 to skip it"
-        ) from abort
 
 
 @click.command()
@@ -441,7 +426,7 @@ def state(
     if instance is not None and not shown:
         print(f"No node has any state for instance {instance}.")
     elif len(shown) < len(known) and instance is None:
-        print(f"{len(known)} instances are known; --last 0 shows all, --instance N shows one.")
+        print(typed(f"{len(known)} instances are known; LAST=0 shows all, INSTANCE=N shows one."))
     elif not known:
         print("No instance has started yet: every disk is still empty.")
 

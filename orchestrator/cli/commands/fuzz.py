@@ -107,7 +107,7 @@ def fuzz_command(
         _refuse(
             {"seeds": seeds, "jobs": jobs, "scheduler": scheduler, "recover": recover or None},
             f"the simulator, not to --world {world}",
-            "for the seed of real nodes, use --seed" if seeds else "leave out one of the two",
+            "for the seed of real nodes, use SEED=N" if seeds else "leave out one of the two",
         )
         from orchestrator.harness.variants import new_seed  # noqa: PLC0415
         from orchestrator.verification._real_fuzz import command, options  # noqa: PLC0415
@@ -130,7 +130,7 @@ def fuzz_command(
     _refuse(
         {"seed": seed, "rate": rate, "clients": clients},
         "real nodes",
-        "add --world local or --world docker" + ("" if seed is None else ", or use --seeds"),
+        "add WORLD=local or WORLD=docker" + ("" if seed is None else ", or use SEEDS=A..B"),
     )
     first, count = seed_range(seeds, bounded=seconds is not None)
     node_counts = () if nodes is None else (int(nodes),)

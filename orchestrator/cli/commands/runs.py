@@ -8,6 +8,7 @@ from typing import Any, Final
 
 import click
 
+from orchestrator.cli._confirm import confirm_removal
 from orchestrator.cli.options import FORCE, last_option
 from orchestrator.results.store import UNFINISHED, KeptRun, kept_runs, remove_run, repair_latest
 from orchestrator.utils.command_hints import typed
@@ -95,7 +96,7 @@ def _remove(logs: Path, old: Sequence[KeptRun], *, force: bool) -> None:
         print(f"  {one.run}")
     if len(finished) > _MAX_LISTED:
         print(f"  and {len(finished) - _MAX_LISTED} more, back to {finished[-1].run}")
-    if not force and not click.confirm("Remove them?"):
+    if not force and not confirm_removal("Remove them?"):
         print("Nothing was removed.")
         return
     gone = [one for one in finished if remove_run(logs, one.run)]

@@ -111,7 +111,7 @@ def run_scenarios(
             not available.
     """
     if seed is not None and world != "sim":
-        raise LabError("a seed only applies to the simulator; add WORLD=sim or `--world sim`")
+        raise LabError("a seed only applies to the simulator; add WORLD=sim")
     places = Places.from_environment()
     if world == "sim" and seed is None:
         seed = new_seed()
@@ -206,7 +206,7 @@ def _plan(
         if scenario.variant == OWN_CLASSES and classes is None:
             raise LabError(
                 f"{scenario.name} was saved from a run of a user's own classes; "
-                "give their file with --classes FILE"
+                "give their file with CLASSES=FILE"
             )
         chosen = placement.choose(scenario)
         try:
@@ -252,14 +252,16 @@ def _replay(
     given = {name: value for name, value in settings.items() if value is not None}
     if classes is not None:
         given["CLASSES"] = shlex.quote(classes.path)
+    flags = [f"--{name.lower()} {value}" for name, value in given.items()]
     if len(names) == 1 and names[0].lower().endswith(_FILES):
         # No make target takes a file. Resolve links, because `logs/latest` will soon point to
         # another run.
         file = shlex.quote(os.path.relpath(os.path.realpath(names[0])))
-        flags = (f"--{name.lower()} {value}" for name, value in given.items())
         return command(" ".join(["paxos-lab scenario", file, *flags]))
+    if len(names) == 1 and "/" in names[0]:
+        # make would take the first part of the name for a directory.
+        return command(" ".join(["paxos-lab scenario", shlex.quote(names[0]), *flags]))
     if len(names) > 1 and set(names) <= multi_paths().keys():
-        flags = (f"--{name.lower()} {value}" for name, value in given.items())
         return command(" ".join(["paxos-lab scenarios --protocol multi", *flags]))
     target = "scenarios" if len(names) > 1 else f"scenario-{names[0]}"
     return command(" ".join(["make", target, *(f"{name}={it}" for name, it in given.items())]))

@@ -135,11 +135,11 @@ def test_demo_is_short_and_ends_with_the_verdict_and_a_next_step(
     rows = first.stdout.splitlines()
     assert len(rows) <= 135
     assert rows[-4].startswith("Safety held: 9 rules checked over ")
-    assert rows[-3] == "This verdict is about the built-in code."
+    assert rows[-3] == "This verdict is about the Paxos Lab code that ran (including any edits)."
     assert rows[-2].startswith("Next: ")
     assert "`make demo PROTOCOL=multi`" in rows[-1]
     # Without WORLD=local, `make state` would show the containers if they are up.
-    assert "`make state WORLD=local` reads them." in first.stdout
+    assert "`make state WORLD=local` reads them." in " ".join(first.stdout.split())
 
 
 def test_multi_paxos_demo_tells_its_three_parts_in_about_100_rows(tmp_path: Path) -> None:
@@ -293,7 +293,7 @@ def test_series_of_runs_names_the_disks_once(call: Called, monkeypatch: pytest.M
     code, told, _ = call("scenarios", "--world", "local")
     assert code == 0
     assert told.count("Disks: ") == 1
-    assert "`make state WORLD=local` reads them." in told
+    assert "`make state WORLD=local` reads them." in " ".join(told.split())
 
 
 def test_every_command_has_a_help_text() -> None:

@@ -86,7 +86,7 @@ def test_hints_in_the_container_name_compose_commands(monkeypatch, written, show
         ("recover n3", "`make recover NODE=n3` on the host"),
         ("base-image", "`make base-image` on the host"),
         ("try --image mine", "`docker compose run --rm lab try -- COMMAND`"),
-        ("fuzz --world docker", "`--world local`"),
+        ("fuzz --world docker", "add --world local"),
     ],
 )
 def test_command_that_needs_the_host_names_the_alternative(tmp_path, words, alternative):

@@ -69,7 +69,7 @@ def test_quiet_prints_only_the_verdict(tmp_path: Path) -> None:
     words = ["scenario", "basic", "--world", "sim", "--seed", "7", "--quiet"]
     row, subject = runner.invoke(app, words).output.splitlines()
     assert row.startswith("6 of 6 expectations were met. Safety held: 9 rules ")
-    assert subject == "This verdict is about the built-in code."
+    assert subject == "This verdict is about the Paxos Lab code that ran (including any edits)."
 
 
 def story(name: str) -> list[Line]:

@@ -1,0 +1,22 @@
+"""The confirmation prompt of the commands that have ``--force``."""
+
+import click
+
+from orchestrator.utils.errors import LabError
+
+
+def confirm_removal(question: str) -> bool:
+    """Ask for confirmation.
+
+    Raises:
+        LabError: standard input ended without an answer.
+    """
+    try:
+        return click.confirm(question)
+    except click.Abort as abort:
+        if not isinstance(abort.__context__, EOFError):
+            raise
+        print()
+        raise LabError(
+            "cancelled: the confirmation prompt got no answer; use FORCE=1 to skip it"
+        ) from abort

@@ -1,0 +1,224 @@
+"""The command line and make accept each command and option that the source suggests.
+
+Commands are only parsed. ``cli/test_hints.py`` also runs some.
+"""
+
+import ast
+import functools
+import io
+import os
+import re
+import shlex
+import subprocess
+from types import SimpleNamespace
+
+import click
+import pytest
+from rich.console import Console
+
+from orchestrator.cli.main import app
+from orchestrator.console.report import show_places
+from orchestrator.utils._cluster_hints import ClusterHints
+from orchestrator.utils.command_hints import typed
+from tests.support.paths import ROOT
+from tests.support.terminal import terminal
+from tests.support.transcripts import shell
+
+__all__ = ["shell", "terminal"]
+
+ANY = "ANY"
+"""Replaces each field of an f-string."""
+NOT_SUGGESTIONS = {"command_hints.py", "_cluster_hints.py"}
+QUOTED = re.compile(r"`((?:make|paxos-lab) [^`]+)`")
+BARE = re.compile(r"(?m)(?:^ *|: )((?:make|paxos-lab) [^`\n]+)$")
+VARIABLES = set(
+    re.findall(
+        r"[A-Z_]{3,}",
+        " ".join(re.findall(r"(?m)^takes\.\S+ := (.*)", (ROOT / "Makefile").read_text())),
+    )
+)
+
+
+@functools.cache
+def source_nodes():
+    """Return each node of the source's syntax trees with its place, except for docstrings."""
+    found = []
+    for path in (
+        one for top in ("orchestrator", "paxos", "node") for one in (ROOT / top).rglob("*.py")
+    ):
+        text = path.read_text(encoding="utf-8")
+        if path.name in NOT_SUGGESTIONS or not re.search(r"make|paxos-lab|[A-Z]{3}=", text):
+            continue
+        skipped = set()
+        for node in ast.walk(ast.parse(text)):
+            if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
+                skipped.add(node.value)
+            elif isinstance(node, ast.JoinedStr):
+                skipped.update(node.values)
+            if isinstance(node, ast.expr) and node not in skipped:
+                found.append((f"{path.relative_to(ROOT)}:{node.lineno}", node))
+    return found
+
+
+def text_of(node):
+    """Return the text of a string literal, or "" for another node."""
+    if isinstance(node, ast.JoinedStr):
+        text = "".join(text_of(part) or ANY for part in node.values)
+        # A field directly after a word adds optional words, as in "up{protocol.option}".
+        return re.sub(rf"(?<=[a-z]){ANY}", "", text)
+    return node.value if isinstance(node, ast.Constant) and isinstance(node.value, str) else ""
+
+
+def commands_in_source():
+    """Return the place of each command that a string contains, or that ``ClusterHints`` builds."""
+    found = {}
+    for place, node in source_nodes():
+        text = text_of(node)
+        for command in QUOTED.findall(text) + BARE.findall(text):
+            found[command.partition(" > ")[0]] = place
+        if isinstance(node, ast.Call) and getattr(node.func, "attr", "") == "make" and node.args:
+            first = node.args[0]
+            choices = [first.body, first.orelse] if isinstance(first, ast.IfExp) else [first]
+            for target in filter(None, (text_of(one).lower() for one in choices)):
+                hints = ClusterHints(None if target == "clean" else "local", 3, "multi")
+                found[hints.make(target, *("n1" for _ in node.args[1:]))] = place
+    for path in (ROOT / "web").glob("*/*words.js"):
+        text = re.sub(r"\$\{.*?\}", ANY, path.read_text(encoding="utf-8"))
+        found |= dict.fromkeys(QUOTED.findall(text), path.name)
+    return found
+
+
+def parser_error(words):
+    """Return the reason why the command line rejects these arguments, or ""."""
+    root = click.Context(app)
+    try:
+        if words[0].startswith("-"):
+            app.make_parser(root).parse_args(words)
+        elif words[0] != "COMMAND":
+            name, command, arguments = app.resolve_command(root, words)
+            command.make_context(name, arguments, root)
+    except click.MissingParameter as error:
+        # A message may name a command without any of its arguments.
+        return error.format_message() if len(words) > 1 else ""
+    except click.BadParameter as error:
+        return "" if ANY in error.format_message() else error.format_message()
+    except click.UsageError as error:
+        return error.format_message()
+    return ""
+
+
+def error_of(command):
+    """Return the reason why a command fails in a clone or in an installed package, or ""."""
+    program, *words = shlex.split(re.sub(r"(?<==)(N\b|\{\w+\})", ANY, command), comments=True)
+    if program != "make":
+        return parser_error(words)
+    done = subprocess.run(
+        ["make", "--dry-run", "--old-file=setup", "--old-file=setup-dev", *words],
+        cwd=ROOT,
+        env={"PATH": os.environ["PATH"]},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    if done.returncode or done.stderr:
+        return done.stderr or "make failed"
+    for arguments in re.findall(r"(?m)^\.venv/bin/paxos-lab (.*)", done.stdout):
+        installed = typed(f"`{shlex.join([program, *words])}`", installed=True).strip("`")
+        return parser_error(shlex.split(arguments)) or parser_error(shlex.split(installed)[1:])
+    return ""
+
+
+def test_each_command_in_the_source_is_accepted():
+    commands = commands_in_source()
+    assert {"make down", "paxos-lab get fruit", "make state WORLD=local NODES=3"} <= set(commands)
+    errors = {(place, one): error_of(one) for one, place in commands.items()}
+    assert {key: error for key, error in errors.items() if error} == {}
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "make state --protocol multi",
+        "make down PROTOCOL=multi",
+        "make up WORLD=moon",
+        "make scenario-broken/ignore-accepted",
+        "paxos-lab up --force",
+        "paxos-lab propose n1",
+        "paxos-lab mend",
+    ],
+)
+def test_wrong_command_is_rejected(command):
+    assert error_of(command)
+
+
+def test_each_option_in_the_source_becomes_a_flag_without_make():
+    options = {
+        (place, option)
+        for place, node in source_nodes()
+        for option in re.findall(
+            r"(?<![^\s(])[A-Z_]+=\w+", BARE.sub("", QUOTED.sub("", text_of(node)))
+        )
+        if option.partition("=")[0] in VARIABLES
+    }
+    assert "FORCE=1" in {option for _, option in options}
+    assert {(place, one) for place, one in options if not typed(one).startswith("--")} == set()
+
+
+@pytest.mark.parametrize(
+    ("from_make", "option"), [("1", "PROTOCOL=multi"), ("", "--protocol multi")]
+)
+def test_option_follows_the_caller_and_commands_stay_intact(monkeypatch, from_make, option):
+    monkeypatch.setenv("PAXOS_LAB_FROM_MAKE", from_make)
+    rest = "`make up WORLD=local`, 'LAST=0'. Again: make fuzz SEEDS=1..2 PROTOCOL=multi"
+    assert typed(f"add PROTOCOL=multi; {rest}") == f"add {option}; {rest}"
+
+
+def test_advice_of_state_works_with_make_and_without(terminal):
+    def make_state(*variables):
+        command = ["make", "--silent", "--old-file=setup", "state", "WORLD=local", *variables]
+        settings = {"PATH": os.environ["PATH"], "PAXOS_LAB_HOME": str(terminal.home)}
+        return subprocess.check_output(command, cwd=ROOT, env=settings, text=True)
+
+    for cluster in ("3", "3-multi"):
+        disk = terminal.home / "state/local" / cluster / "n1"
+        disk.mkdir(parents=True)
+        (disk / "segment-1").touch()
+    (variable,) = re.findall(r"add (.*multi)\.", make_state())
+    assert "3 nodes, Multi-Paxos" in make_state(variable)
+    (flag,) = re.findall(r"add (.*multi)\.", terminal.done("state --world local"))
+    assert "3 nodes, Multi-Paxos" in terminal.done(f"state --world local {flag}")
+
+
+def test_command_that_repeats_a_broken_scenario_is_accepted(shell):
+    printed = shell.run("scenario broken/ignore-accepted --world sim --seed 1", 1)
+    (again,) = re.findall(r"(?m)^Again: (.*)", printed)
+    assert error_of(again) == ""
+
+
+def test_up_with_a_variant_says_that_the_code_is_broken(terminal):
+    printed = terminal.done("up --world local --nodes 3 --protocol multi --variant no-sessions")
+    assert "broken" in printed
+    assert "--disk-faults" not in printed + terminal.done("status")
+
+
+@pytest.mark.parametrize(("command", "has_force"), [("clean", True), ("list", False)])
+def test_unanswered_prompt_suggests_force_only_where_it_exists(
+    shell, tmp_path, monkeypatch, command, has_force
+):
+    (tmp_path / "state/local/5/n1").mkdir(parents=True)
+    monkeypatch.setattr("sys.stdin", io.StringIO())
+    # Give `list` a prompt like the one that `scenario` shows at a terminal.
+    monkeypatch.setattr(app.commands["list"], "callback", lambda **_: click.confirm("Continue?"))
+    assert ("--force" in shell.run(command, 2)) == has_force
+
+
+def test_lists_of_disks_fit_80_columns(shell, tmp_path, monkeypatch, capsys):
+    place = "the volumes paxos-lab-5_state-n1 to paxos-lab-5_state-n5; `make state` reads them"
+    show_places(Console(width=80), [SimpleNamespace(folder=tmp_path / "logs/run")], [place])
+    for cluster in ("3-multi", "5-multi", "7-multi", "9-multi"):
+        (tmp_path / "state/local" / cluster / "n1").mkdir(parents=True)
+    monkeypatch.setattr("sys.stdin", io.StringIO("n\n"))
+    printed = capsys.readouterr().out + shell.run("clean")
+    assert "state-n5" in printed
+    assert "9-multi" in printed
+    assert max(map(len, printed.splitlines())) <= 80
