@@ -26,7 +26,7 @@ _OPENING: Final = """\
 Paxos Lab includes {count} broken variants of single-decree Paxos, each with one small bug: {unsafe} violate safety, and the others only liveness. Those of [Multi-Paxos](#broken-multi-paxos) follow.
 They show what each rule prevents, and that the log checker, the model checker and the fuzzer find real bugs.
 
-```
+```sh
 paxos-lab variant ignore-accepted   # explain one, with its diff and its shortest counterexample
 paxos-lab variants                  # test all; fails if one is not caught
 ```

@@ -1,4 +1,4 @@
-"""What the names in a table, such as S1 or "acceptor 3", say about the number of acceptors."""
+"""What the names in a table, such as S1, B or "acceptor 3", say about the number of acceptors."""
 
 import re
 import unicodedata
@@ -6,24 +6,33 @@ from collections.abc import Sequence
 from typing import Final
 
 _LOWEST_OF_A_LABEL: Final = 6
-"""Consecutive numbers from here on, as in node101 and node102, do not count a table's acceptors."""
+"""Numbers from here on, as in node101 and node102 or in X and Y, do not count a table's acceptors."""
 
 
 def positions(names: Sequence[str]) -> list[int] | None:
     """Return each entry's place among the acceptors, counted from 0, if the names are numbered.
 
-    An entry without a number keeps its place in the list. The places may have gaps, or repeat.
+    An entry without a name keeps its place in the list. The places may have gaps, or repeat.
     """
     numbered = {at: one for at, name in enumerate(names) if (one := _split(name))}
     numbers = {number for _, number in numbered.values()}
     # In east1 and west1, the words tell the acceptors apart.
     if not numbers or len(numbers) < len(set(numbered.values())):
         return None
-    first = 1 if 0 < min(numbers) < _LOWEST_OF_A_LABEL else min(numbers)
+    # So do those of leader, f1 and f2.
+    if min(numbers) >= _LOWEST_OF_A_LABEL or len(numbered) < sum(map(bool, names)):
+        return None
+    # A single name before several entries is the title of the table, as in "Q3: 1:x 2:y".
+    if list(numbered) == [0] and len(names) > 1:
+        return None
+    first = min(*numbers, 1)
     return [numbered[at][1] - first if at in numbered else at for at in range(len(names))]
 
 
 def _split(name: str) -> tuple[str, int] | None:
     # The normal form turns a subscript into an ordinary digit.
-    found = re.fullmatch("(.*?)([0-9]+)", unicodedata.normalize("NFKC", name).casefold())
+    name = unicodedata.normalize("NFKC", name).casefold()
+    if re.fullmatch("[a-z]", name):
+        return "", ord(name) - ord("a") + 1
+    found = re.fullmatch("(.*?)([0-9]+)", name)
     return (found[1], int(found[2])) if found else None

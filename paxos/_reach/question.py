@@ -17,7 +17,7 @@ _BALLOT: Final = r"[0-9]+(?:\.n?[1-9])?"
 _NONE: Final = r"none|nothing|null|nil|empty|n/a|[-_⊥⟂∅⌀Ø\u2013\u2014]+"
 _MAYBE_NONE: Final = r"[εϵɛ]|undef(?:ined)?|unset|nan|\$?\\(?:bot|perp|emptyset|epsilon)\$?"
 _MAYBE_NONE_IN_ROUND_0: Final = (
-    r"0+|-1|[φϕλ]|na|nul|void|blank|bot(?:tom)?|eps(?:ilon)?|no[-_]?val(?:ue)?"
+    r"0+|-1|[φϕλ]|na|nul|void|blank|init(?:ial)?|bot(?:tom)?|eps(?:ilon)?|no[-_]?val(?:ue)?"
     r"|[^\w\U0001f300-\U0001faff]+"
 )
 """Round 0 often stands for the initial state. The last pattern matches symbols, but not emoji."""
@@ -183,6 +183,8 @@ def _rows(text: str) -> list[_Row]:
 def _without_frame(text: str) -> str:
     """Remove the brackets or bars around a table, and the punctuation that ends its sentence."""
     text = re.sub(r"\|\s*\n\s*\|", "|", text.replace("\ufeff", "").replace("\u2212", "-").strip())
+    if not re.search(r"(?<!\|)\|(?!\|)", text):
+        text = text.replace("||", "|")  # Some wikis double every bar.
     rest = " ".join(text.split())
     if len(rest) > _LIMIT_CHARS or not rest.isprintable():
         raise QuestionError(f"a question must have at most {_LIMIT_CHARS} printable characters")

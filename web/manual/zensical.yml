@@ -27,10 +27,10 @@ plugins:
       # A result must contain every word of a question, and the search has no stop words. So the
       # default separators are followed by English function words, a line for each class: articles,
       # question words, pronouns, auxiliary verbs, prepositions and conjunctions.
-      # "what if" and "--why" are names in the lab.
-      separator: "[\\s\\-_,:!?=\\[\\]()\\\\\"`/]+|\\.(?!\\d)|\\b(?:\
+      # "what if", "Why?" and flags such as "--at" are names in the lab.
+      separator: "[\\s\\-_,:!?=\\[\\]()\\\\\"`/]+|\\.(?!\\d)|(?<!--)\\b(?:\
         [Aa]n?|[Tt]he|[Tt]h(?:is|at|ese|ose)|\
-        [Hh]ow|[Ww]hat(?![ -]if)|(?<!--)[Ww]hy|[Ww]h(?:en|ere|ich|o)|\
+        [Hh]ow|[Ww]hat(?![ -]if)|[Ww]hy(?= (?:is|are|do|can|must|should))|[Ww]h(?:en|ere|ich|o)|\
         [Ii]|me|my|[Ww]e|our|[Yy]our?|[Ii]ts?|[Tt]he(?:y|m|ir|re)|\
         am|[Ii]s|[Aa]re|[Ww]as|[Ww]ere|be(?:en)?|[Dd]o(?:es)?|[Dd]id|[Hh]a(?:s|ve)|\
         [Cc]an|[Cc]ould|[Mm]ay|[Mm]ust|[Ss]hould|[Ww]ill|[Ww]ould|\

@@ -48,7 +48,7 @@ _INTRODUCTION: Final = """\
 Multi-Paxos has {count} broken variants of its own, defined in `paxos/variants/_multi/`.
 Each has a scenario of the same name in `scenarios/broken-multi/`, which shows the harm.
 
-```
+```sh
 paxos-lab variant no-sessions         # explain one, with its diff, and simulate its scenario
 paxos-lab variants --protocol multi   # simulate each scenario, and fuzz each variant
 paxos-lab broken --protocol multi     # run the scenarios on local processes

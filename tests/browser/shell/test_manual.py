@@ -132,6 +132,15 @@ def test_search_for_a_glossary_term_finds_its_definition_first(tab, root):
     expect(tab.locator("tr:target")).to_be_in_viewport()
 
 
+def test_search_finds_names_that_are_also_function_words(tab):
+    tab.goto("manual/index.html")
+    tab.locator(".md-search__button").click()
+    for name, text in {"Why?": "why", "--at": "--at"}.items():
+        tab.get_by_role("combobox").fill(name)
+        results = tab.get_by_role("option").filter(has_text=re.compile(text, re.IGNORECASE))
+        expect(results.first).to_be_visible()
+
+
 def test_front_page_links_students_into_the_web_ui_of_this_site(manual):
     links = re.findall(r'href="\.\./index\.html#(\w+)', (manual / "index.html").read_text("utf-8"))
     assert links == ["intro", "lessons", "write"]

@@ -77,6 +77,11 @@ def test_each_spelling_gives_the_same_table_or_a_refusal():
         ("S3: 1:x, S1: none, S2: 2:y", "none 2:y 1:x"),
         ("node101: 1:x, node102: none", "1:x none"),
         ("east1: 1:x, west1: none", "1:x none"),
+        ("node10: 1:x node20: 2:y node30: none", "1:x 2:y none"),
+        ("leader: 1:x f1: 2:y f2: none", "1:x 2:y none"),
+        ("X: 1:x, Z: 2:y", "1:x 2:y"),
+        ("Q3: (1,x) (2,y) none", "1:x 2:y none"),
+        ("|| (1,x) || (2,y) || - ||", "1:x 2:y none"),
         ("state: 1:x none 2:y", "1:x none 2:y"),
         ("| A: 1:x |\n| B: none |\n", "1:x none"),
         ("[(1, x), (2, y),]", "1:x 2:y"),
@@ -90,7 +95,7 @@ def test_clear_spelling_is_read(text, meaning):
     "text",
     [
         *("(1,x) (2,y) ?", "1:x,,2:y", '(1, " ") none', "A: 1:x, A: 2:y", "S1: 1:x, S9: 2:y"),
-        *("- A: 1:x\n- B: 2:y", "A: (1,x) (2,y) B: (2,y)"),
+        *("- A: 1:x\n- B: 2:y", "A: (1,x) (2,y) B: (2,y)", "(0,init) (1,5)", "1:x||2:y|none"),
     ],
 )
 def test_doubtful_spelling_is_refused(text):
@@ -103,6 +108,7 @@ def test_doubtful_spelling_is_refused(text):
     [
         ("S1: (1,x), S2: (1,x), S5: (2,y)", ["1:x 1:x none none 2:y", "1:x 1:x 2:y"]),
         ('n2: (1,"a b")@3, n3: none@0', ['none 1:"a b"@3 none@none', '1:"a b"@3 none@none']),
+        ("A: (1,x), B: (1,x), E: (2,y)", ["1:x 1:x none none 2:y", "1:x 1:x 2:y"]),
         ("S3: 1:x", ["none none 1:x"]),
     ],
 )
