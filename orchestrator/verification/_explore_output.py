@@ -112,7 +112,8 @@ def early_end_text(ended: explorer.Ended, why: str, progress: explorer.Progress)
         case explorer.Ended.LIMIT:
             return (
                 f"The search reached its state limit with {progress.frontier:,} states "
-                f"queued. {_UNDECIDED} Raise --limit to search further."
+                f"queued. {_UNDECIDED} Raise --limit to search further. "
+                "It is an option of `paxos-lab explore`."
             )
         case explorer.Ended.TOO_LARGE:
             return f"The search ended early: {why}. {_UNDECIDED}"

@@ -8,7 +8,7 @@ from rich.console import Console
 
 from orchestrator.console.report import whole
 from orchestrator.results._latency.svg import OUTCOMES
-from orchestrator.utils.command_hints import command
+from orchestrator.utils.command_hints import command, typed
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
@@ -27,6 +27,7 @@ _INTERRUPTED: Final = 130
 _OLD_DISKS: Final = ("healthy", "lost", "damaged", "returned")
 _ATTEMPTS: Final = ("refused", "repeated")
 _SHOWN_ROUND_COUNT: Final = 3
+_MORE_FAULTS: Final = "Raise the options --time or --rate of `paxos-lab fuzz`."
 _STYLES: Final = {0: "bold green", 1: "bold red"}
 
 
@@ -223,9 +224,9 @@ class Summary:
         elif self.outcome.timed_out:
             sentences.append("Inconclusive: a step timed out, perhaps because the machine is busy.")
         elif not self.outcome.faults:
-            sentences.append("Inconclusive: no fault was injected. Raise --time or --rate.")
+            sentences.append(f"Inconclusive: no fault was injected. {typed(_MORE_FAULTS)}")
         elif self._lacks_replacement:
-            sentences.append("Inconclusive: no disk was replaced. Raise --time or --rate.")
+            sentences.append(f"Inconclusive: no disk was replaced. {typed(_MORE_FAULTS)}")
         for one in self.outcome.expectations:
             unmet = f"NOT met: {one['expectation']}: {one['evidence']}."
             sentences.append(f"{one['expectation'].capitalize()}." if one["met"] else unmet)
