@@ -45,7 +45,7 @@ takes.recover := NODE WORLD NODES
 takes.replace := NODE WORLD NODES
 takes.clean := NODES FORCE
 takes.compose := NODES
-takes.state := WORLD NODES PROTOCOL RECORDS LAST INSTANCE
+takes.state := WORLD NODES PROTOCOL RECORDS LAST $(if $(RECORDS),,INSTANCE)
 takes.logs := WORLD NODES PROTOCOL LAST
 takes.status := WORLD NODES PROTOCOL
 takes.bench := WORLD NODES PROTOCOL
@@ -189,7 +189,7 @@ instance := $(call if_given,INSTANCE, --instance '$(INSTANCE)')
 
 .PHONY: state
 state: setup ## Show each acceptor's state, or one disk (RECORDS=n4)
-	@$(LAB) state $(world) $(nodes)$(cluster_protocol)$(if $(RECORDS), --records '$(RECORDS)')$(last)$(instance)
+	@$(LAB) state $(world) $(nodes)$(cluster_protocol)$(if $(RECORDS), --records '$(RECORDS)',$(instance))$(last)
 
 .PHONY: logs
 logs: setup ## Follow the merged log of all nodes

@@ -18,6 +18,7 @@ from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.selection import engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
 from orchestrator.utils._cluster_hints import ClusterHints
+from orchestrator.utils._option_hints import option
 from orchestrator.utils._renamed import old_attribute, old_keywords
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -151,7 +152,7 @@ def _first(found: Sequence[_Candidate]) -> FoundCluster:
     what = "docker" if world == "docker" else "local processes"
     why = f"World: {what}, {count} nodes{', Multi-Paxos' if protocol == MULTI.name else ''}."
     if protocol == SINGLE.name and any(other == MULTI.name for _, _, other in found):
-        why += "\nMulti-Paxos disks also exist; `state` shows them if you add PROTOCOL=multi."
+        why += f"\nFor the Multi-Paxos disks, add {option('protocol', MULTI.name)}."
     return FoundCluster(world, count, why, protocol=protocol)
 
 

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.errors import LabError
 
 if TYPE_CHECKING:
@@ -35,7 +36,9 @@ def read_classes(
             )
         return None
     if protocol == "multi":
-        raise LabError("--classes applies only to single-decree Paxos; leave out PROTOCOL=multi")
+        raise LabError(
+            f"--classes applies only to single-decree Paxos; leave out {option('protocol', 'multi')}"
+        )
     if variant is not None:
         raise LabError("--classes and --variant both replace the roles; leave out one of the two")
     from orchestrator.harness._classes import load_classes  # noqa: PLC0415 - fast --help

@@ -2,6 +2,7 @@
 
 import click
 
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.errors import LabError
 
 
@@ -18,5 +19,5 @@ def confirm_removal(question: str) -> bool:
             raise
         print()
         raise LabError(
-            "cancelled: the confirmation prompt got no answer; use FORCE=1 to skip it"
+            f"cancelled: the confirmation prompt got no answer; use {option('force', 1)} to skip it"
         ) from abort

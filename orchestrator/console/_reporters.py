@@ -74,6 +74,10 @@ class Reporter:
         self._unavailable: Sequence[str] = ()
         self._outdated = ""
 
+    def fits(self, series: Series) -> bool:
+        """Return whether this is the reporter for a series with its current options."""
+        return series is self._series and type(self) is reporter_class(series)
+
     @property
     def _console(self) -> Console:
         return self._series.console

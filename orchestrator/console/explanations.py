@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.wrapping import WIDTH, wrapped
 from paxos._judging import why_of_slot
@@ -46,7 +47,8 @@ def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> st
         cited = [why for why in found["whys"] if wanted in why["events"]]
         if not cited:
             raise LabError(
-                f"there is no explanation for the event {wanted!r}; WHY=all lists the events that have one"
+                f"there is no explanation for the event {wanted!r}; "
+                f"{option('why', 'all')} lists the events that have one"
             )
         rows = [
             f"{wanted} is evidence for:",
@@ -67,7 +69,8 @@ def _slot_text(paths: Sequence[str | Path], slot: int, width: int) -> str:
         raise LabError("only the log of one Multi-Paxos run has slots; give an event ID or `all`")
     if not found["whys"]:
         raise LabError(
-            f"no event of slot {slot_name(slot)} has an explanation; WHY=all lists the slots"
+            f"no event of slot {slot_name(slot)} has an explanation; "
+            f"{option('why', 'all')} lists the slots"
         )
     return "\n".join([f"Slot {slot_name(slot)}:", *(_row(why, width) for why in found["whys"])])
 

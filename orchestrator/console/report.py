@@ -20,6 +20,7 @@ from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.metrics import Figures
 from orchestrator.results.store import SAFETY
 from orchestrator.results.writer import Result
+from orchestrator.utils._list_wrapping import wrapped_list
 from orchestrator.utils.command_hints import command, typed
 from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
@@ -301,7 +302,7 @@ def show_places(console: Console, results: Sequence[Result], state_places: Seque
     folder = results[-1].folder
     whole(console, f"Logs: saved in {Places.shown(folder.parent if len(results) > 1 else folder)}/")
     for place in dict.fromkeys(state_places):
-        for row in wrapped(typed(f"{place}."), console.width, first="Disks: ", later="  "):
+        for row in wrapped_list(typed(f"{place}."), console.width, first="Disks: ", later="  "):
             whole(console, row)
 
 

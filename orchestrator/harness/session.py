@@ -86,8 +86,8 @@ class Session(RenamedMethods):
     @property
     def _reporter(self) -> Reporter:
         """The reporter for the current options, which a program may change between runs."""
-        if type(self._last_reporter) is not (wanted := reporter_class(self)):
-            self._last_reporter = wanted(self)
+        if not self._last_reporter.fits(self):
+            self._last_reporter = reporter_class(self)(self)
         return self._last_reporter
 
     def say(self, text: str, style: str = "") -> None:

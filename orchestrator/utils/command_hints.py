@@ -3,12 +3,8 @@
 Messages in the source use the `make` form, or `paxos-lab …` if there is no make target. In the
 ``lab`` container they become Compose commands. ``_cluster_hints`` builds the commands that depend
 on a cluster's world, size and protocol.
-
-An option without a command, as in "add PROTOCOL=multi", belongs to the command that the user has
-just typed. So it remains a make variable only if make started this process.
 """
 
-import os
 import re
 from typing import Final
 
@@ -19,12 +15,8 @@ from orchestrator.utils.resources import IS_INSTALLED
 _VALUE: Final = r"(?:'[^']*'|[^` ')])+"
 _MAKE: Final = re.compile(rf"`make ([a-z0-9-]+)((?: [A-Z_]+={_VALUE})*)`")
 _SETTING: Final = re.compile(rf"\b([A-Z_]+)=({_VALUE})")
-_OPTIONS: Final = "CLASSES|FORCE|INSTANCE|LAST|OUT|PROTOCOL|SEEDS?|WHY|WORLD"
-"""The make variables that messages suggest without a command, as in "(WORLD=local)"."""
-_COMMAND_OR_OPTION: Final = re.compile(
-    rf"`[^`]*`|\bmake \S+(?: [A-Z_]+={_VALUE})+|(?<![^\s(])(?P<option>(?:{_OPTIONS})=\w+)"
-)
-"""Matches commands too, so that the variables inside them are not taken for options."""
+_ALONE: Final = re.compile(r"\b(WORLD|FORCE)=(\w+)")
+"""Make variables outside a command, as in "(WORLD=local)"."""
 _SWITCHES: Final = ("DISK_FAULTS", "FORCE", "STEP")
 """Make variables whose flag takes no value."""
 _ARGUMENTS: Final = ("NODE", "RUN")
@@ -43,18 +35,16 @@ _DEFAULT_SETTINGS: Final = re.compile(
 
 
 def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
-    """Rewrite the commands, options and manual pages in a text so that this user can type them.
+    """Rewrite the commands and manual pages in a text so that they work in this installation.
 
     Args:
         text: a message with commands in backquotes, written for a clone.
         installed: whether this is an installed package, which has no Makefile.
     """
-    if installed or _container.IN_CONTAINER or not os.environ.get("PAXOS_LAB_FROM_MAKE"):
-        text = _COMMAND_OR_OPTION.sub(_option_as_flag, text)
     if _container.IN_CONTAINER:
         return _for_container(text)
     if installed:
-        return with_manual_paths(_MAKE.sub(_of_package, text))
+        return with_manual_paths(_ALONE.sub(_flag, _MAKE.sub(_of_package, text)))
     # In a clone, paxos-lab is usually not on PATH.
     return text.replace("`paxos-lab ", "`.venv/bin/paxos-lab ")
 
@@ -71,11 +61,10 @@ def _for_container(text: str) -> str:
         return _of_package(found)
 
     text = _MAKE.sub(rewrite, _DEFAULT_SETTINGS.sub(r"\1", text))
-    return text.replace("`paxos-lab ", f"`{_container.RUN} ")
-
-
-def _option_as_flag(found: re.Match[str]) -> str:
-    return _SETTING.sub(_flag, found[0]) if found["option"] else found[0]
+    # The pieces at odd indexes were in backquotes, so they are commands. Rewrite make variables
+    # only outside them, because a command that still uses make needs its variables.
+    pieces = text.replace("`paxos-lab ", f"`{_container.RUN} ").split("`")
+    return "`".join(it if at % 2 else _ALONE.sub(_flag, it) for at, it in enumerate(pieces))
 
 
 def _of_package(found: re.Match[str]) -> str:

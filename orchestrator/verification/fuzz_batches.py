@@ -15,6 +15,7 @@ from orchestrator.harness._classes import ClassesError, running_parts
 from orchestrator.harness._classes_diagnosis import may_be_slow
 from orchestrator.harness.variants import parts_of
 from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.errors import LabError
 from orchestrator.verification import parallel
 from orchestrator.verification.parallel.base import go_on
@@ -142,5 +143,6 @@ def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
                 tally.unknown_count += 1
     except ClassesError as error:
         seed = seeds.start + tally.seed_count
-        raise ClassesError(f"{error}\nTo repeat this, use SEEDS={seed}..{seed}.") from error
+        seeds = option("seeds", f"{seed}..{seed}")
+        raise ClassesError(f"{error}\nTo repeat this, use {seeds}.") from error
     return tally, None if outcome is None else outcome.plan.seed

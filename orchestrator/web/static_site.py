@@ -22,6 +22,7 @@ from typing import Any, Final
 import click
 
 from orchestrator.results.index.file import ColumnsError, write_columns
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import compact
@@ -166,10 +167,10 @@ def _claim(out: Path) -> None:
     if out.is_dir() and any(out.iterdir()):
         if not (out / MARK).is_file():
             raise LabError(
-                f"{out} is not empty and is not a generated site: choose another with OUT=DIR"
+                f"{out} is not empty and is not a generated site: choose another with {option('out', 'DIR')}"
             )
     elif out.exists() and not out.is_dir():
-        raise LabError(f"{out} is not a directory: choose another with OUT=DIR")
+        raise LabError(f"{out} is not a directory: choose another with {option('out', 'DIR')}")
     out.mkdir(parents=True, exist_ok=True)
     (out / MARK).write_text("Made by paxos-lab site, which may empty this folder.\n", "utf-8")
 

@@ -19,6 +19,7 @@ from rich.console import Console
 from orchestrator.cli.main import app
 from orchestrator.console.report import show_places
 from orchestrator.utils._cluster_hints import ClusterHints
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.command_hints import typed
 from tests.support.paths import ROOT
 from tests.support.terminal import terminal
@@ -47,7 +48,7 @@ def source_nodes():
         one for top in ("orchestrator", "paxos", "node") for one in (ROOT / top).rglob("*.py")
     ):
         text = path.read_text(encoding="utf-8")
-        if path.name in NOT_SUGGESTIONS or not re.search(r"make|paxos-lab|[A-Z]{3}=", text):
+        if path.name in NOT_SUGGESTIONS or not re.search(r"make|paxos-lab|option\(", text):
             continue
         skipped = set()
         for node in ast.walk(ast.parse(text)):
@@ -151,26 +152,24 @@ def test_wrong_command_is_rejected(command):
     assert error_of(command)
 
 
-def test_each_option_in_the_source_becomes_a_flag_without_make():
-    options = {
-        (place, option)
-        for place, node in source_nodes()
-        for option in re.findall(
-            r"(?<![^\s(])[A-Z_]+=\w+", BARE.sub("", QUOTED.sub("", text_of(node)))
-        )
-        if option.partition("=")[0] in VARIABLES
-    }
-    assert "FORCE=1" in {option for _, option in options}
-    assert {(place, one) for place, one in options if not typed(one).startswith("--")} == set()
+def test_each_option_in_the_source_is_a_flag_and_a_make_variable():
+    calls = (node for _, node in source_nodes() if isinstance(node, ast.Call))
+    names = {text_of(one.args[0]) for one in calls if getattr(one.func, "id", "") == "option"}
+    # The reference is generated from the command line.
+    flags = set(re.findall(r"--[\w-]+", (ROOT / "docs/reference/cli.md").read_text()))
+    assert "force" in names
+    assert {f"--{name}" for name in names} <= flags
+    assert {name.upper() for name in names} <= VARIABLES
 
 
 @pytest.mark.parametrize(
-    ("from_make", "option"), [("1", "PROTOCOL=multi"), ("", "--protocol multi")]
+    ("from_make", "spelling"), [("1", "PROTOCOL=multi"), ("", "--protocol multi")]
 )
-def test_option_follows_the_caller_and_commands_stay_intact(monkeypatch, from_make, option):
+def test_option_follows_the_caller_and_a_users_text_stays_intact(monkeypatch, from_make, spelling):
     monkeypatch.setenv("PAXOS_LAB_FROM_MAKE", from_make)
-    rest = "`make up WORLD=local`, 'LAST=0'. Again: make fuzz SEEDS=1..2 PROTOCOL=multi"
-    assert typed(f"add PROTOCOL=multi; {rest}") == f"add {option}; {rest}"
+    assert option("protocol", "multi") == spelling
+    text = "'cfg' is 'run SEED=42 FORCE=0'"
+    assert typed(text) == text
 
 
 def test_advice_of_state_works_with_make_and_without(terminal):
@@ -222,3 +221,9 @@ def test_lists_of_disks_fit_80_columns(shell, tmp_path, monkeypatch, capsys):
     assert "state-n5" in printed
     assert "9-multi" in printed
     assert max(map(len, printed.splitlines())) <= 80
+
+
+def test_path_with_spaces_stays_on_one_line(tmp_path, capsys):
+    path = "/courses" + "/autumn term week three" * 4
+    show_places(Console(width=80), [SimpleNamespace(folder=tmp_path)], [f"{path}; read them"])
+    assert path in capsys.readouterr().out

@@ -265,11 +265,8 @@ def test_runs_go_to_the_clone_that_contains_the_working_directory(
         ("make do", "make do"),
     ],
 )
-def test_command_hints_are_rewritten_for_an_installed_package(
-    in_clone: str, without: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_command_hints_are_rewritten_for_an_installed_package(in_clone: str, without: str) -> None:
     """There is no make without a clone."""
-    monkeypatch.setenv("PAXOS_LAB_FROM_MAKE", "1")
     assert typed(in_clone, installed=True) == without
     assert typed(in_clone, installed=False) == in_clone
 

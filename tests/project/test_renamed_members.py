@@ -1,6 +1,7 @@
 """The released names of renamed methods, parameters and attributes still work."""
 
 import contextlib
+import copy
 import io
 import json
 from dataclasses import asdict, replace
@@ -183,3 +184,7 @@ def test_session_follows_changed_fields_and_an_override_of_say(tmp_path):
     session.play(*play)
     assert play[0].title in output.getvalue()
     assert said == [(classes.sentence, "")]
+    other = copy.copy(session)
+    other.console = Console(file=(other_output := io.StringIO()))
+    other.play(*play)
+    assert play[0].title in other_output.getvalue()

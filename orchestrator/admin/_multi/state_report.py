@@ -13,6 +13,7 @@ from orchestrator.backends._ballots import promise_text
 from orchestrator.backends._multi import reports
 from orchestrator.backends._multi.reports import Data
 from orchestrator.console._layout import new_table, paragraph, show_table
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.command_hints import typed
 from paxos._multi.commands import Command, decode_batch
 from paxos._multi.data import InvalidCommand, unpacked
@@ -102,7 +103,9 @@ def _show_slots(console: Console, data: Data) -> None:
     if not slots:
         paragraph(console, f"Replicated log: no disk holds {'this' if count else 'a'} slot.")
         return
-    more = f" ({len(slots)} of {count:,} slots; LAST=0 shows all)" if len(slots) < count else ""
+    more = ""
+    if len(slots) < count:
+        more = f" ({len(slots)} of {count:,} slots; {option('last', 0)} shows all)"
     paragraph(console, f"Replicated log on the disks{more}:")
     table = new_table("slot", "ballot", "accepted by", "commands")
     for slot in slots:
@@ -124,7 +127,7 @@ def _show_store(console: Console, store: Data) -> None:
     )
     count, shown = store["key_count"], store["entries"][:_SHOWN_KEY_COUNT]
     more = (
-        f" The first {len(shown)} (`paxos-lab state --json` lists more):"
+        f" The first {len(shown)} (--json of `paxos-lab state` lists more):"
         if len(shown) < count
         else ""
     )

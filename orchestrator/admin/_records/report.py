@@ -8,6 +8,7 @@ from rich.console import Console
 
 from orchestrator.admin._records.wording import count
 from orchestrator.console.report import paragraph, whole
+from orchestrator.utils._option_hints import option
 
 
 def show_records(console: Console, listing: Mapping[str, Any]) -> None:
@@ -15,7 +16,8 @@ def show_records(console: Console, listing: Mapping[str, Any]) -> None:
     records, total = listing["records"], count(listing["record_count"], "record")
     paragraph(console, f"{listing['node']} has {total} in the {listing['place']}.")
     if listing["earlier_count"]:
-        paragraph(console, f"The list has the last {len(records):,}; LAST=0 shows all.", "dim")
+        advice = f"{option('last', 0)} shows all"
+        paragraph(console, f"The list has the last {len(records):,}; {advice}.", "dim")
     width = len(str(max((record["number"] or 0 for record in records), default=0)))
     for file, in_file in groupby(records, lambda record: record["file"]):
         whole(console, f"\n{file}", "bold")

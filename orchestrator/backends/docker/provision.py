@@ -31,6 +31,7 @@ from orchestrator.backends.rpc import Clients
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import need_host
+from orchestrator.utils._option_hints import option
 from orchestrator.utils._protocol_errors import other_is_running
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
@@ -271,7 +272,7 @@ class UnsafeDockerCluster(DockerCluster):
         need_host(
             "a cluster of throwaway containers",
             "it needs Compose and an image build",
-            "add WORLD=local to use local processes",
+            f"add {option('world', 'local')} to use local processes",
         )
         layout = temporary_layout(node_count, unsafe)
         self._places = places

@@ -11,6 +11,7 @@ from orchestrator.backends.base import Unsafe
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, ComposeSettings, Layout
 from orchestrator.console.spinner import waiting
 from orchestrator.utils._cluster_hints import ClusterHints
+from orchestrator.utils._option_hints import option
 from orchestrator.utils._protocol_errors import other_is_running
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
@@ -35,7 +36,8 @@ def need_variant(variant: str, protocol: str) -> None:
     """
     if protocol != MULTI.name:
         raise LabError(
-            "`up` runs only variants of Multi-Paxos; add PROTOCOL=multi, or run a scenario with this variant"
+            f"`up` runs only variants of Multi-Paxos; add {option('protocol', 'multi')}, "
+            "or run a scenario with this variant"
         )
     from paxos.variants._multi import VARIANTS
 

@@ -28,12 +28,14 @@ from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.utils._classes_warning import classes_warning
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import REMOVE_ALL, need_host
+from orchestrator.utils._list_wrapping import wrapped_list
+from orchestrator.utils._option_hints import option
 from orchestrator.utils._protocol_errors import need_single
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import PROJECT, Places
-from orchestrator.utils.wrapping import text_width, wrapped
+from orchestrator.utils.wrapping import text_width
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE
 
 if TYPE_CHECKING:
@@ -313,7 +315,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
         return
     print("This permanently removes:")
     for row in found.rows():
-        print(*wrapped(row, text_width(), first="  ", later="    "), sep="\n")
+        print(*wrapped_list(row, text_width(), first="  ", later="    "), sep="\n")
     if found.volumes:
         print("The volumes hold everything that the acceptors promised and accepted.")
     daemons = [one for one in live_client.run_owners(places, None, _count(nodes)) if one.is_daemon]
@@ -426,7 +428,8 @@ def state(
     if instance is not None and not shown:
         print(f"No node has any state for instance {instance}.")
     elif len(shown) < len(known) and instance is None:
-        print(typed(f"{len(known)} instances are known; LAST=0 shows all, INSTANCE=N shows one."))
+        advice = f"{option('last', 0)} shows all, {option('instance', 'N')} shows one"
+        print(f"{len(known)} instances are known; {advice}.")
     elif not known:
         print("No instance has started yet: every disk is still empty.")
 

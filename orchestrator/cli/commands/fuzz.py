@@ -11,6 +11,7 @@ import click
 from orchestrator.cli._classes_option import CLASSES, read_classes
 from orchestrator.cli._quorums_option import QUORUMS
 from orchestrator.cli.options import JSON, SCHEDULER, jobs_option
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.errors import LabError
 from paxos._protocols import PROTOCOL_NAMES
 from paxos._quorums import NOT_WITH_VARIANT, overlap_warning, problem_with
@@ -107,7 +108,9 @@ def fuzz_command(
         _refuse(
             {"seeds": seeds, "jobs": jobs, "scheduler": scheduler, "recover": recover or None},
             f"the simulator, not to --world {world}",
-            "for the seed of real nodes, use SEED=N" if seeds else "leave out one of the two",
+            f"for the seed of real nodes, use {option('seed', 'N')}"
+            if seeds
+            else "leave out one of the two",
         )
         from orchestrator.harness.variants import new_seed  # noqa: PLC0415
         from orchestrator.verification._real_fuzz import command, options  # noqa: PLC0415
@@ -130,7 +133,8 @@ def fuzz_command(
     _refuse(
         {"seed": seed, "rate": rate, "clients": clients},
         "real nodes",
-        "add WORLD=local or WORLD=docker" + ("" if seed is None else ", or use SEEDS=A..B"),
+        f"add {option('world', 'local')} or {option('world', 'docker')}"
+        + ("" if seed is None else f", or use {option('seeds', 'A..B')}"),
     )
     first, count = seed_range(seeds, bounded=seconds is not None)
     node_counts = () if nodes is None else (int(nodes),)

@@ -23,6 +23,7 @@ from orchestrator.scenarios.catalog import broken_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils._classes_file import ClassesFile, classes_field
 from orchestrator.utils._classes_warning import classes_warning
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
@@ -111,7 +112,7 @@ def run_scenarios(
             not available.
     """
     if seed is not None and world != "sim":
-        raise LabError("a seed only applies to the simulator; add WORLD=sim")
+        raise LabError(f"a seed only applies to the simulator; add {option('world', 'sim')}")
     places = Places.from_environment()
     if world == "sim" and seed is None:
         seed = new_seed()
@@ -206,7 +207,7 @@ def _plan(
         if scenario.variant == OWN_CLASSES and classes is None:
             raise LabError(
                 f"{scenario.name} was saved from a run of a user's own classes; "
-                "give their file with CLASSES=FILE"
+                f"give their file with {option('classes', 'FILE')}"
             )
         chosen = placement.choose(scenario)
         try:

@@ -24,5 +24,5 @@ def test_command_without_an_engine_suggests_local_processes(
     )
     assert done.returncode == 2
     assert "no Docker engine answers" in done.stderr
-    assert "--world local" in done.stderr
+    assert "WORLD=local" in done.stderr
     assert "Traceback" not in done.stderr
