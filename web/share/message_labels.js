@@ -10,8 +10,12 @@ import { LABEL_FONT, label } from "../spacetime/shapes.js";
 import { words } from "../words.js";
 
 export const LANE_GAP_PX = 110;
+/** Room for labels between the outer lanes and the steps above or the axis below. */
+export const LANE_PADDING_PX = 22;
 /** The distances below a lane that are free of its marks, of reported values and of the next lane's captions. */
 const ROWS_PX = [36, 74, 22];
+/** The rows next to a lane, as distances below it. The negative one is a row of the previous lane. */
+const NEAR_ROWS_PX = [22, 74 - LANE_GAP_PX, 36];
 const MARGIN_PX = 6;
 
 /** Return a name such as "Accept(2.n1, x)" or "Promise(3.n2, (2.n1, x))". @param {Flight} flight */
@@ -32,10 +36,17 @@ function crossings(geo, points) {
   });
 }
 
-/** Return the points below a node's message to itself, which crosses no row. @param {number[][]} points */
-function pointsBelow(points) {
-  const [[fromX, y], [toX]] = points;
-  return ROWS_PX.toSorted((one, other) => one - other).map((offset) => ({ x: (fromX + toX) / 2, y: y + offset }));
+/**
+ * Return the points next to a node's message to itself, which crosses no row. Those at which a label
+ * would cover the fewest arrows come first.
+ * @param {number[][]} points @param {{x: number, y: number}[]} crossed by any arrow @param {number} half the label's width
+ */
+function pointsNear(points, crossed, half) {
+  const [[fromX, lane], [toX]] = points;
+  /** @param {{x: number, y: number}} point */
+  const covered = ({ x, y }) => crossed.filter((other) => other.y === y && Math.abs(other.x - x) < half).length;
+  const near = [(fromX + toX) / 2, fromX].flatMap((x) => NEAR_ROWS_PX.map((offset) => ({ x, y: lane + offset })));
+  return near.toSorted((one, other) => covered(one) - covered(other));
 }
 
 /**
@@ -48,6 +59,7 @@ export function labelMessages(ctx, geo, palette, arrows, endX) {
   /** @type {{x: number, y: number, half: number}[]} */
   const placed = [];
   const named = new Set();
+  const crossed = arrows.flatMap(({ way }) => crossings(geo, way.points));
   const rank = (/** @type {Drawn} */ { flight }) => (flight.fate === "received" ? 0 : 1);
   ctx.font = LABEL_FONT;
   for (const { flight, way, alpha } of arrows.toSorted((one, other) => rank(one) - rank(other))) {
@@ -56,7 +68,7 @@ export function labelMessages(ctx, geo, palette, arrows, endX) {
     if (named.has(key)) continue;
     const half = (ctx.measureText(name).width + MARGIN_PX) / 2;
     const isOwnPromise = flight.kind === "promise" && flight.source === flight.to;
-    const point = (isOwnPromise ? pointsBelow(way.points) : crossings(geo, way.points))
+    const point = (isOwnPromise ? pointsNear(way.points, crossed, half) : crossings(geo, way.points))
       .filter(({ x }) => x - half >= geo.gutter && x + half <= geo.width && x <= endX)
       .find(({ x, y }) => placed.every((other) => other.y !== y || Math.abs(other.x - x) >= other.half + half));
     if (point === undefined) continue;

@@ -9,7 +9,7 @@ import { firstAt, geometry, laneWidth, layout } from "../spacetime/layout.js";
 import { nowX, paint, paintedArrows } from "../spacetime/spacetime.js";
 import { captionsOf } from "./captions.js";
 import { legendOf } from "./legend.js";
-import { LANE_GAP_PX, labelMessages } from "./message_labels.js";
+import { LANE_GAP_PX, LANE_PADDING_PX, labelMessages } from "./message_labels.js";
 import { momentText, titleOf } from "./names.js";
 import { ShareError } from "../utils/pace.js";
 import { estimatedWidth, SvgContext } from "./svg.js";
@@ -100,7 +100,7 @@ function mainInstance(timeline, first, end) {
  */
 function annotated(view, width, lit, palette, measure = estimatedWidth) {
   const scene = { ...view, timeline: /** @type {Timeline} */ (view.timeline), ...lit };
-  const geo = geometry(scene.timeline, view, width, LANE_GAP_PX);
+  const geo = geometry(scene.timeline, view, width, LANE_GAP_PX, LANE_PADDING_PX);
   const arrows = paintedArrows(geo, scene);
   const legend = legendOf(geo, palette, arrows);
   const captions = captionsOf(geo, scene, palette, measure);

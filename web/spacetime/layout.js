@@ -169,11 +169,12 @@ export const SCALE_OF_BALLOTS = 4;
  * @param {Timeline} timeline
  * @param {{instance: number, axis: "order" | "time", left: number, scale: number}} view
  * @param {number} width in pixels
+ * @param {number} gap between lanes @param {number} padding extra room above the first lane and below the last
  * @returns {Geometry}
  */
-export function geometry(timeline, { instance, axis, left, scale }, width, gap = laneGap(timeline)) {
+export function geometry(timeline, { instance, axis, left, scale }, width, gap = laneGap(timeline), padding = 0) {
   const narrow = width < 600;
-  const [gutter, top, bottom] = [narrow ? 34 : 48, 68, 26];
+  const [gutter, top, bottom] = [narrow ? 34 : 48, 68 + padding, 26];
   const lane = new Map(timeline.lanes.map((node, index) => [node, top + gap * index]));
   const where = layout(timeline, instance, axis);
   const slots = (/** @type {number} */ px) => left + (px - gutter - 14) / scale;
@@ -182,7 +183,7 @@ export function geometry(timeline, { instance, axis, left, scale }, width, gap =
   const end = firstAt(where.place, slots(width + 40));
   return {
     width,
-    height: top + gap * (timeline.lanes.length - 1) + 22 + bottom,
+    height: top + gap * (timeline.lanes.length - 1) + 22 + padding + bottom,
     gutter,
     top,
     bottom,

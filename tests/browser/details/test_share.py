@@ -124,6 +124,17 @@ class TestSheet:
         assert drawn.locator("svg text", has_text="proposes apple").count() == 1
         drawn.close()
 
+    def test_a_promise_to_the_last_node_is_named_above_the_axis(self, opened: Page) -> None:
+        page = shared(opened)
+        page.keyboard.press("End")
+        page.get_by_label("the whole run").check()
+        root = ET.fromstring(made(page, "SVG picture")[1])  # noqa: S314
+        texts = [(text.text or "", float(text.get("y", "0"))) for text in root.iter(f"{SVG}text")]
+        last_lane = next(y for text, y in texts if text == "n5")
+        lowest = max(y for text, y in texts if text.startswith("Promise("))
+        axis = next(y for text, y in texts if text.endswith(" ms"))
+        assert last_lane < lowest < axis - 16  # The ticks start this far above the numbers.
+
     def test_a_picture_uses_the_current_theme(self, opened: Page) -> None:
         light = made(shared(opened, theme="light"), "SVG picture")[1].decode()
         dark = made(shared(opened, theme="dark"), "SVG picture")[1].decode()
