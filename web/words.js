@@ -20,7 +20,7 @@ export const words = {
 
   // First screen
   welcome: "Learn Paxos by watching it run",
-  welcomeHow: "Consensus means that several computers agree on one value, even if some crash or messages are lost. Paxos is the classic algorithm for it. Here, five nodes use Paxos to agree on one value.",
+  welcomeHow: "Consensus means that several computers agree on one value, even if some crash or messages are lost. Paxos is the classic algorithm for it. Here, five nodes agree on one value per decision.",
   takeTour: "Take the tour (10 minutes)",
   breakIt: "Break it yourself",
   knowPaxos: "Already know Paxos?",
