@@ -198,6 +198,16 @@ def test_no_name_breaks_across_lines(tab, size, name):
     assert tab.evaluate("document.documentElement.scrollWidth") <= size["width"]
 
 
+def test_descriptions_of_settings_fit_on_a_phone(tab):
+    tab.set_viewport_size(PHONE)
+    tab.goto("manual/reference/settings.html")
+    boxes = tab.locator("article td:nth-child(4)").evaluate_all(
+        "all => all.map(cell => cell.getBoundingClientRect().toJSON())"
+    )
+    assert min(box["width"] for box in boxes) > PHONE["width"] * 0.55
+    assert max(box["right"] for box in boxes) <= PHONE["width"]
+
+
 def test_rules_get_most_of_the_width_of_a_phone(tab):
     tab.set_viewport_size(PHONE)
     tab.goto("manual/explanation/paxos.html")
