@@ -143,6 +143,6 @@ def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
                 tally.unknown_count += 1
     except ClassesError as error:
         seed = seeds.start + tally.seed_count
-        seeds = option("seeds", f"{seed}..{seed}")
-        raise ClassesError(f"{error}\nTo repeat this, use {seeds}.") from error
+        again = option("seeds", f"{seed}..{seed}")
+        raise ClassesError(f"{error}\nTo repeat this, use {again}.") from error
     return tally, None if outcome is None else outcome.plan.seed
