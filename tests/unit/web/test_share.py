@@ -86,7 +86,8 @@ class TestPicture:
             root = ET.fromstring(ask("picture", lines=lines, change=change))  # noqa: S314
             return {element.text for element in root.iter(f"{SVG}text")}
 
-        names = {"Prepare(1.n1)", "Promise(1.n1)", "Accept(1.n1, apple)", "Accepted(1.n1, apple)"}
+        names = {"Prepare(1.n1)", "Accept(1.n1, apple)", "Accepted(1.n1, apple)"}
+        names |= {"Promise(1.n1, none)", "Promise(1.n5, (1.n1, apple))"}
         legend = {"Prepare", "Promise", "Accept", "Accepted", "accepted, on disk"}
         assert names | legend <= texts()
         assert not (names | legend) & texts(cursor=0, future=False)
