@@ -248,6 +248,19 @@ def test_run_that_grades_nothing_keeps_the_earlier_file(lab, tmp_path, target):
     assert (tmp_path / "grades.csv").read_text() == "earlier"
 
 
+def ask(do, **request):
+    return json.loads(border.answer(json.dumps({"do": do, **request}), {})[0]).get("result", {})
+
+
+def test_grading_skips_a_failing_statement_that_the_web_ui_refuses(lab, tmp_path):
+    source = submissions.SOLUTIONS["on_accept"] + submissions.OWN_TEST_OF_OURS + "1 / 0"
+    assert not ask("exercise", exercise="on_accept", source=source, solutions={})
+    file = ask("answers_file", sources={"on_accept": source})["file"]
+    (path,) = write_submissions(tmp_path, {"a": file})
+    (row,) = json.loads(lab(path, "--csv=grades.csv", "--json").stdout)["files"]
+    assert [name for name in NAMES if row[name] == "passed"] == ["on_accept"]
+
+
 @pytest.mark.parametrize(
     "sources",
     [
@@ -255,7 +268,7 @@ def test_run_that_grades_nothing_keeps_the_earlier_file(lab, tmp_path, target):
             "on_prepare": submissions.SOLUTIONS["on_prepare"],
             "on_accept": submissions.ACCEPT_THROUGH_PREPARE,
         },
-        {"on_accept": submissions.SOLUTIONS["on_accept"] + submissions.OWN_TEST_OF_OURS + "1 / 0"},
+        {"on_accept": submissions.SOLUTIONS["on_accept"] + submissions.OWN_TEST_OF_OURS},
         {"on_accept": submissions.ONLY_SUPER, "find_chosen": submissions.COUNTED},
         {"pick_value": submissions.SOLUTIONS["pick_value"], "on_promise": "def on_promise(self:"},
         *if_thorough(
@@ -265,9 +278,6 @@ def test_run_that_grades_nothing_keeps_the_earlier_file(lab, tmp_path, target):
     ],
 )
 def test_downloaded_file_gets_the_results_that_the_web_ui_showed(lab, tmp_path, sources):
-    def ask(do, **request):
-        return json.loads(border.answer(json.dumps({"do": do, **request}), {})[0]).get("result", {})
-
     passed = {}
     for name in filter(sources.get, NAMES):
         if ask("exercise", exercise=name, source=sources[name], solutions=passed).get("passed"):
