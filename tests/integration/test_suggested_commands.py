@@ -16,6 +16,7 @@ import click
 import pytest
 from rich.console import Console
 
+from orchestrator.backends.docker import teardown
 from orchestrator.cli.main import app
 from orchestrator.console.report import show_places
 from orchestrator.utils._cluster_hints import ClusterHints
@@ -216,6 +217,8 @@ def test_lists_of_disks_fit_80_columns(shell, tmp_path, monkeypatch, capsys):
     show_places(Console(width=80), [SimpleNamespace(folder=tmp_path / "logs/run")], [place])
     for cluster in ("3-multi", "5-multi", "7-multi", "9-multi"):
         (tmp_path / "state/local" / cluster / "n1").mkdir(parents=True)
+    # Leave out the Compose files that other tests have generated in the project's folder.
+    monkeypatch.setattr(teardown, "PROJECT", tmp_path)
     monkeypatch.setattr("sys.stdin", io.StringIO("n\n"))
     printed = capsys.readouterr().out + shell.run("clean")
     assert "state-n5" in printed

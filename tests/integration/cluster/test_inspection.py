@@ -142,7 +142,8 @@ def test_clean_without_an_engine_removes_local_state_alone(
 def test_unanswered_clean_prompt_suggests_force(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The error names the make setting. Outside a clone, the CLI converts it to a flag."""
+    """Under make, the error names the make setting."""
+    monkeypatch.setenv("PAXOS_LAB_FROM_MAKE", "1")
     (tmp_path / "state" / "local" / "5" / "n1").mkdir(parents=True)
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
