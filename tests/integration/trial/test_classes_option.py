@@ -216,7 +216,7 @@ def test_failure_of_the_fuzzer_repeats_only_with_the_classes():
     assert found.exit_code == 1
     again = found.stdout.rpartition("paxos-lab ")[2]
     assert json.loads(run(f"{again} --json").stdout)[0]["violations"][0]["rule"] == "R6"
-    assert "CLASSES=FILE" in refusal(again.replace(MINE, ""))
+    assert "--classes FILE" in refusal(again.replace(MINE, ""))
 
 
 def test_seed_that_is_slow_for_lack_of_nacks_is_inconclusive(monkeypatch):
