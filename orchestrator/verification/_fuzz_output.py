@@ -1,6 +1,5 @@
 """The progress displays and the output that the fuzzers of both protocols share."""
 
-import shlex
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -8,6 +7,7 @@ from typing import Any
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
 
+from orchestrator.utils._repeat_hints import command_to_repeat
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult
 from paxos.simulator.fuzz import LIVENESS_S
 
@@ -52,16 +52,18 @@ def shrinking(console: Console) -> Iterator[Callable[[int, int], None]]:
 
 def repeat_command(order: FuzzOrder, seed_count: int) -> str:
     """Return the command that runs the same seeds again."""
-    options = [("seeds", f"{order.first}..{order.first + max(seed_count, 1) - 1}")]
-    options += [] if order.protocol == "single" else [("protocol", order.protocol)]
-    options += [("nodes", str(nodes)) for nodes in order.node_counts]
-    options += [] if order.variant is None else [("variant", order.variant)]
-    options += [] if order.classes is None else [("classes", shlex.quote(order.classes.path))]
-    options += [] if order.quorums is None else [("quorums", ",".join(map(str, order.quorums)))]
-    if order.recovers or order.replaces or order.quorums:
-        flag = " --recover" if order.recovers else " --replace" if order.replaces else ""
-        return f"paxos-lab fuzz{flag}" + "".join(f" --{name} {word}" for name, word in options)
-    return "make fuzz" + "".join(f" {name.upper()}={word}" for name, word in options)
+    options = {
+        "recover": order.recovers,
+        "replace": order.replaces,
+        "seeds": f"{order.first}..{order.first + max(seed_count, 1) - 1}",
+        "protocol": None if order.protocol == "single" else order.protocol,
+        "nodes": next(iter(order.node_counts), None),
+        "variant": order.variant,
+        "classes": order.classes and order.classes.path,
+        "quorums": ",".join(map(str, order.quorums)) if order.quorums else None,
+    }
+    needs_flags = order.recovers or order.replaces or order.quorums
+    return command_to_repeat(["fuzz"], options, target=None if needs_flags else "fuzz")
 
 
 def result_json(found: FuzzResult) -> dict[str, Any]:

@@ -1,7 +1,6 @@
 """The ``fuzz`` command: shows progress, then shrinks, saves and reports the first failure."""
 
 import json
-import shlex
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
@@ -17,7 +16,7 @@ from orchestrator.harness.session import Session
 from orchestrator.harness.variants import MOST_SEED, new_seed
 from orchestrator.scenarios.files import write_scenario
 from orchestrator.utils._classes_file import ClassesFile
-from orchestrator.utils.command_hints import command
+from orchestrator.utils._repeat_hints import command_to_repeat
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
@@ -242,7 +241,7 @@ def _print_conclusion(
                 )
             paragraph(console, text, "bold green")
         paragraph(console, subject)
-        whole(console, f"Again: {command(repeat_command(order, tally.seed_count))}")
+        whole(console, f"Again: {repeat_command(order, tally.seed_count)}")
         return
     console.print()
     paragraph(
@@ -259,12 +258,11 @@ def _print_conclusion(
     console.print()
     if not saved["reproduces"]:
         paragraph(console, "The saved scenario does NOT reproduce this, which is a Paxos Lab bug.")
-    path = shlex.quote(Places.shown(Path(saved["scenario"])))
+    path = Places.shown(Path(saved["scenario"]))
     paragraph(console, f"Log: {Places.shown(Path(saved['folder']))}")
-    again = f"paxos-lab scenario {path} --world sim --seed {saved['seed']}"
-    if order.classes is not None:
-        again += f" --classes {shlex.quote(order.classes.path)}"
-    whole(console, f"Again: {command(again)}")
+    classes = order.classes and order.classes.path
+    options = {"world": "sim", "seed": saved["seed"], "classes": classes}
+    whole(console, f"Again: {command_to_repeat(['scenario', path], options)}")
 
 
 def _is_inconclusive(found: FuzzResult) -> bool:

@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
@@ -24,7 +23,7 @@ from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils._classes_file import ClassesFile, classes_field
 from orchestrator.utils._classes_warning import classes_warning
 from orchestrator.utils._option_hints import option
-from orchestrator.utils.command_hints import command
+from orchestrator.utils._repeat_hints import command_to_repeat
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
@@ -249,23 +248,25 @@ def _replay(
     classes: ClassesFile | None = None,
 ) -> str:
     """Return the command that repeats a simulated run exactly."""
-    settings = {"WORLD": "sim", "NODES": next(iter(counts), None), "VARIANT": variant, "SEED": seed}
-    given = {name: value for name, value in settings.items() if value is not None}
-    if classes is not None:
-        given["CLASSES"] = shlex.quote(classes.path)
-    flags = [f"--{name.lower()} {value}" for name, value in given.items()]
-    if len(names) == 1 and names[0].lower().endswith(_FILES):
+    options = {
+        "world": "sim",
+        "nodes": next(iter(counts), None),
+        "variant": variant,
+        "seed": seed,
+        "classes": classes and classes.path,
+    }
+    if len(names) > 1:
+        if set(names) <= multi_paths().keys():
+            return command_to_repeat(["scenarios"], {"protocol": "multi", **options})
+        return command_to_repeat(["scenarios"], options, target="scenarios")
+    name = names[0]
+    if name.lower().endswith(_FILES):
         # No make target takes a file. Resolve links, because `logs/latest` will soon point to
         # another run.
-        file = shlex.quote(os.path.relpath(os.path.realpath(names[0])))
-        return command(" ".join(["paxos-lab scenario", file, *flags]))
-    if len(names) == 1 and "/" in names[0]:
-        # make would take the first part of the name for a directory.
-        return command(" ".join(["paxos-lab scenario", shlex.quote(names[0]), *flags]))
-    if len(names) > 1 and set(names) <= multi_paths().keys():
-        return command(" ".join(["paxos-lab scenarios --protocol multi", *flags]))
-    target = "scenarios" if len(names) > 1 else f"scenario-{names[0]}"
-    return command(" ".join(["make", target, *(f"{name}={it}" for name, it in given.items())]))
+        return command_to_repeat(["scenario", os.path.relpath(os.path.realpath(name))], options)
+    # make would take the first part of a name with a slash for a directory.
+    target = None if "/" in name else f"scenario-{name}"
+    return command_to_repeat(["scenario", name], options, target=target)
 
 
 def run_broken(detail: int, *, as_json: bool, protocol: str = "single") -> int:

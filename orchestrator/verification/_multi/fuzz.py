@@ -11,7 +11,6 @@ from orchestrator.console.narrator import make_console
 from orchestrator.console.report import paragraph, whole
 from orchestrator.harness.variants import parts_of
 from orchestrator.results.writer import keep_log, new_run_name
-from orchestrator.utils.command_hints import command
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from orchestrator.verification._fuzz_output import (
@@ -215,4 +214,4 @@ def _describe_setup(saved: dict[str, Any]) -> str:
 
 
 def _print_repeat(console: Console, order: FuzzOrder, seed_count: int) -> None:
-    whole(console, f"Again: {command(repeat_command(order, seed_count))}")
+    whole(console, f"Again: {repeat_command(order, seed_count)}")

@@ -20,7 +20,7 @@ from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.harness.session import SCREEN, Session, show_end
 from orchestrator.harness.variants import parts_of
 from orchestrator.scenarios.files import find_scenario, read_scenario
-from orchestrator.utils.command_hints import command
+from orchestrator.utils._repeat_hints import command_to_repeat
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible
@@ -194,5 +194,6 @@ def simulate(name: str) -> int:
     session = Session(Places.from_environment(), 0, rows=SCREEN, alone=True, seed=SCENARIO_SEED)
     with interruptible(), closing(session):
         session.run_series([(scenario, "sim", scenario.node_counts[0])])
-        show_end(session, command(f"paxos-lab scenario {name} --world sim --seed {SCENARIO_SEED}"))
+        options = {"world": "sim", "seed": SCENARIO_SEED}
+        show_end(session, command_to_repeat(["scenario", name], options))
     return 0 if session.results and session.results[0].caught else 1

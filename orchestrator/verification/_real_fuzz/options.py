@@ -1,11 +1,11 @@
 """The settings of a run, and their defaults."""
 
-import shlex
 from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils._repeat_hints import command_to_repeat
 from orchestrator.verification._real_fuzz.draw import draw_limits
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events.rules import OWN_CLASSES
@@ -62,8 +62,8 @@ class Options:
         return f"fuzz{protocol_info(self.protocol).path_suffix}-{nodes}-seed-{self.seed}"
 
     @property
-    def flags(self) -> str:
-        """The options of ``paxos-lab fuzz`` that repeat the run, without those at their default."""
+    def repeat_command(self) -> str:
+        """The command that repeats the run, without the options that have their default."""
         given = [
             ("protocol", self.protocol, SINGLE.name),
             ("world", self.world, None),
@@ -73,7 +73,8 @@ class Options:
             ("clients", self.client_count, DEFAULT_CLIENT_COUNT),
             ("rate", self.rate, DEFAULT_RATES[self.world]),
             ("variant", self.variant, None),
-            ("classes", self.classes and shlex.quote(self.classes.path), None),
+            ("classes", self.classes and self.classes.path, None),
+            ("replace", self.replaces, False),
         ]
-        flags = [f"--{name} {value}" for name, value, default in given if value != default]
-        return " ".join([*flags, *["--replace"] * self.replaces])
+        options = {name: value for name, value, default in given if value != default}
+        return command_to_repeat(["fuzz"], options)

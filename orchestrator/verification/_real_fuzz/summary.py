@@ -8,7 +8,7 @@ from rich.console import Console
 
 from orchestrator.console.report import whole
 from orchestrator.results._latency.svg import OUTCOMES
-from orchestrator.utils.command_hints import command, typed
+from orchestrator.utils.command_hints import typed
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
@@ -236,7 +236,7 @@ class Summary:
         return [*(text + "\n" for text in evidence if text), *rows]
 
     def _again(self) -> str:
-        return f"Again: {command('paxos-lab fuzz ' + self.options.flags)}"
+        return f"Again: {self.options.repeat_command}"
 
 
 def _round_rows(drawn: Round, width: int) -> list[str]:
