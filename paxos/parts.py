@@ -29,7 +29,8 @@ def parts_of(variant: str | None, *, protocol: str = "single") -> Parts:
     if variant in _MULTI_VARIANTS:
         raise UnknownVariant(
             f"{variant} is a variant of Multi-Paxos, not of single-decree Paxos; "
-            f"run it with `paxos-lab variant {variant}`, or add `--protocol multi`"
+            f"run it with `paxos-lab variant {variant}`, or add `--protocol multi` "
+            "(with make: `PROTOCOL=multi`)"
         )
     if Parts(name=variant).are_own:
         raise UnknownVariant(

@@ -23,6 +23,7 @@ from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.console._layout import new_table, paragraph, show_table
+from orchestrator.utils._option_hints import flag_of
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
@@ -282,7 +283,8 @@ def show_state(console: Console, state: ClusterState, instances: list[int]) -> N
         text = f"Agreement is violated in instance {one['instance']}: {'; '.join(values)}."
         console.print(Text(text, "bold red"))
     if len(disagreements) > _SHOWN_DISAGREEMENT_COUNT:
-        paragraph(console, f"--json lists all {len(disagreements):,} such instances.", "red")
+        flag = flag_of("json", "state")
+        paragraph(console, f"{flag} lists all {len(disagreements):,} such instances.", "red")
 
 
 def _remark(node: NodeState) -> str:

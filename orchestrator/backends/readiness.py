@@ -9,6 +9,7 @@ from orchestrator.backends._connectivity import RealNetworks, disconnected_links
 from orchestrator.backends._timeouts import LabTimeout, NodesIsolated
 from orchestrator.backends.base import Cluster, Condition, Pair
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
+from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils.errors import LabError
 from paxos.events import node_key
 
@@ -128,8 +129,8 @@ def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit
                 raise NodesIsolated(
                     f"the nodes answer, but none has reached another within {limit_s:g} s. The "
                     "likely cause is a firewall that drops traffic on Docker's bridges; see "
-                    '"Docker requirements" in docs/reference/clusters.md, or use local processes '
-                    "(WORLD=local)"
+                    '"Docker requirements" in docs/reference/clusters.md, or use '
+                    f"{local_processes()}"
                 )
             named = ", ".join(lacking)
             raise LabTimeout(f"these links were not ready within {limit_s:g} s: {named}")

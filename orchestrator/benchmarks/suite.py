@@ -20,6 +20,7 @@ from orchestrator.benchmarks._proposals import proposals
 from orchestrator.benchmarks.etcd import NoEtcd, etcd
 from orchestrator.benchmarks.throughput import Contender, Rate
 from orchestrator.harness.instances import first_free
+from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils._protocol_errors import need_single
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible_once, undisturbed
@@ -116,7 +117,7 @@ def _opened(
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
 
         protocol = containers_protocol(size) or SINGLE.name
-        need_single("this benchmark", protocol, "use local processes (WORLD=local)")
+        need_single("this benchmark", protocol, f"use {local_processes()}")
         if outdated := _container_code.containers_warning(size):
             tell(outdated, aside=True)
         cluster = DockerCluster(places, size)

@@ -22,6 +22,7 @@ from orchestrator.cli.commands.site import site_command
 from orchestrator.cli.commands.variants import variant_command, variants_command
 from orchestrator.cli.lazy import LazyCommand
 from orchestrator.cli.options import JSON, NODES
+from orchestrator.utils._option_hints import flag_of
 from orchestrator.utils._terminal import clean_output
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
@@ -322,7 +323,8 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
                 from orchestrator.console.explanations import why_text
 
                 print(why_text(paths, why, text_width()), end="\n\n")
-            print(verdict.as_text("(--json shows all)", text_width(), _brief=not verbose))
+            rest = f"({flag_of('json', 'check')} shows all)"
+            print(verdict.as_text(rest, text_width(), _brief=not verbose))
             files = filter(None, map(classes_of_run, paths))
             subjects = [subject_of(None, file) for file in files] or [verdict.subject]
             print(*wrapped(subject_sentence(*subjects), text_width()), sep="\n")

@@ -6,6 +6,7 @@ from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.readiness import make_whole
 from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.console._reporters import Reporter
+from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils._protocol_errors import need_single
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -89,9 +90,7 @@ def _open_containers(
         cluster = tracked.TrackedUnsafeCluster(places, node_count, unsafe, reporter.show_progress)
     else:
         if not unsafe and containers_protocol(node_count) == MULTI.name:
-            need_single(
-                "a single-decree scenario", MULTI.name, "run it on local processes (WORLD=local)"
-            )
+            need_single("a single-decree scenario", MULTI.name, f"run it on {local_processes()}")
         if warning := _container_code.containers_warning(node_count, unsafe):
             reporter.on_outdated_containers(warning)
         layout = _throwaway.layout_for(node_count, unsafe)

@@ -11,11 +11,14 @@ from dataclasses import replace
 from typing import Final
 
 from orchestrator.backends.membership import Membership
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.errors import LabError
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import NewDisk, RestoreDisk
 
-ONLY_VIRTUAL: Final = "only the simulator can recover a node during a run; use WORLD=sim"
+ONLY_VIRTUAL: Final = (
+    f"only the simulator can recover a node during a run; use {option('world', 'sim')}"
+)
 _SEEDS: Final = range(3)
 
 
@@ -34,7 +37,10 @@ class NodesUnavailable(LabError):
             for node in needed
         )
         self.lack = f"{scenario.name} needs {needs}."
-        self.way_out = f"The simulator always has all nodes (WORLD=sim). {roster.way_to_whole()}"
+        self.way_out = (
+            f"The simulator always has all nodes ({option('world', 'sim')}). "
+            f"{roster.way_to_whole()}"
+        )
         super().__init__(f"{self.lack} Nothing was run. {self.way_out}")
 
 

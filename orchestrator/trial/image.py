@@ -12,6 +12,7 @@ from docker.errors import NotFound
 
 from node.wire import paxos_pb2 as pb
 from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._unusable_engine import UnusableEngine
 from orchestrator.backends.docker.trial_resources import TrialResources, abandoned
 from orchestrator.backends.local.cluster import free_ports
 from orchestrator.trial.report import Result
@@ -101,8 +102,10 @@ def opened(name: str, words: Sequence[str] = ()) -> Iterator[Image]:
     try:
         engine.need_near_engine()
         api = engine.connect()
-    except LabError as error:
-        raise LabError(str(error).replace("WORLD=local", "paxos-lab try -- COMMAND")) from error
+    except UnusableEngine as error:
+        raise LabError(
+            f"{error.problem}, or test a program with `paxos-lab try -- COMMAND`"
+        ) from error
     with contextlib.closing(api):
         with engine.doing(f"looking for the image {name!r}"):
             try:

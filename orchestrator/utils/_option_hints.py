@@ -2,9 +2,27 @@
 
 import os
 
+from orchestrator.utils.command_hints import typed
+
 
 def option(name: str, value: object) -> str:
     """Spell an option as a variable if make has started this process, and otherwise as a flag."""
-    if os.environ.get("PAXOS_LAB_FROM_MAKE"):
+    if _is_from_make():
         return f"{name.upper()}={value}"
     return f"--{name}" if name == "force" else f"--{name} {value}"
+
+
+def flag_of(name: str, subcommand: str) -> str:
+    """Spell a flag that has no make variable. A user of make needs the whole command."""
+    if _is_from_make():
+        return typed(f"`paxos-lab {subcommand} --{name}`")
+    return f"--{name}"
+
+
+def local_processes() -> str:
+    """Name the alternative to containers, with the option that selects it."""
+    return f"local processes ({option('world', 'local')})"
+
+
+def _is_from_make() -> bool:
+    return bool(os.environ.get("PAXOS_LAB_FROM_MAKE"))

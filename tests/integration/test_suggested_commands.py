@@ -14,6 +14,7 @@ from types import SimpleNamespace
 
 import click
 import pytest
+from click.testing import CliRunner
 from rich.console import Console
 
 from orchestrator.backends.docker import teardown
@@ -21,7 +22,11 @@ from orchestrator.cli.main import app
 from orchestrator.console.report import show_places
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._option_hints import option
+from orchestrator.utils._repeat_hints import command_to_repeat
 from orchestrator.utils.command_hints import typed
+from paxos.events import encode
+from tests.support.core.checker_cases import GOOD
+from tests.support.core.log_builder import build
 from tests.support.paths import ROOT
 from tests.support.terminal import terminal
 from tests.support.transcripts import shell
@@ -30,7 +35,7 @@ __all__ = ["shell", "terminal"]
 
 ANY = "ANY"
 """Replaces each field of an f-string."""
-NOT_SUGGESTIONS = {"command_hints.py", "_cluster_hints.py"}
+NOT_SUGGESTIONS = {"command_hints.py", "_cluster_hints.py", "_option_hints.py"}
 QUOTED = re.compile(r"`((?:make|paxos-lab) [^`]+)`")
 BARE = re.compile(r"(?m)(?:^ *|: )((?:make|paxos-lab) [^`\n]+)$")
 VARIABLES = set(
@@ -193,6 +198,38 @@ def test_command_that_repeats_a_broken_scenario_is_accepted(shell):
     printed = shell.run("scenario broken/ignore-accepted --world sim --seed 1", 1)
     (again,) = re.findall(r"(?m)^Again: (.*)", printed)
     assert error_of(again) == ""
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        "scenario basic --world sim --nodes 5 --seed 0",
+        "fuzz --seeds 1..2 --jobs 1 --nodes 3",
+        "fuzz --seeds 1..2 --jobs 1 --recover",
+        "fuzz --seeds 1..2 --jobs 1 --nodes 5 --quorums 2,4",
+        "fuzz --seeds 1..1 --jobs 1 --protocol multi --replace",
+    ],
+)
+def test_command_that_repeats_a_run_is_accepted_and_keeps_its_options(terminal, arguments):
+    (again,) = re.findall(r"Again: (.*)", terminal.done(arguments))
+    assert error_of(again) == ""
+    installed = typed(f"`{again}`", installed=True).strip("`")
+    assert sorted(installed.split()[1:]) == sorted(arguments.replace("--jobs 1", "").split())
+
+
+@pytest.mark.parametrize("target", ["fuzz", None])
+def test_command_that_repeats_a_run_quotes_a_path(target):
+    again = command_to_repeat(["fuzz"], {"classes": "week 3/my paxos.py"}, target=target)
+    assert shlex.split(again)[-1].removeprefix("CLASSES=") == "week 3/my paxos.py"
+
+
+def test_check_under_make_names_a_command_that_shows_the_rest(tmp_path, monkeypatch):
+    log = tmp_path / "events.jsonl"
+    log.write_bytes(b"".join(encode(line) for line in build(GOOD) if line["seq"] % 3))
+    monkeypatch.setenv("PAXOS_LAB_FROM_MAKE", "1")
+    printed = CliRunner().invoke(app, ["check", str(log)]).output
+    (suggested,) = re.findall(r"`([^`]+--json)`", printed)
+    assert error_of(suggested) == ""
 
 
 def test_up_with_a_variant_says_that_the_code_is_broken(terminal):

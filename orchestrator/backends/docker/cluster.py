@@ -48,6 +48,7 @@ from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.topology import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import own_folder
 from orchestrator.utils.paths import Places
@@ -411,7 +412,7 @@ def need_answer(node: str, address: str) -> None:
         raise LabError(
             f"{node} is healthy, but nothing answers at {address} ({error.strerror or error}): "
             "the engine publishes its ports on another machine, which happens when paxos-lab runs "
-            "in a container. Run it on the engine's host, or use local processes (WORLD=local)"
+            f"in a container. Run it on the engine's host, or use {local_processes()}"
         ) from error
 
 

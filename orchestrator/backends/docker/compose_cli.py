@@ -23,6 +23,7 @@ from orchestrator.backends.topology import (
     SUBNET_PREFIX_VARIABLE,
     Layout,
 )
+from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT
 
@@ -67,12 +68,12 @@ def find_compose() -> Compose:
         if version < _COMPOSE_SINCE:
             raise LabError(
                 f"`{' '.join(argv)}` is version {done.stdout.strip()}, but 1.29 or newer is "
-                f"needed: {_PLUGIN}, or use local processes (WORLD=local)"
+                f"needed: {_PLUGIN}, or use {local_processes()}"
             )
         return argv, version
     raise LabError(
         "neither `docker compose` nor `docker-compose` is installed: install one of them, "
-        "or use local processes (WORLD=local)"
+        f"or use {local_processes()}"
     )
 
 

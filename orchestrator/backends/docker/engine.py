@@ -19,6 +19,7 @@ from docker.utils import kwargs_from_env
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Condition, Unsafe
 from orchestrator.backends.docker._context_store import tls_settings
+from orchestrator.backends.docker._unusable_engine import UnusableEngine
 from orchestrator.backends.docker.context import (
     DEFAULT,
     context_name,
@@ -66,13 +67,12 @@ def connect(limit_s: float = _CALL_LIMIT_S) -> docker.APIClient:
         )
     except (DockerException, requests.RequestException) as error:
         if "Permission denied" in str(error):
-            raise LabError(
-                "no permission to use the Docker engine: run as a user in the group docker, "
-                "or use local processes (WORLD=local)"
+            raise UnusableEngine(
+                "no permission to use the Docker engine: run as a user in the group docker"
             ) from error
-        raise LabError(
+        raise UnusableEngine(
             f"no Docker engine answers at {engine_address()}: start it (`docker context ls` lists "
-            "others), or use local processes (WORLD=local)"
+            "others)"
         ) from error
     api.timeout = limit_s  # type: ignore[assignment]
     return api
@@ -86,10 +86,10 @@ def need_near_engine() -> None:
     """
     machine = other_machine(engine_address())
     if machine is not None:
-        raise LabError(
+        raise UnusableEngine(
             f"the Docker engine is on another machine, {machine}, where the nodes would be "
             "unreachable: run paxos-lab there, choose a local engine (`docker context ls` lists "
-            "them; DOCKER_HOST takes precedence), or use local processes (WORLD=local)"
+            "them; DOCKER_HOST takes precedence)"
         )
 
 

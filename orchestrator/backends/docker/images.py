@@ -32,6 +32,7 @@ from orchestrator.backends.docker._sources import (
     matches_checksums,
     sources_digest,
 )
+from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils.errors import LabError
 
 OFFICIAL_IMAGE: Final = "python:3.11-slim-bookworm"
@@ -162,7 +163,7 @@ def _other_ways() -> str:
     """Describe the ways to get a base image without a registry on this system."""
     named = f"set {BASE_IMAGE_VARIABLE} to an image with Python {PYTHON_VERSION}"
     if shutil.which("apt-get") is None:
-        return f"{named}, or use local processes (WORLD=local)"
+        return f"{named}, or use {local_processes()}"
     return f"run 'apt-get install mmdebstrap' so that a base image can be built, or {named}"
 
 
@@ -355,7 +356,7 @@ def _pip() -> Iterator[list[str]]:
             raise ImageError(
                 f"{sys.executable} has no pip to fetch the image's packages, and can't create "
                 "one: install its modules venv and ensurepip (on Debian 'apt-get install "
-                "python3-venv'), or use local processes (WORLD=local)"
+                f"python3-venv'), or use {local_processes()}"
             ) from error
         yield [str(Path(folder, "bin", "python")), "-m", "pip"]
 
@@ -538,7 +539,7 @@ def _run(
     except FileNotFoundError as exc:
         raise ImageError(
             f"'{command[0]}' is not installed, and '{shown}' is needed for the images: install "
-            "it, or use local processes (WORLD=local)"
+            f"it, or use {local_processes()}"
         ) from exc
     except subprocess.TimeoutExpired as exc:
         raise ImageError(

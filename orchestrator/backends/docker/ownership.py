@@ -20,6 +20,7 @@ from orchestrator.backends.docker._lab.lab_service import own_home_on_host
 from orchestrator.backends.docker.engine import COUNT_LABEL, HOME_LABEL, LABEL, containers_of, doing
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 
@@ -117,7 +118,7 @@ def _conflict_message(places: Places, layout: Layout, labels: dict[str, Any]) ->
         return None
     return (
         f"the cluster {layout.project} belongs to the lab in {folder} on {machine}, so it was not "
-        "changed. Use local processes (WORLD=local); "
+        f"changed. Use {local_processes()}; "
         f"or work from that directory ({HOME_VARIABLE}={folder}); or set {names.PROJECT_VARIABLE}, "
         f"{names.SUBNET_PREFIX_VARIABLE} and {names.PORT_BASE_VARIABLE} to get your own cluster; "
         f"or take it over by setting {names.TAKE_OVER_VARIABLE}=1 for one `make up`, `make down` "

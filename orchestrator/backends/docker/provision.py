@@ -31,7 +31,7 @@ from orchestrator.backends.rpc import Clients
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import need_host
-from orchestrator.utils._option_hints import option
+from orchestrator.utils._option_hints import local_processes, option
 from orchestrator.utils._protocol_errors import other_is_running
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
@@ -101,7 +101,7 @@ def _need_no_cluster_of_up(api: docker.APIClient, node_count: int) -> None:
         raise LabError(
             f"cannot create {node_count} throwaway containers, because those of an earlier `up` "
             f"have their names; remove those with `{ClusterHints('docker', node_count).make('down')}`, "
-            "or use local processes (WORLD=local)"
+            f"or use {local_processes()}"
         )
 
 
@@ -251,8 +251,8 @@ def _need_supported_engine(api: docker.APIClient) -> None:
             raise LabError(
                 "rootless Podman is not supported, because it may forward a node's ports to the "
                 "wrong network: use rootful Podman (`podman machine set --rootful`, "
-                "or on Linux DOCKER_HOST=unix:///run/podman/podman.sock as root), Docker, or "
-                "local processes (WORLD=local)"
+                "or on Linux DOCKER_HOST=unix:///run/podman/podman.sock as root), Docker, "
+                f"or {local_processes()}"
             )
 
 

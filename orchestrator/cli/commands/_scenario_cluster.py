@@ -21,6 +21,7 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.harness.session import Session
 from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils._cluster_hints import ClusterHints
+from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI
@@ -148,7 +149,7 @@ class Placement:
                 raise LabError(
                     f"{scenario.name} needs new temporary containers, but the "
                     f"{cluster.description} have their names; remove those with `{down}`, "
-                    "or use local processes (WORLD=local)"
+                    f"or use {local_processes()}"
                 )
 
 

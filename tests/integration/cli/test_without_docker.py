@@ -9,9 +9,11 @@ pytestmark = pytest.mark.timeout(600)
 
 
 @pytest.mark.parametrize("command", ["up", "down", "status"])
+@pytest.mark.parametrize(("from_make", "advice"), [("1", "WORLD=local"), ("", "--world local")])
 def test_command_without_an_engine_suggests_local_processes(
-    command: str, monkeypatch: pytest.MonkeyPatch
+    command: str, from_make: str, advice: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setenv("PAXOS_LAB_FROM_MAKE", from_make)
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
     words = [command, *(["--world", "docker"] if command != "up" else [])]
     done = subprocess.run(
@@ -24,5 +26,5 @@ def test_command_without_an_engine_suggests_local_processes(
     )
     assert done.returncode == 2
     assert "no Docker engine answers" in done.stderr
-    assert "WORLD=local" in done.stderr
+    assert advice in done.stderr
     assert "Traceback" not in done.stderr

@@ -137,7 +137,7 @@ def test_nothing_starts_on_a_remote_engine(
     for module in ("backends.docker.engine", "backends.docker.cluster"):
         monkeypatch.setattr(f"orchestrator.{module}.other_machine", lambda _address: "nas")
     places = Places(tmp_path)
-    refusal = r"another machine, nas, .*`docker context ls` .*WORLD=local"
+    refusal = r"another machine, nas, .*`docker context ls` .*--world local"
     with pytest.raises(LabError, match=refusal):
         bring_up(places, 3, print)
     with pytest.raises(LabError, match=refusal):

@@ -61,7 +61,7 @@ def test_failed_pull_is_reported_with_the_docker_error(
     with pytest.raises(ImageError, match=way_out) as caught:
         images.base_image(print)
     assert last_line in str(caught.value)
-    assert "WORLD=local" in str(caught.value)
+    assert "--world local" in str(caught.value)
     assert "apt-get" not in str(caught.value)
     programs.add("apt-get")
     with pytest.raises(ImageError, match="apt-get install mmdebstrap"):
@@ -92,7 +92,7 @@ def test_a_missing_program_is_named(programs: Programs) -> None:
     with pytest.raises(ImageError, match=r"mmdebstrap, which is not installed: set PAXOS"):
         images.make_base_image(print)
     with pytest.raises(
-        ImageError, match=r"'docker' is not installed.*: install it, or .*WORLD=local"
+        ImageError, match=r"'docker' is not installed.*: install it, or .*--world local"
     ):
         images.has_image("any")
     programs.add("apt-get")
@@ -127,7 +127,7 @@ def test_a_python_without_pip_makes_one_for_the_wheels(
     monkeypatch.setattr(sys, "executable", "python")
     programs.add("docker", "echo amd64")
     programs.add("python", "echo No module named ensurepip >&2; exit 1")
-    with pytest.raises(ImageError, match=r"has no pip .* ensurepip .*WORLD=local"):
+    with pytest.raises(ImageError, match=r"has no pip .* ensurepip .*--world local"):
         images.fill_wheelhouse(tree, print)
     made = '/bin/mkdir "$3/bin" && /bin/cp "$0" "$3/bin/python"'
     programs.add("python", f'case "$*" in "-m venv "*) {made};; "-m pip "*) ;; *) exit 1;; esac')

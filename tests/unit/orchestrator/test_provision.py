@@ -411,7 +411,7 @@ def test_unreachable_healthy_nodes_are_reported(
     for name in NAMES:
         engine.add("containers", f"{NAME}_{name}", labels())
     assert "n1 is healthy, but nothing answers at 127.0.0.1:17501" in refusal(tmp_path)
-    with pytest.raises(LabError, match=r"nothing answers at .*WORLD=local"):
+    with pytest.raises(LabError, match=r"nothing answers at .*--world local"):
         DockerCluster(Places(tmp_path), 3)
     # To look is allowed.
     DockerCluster(Places(tmp_path), 3, only_look=True).close()
@@ -507,7 +507,9 @@ def test_cluster_of_another_lab_directory_is_left_alone(
     tmp_path: Path, engine: Engine, strangers: Places
 ) -> None:
     ours = Places(tmp_path / "ours")
-    ways = rf"lab in {strangers.home} on .*WORLD=local.* PAXOS_LAB_PROJECT.* PAXOS_LAB_TAKE_OVER=1"
+    ways = (
+        rf"lab in {strangers.home} on .*--world local.* PAXOS_LAB_PROJECT.* PAXOS_LAB_TAKE_OVER=1"
+    )
     with pytest.raises(LabError, match=ways):
         bring_up(ours, 3, print)
     with pytest.raises(LabError, match=ways):
