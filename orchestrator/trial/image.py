@@ -104,7 +104,7 @@ def opened(name: str, words: Sequence[str] = ()) -> Iterator[Image]:
         api = engine.connect()
     except UnusableEngine as error:
         raise LabError(
-            f"{error.problem}, or test a program with `paxos-lab try -- COMMAND`"
+            f"{error.problem}, or test a program without Docker: `paxos-lab try -- COMMAND`"
         ) from error
     with contextlib.closing(api):
         with engine.doing(f"looking for the image {name!r}"):

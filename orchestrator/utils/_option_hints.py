@@ -13,9 +13,12 @@ def option(name: str, value: object) -> str:
 
 
 def flag_of(name: str, subcommand: str) -> str:
-    """Spell a flag that has no make variable. A user of make needs the whole command."""
+    """Spell a flag that has no make variable. A user of make also learns which command has it.
+
+    The result is not a whole command, because that would need the user's other arguments.
+    """
     if _is_from_make():
-        return typed(f"`paxos-lab {subcommand} --{name}`")
+        return typed(f"--{name} of `paxos-lab {subcommand}`")
     return f"--{name}"
 
 

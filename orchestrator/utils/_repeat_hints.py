@@ -18,7 +18,9 @@ def command_to_repeat(
         target: the make target to use instead, if one does the same and takes all these options.
     """
     given = {name: it for name, it in options.items() if it is not None and it is not False}
-    if target is not None:
+    # make expands dollar signs, and the Makefile puts each value in single quotes.
+    is_safe_for_make = not any(mark in str(it) for it in given.values() for mark in "$'")
+    if target is not None and is_safe_for_make:
         variables = [f"{name.upper()}={shlex.quote(str(it))}" for name, it in given.items()]
         return command(" ".join(["make", target, *variables]))
     arguments = ["paxos-lab", *words]

@@ -6,6 +6,7 @@ Commands are only parsed. ``cli/test_hints.py`` also runs some.
 import ast
 import functools
 import io
+import json
 import os
 import re
 import shlex
@@ -218,9 +219,14 @@ def test_command_that_repeats_a_run_is_accepted_and_keeps_its_options(terminal, 
 
 
 @pytest.mark.parametrize("target", ["fuzz", None])
-def test_command_that_repeats_a_run_quotes_a_path(target):
-    again = command_to_repeat(["fuzz"], {"classes": "week 3/my paxos.py"}, target=target)
-    assert shlex.split(again)[-1].removeprefix("CLASSES=") == "week 3/my paxos.py"
+@pytest.mark.parametrize("path", ["week 3/my paxos.py", "bob's/paxos.py", "$HOME/paxos.py"])
+def test_command_that_repeats_a_run_passes_a_path_unchanged(target, path):
+    words = shlex.split(command_to_repeat(["fuzz"], {"classes": path}, target=target))
+    if words[0] == "make":
+        dry_run = [*words, "--dry-run", "--old-file=setup"]
+        settings = {"PATH": os.environ["PATH"]}
+        words = shlex.split(subprocess.check_output(dry_run, cwd=ROOT, env=settings, text=True))
+    assert words[-2:] == ["--classes", path]
 
 
 def test_check_under_make_names_a_command_that_shows_the_rest(tmp_path, monkeypatch):
@@ -228,8 +234,10 @@ def test_check_under_make_names_a_command_that_shows_the_rest(tmp_path, monkeypa
     log.write_bytes(b"".join(encode(line) for line in build(GOOD) if line["seq"] % 3))
     monkeypatch.setenv("PAXOS_LAB_FROM_MAKE", "1")
     printed = CliRunner().invoke(app, ["check", str(log)]).output
-    (suggested,) = re.findall(r"`([^`]+--json)`", printed)
-    assert error_of(suggested) == ""
+    ((flag, suggested),) = re.findall(r"(--\w+) of `([^`]+)`", printed)
+    _, *words = shlex.split(suggested)
+    verdict = json.loads(CliRunner().invoke(app, [*words, flag, str(log)]).output)
+    assert len(verdict["unknown"]) > printed.count("\n- ")
 
 
 def test_up_with_a_variant_says_that_the_code_is_broken(terminal):
