@@ -34,6 +34,7 @@ class LogFacts:
 
     def __init__(self, begins: dict[str, tuple[int, int]], *, has_past: bool = False) -> None:
         self._begins: dict[str, Key] = {node: key_at(*at) for node, at in begins.items()}
+        self._first_processes = {(node, at[0]) for node, at in begins.items()}
         self.starts: dict[Process, Line] = {}
         self.limits: dict[str, int] = {}
         self.joined_late = {(node, at[0]) for node, at in begins.items() if at[1] > 1}
@@ -65,8 +66,7 @@ class LogFacts:
             case "multi_round_persisted":
                 self.begun.add((epoch_of(line["slot"]), f"{line['round']}.{line['node']}"))
             case "node_started":
-                self.starts[process_of(line)] = line
-                self.limits.update(line.get("limits", {}))
+                self._add_start(line)
             case "multi_recovered":
                 self._add_recovery(line, is_earlier=is_earlier)
             case "epoch_started" if isinstance(line["disks"], dict):
@@ -75,6 +75,14 @@ class LogFacts:
     def _reach(self, slot: int, ballot: str, last: int | None = None) -> None:
         key = epoch_of(slot), ballot
         self._last_slots[key] = max(self._last_slots.get(key, 0), slot if last is None else last)
+
+    def _add_start(self, line: Line) -> None:
+        process = process_of(line)
+        self.starts[process] = line
+        self.limits.update(line.get("limits", {}))
+        # A new disk is blank, but the node may have voted with the disk that it replaces.
+        if process in self._first_processes and self._named_disk(process) != ORIGINAL_DISK:
+            self.has_past = True
 
     def _add_recovery(self, line: Line, *, is_earlier: bool) -> None:
         disk = line["node"], self._named_disk(process_of(line))

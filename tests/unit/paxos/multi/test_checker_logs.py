@@ -32,6 +32,7 @@ from tests.support.multi.logs import (
     violated,
 )
 from tests.support.multi.one_slot import project_slot
+from tests.support.multi.schedules import admit
 from tests.support.transcripts import assert_transcript
 
 MEMBERS = ["n1", "n2", "n3"]
@@ -76,6 +77,23 @@ def test_a_part_whose_nodes_begin_at_different_moments_shows_no_violation(logs):
             part = [line for at, line in enumerate(lines) if at >= begins[line["node"]]]
             table = table_of(part, lines[0]["members"], previous_part="earlier")
             assert check_lines(part, table, trusted=True).violations == ()
+
+
+def test_a_run_that_begins_on_replaced_disks_is_not_taken_for_a_new_cluster():
+    """Each process in the log starts on a blank disk, and learns slots that were chosen earlier."""
+    cluster = steady_run(checkpoint_slot_count=4)
+    for node, via in (3, 1), (2, 1), (1, 2):
+        cluster.replace_disk(node, f"new{node}")
+        admit(cluster, via, node, f"new{node}", cluster[via].learner.store.epoch)
+        cluster.settle()
+    cluster.request(2, "put", "fruit", "plum")
+    cluster.settle()
+    lines = [line for line in cluster.lines if line["incarnation"] == 2]
+    table = table_of(lines, MEMBERS)
+    assert check_lines(lines, table).verdict == "ok"
+
+    last = {"node": "n3", "slot": cluster[3].learner.applied}
+    assert "R5" in violated(check_lines(edited(lines, "slot_learned", last, value="[]"), table))
 
 
 def test_a_later_part_says_what_was_not_checked_and_still_finds_a_violation():
