@@ -66,7 +66,7 @@ class Transfer:
                 if slot in link.end_offsets:
                     entries = Entries(first, entries.values[: slot - first])
                     break
-            if not is_source:
+            if self._needs_offer(entries, is_source=is_source):
                 self._offer(message_bytes(entries))
                 return None
         if not link.try_send(first, message_bytes(entries), withheld_as=CATCH_UP):
@@ -77,6 +77,10 @@ class Transfer:
         if is_large and is_source:
             link.is_blocked, self._offered_bytes = True, message_bytes(entries)
         return entries
+
+    def _needs_offer(self, _entries: Entries, *, is_source: bool) -> bool:
+        """Return whether a large message must wait until the peer names this node as its source."""
+        return not is_source
 
     def try_snapshot(self, snapshot: Snapshot, *, is_source: bool) -> bool:
         """Return whether a snapshot may leave now. If so, count it as in flight."""

@@ -61,7 +61,7 @@ RULES = {
         Admission, "_excuses_timeout", "self._excuse_count < _MAX_EXCUSE_COUNT", "True"
     ),
     "later source": Rule(Source, "_timeout_ms", "self._has_replaced_source", "False"),
-    "offer of values": Rule(Transfer, "allowed_entries", "not is_source", "False"),
+    "offer of values": Rule(Transfer, "_needs_offer", "not is_source", "False"),
     "offer of a snapshot": Rule(Transfer, "try_snapshot", "is_large and not is_source", "False"),
     "gap only": Rule(Transfer, "allowed_entries", "slot in link.end_offsets", "False"),
     "no Accepts in a transfer": Rule(Outbox, "_allowed_part", "transfer.replaces_accepts", "False"),

@@ -1,7 +1,12 @@
 """What the nodes of 0.8.0 did differently from those of 0.9.0. They stand for all earlier ones."""
 
+from paxos._multi import outbox, transfer
 from paxos._multi.effects import Effect, Timer
+from paxos._multi.leader import Leader
+from paxos._multi.learner import Learner
+from paxos._multi.link import Link, message_bytes
 from paxos._multi.marker import Marker
+from paxos._multi.messages import Entries
 from paxos.protocol import Ballot, NodeId
 from paxos.simulator._multi.releases.v0_9 import clients, election, replica
 
@@ -45,9 +50,30 @@ class Clients(clients.Clients):
             self._begin_timeout()
 
 
+class Transfer(transfer.Transfer):
+    """A transfer in which the leader sends up to a batch of missing values without an offer."""
+
+    def __init__(self, learner: Learner, link: Link, leader: Leader) -> None:
+        super().__init__(learner, link)
+        self._leader = leader
+
+    def _needs_offer(self, entries: Entries, *, is_source: bool) -> bool:
+        is_short = not entries.more and message_bytes(entries) <= self.link.limits.batch_bytes
+        is_repair = self._leader.leads and is_short and not self._has_other_source
+        return not is_source and not is_repair
+
+
+class Outbox(outbox.Outbox):
+    """An outbox with the transfers of 0.8.0."""
+
+    def _new_transfer(self, link: Link) -> Transfer:
+        return Transfer(self.learner, link, self.leader)
+
+
 class Replica(replica.Replica):
     """A node of 0.8.0."""
 
     elector_class = Elector  # type: ignore[mutable-override]
     clients_class = Clients  # type: ignore[mutable-override]
+    outbox_class = Outbox  # type: ignore[mutable-override]
     marker_class = NoMarker  # type: ignore[mutable-override]
