@@ -587,7 +587,7 @@ class TestCommand:
             live = site.live()
             assert live["available"] is False
             assert live["why"].startswith("Docker is not responding")
-            assert "--world local" in live["why"]
+            assert "WORLD=local" in live["why"]
             status, told = site.post("live/begin", {})
             assert (status, told["ok"]) == (503, False)
 
