@@ -197,7 +197,7 @@ def test_an_incarnation_is_found_wherever_a_log_is_cut_into_chunks():
 def test_preflight_names_the_nodes_that_a_scenario_needs(name, out, voteless, lack):
     roster = Membership("local", FIVE, dict.fromkeys(out, LOST), tuple(voteless))
     refused = pytest.raises(
-        NodesUnavailable, match=rf"needs {lack}\. .*WORLD=sim.*make clean NODES=5"
+        NodesUnavailable, match=rf"needs {lack}\. .*--world sim.*make clean NODES=5"
     )
     with refused if lack else contextlib.nullcontext():
         cast(read_scenario(find_scenario(name)), roster)
