@@ -55,6 +55,23 @@ incarnation.
 - Write `--` before the arguments if one of them starts with a dash.
 """
 
+_OUTPUT_FILES: Final = """\
+## Output files
+
+Before they start their work, `--save`, `--junit` and `--csv` check the file that they would write. \
+They recognise it by its content, whatever its name.
+
+| The path is | Result |
+|---|---|
+| New, an empty file, a pipe, or a device such as `/dev/stdout` | It is written. `reach` needs a \
+name that ends in `.yaml` or `.yml` |
+| A file of the kind that the option writes: a scenario, a JUnit report, or a table of grades from \
+`try` | It is replaced, even if you wrote or edited it yourself |
+| An input of the command, also through a link | It is kept, and the exit code is 2 |
+| Any other file, such as a program, a workbook or your own CSV file | It is kept, and the exit \
+code is 2 |
+"""
+
 _EXIT_CODES: Final = """\
 ## Exit codes
 
@@ -136,7 +153,7 @@ def markdown() -> str:
             blocks.append(_table([row for row in options[name] if row not in shared]))
             if flags := [_flag(row) for row in options[name] if row in shared]:
                 blocks.append(f"[Shared](#shared-options): {', '.join(flags)}.")
-    blocks.append(_EXIT_CODES)
+    blocks += [_OUTPUT_FILES, _EXIT_CODES]
     return "\n\n".join(block.strip() for block in blocks if block) + "\n"
 
 

@@ -13,6 +13,7 @@ from pathlib import Path
 import click
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TimeElapsedColumn
 
+from orchestrator.cli._output_file import GRADE_TABLE, check_output
 from orchestrator.console.narrator import make_console
 from orchestrator.trial.classes import _grade_table
 from orchestrator.trial.classes._grading import GradedFile, grade_each
@@ -53,6 +54,9 @@ def grade(names: Sequence[str], time_s: int | None, csv: Path | None, *, as_json
         logs = Places.from_environment().logs
         logs.mkdir(parents=True, exist_ok=True)
         csv = logs / time.strftime("%Y%m%d-%H%M%S-grades.csv", time.gmtime())
+    elif csv.is_file():
+        for path in (csv, _partial(csv)):
+            check_output("--csv", path, GRADE_TABLE, [one.path for one in submissions])
     elif not csv.exists():
         # Let an unwritable path fail now, and not after the grading.
         csv.touch()

@@ -8,6 +8,7 @@ from typing import Any
 
 import click
 
+from orchestrator.cli._output_file import SCENARIO, check_output
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.wrapping import text_width, wrapped
@@ -36,7 +37,8 @@ class _ReachCommand(click.Command):
 @click.option(
     "--save",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="Scenario file to create, which leads to the state if that is possible.",
+    help="If the state is possible, write a scenario that leads to it to this .yaml file. "
+    "Replaces a scenario, but no other file.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 def reach_command(entries: tuple[str, ...], save: Path | None, *, as_json: bool) -> None:
@@ -54,6 +56,8 @@ def reach_command(entries: tuple[str, ...], save: Path | None, *, as_json: bool)
 
     See docs/how-to/answer-an-exam-question.md.
     """  # noqa: D301 - \b tells click not to rewrap a paragraph
+    if save:
+        check_output("--save", save, SCENARIO)
     try:
         found = answer(" ".join(entries))
     except QuestionError as error:

@@ -13,6 +13,7 @@ from typing import Final
 
 import click
 
+from orchestrator.cli._output_file import JUNIT_REPORT, check_output
 from orchestrator.cli.commands._grade import are_submissions, folder_notice, grade
 from orchestrator.cli.options import JSON
 from orchestrator.trial import _crashes, _output, runner
@@ -123,12 +124,14 @@ class _DashAwareCommand(click.Command):
 @click.option(
     "--junit",
     type=click.Path(dir_okay=False, writable=True, path_type=Path),
-    help="Write a JUnit report with one test case per part to this file.",
+    help="Write a JUnit report with one test case per part to this file. "
+    "Replaces a JUnit report, but no other file.",
 )
 @click.option(
     "--csv",
     type=click.Path(dir_okay=False, writable=True, path_type=Path),
     help="Grade the five exercises in each submission, and write a row for each to this file. "
+    "Replaces an earlier table of grades, but no other file. "
     "Default with a folder or several files: a new file in logs/.",
 )
 @click.option(
@@ -209,9 +212,7 @@ def try_command(
     if not (kv or image or has_dashes) and (notice := folder_notice(words)):
         click.echo(notice, err=True)
     if junit:
-        # Empty the report file before the tests start. An unwritable path then fails immediately,
-        # and an interrupted run does not leave an old report that looks like its result.
-        junit.write_bytes(b"")
+        _empty_report(junit, words)
     file = None if image or kv else _file_of_classes(words)
     if file and no_restarts:
         raise click.UsageError(
@@ -269,6 +270,16 @@ def _check_target(words: Sequence[str], image: str | None) -> None:
 
 def _wrapped(text: str) -> str:
     return "\n".join("\n".join(wrapped(line, text_width())) for line in text.split("\n"))
+
+
+def _empty_report(junit: Path, words: Sequence[str]) -> None:
+    """Empty the JUnit file before the tests start.
+
+    An unwritable path then fails immediately, and an interrupted run does not leave an old report
+    that looks like its result.
+    """
+    check_output("--junit", junit, JUNIT_REPORT, words)
+    junit.write_bytes(b"")
 
 
 def _write_reports(report: Report, junit: Path | None, *, as_json: bool) -> None:

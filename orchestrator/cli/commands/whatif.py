@@ -1,11 +1,14 @@
 """The ``whatif`` command, implemented in :mod:`orchestrator.verification.whatif`."""
 
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import click
 
+from orchestrator.cli._output_file import SCENARIO, check_output
+from orchestrator.utils.paths import Places
 from orchestrator.utils.startup import Loading
 
 
@@ -30,7 +33,8 @@ from orchestrator.utils.startup import Loading
 @click.option(
     "--save",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="Scenario file to create if a violation is found. It reproduces the violation.",
+    help="If a violation is found, write a scenario that reproduces it to this file. "
+    "Replaces a scenario, but no other file.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 def whatif_command(
@@ -51,7 +55,15 @@ def whatif_command(
 
     See docs/how-to/what-if.md.
     """
+    if save:
+        check_output("--save", save, SCENARIO, _input_files(run))
     with Loading():
         from orchestrator.verification.whatif import run_whatif  # noqa: PLC0415 - fast --help
 
     sys.exit(run_whatif(run, at, bounds, variant, save, as_json=as_json))
+
+
+def _input_files(run: str) -> Iterator[Path]:
+    """Yield the files that RUN may stand for, as a path or as the name of a run."""
+    for path in (Path(run), Places.from_environment().logs / run):
+        yield from (path, path / "run.json", *path.glob("*.jsonl*"))

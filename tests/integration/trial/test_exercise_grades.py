@@ -25,6 +25,7 @@ from tests.support.thorough import if_thorough
 
 NAMES = [one.name for one in EXERCISES]
 FIRST_ONLY = submissions.FIRST_ONLY
+EARLIER_GRADES = "file,passed_count,together,reasons\nearlier.py,5,passed,\n"
 NO_ANSWERS = FIRST_ONLY.partition("    def on_prepare(")[0]
 
 
@@ -231,21 +232,21 @@ def test_interrupt_keeps_the_finished_rows_and_the_earlier_file(
     write_submissions(tmp_path, dict.fromkeys("ab", assembled({})[0]))
     written = path = tmp_path / "grades.csv"
     if has_earlier_file:
-        path.write_text("earlier")
+        path.write_text(EARLIER_GRADES)
         written = tmp_path / "grades.partial.csv"
     with pytest.raises(KeyboardInterrupt):
         _grade.grade([str(tmp_path)], None, path, as_json=False)
     assert [row["student"] for row in csv.DictReader(written.read_text().splitlines())] == ["a"]
-    assert (path.read_text() == "earlier") == has_earlier_file
+    assert (path.read_text() == EARLIER_GRADES) == has_earlier_file
 
 
 @pytest.mark.parametrize("target", ["absent/*/my_paxos.py", "class.zip", "empty", "."])
 def test_run_that_grades_nothing_keeps_the_earlier_file(lab, tmp_path, target):
     (tmp_path / "empty").mkdir()
     (tmp_path / "class.zip").touch()
-    (tmp_path / "grades.csv").write_text("earlier")
+    (tmp_path / "grades.csv").write_text(EARLIER_GRADES)
     assert lab(target, "--csv=grades.csv").returncode == (1 if target == "." else 2)
-    assert (tmp_path / "grades.csv").read_text() == "earlier"
+    assert (tmp_path / "grades.csv").read_text() == EARLIER_GRADES
 
 
 def ask(do, **request):
