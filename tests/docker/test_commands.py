@@ -195,6 +195,26 @@ def test_up_repairs_a_partial_cluster(up: Lab) -> None:
     assert len(up.json("status")["links"]["ready"]) == 3
 
 
+def test_copies_survive_up_down_and_clean_and_a_restored_volume_is_a_disk(up: Lab) -> None:
+    """The fake engine of the unit tests cannot show what a copy inherits, or what Compose does."""
+    node, mine = up.layout.container_name(1), f"{PROJECT}-copy"
+    with contextlib.ExitStack() as planted:
+        image = up.api.commit(node)["Id"]
+        planted.callback(up.api.remove_image, image)
+        up.api.create_container(image, name=mine)
+        planted.callback(up.api.remove_container, mine)
+        up.api.create_volume(mine, labels=up.api.inspect_volume(node)["Labels"])
+        planted.callback(up.api.remove_volume, mine)
+        assert mine in up.run("up", *SIZE).stderr
+        up.done("down", *SIZE)
+        up.api.remove_volume(node)
+        up.api.create_volume(node)
+        assert node in volumes_of(up.api, up.layout)
+        up.done("clean", *SIZE, "--force")
+        assert up.api.volumes({"name": node})["Volumes"] in (None, [])
+        # The callbacks raise if a copy is gone.
+
+
 def test_clean_asks_first_and_removes_only_objects_with_our_name_and_label(up: Lab) -> None:
     foreign_name, foreign_label = f"{PROJECT}-3_foreign", f"{PROJECT}-33_n1"
     up.api.create_container(NODE_IMAGE, ["read", "/state"], name=foreign_name)

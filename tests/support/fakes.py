@@ -78,6 +78,7 @@ class Engine:
         health: the result of its containers' health checks.
         things: its containers, networks and volumes, as a listing shows them.
         changes: the modifying requests received, such as ``DELETE volumes/one``.
+        image_labels: the labels of its images, by image ID.
     """
 
     address: str
@@ -88,6 +89,7 @@ class Engine:
         default_factory=lambda: {"containers": {}, "networks": {}, "volumes": {}}
     )
     changes: list[str] = field(default_factory=list)
+    image_labels: dict[str, dict[str, str]] = field(default_factory=dict)
 
     def add(self, kind: str, name: str, labels: dict[str, str], state: str = "running") -> None:
         """Add a container, network or volume."""
@@ -102,6 +104,8 @@ class Engine:
             return {"_ping": "OK", "version": self.version, "info": self.info}[path]
         kind, _, rest = path.partition("/")
         name, _, verb = rest.partition("/")
+        if kind == "images":
+            return {"Config": {"Labels": self.image_labels.get(name)}}
         things = self.things[kind]
         if method == "GET" and name in {"", "json"}:
             return {"Volumes": list(things.values())} if kind == "volumes" else [*things.values()]
@@ -173,6 +177,8 @@ def pretended_engine() -> Iterator[Engine]:
             socketserver.ThreadingUnixStreamServer(path, handler) as server,
             pytest.MonkeyPatch.context() as patch,
         ):
+            # The default queue of five connections is too short for parallel calls.
+            server.socket.listen(64)
             # The lock is a running container, which this engine cannot provide.
             patch.setattr(_lock, "locked", lambda *_: contextlib.nullcontext())
             thread = threading.Thread(target=server.serve_forever, args=(0.01,))

@@ -5,6 +5,8 @@ from collections.abc import Callable, Collection
 import docker
 
 from orchestrator.backends.docker.engine import doing
+from orchestrator.backends.topology import Layout
+from orchestrator.utils.errors import LabError
 
 
 def remove_unused_network(api: docker.APIClient, name: str, say: Callable[[str], None]) -> bool:
@@ -17,6 +19,33 @@ def remove_unused_network(api: docker.APIClient, name: str, say: Callable[[str],
         if not attached:
             api.remove_network(name)
     return not attached
+
+
+def need_no_copies(api: docker.APIClient, layout: Layout, ours: Collection[str]) -> None:
+    """Check that Compose would not mistake a user's container for one of the cluster's.
+
+    Args:
+        ours: the names of the cluster's containers.
+
+    Raises:
+        LabError: Compose would remove or replace such a container.
+    """
+    with doing("listing the containers"):
+        found = api.containers(all=True)
+    for container in found:
+        name, labels = container["Names"][0].removeprefix("/"), container.get("Labels") or {}
+        service = labels.get("com.docker.compose.service")
+        is_taken_for_ours = (
+            labels.get("com.docker.compose.project") == layout.project
+            and labels.get("com.docker.compose.oneoff") == "False"
+            and service in {"format", *layout.members}
+        )
+        if is_taken_for_ours and name not in ours:
+            raise LabError(
+                f"cannot start {layout.project}: Compose would delete your container {name}, "
+                f"because it has the labels of {service}. Remove it, or create it again with "
+                "`docker run --label com.docker.compose.project=mine`"
+            )
 
 
 def volume_users(api: docker.APIClient, volumes: Collection[str]) -> list[str]:

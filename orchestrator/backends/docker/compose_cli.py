@@ -11,6 +11,7 @@ from typing import Final
 import docker
 
 from orchestrator.backends._timeouts import LabTimeout
+from orchestrator.backends.docker._in_use import need_no_copies
 from orchestrator.backends.docker._names import BEING_REPLACED
 from orchestrator.backends.docker._override import override_in
 from orchestrator.backends.docker._ports import default_ports, merged_ports, need_free, other_ports
@@ -95,6 +96,7 @@ def compose_up(
     variables = {**os.environ, IDENTITY_VARIABLE: identity}
     wanted = {}
     there = containers_of(api, layout)
+    need_no_copies(api, layout, there)
     if version < _REPLACES_SINCE and any(f"{layout.project}_{node}" in there for node in nodes):
         rows = _run(
             [*command, "config", "--hash", "*"], _ASK_LIMIT_S, variables

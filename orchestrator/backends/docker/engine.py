@@ -1,12 +1,12 @@
 """The connection to the Docker engine, and queries for this project's objects on it.
 
-Every object that the orchestrator creates has our label and the project name as its prefix. The
-queries require both, so they never return anyone else's objects.
+The queries go by the exact names that the orchestrator gives its objects. Labels alone prove
+nothing, because a user's copy of a container or a volume inherits them.
 """
 
 import base64
 import contextlib
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Final
 
@@ -19,6 +19,7 @@ from docker.utils import kwargs_from_env
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Condition, Unsafe
 from orchestrator.backends.docker._context_store import tls_settings
+from orchestrator.backends.docker._names import disk_volume_names, is_container_name
 from orchestrator.backends.docker._unusable_engine import UnusableEngine
 from orchestrator.backends.docker.context import (
     DEFAULT,
@@ -28,11 +29,11 @@ from orchestrator.backends.docker.context import (
 )
 from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
 from orchestrator.utils.errors import LabError
-from paxos._protocols import MULTI
 
 LABEL: Final = "lab.paxos"
 COUNT_LABEL: Final = "lab.paxos.nodes"
 HOME_LABEL: Final = "lab.paxos.home"
+_NODE_LABEL: Final = "lab.paxos.node"
 _COMPOSE_LABEL: Final = "com.docker.compose.project"
 
 # For each limit in the Compose file, the `docker info` fields that report support for it.
@@ -184,7 +185,35 @@ def containers_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, 
     with doing(f"listing the containers of {layout.project}"):
         found = api.containers(all=True, filters={"label": f"{LABEL}=1"})
     named = {name.removeprefix("/"): entry for entry in found for name in entry["Names"]}
-    return {name: entry for name, entry in named.items() if _is_of(layout, name, entry)}
+    return {
+        name: entry
+        for name, entry in named.items()
+        if _has_labels(layout, entry)
+        if is_container_name(layout, name) or _is_renamed_node(api, layout, entry, named)
+    }
+
+
+def _is_renamed_node(
+    api: docker.APIClient, layout: Layout, container: Mapping[str, Any], names: Collection[str]
+) -> bool:
+    """Return whether a container is a node that `docker rename` has renamed, rather than a copy.
+
+    Args:
+        names: the names of all containers that have our label.
+    """
+    labels = container["Labels"]
+    node = labels.get(_NODE_LABEL)
+    is_service = labels.get("com.docker.compose.oneoff") != "True"
+    if node not in layout.members or labels.get(_COMPOSE_LABEL) != layout.project or not is_service:
+        return False
+    mounted = {mount.get("Name") for mount in container.get("Mounts") or ()}
+    if f"{layout.project}_{node}" in names or mounted.isdisjoint(disk_volume_names(layout)):
+        return False
+    # Compose puts this label on the container. An image has it only after `docker commit`.
+    with doing(f"inspecting the image of {node}"), contextlib.suppress(NotFound):
+        image = api.inspect_image(container["ImageID"])  # type: ignore[no-untyped-call]
+        return _NODE_LABEL not in (image["Config"].get("Labels") or {})
+    return True
 
 
 def inspect(api: docker.APIClient, container: str, called: str = "") -> dict[str, Any]:
@@ -211,33 +240,22 @@ def networks_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, An
     """Return a cluster's networks by name."""
     with doing(f"listing the networks of {layout.project}"):
         found = api.networks(filters={"label": f"{LABEL}=1"})
-    return {entry["Name"]: entry for entry in found if _is_of(layout, entry["Name"], entry)}
+    names = {layout.control_network_name, *map(layout.network_name, layout.cables)}
+    return {one["Name"]: one for one in found if one["Name"] in names and _has_labels(layout, one)}
 
 
 def volumes_of(api: docker.APIClient, layout: Layout) -> list[str]:
-    """Return the names of a cluster's volumes that hold a disk."""
+    """Return the names of a cluster's volumes that hold a disk.
+
+    Labels are not required. A volume that was restored from a backup has none, and Compose mounts
+    it all the same.
+    """
     with doing(f"listing the volumes of {layout.project}"):
         found = api.volumes()["Volumes"] or []
-    disks = [entry for entry in found if not entry["Name"].endswith(("_home", "_identity"))]
-    return sorted(
-        entry["Name"]
-        for entry in disks
-        if _is_of(layout, entry["Name"], entry) or _is_of_multi_override(layout, entry)
-    )
+    return sorted(disk_volume_names(layout).intersection(entry["Name"] for entry in found))
 
 
-def _is_of_multi_override(layout: Layout, volume: Mapping[str, Any]) -> bool:
-    """Recognise a disk of docker-compose.multi.yml, which Compose 1 creates without our labels."""
-    names = map(replace(layout, protocol=MULTI.name).volume_name, layout.node_ids)
-    project = (volume.get("Labels") or {}).get(_COMPOSE_LABEL)
-    return project == layout.project and volume["Name"] in names
-
-
-def _is_of(layout: Layout, name: str, entry: Mapping[str, Any]) -> bool:
+def _has_labels(layout: Layout, entry: Mapping[str, Any]) -> bool:
     labels = entry.get("Labels") or {}
     # A container that a user starts from our image inherits LABEL, so require COUNT_LABEL too.
-    # Project names have no underscore, so no other project's objects start with "<project>_".
-    ours = labels.get(LABEL) == "1" and labels.get(COUNT_LABEL) == str(layout.node_count)
-    # Compose adds a prefix to the name of a container that it is about to replace.
-    made = labels.get(_COMPOSE_LABEL) == layout.project
-    return ours and (made or name.startswith(f"{layout.project}_"))
+    return labels.get(LABEL) == "1" and labels.get(COUNT_LABEL) == str(layout.node_count)

@@ -24,7 +24,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from orchestrator.backends.docker._names import LAB_IMAGE
+from orchestrator.backends.docker._names import LAB_IMAGE, LAB_LABEL
 from orchestrator.backends.docker._progress import communicate
 from orchestrator.backends.docker._sources import (
     CHECKSUMS_FILE,
@@ -33,6 +33,7 @@ from orchestrator.backends.docker._sources import (
     sources_digest,
 )
 from orchestrator.utils._option_hints import local_processes
+from orchestrator.utils._own_files import delete_files
 from orchestrator.utils.errors import LabError
 
 OFFICIAL_IMAGE: Final = "python:3.11-slim-bookworm"
@@ -118,6 +119,8 @@ _PULL_HINTS: Final = {
 }
 
 _STAMP: Final = ".filled-from"
+_DOWNLOADED: Final = ".downloaded"
+"""Lists the wheels that the lab put into the wheelhouse. The user may have added others."""
 
 
 Say = Callable[[str], None]
@@ -314,6 +317,7 @@ def fill_wheelhouse(root: Path, say: Say) -> None:
     if _is_filled(root, machine):
         return
     empty_wheelhouse(root)
+    users_wheels = _wheels(wheelhouse)
     say("fetching the wheels for the image")
     platforms = [f"--platform=manylinux_2_{minor}_{machine}" for minor in (17, 28, 34)]
     with _pip() as pip:
@@ -334,6 +338,8 @@ def fill_wheelhouse(root: Path, say: Say) -> None:
             limit_s=DOWNLOAD_LIMIT_S,
             say=say,
         )
+    downloaded = sorted(_wheels(wheelhouse) - users_wheels)
+    (wheelhouse / _DOWNLOADED).write_text("\n".join(downloaded), encoding="utf-8")
     (wheelhouse / _STAMP).write_text(_key(root, machine), encoding="utf-8")
 
 
@@ -372,12 +378,24 @@ def _is_filled(root: Path, machine: str) -> bool:
     return stamp.is_file() and stamp.read_text(encoding="utf-8") == _key(root, machine)
 
 
+def _wheels(wheelhouse: Path) -> set[str]:
+    return {wheel.name for wheel in wheelhouse.glob("*.whl")}
+
+
+def _downloaded_wheels(wheelhouse: Path) -> list[str]:
+    if (wheelhouse / _DOWNLOADED).is_file():
+        return (wheelhouse / _DOWNLOADED).read_text(encoding="utf-8").splitlines()
+    if not (wheelhouse / _STAMP).is_file():
+        return []
+    # Releases up to 0.11.0 kept no list. They emptied the folder, filled it and wrote the stamp.
+    filled_ns = (wheelhouse / _STAMP).stat().st_ctime_ns
+    return [one.name for one in wheelhouse.glob("*.whl") if one.lstat().st_ctime_ns <= filled_ns]
+
+
 def empty_wheelhouse(root: Path) -> None:
-    """Delete all wheels from the wheelhouse."""
+    """Delete the wheels that the lab downloaded into the wheelhouse."""
     wheelhouse = root / "wheelhouse"
-    (wheelhouse / _STAMP).unlink(missing_ok=True)
-    for wheel in wheelhouse.glob("*.whl"):
-        wheel.unlink()
+    delete_files(wheelhouse, [_STAMP, *_downloaded_wheels(wheelhouse), _DOWNLOADED])
 
 
 def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> None:
@@ -406,6 +424,9 @@ def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> No
     elif not _is_filled(root, _engine_machine()):
         # The build would otherwise use the wheels of an older lock file.
         empty_wheelhouse(root)
+        if _wheels(root / "wheelhouse"):
+            # The user's wheels make the build offline, so the missing ones must be added.
+            fill_wheelhouse(root, say)
     flags, variables = _builder_options()
     for target in outdated:
         image = IMAGE_OF_TARGET[target]
@@ -415,9 +436,15 @@ def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> No
         command += [f"--label={SOURCES_LABEL}={digest}"]
         command += [f"--build-arg=BASE_IMAGE={base}", f"--tag={image}", str(root)]
         _build(root, command, variables, say)
-        if before is not None and before != image_id(image):
+        if before is not None and before != image_id(image) and not _has_tag(before):
             # This fails while a container uses the old image. `make clean` removes such leftovers.
             _run(["docker", "image", "rm", before], check=False)
+
+
+def _has_tag(image: str) -> bool:
+    """Return whether an image has a name, as after a user's `docker tag`."""
+    command = ["docker", "image", "inspect", "--format={{range .RepoTags}}{{.}}{{end}}", image]
+    return bool(_run(command, check=False).stdout.strip())
 
 
 def _built_from(image: str) -> str:
@@ -472,8 +499,20 @@ def remove_images() -> None:
     for image in (*IMAGE_OF_TARGET.values(), LAB_IMAGE):
         if has_image(image):
             _run(["docker", "image", "rm", image], check=False)
-    prune = ["docker", "image", "prune", "--force", "--filter=label=lab.paxos=1"]
-    _run(prune, limit_s=MAKE_LIMIT_S, check=False)
+    if leftovers := build_leftovers():
+        _run(["docker", "image", "rm", *leftovers], limit_s=MAKE_LIMIT_S, check=False)
+
+
+def build_leftovers() -> list[str]:
+    """Return the IDs of the unnamed images that earlier builds have left."""
+    listing = ["docker", "image", "ls", "--quiet", "--filter=dangling=true"]
+
+    def with_label(label: str) -> set[str]:
+        return set(_run([*listing, f"--filter=label={label}"], check=False).stdout.split())
+
+    # Only containers get these labels, so an image that has one comes from `docker commit`.
+    committed = map(with_label, ("lab.paxos.nodes", LAB_LABEL, "lab.paxos.try.process"))
+    return sorted(with_label("lab.paxos=1").difference(*committed))
 
 
 def _stanzas_of_suite(text: str) -> Iterator[str]:

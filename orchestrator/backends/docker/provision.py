@@ -68,8 +68,7 @@ def start_majority(
         is_new_throwaway = bool(unsafe) and settings_of_up(api, node_count) != unsafe
         if is_new_throwaway:
             _need_no_cluster_of_up(api, node_count)
-            # A killed run may have left containers, or disks that other code has written.
-            teardown.remove_with_disks(api, layout)
+            _remove_earlier_cluster(api, layout, say)
         _need_same_protocol(api, layout)
         _need_supported_engine(api)
         build_images(PROJECT, say, [layout.target])
@@ -82,6 +81,15 @@ def start_majority(
                 with contextlib.suppress(LabError):
                     _remove_if_own(api, places, layout)
             raise
+
+
+def _remove_earlier_cluster(api: docker.APIClient, layout: Layout, say: Say) -> None:
+    """Remove what is left of a throwaway cluster, because other code may have written its disks."""
+    if disks := engine.volumes_of(api, layout):
+        say("erasing the throwaway disks of an earlier cluster; its decisions are lost")
+        for name in disks:
+            say(f"erasing the volume {name}")
+    teardown.remove_with_disks(api, layout)
 
 
 def _remove_if_own(api: docker.APIClient, places: Places, layout: Layout) -> None:
@@ -286,7 +294,7 @@ class UnsafeDockerCluster(DockerCluster):
                 _need_supported_engine(api)
                 build_images(PROJECT, say, [layout.target])
                 need_own(api, places, layout)
-                teardown.remove_with_disks(api, layout)
+                _remove_earlier_cluster(api, layout, say)
                 _start(api, places, layout, say)
             super().__init__(places, node_count, only_look=True, layout=layout)
         except BaseException:

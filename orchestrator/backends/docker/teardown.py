@@ -1,30 +1,42 @@
 """Stopping and removal of container clusters and their data."""
 
 import contextlib
-import shutil
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from itertools import compress
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 import docker
 from docker.errors import APIError, NotFound
 
+from orchestrator.backends import _own_files
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker._containers import as_named
 from orchestrator.backends.docker._in_use import remove_unused_network, volume_users
 from orchestrator.backends.docker._lab import lab_service
 from orchestrator.backends.docker._lock import GONE_OR_BUSY, need_unlocked
-from orchestrator.backends.docker._names import LAB_IMAGE, LAB_LABEL
+from orchestrator.backends.docker._names import (
+    LAB_IMAGE,
+    LAB_LABEL,
+    identity_volume_name,
+    lab_network_name,
+)
 from orchestrator.backends.docker.cluster import disk_folder
 from orchestrator.backends.docker.compose_file import made_path
-from orchestrator.backends.docker.images import IMAGE_OF_TARGET, Say, has_image, remove_images
+from orchestrator.backends.docker.images import (
+    IMAGE_OF_TARGET,
+    Say,
+    build_leftovers,
+    has_image,
+    remove_images,
+)
 from orchestrator.backends.docker.ownership import note_of, other_owner, release
 from orchestrator.backends.docker.trial_resources import abandoned
 from orchestrator.backends.rpc import at_once
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.utils._counts import counted
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT, in_use
 from orchestrator.utils.paths import PROJECT, Places
@@ -44,6 +56,7 @@ class Belongings:
         folders: paths under ``state/``.
         others: a message for each cluster that another lab directory owns. The objects of
             those clusters are not listed.
+        identities: the volumes that record a cluster's ID.
     """
 
     containers: tuple[str, ...] = ()
@@ -53,23 +66,26 @@ class Belongings:
     images: tuple[str, ...] = ()
     folders: tuple[Path, ...] = ()
     others: tuple[str, ...] = ()
+    identities: tuple[str, ...] = ()
 
     def __bool__(self) -> bool:
         on_engine = (self.containers, self.networks, self.volumes, self.notes, self.images)
-        return any((*on_engine, self.folders))
+        return any((*on_engine, self.identities, self.folders))
 
     def rows(self) -> list[str]:
         """Return one line of text for each kind of object."""
         kinds = {
-            "containers": self.containers,
-            "networks": self.networks,
-            "volumes": self.volumes,
-            "owner records": self.notes,
-            "images": self.images,
-            "folders": [Places.shown(folder) for folder in self.folders],
+            "container": self.containers,
+            "network": self.networks,
+            "volume": self.volumes,
+            "owner record": self.notes,
+            "identity record": self.identities,
+            "image": self.images,
+            "folder": [Places.shown(path) for path in self.folders if not path.is_file()],
+            "file": [Places.shown(path) for path in self.folders if path.is_file()],
         }
         return [
-            f"{len(names)} {kind if len(names) > 1 else kind[:-1]}: {_shortened(names)}"
+            f"{counted(len(names), kind)}: {', '.join(names)}"
             for kind, names in kinds.items()
             if names
         ]
@@ -117,7 +133,7 @@ def take_down(places: Places, node_counts: Sequence[int], say: Say) -> Belonging
             networks += cables
             disks = engine.volumes_of(api, layout)
             if layout.unsafe and disks and not volume_users(api, disks):
-                say(f"{layout.project}: removing {len(disks)} throwaway volumes")
+                say(f"{layout.project}: removing {counted(len(disks), 'throwaway volume')}")
                 _remove_volumes(api, disks)
                 disks = []
             volumes += disks
@@ -144,34 +160,31 @@ def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[st
     """Remove a cluster's containers and networks, and return their names."""
     found = engine.containers_of(api, layout)
     if found:
-        say(f"{layout.project}: stopping and removing {len(found)} containers")
+        say(f"{layout.project}: stopping and removing {counted(len(found), 'container')}")
     at_once(lambda name: remove_container(api, name), found)
     lab_service.release_networks(api, layout, say)
     cables = engine.networks_of(api, layout)
     if cables:
-        say(f"{layout.project}: removing {len(cables)} networks")
+        say(f"{layout.project}: removing {counted(len(cables), 'network')}")
     are_removed = at_once(lambda name: remove_unused_network(api, name, say), cables)
     # Each `up` writes this volume again.
-    identity = f"{layout.project}_identity"
+    identity = identity_volume_name(layout)
     if _has_volume(api, identity) and not volume_users(api, [identity]):
         with engine.doing(f"removing the volume {identity}"):
             api.remove_volume(identity)
     return list(found), list(compress(cables, are_removed))
 
 
-def _lab_containers(api: docker.APIClient, layout: Layout) -> list[str]:
-    return [one["Names"][0].removeprefix("/") for one in lab_service.containers(api, layout)]
-
-
 def _lab_networks(api: docker.APIClient, layout: Layout) -> list[str]:
     with engine.doing(f"listing the networks of {layout.project}"):
         found = api.networks(filters={"label": LAB_LABEL})
-    return [one["Name"] for one in found if one["Labels"].get(LAB_LABEL) == layout.project]
+    ours = [one["Name"] for one in found if one["Labels"].get(LAB_LABEL) == layout.project]
+    return [name for name in ours if name == lab_network_name(layout)]
 
 
 def _remove_lab_containers(api: docker.APIClient, layout: Layout, say: Say) -> list[str]:
     """Remove the containers of the Compose service ``lab``, and return their names."""
-    names = _lab_containers(api, layout)
+    names = lab_service.removable_containers(api, layout)
     for name in names:
         say(f"{layout.project}: stopping and removing {name}")
         try:
@@ -242,7 +255,9 @@ def everything(
         images: whether to include the node images.
     """
     found = _on_engine(places, node_counts, images=images) if engine else Belongings()
-    return replace(found, folders=tuple(_folders(places, _layouts(node_counts))))
+    paths = [path for count in node_counts for path in _paths(places, count, found.notes)]
+    paths += _own_files.announcement_paths(places)
+    return replace(found, folders=tuple(paths))
 
 
 def _on_engine(places: Places, node_counts: Sequence[int], *, images: bool) -> Belongings:
@@ -253,18 +268,24 @@ def _on_engine(places: Places, node_counts: Sequence[int], *, images: bool) -> B
         def names(of: Callable[[docker.APIClient, Layout], Iterable[str]]) -> list[str]:
             return [name for layout in layouts for name in sorted(of(api, layout))]
 
-        containers = (*names(engine.containers_of), *names(_lab_containers), *left.containers)
+        of_lab = names(lab_service.removable_containers)
+        containers = (*names(engine.containers_of), *of_lab, *left.containers)
         images = images and not _others_live(api, containers)
         return Belongings(
             containers=containers,
             networks=(*names(engine.networks_of), *names(_lab_networks), *left.networks),
             volumes=(*names(engine.volumes_of), *left.volumes),
             notes=tuple(name for name in map(note_of, layouts) if _has_volume(api, name)),
-            images=tuple(filter(has_image, (*IMAGE_OF_TARGET.values(), LAB_IMAGE)))
-            if images
-            else (),
+            images=_images() if images else (),
             others=tuple(others),
+            identities=tuple(
+                name for name in map(identity_volume_name, layouts) if _has_volume(api, name)
+            ),
         )
+
+
+def _images() -> tuple[str, ...]:
+    return *filter(has_image, (*IMAGE_OF_TARGET.values(), LAB_IMAGE)), *build_leftovers()
 
 
 def _others_live(api: docker.APIClient, ours: Sequence[str]) -> bool:
@@ -274,18 +295,25 @@ def _others_live(api: docker.APIClient, ours: Sequence[str]) -> bool:
     return any(entry["Names"][0].removeprefix("/") not in ours for entry in found)
 
 
-def _folders(places: Places, layouts: Sequence[Layout]) -> list[Path]:
-    found: list[Path] = []
+def _paths(places: Places, node_count: int, notes: Sequence[str]) -> list[Path]:
+    """Return the files and directories of the clusters of one size.
+
+    Args:
+        notes: the owner records of this lab directory's clusters.
+    """
+    layouts = engine.layouts_of(node_count)
+    folders = _own_files.local_folders(places, node_count)
     for layout in layouts:
-        count = layout.node_count
-        # The pattern includes the disks of variants, such as 5-promise-forgotten.
-        found += sorted((places.state / "local").glob(f"{count}*"))
-        found += sorted((places.state / "live").glob(f"*-{count}.stderr"))
-        found += [disk_folder(places, replace(layout, protocol=name)) for name in PROTOCOL_NAMES]
-        found.append(made_path(PROJECT, layout))
-    # The copies of recent scenarios' events, which the web UI watches.
-    found.append(places.state / "scenarios")
-    return [path for path in dict.fromkeys(found) if path.exists()]
+        folders += [disk_folder(places, replace(layout, protocol=name)) for name in PROTOCOL_NAMES]
+    members = layouts[0].members
+    found = [path for folder in folders for path in _own_files.cluster_paths(folder, members)]
+    kinds = ("local", "docker", "docker-unsafe")
+    files = [places.state / "live" / f"{kind}-{node_count}.stderr" for kind in kinds]
+    # All lab directories write their Compose files into the project's directory.
+    is_project = places.home.resolve() == PROJECT.resolve()
+    if is_project or any(note_of(layout) in notes for layout in layouts):
+        files += [made_path(PROJECT, layout) for layout in layouts]
+    return found + [path for path in files if path.is_file()]
 
 
 def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: Say) -> None:
@@ -294,12 +322,13 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
     Raises:
         LabError: a run uses a cluster, or something could not be removed.
     """
-    for folder in found.folders:
+    for folder in (*found.folders, *(path.parent for path in found.folders)):
         if in_use(folder):
             raise LabError(f"a run uses {Places.shown(folder)}: {WAIT_FOR_IT}")
-    if found.containers or found.networks or found.volumes or found.notes:
+    if found.containers or found.networks or found.volumes or found.notes or found.identities:
         kept = take_down(places, node_counts, say).volumes
-        say(f"removing {len(found.volumes)} volumes")
+        if found.volumes:
+            say(f"removing {counted(len(found.volumes), 'volume')}")
         with engine.connect() as api:
             left = abandoned(api)
             left.remove(api)
@@ -317,16 +346,10 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
         say("removing the images and their build leftovers")
         remove_images()
     if found.folders:
-        say(f"removing {len(found.folders)} folders in {Places.shown(places.state)}")
+        say(f"removing the files in {Places.shown(places.state)}")
     for path in found.folders:
         try:
             # A daemon that has just been stopped may have removed its own file.
-            shutil.rmtree(path) if path.is_dir() else path.unlink(missing_ok=True)
+            _own_files.delete(path)
         except OSError as error:
             raise LabError(f"{Places.shown(path)} cannot be removed: {error.strerror}") from error
-
-
-def _shortened(names: Sequence[Any]) -> str:
-    if len(names) <= 4:
-        return ", ".join(map(str, names))
-    return f"{names[0]}, {names[1]}, … {names[-1]}"

@@ -6,6 +6,7 @@ and the leftovers of a killed trial are recognised because their process no long
 
 import contextlib
 import os
+import re
 import secrets
 import socket
 import threading
@@ -25,6 +26,8 @@ from paxos.events import node_key
 
 _PROCESS_LABEL: Final = f"{engine.LABEL}.try.process"
 _MACHINE_LABEL: Final = f"{engine.LABEL}.try.machine"
+_OWN_NAME: Final = re.compile(r".+_try-[0-9a-f]{8}_(control|to-n[0-9]+|n[0-9]+-[0-9]+)")
+"""The names of a trial's networks, containers and volumes. A user's copy has their labels too."""
 _NETWORK_PREFIX_BITS: Final = 27
 # The first address of a network is the host's.
 _SLOTS: Final = range(2, 31)
@@ -139,7 +142,7 @@ def _find(api: docker.APIClient, first_name: str, is_meant: Callable[[int], bool
             for one in entries or []
             if one["Labels"].get(_MACHINE_LABEL) == _machine()
             if (name := one.get("Name") or "".join(one["Names"]).lstrip("/")).startswith(first_name)
-            if is_meant(int(one["Labels"][_PROCESS_LABEL]))
+            if _OWN_NAME.fullmatch(name) and is_meant(int(one["Labels"][_PROCESS_LABEL]))
         )
 
     ours = {"label": f"{engine.LABEL}=1"}

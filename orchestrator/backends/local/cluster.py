@@ -15,7 +15,7 @@ from typing import IO, Any, Final
 from node.state._file_names import PENDING_RULES
 from node.state.files import OTHER_DISK, NoLock
 from node.state.formatting import DiskLost, make_ready
-from orchestrator.backends import base
+from orchestrator.backends import _own_files, base
 from orchestrator.backends._multi.directory_swapper import DirectorySwapper
 from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
@@ -248,7 +248,9 @@ class LocalCluster:
         self._ports.close()
         if self._lock is not None:
             if not self._keeps_disks:
-                shutil.rmtree(self._folder, ignore_errors=True)
+                with contextlib.suppress(OSError):
+                    for path in _own_files.cluster_paths(self._folder, self.members):
+                        _own_files.delete(path)
             self._lock.close()
             self._lock = None
 

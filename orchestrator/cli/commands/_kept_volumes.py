@@ -5,6 +5,7 @@ from collections.abc import Collection, Sequence
 from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS, ComposeSettings, Layout
 from orchestrator.utils._cluster_hints import ClusterHints
+from orchestrator.utils._counts import counted
 from paxos._protocols import PROTOCOL_NAMES
 
 
@@ -31,10 +32,18 @@ def describe_kept_volumes(
     layouts = (
         Layout(count, settings, protocol=name) for count in NODE_COUNTS for name in PROTOCOL_NAMES
     )
-    kept = f"{len(volumes)} volumes are kept"
+    projects = tuple(f"{name.partition('_')[0]}_" for name in volumes)
+    # For example, `down` has stopped a throwaway cluster, and has removed that one's volumes.
+    is_other = removed_containers and not any(
+        one.startswith(projects) for one in removed_containers
+    )
+    whose = " of other clusters" if is_other else ""
+    kept = f"{counted(len(volumes), 'volume')}{whose} {'is' if len(volumes) == 1 else 'are'} kept"
     layout = max(filter(volume_count, layouts), key=relevance, default=None)
     if layout is None:
         return f"{kept}."
     command = ClusterHints("docker", layout.node_count, layout.protocol).up
-    reused = "them" if volume_count(layout) == len(volumes) else f"{volume_count(layout)} of them"
+    reused = "it" if len(volumes) == 1 else "them"
+    if volume_count(layout) < len(volumes):
+        reused = f"{volume_count(layout)} of them"
     return f"{kept}: `{command}` reuses {reused}."

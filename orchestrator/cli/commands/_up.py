@@ -114,6 +114,18 @@ def _variant_warning(plan: live_client.DaemonPlan) -> list[str]:
     return [f"The code is broken on purpose: `paxos-lab variant {variant}` shows how."]
 
 
+def _erased_disks_notice(places: Places, plan: live_client.DaemonPlan) -> list[str]:
+    """Return a sentence if starting these local processes will erase earlier throwaway disks."""
+    from orchestrator.backends.local.cluster import LocalCluster
+
+    unsafe = Unsafe.live(plan.unsafe, protocol=plan.protocol).with_classes(plan.classes)
+    folder, _, _ = LocalCluster(places, plan.node_count, unsafe).disks
+    if not unsafe or not any(folder.glob("n?/segment-*")):
+        return []
+    place = Places.shown(folder)
+    return [f"An earlier cluster's throwaway disks in {place} were erased, with its decisions."]
+
+
 def up_local(places: Places, plan: live_client.DaemonPlan) -> None:
     """Start local processes and their live run, and print how to use them."""
     from orchestrator.backends.local.cluster import CONTROL_ABOVE, PORT_BASE
@@ -121,6 +133,7 @@ def up_local(places: Places, plan: live_client.DaemonPlan) -> None:
     count = plan.node_count
     was_up = live_client.daemon_of(places, "local", count) is not None
     plan = replace(plan, port_base=ComposeSettings.from_environment().port_base or PORT_BASE)
+    erased = [] if was_up else _erased_disks_notice(places, plan)
     with waiting(f"Starting {count} processes ..."):
         daemon = live_client.ensure_daemon(places, plan)
     make_current(places, replace(plan, port_base=daemon.port_base))
@@ -129,6 +142,7 @@ def up_local(places: Places, plan: live_client.DaemonPlan) -> None:
     live_session.tell(
         f"The cluster is up{' already' if was_up else ''}. {daemon.state()['why']}",
         *_variant_warning(plan),
+        *erased,
         *([_THROWAWAY] if plan.unsafe else []),
         *([f"Active faults: {'; '.join(orders)}."] if orders else []),
         *([seen["warning"]] if "warning" in seen else []),

@@ -28,6 +28,7 @@ from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.utils._classes_warning import classes_warning
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import REMOVE_ALL, need_host
+from orchestrator.utils._counts import counted
 from orchestrator.utils._list_wrapping import wrapped_list
 from orchestrator.utils._option_hints import option
 from orchestrator.utils._protocol_errors import need_single
@@ -281,7 +282,8 @@ def _down_docker(
         return
     _report_foreign_clusters(removed.others, is_all=is_all and not removed)
     if removed.containers or removed.networks:
-        print(f"Removed {len(removed.containers)} containers, {len(removed.networks)} networks.")
+        containers = counted(len(removed.containers), "container")
+        print(f"Removed {containers}, {counted(len(removed.networks), 'network')}.")
     elif is_all:
         print("Nothing is running.")
     if removed.volumes:
@@ -298,6 +300,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     Asks for confirmation. Recorded runs are kept. With --nodes, it deletes only the clusters of
     that size, and no images.
     """
+    from orchestrator.backends._own_files import remaining_entries
     from orchestrator.backends.docker import teardown
     from orchestrator.backends.selection import engine_answers
 
@@ -313,9 +316,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     if not found:
         print("There is nothing to remove.")
         return
-    print("This permanently removes:")
-    for row in found.rows():
-        print(*wrapped_list(row, text_width(), first="  ", later="    "), sep="\n")
+    _print_rows("This permanently removes:", found.rows())
     if found.volumes:
         print("The volumes hold everything that the acceptors promised and accepted.")
     daemons = [one for one in live_client.run_owners(places, None, _count(nodes)) if one.is_daemon]
@@ -328,7 +329,21 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
         live_session.end(places, daemon, stop_nodes=True)
     with _Progress() as progress:
         teardown.remove(places, _counts(nodes), found, progress.say)
-    print("Removed. Runs in logs/ are kept.")
+    left = teardown.everything(places, _counts(nodes), engine=engine, images=bool(found.images))
+    if left:
+        _print_rows("Removed, except for these:", left.rows())
+    print(f"{'' if left else 'Removed. '}Runs in logs/ are kept.")
+    if kept := [
+        one for one in remaining_entries(places, _counts(nodes)) if one not in left.folders
+    ]:
+        row = f"{counted(len(kept), 'path')}: {', '.join(map(Places.shown, kept))}"
+        _print_rows("Also kept, because they seem to be yours or to hold your files:", [row])
+
+
+def _print_rows(heading: str, rows: Sequence[str]) -> None:
+    print(heading)
+    for row in rows:
+        print(*wrapped_list(row, text_width(), first="  ", later="    "), sep="\n")
 
 
 @click.command()
@@ -504,19 +519,26 @@ def compose(nodes: str | None) -> None:
     """Regenerate the Docker Compose file.
 
     Writes docker-compose.yml and docker-compose.multi.yml for five nodes, and a file in
-    state/compose/ for any other size.
+    state/compose/ for any other size. If one of the first two would change, its old content is
+    kept as NAME.saved.
     """
     from orchestrator.backends.docker._compose_parts import MULTI_FILE, multi_override
     from orchestrator.backends.docker.compose_file import document_of, path_of
+    from orchestrator.utils._own_files import save_if_different
 
     layout = Layout(int(nodes or DEFAULT_NODE_COUNT), names.ComposeSettings.from_environment())
     path = path_of(PROJECT, layout)
     text = document_of(layout, "." if path.parent == PROJECT else "../..")
     path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(text, encoding="utf-8")
-    print(f"wrote {Places.shown(path)}")
+    texts = {path: text}
     if path.parent == PROJECT:
-        (PROJECT / MULTI_FILE).write_text(multi_override(layout), encoding="utf-8")
+        texts[PROJECT / MULTI_FILE] = multi_override(layout)
+    for file, content in texts.items():
+        # The files in state/compose/ are not for editing: every start writes them again.
+        if file.parent == PROJECT and (saved := save_if_different(file, content)):
+            print(f"saved the old {file.name} as {Places.shown(saved)}")
+        file.write_text(content, encoding="utf-8")
+        print(f"wrote {Places.shown(file)}")
 
 
 def _report_foreign_clusters(sentences: Sequence[str], *, is_all: bool) -> None:

@@ -133,7 +133,7 @@ def test_down_of_a_local_cluster_mentions_docker_only_if_it_removed_containers(
         app.main(["down"], standalone_mode=False)
     printed = capsys.readouterr().out
     assert "have stopped" in printed
-    assert ("volumes" in printed, "owns" in printed) == (bool(containers), bool(containers))
+    assert ("volume" in printed, "owns" in printed) == (bool(containers), bool(containers))
 
 
 @pytest.mark.parametrize(

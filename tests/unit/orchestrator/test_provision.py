@@ -235,6 +235,7 @@ def test_renamed_node_is_found_and_up_restores_its_name(tmp_path, engine, progra
     add_compose(programs, "exit 1")
     own = {"lab.paxos.node": "n2", "com.docker.compose.oneoff": str(is_one_off)}
     engine.add("containers", "mine", labels() | own)
+    engine.things["containers"]["mine"]["Mounts"] = [{"Name": f"{NAME}_n2"}]
     with inside(3) as cluster:
         assert cluster.condition("n2") == ("no container" if is_one_off else "running")
     refusal(tmp_path)
@@ -264,13 +265,13 @@ def test_clean_keeps_all_disks_while_a_users_container_mounts_one(tmp_path, engi
     assert len(engine.things["volumes"]) == 3
 
 
-def test_clean_finds_the_multi_paxos_disks_that_compose_1_did_not_label(tmp_path, engine):
+def test_clean_finds_the_disks_that_compose_1_or_a_restore_did_not_label(tmp_path, engine):
     of_compose = {"com.docker.compose.project": NAME}
     engine.add("volumes", f"{NAME}_multi-n1", of_compose)
     engine.add("volumes", f"{NAME}_multi-n2", {})
     engine.add("volumes", f"{NAME}_mine", of_compose)
     found = everything(Places(tmp_path), [3], engine=True, images=False)
-    assert found.volumes == (f"{NAME}_multi-n1",)
+    assert found.volumes == (f"{NAME}_multi-n1", f"{NAME}_multi-n2")
 
 
 def test_renamed_container_is_taken_down(tmp_path: Path, engine: Engine) -> None:
@@ -498,6 +499,7 @@ def strangers(tmp_path: Path, engine: Engine, programs: Programs) -> Places:
         claim(api, theirs, layout_of(3))
     for name in NAMES:
         engine.add("containers", f"{NAME}_{name}", labels())
+    for name in NAMES[1:]:
         engine.add("volumes", f"{NAME}_{name}", labels())
     engine.changes.clear()
     return theirs
@@ -605,7 +607,7 @@ def test_a_cluster_can_be_taken_over(
     monkeypatch.setenv(TAKE_OVER_VARIABLE, "1")
     app.main(["down", "--nodes", "3"], standalone_mode=False)
     assert engine.things["containers"] == {}
-    assert len(engine.things["volumes"]) == 4
+    assert len(engine.things["volumes"]) == 3
 
 
 def test_scenario_for_several_sizes_runs_on_those_that_exist(

@@ -20,9 +20,9 @@ from docker.errors import APIError, NotFound
 
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker._in_use import remove_unused_network
-from orchestrator.backends.docker._names import LAB_LABEL, lab_network_name
+from orchestrator.backends.docker._names import LAB_LABEL, is_lab_container_name, lab_network_name
 from orchestrator.backends.topology import Layout
-from orchestrator.utils._container import START_WEB
+from orchestrator.utils._container import IN_CONTAINER, START_WEB
 from orchestrator.utils.errors import LabError
 
 _HOME_MOUNT: Final = PurePosixPath("/lab")
@@ -53,6 +53,17 @@ def containers(api: docker.APIClient, layout: Layout) -> list[dict[str, Any]]:
     with engine.doing(f"listing the lab containers of {layout.project}"):
         found = api.containers(all=True, filters={"label": LAB_LABEL})
     return [one for one in found if one["Labels"].get(LAB_LABEL) == layout.project]
+
+
+def removable_containers(api: docker.APIClient, layout: Layout) -> list[str]:
+    """Return the names of the service's containers, without the copies that a user has named."""
+    names = []
+    for container in containers(api, layout):
+        name = container["Names"][0].removeprefix("/")
+        project = container["Labels"].get("com.docker.compose.project") or layout.project
+        if is_lab_container_name(project, name):
+            names.append(name)
+    return names
 
 
 def join_control(api: docker.APIClient, layout: Layout) -> IPv4Network:
@@ -103,9 +114,9 @@ def release_networks(api: docker.APIClient, layout: Layout, say: Callable[[str],
 
     The service's containers are left running.
     """
-    found = containers(api, layout)
-    for container in found:
-        leave_control(api, layout, container["Id"])
+    found = removable_containers(api, layout)
+    for container in (*found, own_id()) if IN_CONTAINER else found:
+        leave_control(api, layout, container)
     if not found:
         name = lab_network_name(layout)
         with engine.doing(f"removing the network {name}"), contextlib.suppress(NotFound):
