@@ -4,6 +4,7 @@ import contextlib
 import gc
 import os
 import shutil
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
@@ -58,8 +59,19 @@ def write_verdict(folder: Path, verdict: Verdict, whys: dict[str, Any]) -> None:
 
 
 def point_latest(logs: Path, run: str) -> None:
-    """Point ``logs/latest`` at a run atomically, so that a reader always finds a target."""
+    """Point ``logs/latest`` at a run atomically, so that a reader always finds a target.
+
+    A file or folder of that name is the user's, and is kept.
+    """
+    latest = logs / "latest"
+    if latest.exists() and not latest.is_symlink():
+        print(
+            f"Warning: {Places.shown(latest)} is not a symlink, so it was left as it is.\n"
+            "It does not lead to the newest run. Rename it, and the next run will link it.",
+            file=sys.stderr,
+        )
+        return
     temporary = logs / f".latest-{os.getpid()}"
     temporary.unlink(missing_ok=True)
     temporary.symlink_to(run, target_is_directory=True)
-    temporary.replace(logs / "latest")
+    temporary.replace(latest)

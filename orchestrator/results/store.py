@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.results._run_files import added_entries, is_copy
 from orchestrator.results._store_trials import SCENARIO, is_store_trial, store_trial_verdict
 from orchestrator.results.staging import part_of, rename_held
 from orchestrator.utils.json_io import object_in
@@ -107,6 +108,8 @@ def remove_run(logs: Path, run: str) -> bool:
 
     The directory is first renamed to a staging name. Readers therefore never see it half deleted.
     If the removal is interrupted, the remaining files are deleted when the next scenario starts.
+
+    If the user has added files, they and the directory stay, and only the run's files are deleted.
     """
     folder = logs / run
     with contextlib.ExitStack() as holding:
@@ -120,21 +123,40 @@ def remove_run(logs: Path, run: str) -> bool:
         has_ended = is_store_trial(folder) and store_trial_verdict(folder)
         if not has_ended and not (folder / "verdict.json").is_file():
             return False
+        if added := added_entries(folder):
+            _remove_except(folder, added)
+            return True
         part = part_of(logs, run)
         rename_held(lambda: folder.rename(part), holding)
         shutil.rmtree(part)
     return True
 
 
+def _remove_except(folder: Path, kept: list[str]) -> None:
+    # These two go last, so that a run whose removal was interrupted can be removed again.
+    last = {"verdict.json", "run.json"}
+    for path in sorted(folder.iterdir(), key=lambda path: path.name in last):
+        if path.name in kept:
+            continue
+        if path.is_dir():
+            shutil.rmtree(path)
+        else:
+            path.unlink()
+
+
 def repair_latest(logs: Path) -> None:
-    """Repair a dangling ``latest`` symlink by pointing it at the newest finished run."""
+    """Point the ``latest`` symlink at the newest finished run, if its own run was removed."""
     latest = logs / "latest"
-    if not latest.is_symlink() or latest.exists():
+    if not latest.is_symlink() or (latest / "run.json").exists():
+        return
+    # A removed run leaves its directory behind if the user had added files to it.
+    if latest.exists() and not _NAME.fullmatch(str(latest.readlink())):
         return
     latest.unlink()
     for one in kept_runs(logs):
+        folder = logs / one.run
         # A run of `try --kv` has no event log, which the readers of `latest` expect.
-        if one.verdict != UNFINISHED and not is_store_trial(logs / one.run):
+        if one.verdict != UNFINISHED and not is_store_trial(folder) and not is_copy(folder):
             with contextlib.suppress(FileExistsError):
                 latest.symlink_to(one.run, target_is_directory=True)
             return

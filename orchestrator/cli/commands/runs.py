@@ -10,13 +10,13 @@ import click
 
 from orchestrator.cli._confirm import confirm_removal
 from orchestrator.cli.options import FORCE, last_option
+from orchestrator.results._run_files import added_entries, is_copy
 from orchestrator.results.store import UNFINISHED, KeptRun, kept_runs, remove_run, repair_latest
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 
-_MAX_LISTED: Final = 10
 _UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "min"))
 
 
@@ -49,6 +49,7 @@ def runs_command(
     """List recorded runs, newest first, or delete old ones.
 
     It never deletes a run that is still being written, or anything that is not a run directory.
+    Files that you added to a run stay, and --keep skips a run that you copied or renamed.
     """
     logs = Places.from_environment().logs
     found = kept_runs(logs)
@@ -60,7 +61,7 @@ def runs_command(
         raise LabError("--keep applies to all runs and takes no run names")
     chosen = _chosen(logs, found, names) if names else found
     if remove or keep is not None:
-        _remove(logs, chosen if keep is None else chosen[keep:], force=force)
+        _remove(logs, chosen if keep is None else _without_copies(logs, chosen)[keep:], force=force)
     elif as_json:
         print(indented([asdict(one) for one in chosen]))
     else:
@@ -83,6 +84,17 @@ def _chosen(logs: Path, found: Sequence[KeptRun], names: Sequence[str]) -> list[
     return list(chosen.values())
 
 
+def _without_copies(logs: Path, found: Sequence[KeptRun]) -> list[KeptRun]:
+    """Return the runs that the user has not copied or renamed, and report the others."""
+    originals = []
+    for one in found:
+        if is_copy(logs / one.run):
+            print(f"Kept {one.run}: it is a copy, or was renamed.")
+        else:
+            originals.append(one)
+    return originals
+
+
 def _remove(logs: Path, old: Sequence[KeptRun], *, force: bool) -> None:
     finished = [one for one in old if one.verdict != UNFINISHED]
     for one in old:
@@ -92,16 +104,20 @@ def _remove(logs: Path, old: Sequence[KeptRun], *, force: bool) -> None:
         print("There is nothing to remove.")
         return
     print(f"This permanently removes {_counted(finished)}:")
-    for one in finished[:_MAX_LISTED]:
+    for one in finished:
         print(f"  {one.run}")
-    if len(finished) > _MAX_LISTED:
-        print(f"  and {len(finished) - _MAX_LISTED} more, back to {finished[-1].run}")
+        for name in added_entries(logs / one.run):
+            print(f"    except {click.format_filename(name)}, which the run did not write")
     if not force and not confirm_removal("Remove them?"):
         print("Nothing was removed.")
         return
     gone = [one for one in finished if remove_run(logs, one.run)]
     repair_latest(logs)
     print(f"Removed {_counted(gone)}.")
+    for one in finished:
+        if (logs / one.run).exists():
+            why = "only the files that you added are left" if one in gone else "it is in use"
+            print(f"Kept {one.run}: {why}.")
 
 
 def _print_runs(logs: Path, found: Sequence[KeptRun], count: int) -> None:

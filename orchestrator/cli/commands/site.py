@@ -1,10 +1,13 @@
 """The ``site`` command, implemented in :mod:`orchestrator.web.static_site`."""
 
 from pathlib import Path
+from typing import Final
 
 import click
 
 from orchestrator.utils.startup import Loading
+
+_MAX_LISTED: Final = 10
 
 
 @click.command("site")
@@ -20,10 +23,17 @@ def site_command(out: Path, runs: tuple[str, ...]) -> None:
     """Export the web UI as a static site."""
     with Loading():
         from orchestrator.utils.paths import Places  # noqa: PLC0415 - fast --help
+        from orchestrator.web._site_files.replacement import users_entries  # noqa: PLC0415
         from orchestrator.web.static_site import make_site  # noqa: PLC0415
 
     made = make_site(out, Places.from_environment().logs, runs, with_manual=True)
     click.echo(f"{made.folder}: {made.file_count} files, {made.byte_count / 1e6:.1f} MB.")
+    if kept := users_entries(made.folder):
+        click.echo("Kept, because they are not part of an export:")
+        for name in kept[:_MAX_LISTED]:
+            click.echo(f"  {click.format_filename(name)}")
+        if len(kept) > _MAX_LISTED:
+            click.echo(f"  and {len(kept) - _MAX_LISTED} more")
     if made.why_unbundled is not None:
         click.echo(f"The scripts are not bundled, because {made.why_unbundled}.")
         click.echo("The site works, but its first screen takes several times as long to load.")

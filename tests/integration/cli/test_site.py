@@ -142,13 +142,17 @@ class TestBuild:
         assert "Mozilla" not in text
         assert made.core_byte_count == 0
 
-    def test_second_build_replaces_the_site(self, bare: Path) -> None:
+    def test_second_build_replaces_the_site_and_keeps_the_users_files(self, bare, monkeypatch):
+        monkeypatch.setenv("PAXOS_LAB_LOGS", str(bare.parent / "logs"))
         static_site.make_site(bare, bare.parent / "logs")
-        (bare / "old.js").write_text("old", "utf-8")
-        (folder_of(bare, "app") / "old.js").write_text("old", "utf-8")
-        static_site.make_site(bare, bare.parent / "logs")
-        assert not list(bare.rglob("old.js"))
-        assert (bare / "index.html").exists()
+        old = folder_of(bare, "app")
+        for path in (bare / "CNAME", old / "mine.js"):
+            path.write_text("mine", "utf-8")
+        monkeypatch.setattr(static_site, "CATALOGUE", {})
+        done = CliRunner().invoke(app, ["site", "--out", str(bare)])
+        assert f"  CNAME\n  {old.name}\n" in done.output
+        assert list(old.iterdir()) == [old / "mine.js"]
+        assert old.name not in (bare / "index.html").read_text("utf-8")
 
     def test_only_a_folder_whose_content_changes_gets_a_new_name(self, bare, monkeypatch):
         def build(*runs):
