@@ -40,6 +40,12 @@ def generate(target: Path) -> None:
         raise SystemExit(f"protoc failed with exit code {status}")
 
 
+def _stubs(folder: Path) -> list[Path]:
+    """List the generated files. A copy such as ``paxos_pb2.py.bak`` is not one of them."""
+    endings = ("_pb2.py", "_pb2.pyi", "_pb2_grpc.py", "_pb2_grpc.pyi")
+    return [path for path in folder.glob(PATTERN) if path.name.endswith(endings)]
+
+
 def differing() -> list[str]:
     """Return the names of stubs that are missing, obsolete or out of date."""
     with tempfile.TemporaryDirectory() as folder:
@@ -47,7 +53,7 @@ def differing() -> list[str]:
         fresh = {
             path.name: path.read_bytes() for path in (Path(folder) / "node" / "wire").glob(PATTERN)
         }
-    committed = {path.name: path.read_bytes() for path in HERE.glob(PATTERN)}
+    committed = {path.name: path.read_bytes() for path in _stubs(HERE)}
     return sorted(
         name for name in fresh.keys() | committed.keys() if fresh.get(name) != committed.get(name)
     )
@@ -63,7 +69,7 @@ def main(arguments: list[str]) -> int:
     if arguments:
         print("usage: python -m node.wire.generate [--check]", file=sys.stderr)  # noqa: T201 - CLI output
         return 2
-    for path in HERE.glob(PATTERN):
+    for path in _stubs(HERE):
         path.unlink()
     generate(ROOT)
     return 0

@@ -12,6 +12,7 @@ import contextlib
 import fcntl
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -37,6 +38,7 @@ from paxos._protocols import SINGLE
 READY: Final = "ready"
 """The daemon's message to its parent after a successful start. Any other text is an error."""
 _OF_CONTAINER: Final = ".container"
+_DISCOVERY_STEM: Final = re.compile(r"\d{8}-\d{6}-live(-\d+)?-[a-z0-9_]{8}")
 """The suffix of a discovery file that was written in a container; see ``admin._clients.container_client``."""
 
 # The client for containers is imported only if it is needed, because the Docker SDK loads slowly.
@@ -111,7 +113,7 @@ def _read_locked(places: Places, path: Path, *, tidies: bool) -> list[LiveClient
             lock(note, fcntl.LOCK_SH | fcntl.LOCK_NB)
         except BlockingIOError:
             return [LiveClient(**json.loads(text))]
-    if tidies:
+    if tidies and _is_discovery_file(path, text, LiveClient):
         path.unlink()
         _report_dead_process(places, text, LiveClient)
     return []
@@ -130,10 +132,19 @@ def _read_of_container(places: Places, path: Path, *, tidies: bool) -> list[Live
     except LabError:
         # The engine does not answer. Local processes can still be used.
         return []
-    if tidies:
+    if tidies and _is_discovery_file(path, text, ContainerClient):
         path.unlink()
         _report_dead_process(places, text, ContainerClient)
     return []
+
+
+def _is_discovery_file(path: Path, text: bytes, kind: type[LiveClient]) -> bool:
+    """Return whether a live run wrote a file. After a power loss, only its name may show that."""
+    try:
+        kind(**json.loads(text))
+    except (ValueError, TypeError):
+        return bool(_DISCOVERY_STEM.fullmatch(path.stem))
+    return True
 
 
 def daemon_of(places: Places, world: str | None, node_count: int | None) -> LiveClient | None:

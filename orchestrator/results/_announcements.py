@@ -9,7 +9,6 @@ import contextlib
 import json
 import os
 import re
-import shutil
 import threading
 import time
 from collections import deque
@@ -19,6 +18,7 @@ from typing import Any, Final
 
 from orchestrator.results.writer import Result
 from orchestrator.utils._classes_file import ClassesFile, classes_field
+from orchestrator.utils._own_files import delete_files
 from orchestrator.utils.json_io import compact
 from orchestrator.utils.paths import Places
 from paxos.events import Line, encode
@@ -36,6 +36,8 @@ _SILENT_AFTER_EXIT_S: Final = 2.0
 _WRITE_EVERY_S: Final = 0.1
 _ID: Final = re.compile(r"[0-9]{1,20}-[0-9]{1,9}")
 """The start time in nanoseconds, and the process ID."""
+_TIME_DIGIT_COUNT: Final = 19
+_FILES: Final = (EVENTS_FILE, _DESCRIPTION_FILE, f".{_DESCRIPTION_FILE}")
 
 
 def announcements_folder(places: Places) -> Path:
@@ -165,7 +167,12 @@ def _ids(folder: Path) -> list[str]:
 
 
 def _remove_old(folder: Path) -> None:
-    for name in _ids(folder)[:-KEPT_COUNT]:
+    # A shorter number, as in a folder named 2027-01, is no time in nanoseconds.
+    own = [name for name in _ids(folder) if name.index("-") >= _TIME_DIGIT_COUNT]
+    for name in own[:-KEPT_COUNT]:
         description = read_announcement(folder, name)
         if description is None or description["state"] != "running":
-            shutil.rmtree(folder / name, ignore_errors=True)
+            with contextlib.suppress(OSError):
+                if not (folder / name).is_symlink():
+                    delete_files(folder / name, _FILES)
+                    (folder / name).rmdir()

@@ -9,6 +9,7 @@ import contextlib
 import errno
 import hashlib
 import os
+import re
 import shutil
 import tempfile
 from pathlib import Path
@@ -39,7 +40,8 @@ def project() -> Path:
     if not folder.is_dir():
         _lay_out(folder)
         for older in folder.parent.glob(f"{place}-*"):
-            if older != folder:
+            # A name with another ending is the user's copy.
+            if older != folder and re.fullmatch(rf"{place}-[0-9a-f]+", older.name):
                 shutil.rmtree(older, ignore_errors=True)
     return folder
 

@@ -304,7 +304,27 @@ class TestVirtualEnvironment:
         """The scripts in .venv hold the path that it was made in."""
         self.set_up(tree)
         moved = tree.rename(tree.parent / "moved")
-        assert "-m venv .venv" in self.set_up(moved)[1]
+        _, asked, said = self.set_up(moved)
+        assert "-m venv .venv" in asked
+        assert "Replacing .venv" in said
+        assert not list(moved.glob(".venv.*"))
+
+    def test_users_own_environment_is_moved_aside(self, tree: Path) -> None:
+        for name in (".venv", ".venv.saved"):
+            (tree / name).mkdir()
+            (tree / name / "mine").write_text(name, encoding="utf-8")
+        code, _, said = self.set_up(tree)
+        assert code == 0
+        assert ".venv.saved.2" in said
+        assert (tree / ".venv.saved.2" / "mine").read_text("utf-8") == ".venv"
+        assert (tree / ".venv.saved" / "mine").read_text("utf-8") == ".venv.saved"
+
+    def test_symlink_to_the_users_environment_is_moved_aside(self, tree: Path) -> None:
+        (own := tree.parent / "own").mkdir()
+        (tree / ".venv").symlink_to(own)
+        assert self.set_up(tree)[0] == 0
+        assert (tree / ".venv.saved").readlink() == own
+        assert not list(own.iterdir())
 
     def test_the_project_is_found_in_any_locale(self, tree: Path) -> None:
         """Python reads the .pth file in the locale's encoding, so the file must be ASCII."""

@@ -155,7 +155,7 @@ def test_container_keeps_a_discovery_file_of_the_host_whose_lock_it_cannot_see(
     monkeypatch, tmp_path
 ):
     """Deleting the file would end the host's live run."""
-    note = tmp_path / "state" / "live" / "run.json"
+    note = tmp_path / "state" / "live" / "20260101-120000-live-abcd1234.json"
     note.parent.mkdir(parents=True)
     note.write_text("{}")
     with monkeypatch.context() as patch:
