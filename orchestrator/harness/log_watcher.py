@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Final, TypeVar
 
+from orchestrator.backends._repeated_start import repeats_incarnation
 from orchestrator.backends.base import Sink
 from orchestrator.harness._class_errors import ClassErrors
 from orchestrator.results.journal import NODE as LAB
@@ -51,7 +52,7 @@ class Watch:
         """Add events. Each node's events must arrive in order; duplicates are dropped."""
         with self._changed:
             if not self._begun:
-                self._early.extend(lines)
+                self._take_early(lines)
             else:
                 self._take(lines)
             self._changed.notify_all()
@@ -114,6 +115,14 @@ class Watch:
         """Return the nodes that have logged events in this run."""
         with self._changed:
             return sorted(self._by_node)
+
+    def _take_early(self, lines: list[Line]) -> None:
+        for line in lines:
+            if line["event"] == "node_started":
+                # A node on a restored disk repeats incarnations. Its earlier events with those
+                # numbers would look like events of the run.
+                self._early = [old for old in self._early if not repeats_incarnation(line, old)]
+            self._early.append(line)
 
     def _take(self, lines: list[Line]) -> None:
         fresh = []

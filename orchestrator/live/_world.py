@@ -5,8 +5,11 @@ from collections.abc import Sequence
 from typing import Any, Final
 
 from orchestrator.backends.base import Condition
+from orchestrator.backends.rpc import at_once
 from orchestrator.harness.world import RealWorld
+from orchestrator.live._older_disks import OlderDisk, find_older_disk, skip_incarnations
 from orchestrator.utils.errors import LabError
+from paxos.events._older_disk import OLDER_DISK
 from paxos.lab.world import REFUSED
 
 _EXIT_LIMIT_S: Final = 1.0
@@ -40,7 +43,20 @@ class LiveWorld(RealWorld):
 
     def _launch(self, nodes: Sequence[str]) -> None:
         # After a refusal, the run repeats the command for the nodes that did start, to record them.
-        super()._launch([n for n in nodes if self._cluster.condition(n) is Condition.EXITED])
+        down = [node for node in nodes if self._cluster.condition(node) is Condition.EXITED]
+        if down:
+            at_once(self._check_disk, down)
+        super()._launch(down)
+
+    def log_older_disk(self, older: OlderDisk) -> None:
+        """Log that a node starts on an older copy of its disk."""
+        self.write(OLDER_DISK, **older._asdict())
+
+    def _check_disk(self, node: str) -> None:
+        own = self.watch.of_node(node)
+        if own and (older := find_older_disk(self._cluster, node, own[-1]["incarnation"])):
+            skip_incarnations(self._cluster, older)
+            self.log_older_disk(older)
 
     def _log_refusal(self, node: str) -> None:
         if self._cluster.condition(node) is Condition.EXITED:

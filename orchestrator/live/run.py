@@ -18,6 +18,7 @@ from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.readiness import make_whole, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.harness._listed_network import ListedNetwork
+from orchestrator.harness._lost_log import write_log_lost
 from orchestrator.harness._multi.replacement_actions import RealReplacing
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.runner import RealRun, Runner
@@ -34,6 +35,7 @@ from orchestrator.live._instance_numbers import (
     with_instance,
 )
 from orchestrator.live._kv_commands import answer_of, answer_of_replacement, await_applied
+from orchestrator.live._older_disks import OlderDisk, older_disks_at_start
 from orchestrator.live._recording.closer import NO_SPACE
 from orchestrator.live._recording.fault_record import KEEPS_DOWN
 from orchestrator.live._recording.part import FEED as FEED  # noqa: PLC0414 - it was released here
@@ -64,6 +66,7 @@ from paxos._protocols import protocol_info
 from paxos.events import narrate
 from paxos.events._earlier import EARLIER_PREFIX, EARLIER_STATE
 from paxos.events._faults import DONE_OUTSIDE
+from paxos.events._older_disk import older_disk_sentence
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab._multi.replace_procedure import NoQuorum
@@ -80,6 +83,10 @@ if TYPE_CHECKING:
 FIRST: Final = "live-1"
 _DRAIN_LIMIT_S: Final = 5.0
 _NOTICE_LIMIT_S: Final = 1.0
+_IDS_TAKEN: Final = (
+    "it was started outside the lab on an older copy of its disk, so its event IDs repeat; "
+    "after a restart through the lab, its events are recorded again"
+)
 
 
 class LiveRun(Runner):
@@ -171,10 +178,14 @@ class LiveRun(Runner):
         self._follower: Follower = self._cluster.follow(self._watch.put)
         opened.callback(self._follower.close)
         self._began = time.monotonic()
+        # The end of a container's log must arrive before the run begins, because it may have
+        # higher incarnations than the node's current one.
+        at_once(lambda node: self._follower.drain(node, 0), self._present)
         self._begin(self._record)
         infos = at_once(self._clients.info, self._present)
         highest = max(info.highest_instance for info in infos)
         recorder.begin(highest)
+        self._log_older_disks()
         used = self._present if instances and highest else ()
         self._initial_disks = InitialDisks(self._cluster, self._clients, used)
         self._highest_before = highest
@@ -185,6 +196,15 @@ class LiveRun(Runner):
         )
         if failure := recorder.log_failure:
             raise LabError(f"{failure}; make room in {Places.shown(self._places.logs)}")
+
+    def _log_older_disks(self) -> None:
+        """Log the nodes that started on an older copy of their disk before the run."""
+        for node in self._present:
+            # Once an event of this process has arrived, its start is in the node's log file.
+            self._watch.wait_until_at(node, 1, 1, _DRAIN_LIMIT_S)
+        for older in older_disks_at_start(self._cluster, self._watch.before_run):
+            self._world.log_older_disk(older)
+        self._watch.before_run.clear()
 
     def _follow_engine(self, earlier: "EarlierFaults") -> None:
         """Start recording what Docker's own commands do to the containers."""
@@ -263,6 +283,12 @@ class LiveRun(Runner):
             **(self._recorder.state() or ({"before": self._before} if self._before else {})),
         }
 
+    @property
+    def older_disk_warning(self) -> str:
+        """A warning that names the nodes that started on an older copy of their disk, or ""."""
+        nodes = self._recorder.faults.older_disks
+        return older_disk_sentence(nodes) if nodes else ""
+
     def _held_fields(self) -> dict[str, Any]:
         network = self._world.hand if self._world.manual else None
         if not isinstance(network, ListedNetwork):
@@ -308,6 +334,10 @@ class LiveRun(Runner):
         before = self._watch.of_node(LAB)[-1]["seq"]
         self._recorder.faults.recent.clear()
         self._reconciler.reconcile()
+        while self._watch.repeated_starts:
+            older = OlderDisk.between(*self._watch.repeated_starts.pop(0))
+            self._world.log_older_disk(older)
+            write_log_lost(self._world.journal, self._watch, older.of, _IDS_TAKEN)
         self._conditions()
         return bool(before != self._watch.of_node(LAB)[-1]["seq"])
 

@@ -157,7 +157,7 @@ class SharedWorld:
             ended["sentence"] += f" The nodes ran an earlier version of {classes.name}."
         if errors := self._run.class_errors.describe():
             return ended | {"warning": f"During this run, {errors}.", "exit_code": 1}
-        return ended | (self._warning() if ended["exit_code"] == 1 else {})
+        return ended | (self._warning_about_code() if ended["exit_code"] == 1 else {})
 
     # --- called on server threads ---------------------------------------------
 
@@ -199,6 +199,11 @@ class SharedWorld:
         return {**reply, "run": self.live.run, **self._warning()}
 
     def _warning(self) -> Answer:
+        texts = (*self._warning_about_code().values(), self._run.older_disk_warning)
+        text = " ".join(filter(None, texts))
+        return {"warning": text} if text else {}
+
+    def _warning_about_code(self) -> Answer:
         text = self._check_code()
         if self.plan and self.plan.classes:
             text = classes_warning(self.plan.classes, self._run.class_errors.describe()) or text

@@ -56,6 +56,7 @@ USED: Final = frozenset(
         "disk_read",
         "earlier_state",
         "log_lost",
+        "older_disk",
         "expectation_checked",
         *_multi_kinds.USED,
     }

@@ -94,7 +94,11 @@ class _NodeStream:
         self._stream: CancellableStream[bytes] | None = None
         self._lock = threading.Lock()
         self._known: tuple[int, int] | None = None
+        self._known_ns = 0
         self._known_in = self._container
+        # When the node last repeated an incarnation, as it does on a restored disk. The events
+        # before that time were delivered, even if they have higher numbers than the known one.
+        self._repeated_ns = 0
 
     def open(self) -> None:
         """Open a stream that starts with the last few existing events.
@@ -167,16 +171,19 @@ class _NodeStream:
 
     def _take(self, lines: list[Line]) -> None:
         fresh: list[Line] = []
-        known = self._known
+        known, known_ns = self._known, self._known_ns
         for line in lines:
-            if known is not None and _at(line) > known and not _follows(_at(line), known):
+            if line["at_ns"] < self._repeated_ns:
+                continue
+            is_next = known is None or _follows(_at(line), known)
+            if not is_next and not _is_up_to(line, known, known_ns):
                 self._put(fresh)
                 fresh = []
                 self._catch_up()
-                known = self._known
-            if known is None or _at(line) > known:
+                known, known_ns = self._known, self._known_ns
+            if known is None or (_at(line) > known and line["at_ns"] >= self._repeated_ns):
                 fresh.append(line)
-                known = _at(line)
+                known, known_ns = _at(line), line["at_ns"]
         self._put(fresh)
 
     def _catch_up(self) -> bool:
@@ -190,20 +197,35 @@ class _NodeStream:
                 )
             whole = data[: data.rfind(b"\n") + 1]
             lines = read_lines(self.node, _without_fragment(whole))
-            reaches_back = known is None or any(_at(line) <= known for line in lines)
+            reaches_back = known is None or any(
+                _is_up_to(line, known, self._known_ns) for line in lines
+            )
             if known is not None and not count and not reaches_back:
                 # The log of a new container begins with an incarnation's first event.
                 reaches_back = self._known_in != self._container and all(
                     line["seq"] == 1 for line in lines[:1]
                 )
             if reaches_back or not count:
-                self._put([line for line in lines if known is None or _at(line) > known])
+                self._put(self._after_known(lines))
                 return reaches_back
         raise AssertionError("the last of _LOOK_BACK_COUNTS must be 0, which reads the whole log")
 
+    def _after_known(self, lines: list[Line]) -> list[Line]:
+        """Return the events that follow the last known one, given the end of the log."""
+        if self._known is None or self._known_in != self._container:
+            return lines
+        for index, line in enumerate(lines):
+            if (_at(line), line["at_ns"]) == (self._known, self._known_ns):
+                return lines[index + 1 :]
+        return [line for line in lines if _at(line) > self._known]
+
     def _put(self, lines: list[Line]) -> None:
+        for line in lines:
+            if self._known is not None and _at(line) <= self._known:
+                self._repeated_ns = line["at_ns"]
+            self._known, self._known_ns = _at(line), line["at_ns"]
         if lines:
-            self._known, self._known_in = _at(lines[-1]), self._container
+            self._known_in = self._container
             self._sink(lines)
 
 
@@ -222,6 +244,11 @@ def _without_fragment(tail: bytes) -> bytes:
 
 def _at(line: Line) -> tuple[int, int]:
     return line["incarnation"], line["seq"]
+
+
+def _is_up_to(line: Line, known: tuple[int, int] | None, known_ns: int) -> bool:
+    """Return whether an event is no later than the known one, by both its number and its time."""
+    return known is not None and _at(line) <= known and line["at_ns"] <= known_ns
 
 
 def _follows(at: tuple[int, int], known: tuple[int, int]) -> bool:

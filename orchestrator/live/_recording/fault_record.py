@@ -26,11 +26,14 @@ class FaultRecord:
     Attributes:
         recent: the fault events since the caller last cleared this list.
         disk_faults: the kind of each node's applied or armed disk fault.
+        older_disks: the ``older_disk`` event of each node that has had one. It stays until the run
+            ends, because the other nodes may have acted on that node's votes.
     """
 
     def __init__(self) -> None:
         self.recent: list[Line] = []
         self.disk_faults: dict[str, str] = {}
+        self.older_disks: dict[str, Line] = {}
         self._network_events: list[Line] = []
         # The events are keyed by node, and then by "exit", "process" or "disk".
         self._node_events: dict[str, dict[str, Line]] = {}
@@ -47,6 +50,9 @@ class FaultRecord:
             case {"event": "fault_applied", "fault": "disk_fault", "targets": [node]}:
                 self.disk_faults[node] = line["detail"]["fault"]
                 self._node_events.setdefault(node, {})["disk"] = line
+            case {"event": "older_disk", "of": node}:
+                # Replace the dict, because server threads read it.
+                self.older_disks = self.older_disks | {node: line}
             case {"event": "disk_changed", "of": node}:
                 self.recent.append(line)
                 self._node_events.get(node, {}).pop("disk", None)
@@ -78,6 +84,7 @@ class FaultRecord:
     def events(self) -> list[Line]:
         """Return the events of the active faults, without their headers."""
         of_nodes = [line for own in self._node_events.values() for line in own.values()]
+        of_nodes += self.older_disks.values()
         return [
             {name: line[name] for name in line if name == "event" or name not in HEADER}
             for line in sorted(self._network_events + of_nodes, key=lambda line: line["seq"])

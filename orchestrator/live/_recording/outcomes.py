@@ -7,6 +7,7 @@ from typing import Any, Final
 from orchestrator.utils.paths import Places
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
 from paxos.checker._multi.summary import ANOMALIES
+from paxos.events._older_disk import older_disk_sentence
 from paxos.events._subject import subject_sentence
 
 _VERDICTS: Final = (OK, UNKNOWN, VIOLATED)
@@ -29,6 +30,8 @@ def outcome_of(run: str, verdict: Verdict, exit_code: int) -> Outcome:
     found: Outcome = {"run": run, "verdict": verdict.verdict, "exit_code": exit_code}
     if verdict.verdict == UNKNOWN and verdict.unknown:
         found["reason"] = verdict.unknown[0].reason
+    if verdict.older_disks:
+        found["older_disks"] = list(verdict.older_disks)
     if verdict.protocol != "multi":
         if verdict.not_checked:
             found |= {"is_partial": True, "not_checked": verdict.not_checked}
@@ -67,6 +70,8 @@ def summary(last: Path, outcomes: Sequence[Outcome], subject: str) -> dict[str, 
         sentences[1] = "No value was proposed, so there was nothing to check."
     reasons = [one["reason"] for one in outcomes if "reason" in one and not one.get("is_empty")]
     sentences += [f"Reason: {reason}." for reason in reasons[:1] if verdict == UNKNOWN]
+    if older := [node for one in outcomes for node in one.get("older_disks", ())]:
+        sentences.append(older_disk_sentence(older, is_violated=verdict == VIOLATED))
     if lost := [one for one in outcomes if "log_failure" in one]:
         extras["log_failure"] = lost[0]["log_failure"]
         which = lost[0]["run"] + (f" and {len(lost) - 1} later" if lost[1:] else "")

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from sys import intern
 from typing import Final
 
+from orchestrator.backends._repeated_start import repeats_incarnation
 from orchestrator.backends.base import Sink
 from orchestrator.harness.log_watcher import Start, Watch
 from orchestrator.live._recording.packed_lines import PackedLines
@@ -29,6 +30,10 @@ class LiveWatch(Watch):
         highest_instance: the highest instance that an event has named.
         learned: maps the number of each named instance to the value that each node has learned.
         shut_down: the last position of each node that stopped after :meth:`end_at_shutdown`.
+        before_run: the events that arrived before :meth:`begin`. The caller clears this list.
+        repeated_starts: (last event, ``node_started``) for each process that has repeated an
+            incarnation. Its events are dropped, because their IDs are taken. The caller removes
+            entries.
     """
 
     def __init__(
@@ -44,6 +49,8 @@ class LiveWatch(Watch):
         self._late: dict[str, list[Line]] = {}
         self._stopping: dict[str, int] = {}
         self.shut_down: dict[str, At] = {}
+        self.before_run: list[Line] = []
+        self.repeated_starts: list[tuple[Line, Line]] = []
         self.part_count = 0
         self.highest_instance = 0
         self.learned: dict[int, dict[str, str]] = {}
@@ -172,11 +179,29 @@ class LiveWatch(Watch):
 
     # --- called with the lock held ------------------------------------------------------
 
+    def _take_early(self, lines: list[Line]) -> None:
+        self.before_run += lines
+        super()._take_early(lines)
+
     def _take(self, lines: list[Line]) -> None:
-        super()._take(self._before_shutdown(lines) if self._stopping else lines)
+        if self._stopping:
+            lines = self._before_shutdown(lines)
+        begin = 0
+        for index, line in enumerate(lines):
+            if line["event"] == "node_started":
+                super()._take(lines[begin:index])
+                begin = index
+                self._note_start(line)
+        super()._take(lines[begin:])
         if not self._keeps_all:
             for own in self._by_node.values():
                 del own[:-1]
+
+    def _note_start(self, line: Line) -> None:
+        own = self._by_node.get(line["node"])
+        if own and repeats_incarnation(line, own[-1]):
+            self.repeated_starts.append((own[-1], line))
+            self._starts[line["node"]] = Start(own[-1]["incarnation"] + 1, 1)
 
     def _before_shutdown(self, lines: list[Line]) -> list[Line]:
         kept = []

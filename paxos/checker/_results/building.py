@@ -14,8 +14,9 @@ from paxos.checker.log import Log
 from paxos.checker.order import Order
 from paxos.checker.rules import RULES, Violation
 from paxos.checker.sight import why_not_judged
-from paxos.events import line_id
+from paxos.events import line_id, node_key
 from paxos.events._multi.rules import LOG_RULES
+from paxos.events._older_disk import OLDER_DISK
 from paxos.events._quorums import majority
 from paxos.events._subject import BUILT_IN, EXTERNAL, UNIDENTIFIED, subject_of
 from paxos.events.witnessed import NOT_JUDGED
@@ -99,6 +100,7 @@ def single_verdict(log: Log, judged: Judged, totals: Totals) -> Verdict:
         names={number: name for name, number in started["instances"].items()},
         expectations=_expectations(history.order),
         subject=_subject(log, history.order),
+        older_disks=_older_disks(history.order),
         _omissions=tuple(totals.omissions),
     )
 
@@ -135,6 +137,7 @@ def multi_verdict(log: Log, checked: Checked) -> Verdict:
         world=started["world"],
         expectations=_expectations(checked.order),
         subject=_subject(log, checked.order),
+        older_disks=_older_disks(checked.order),
         _multi=checked.summary,
     )
 
@@ -144,6 +147,10 @@ def _expectations(order: Order) -> tuple[Mapping[str, Any], ...]:
         {name: line[name] for name in ("expectation", "met", "evidence")}
         for line in order.of_event("expectation_checked")
     )
+
+
+def _older_disks(order: Order) -> tuple[str, ...]:
+    return tuple(sorted({line["of"] for line in order.of_event(OLDER_DISK)}, key=node_key))
 
 
 def _subject(log: Log, order: Order) -> str:

@@ -3,7 +3,7 @@
 import json
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from itertools import islice
 from pathlib import Path
 from typing import Any, Final
@@ -16,6 +16,7 @@ from paxos.checker.order import merge
 from paxos.checker.rules import Violation
 from paxos.events import line_id, node_key, show
 from paxos.events._multi.slots import slot_name
+from paxos.events._older_disk import older_disk_sentence
 from paxos.events._quorums import sizes_field
 from paxos.events._subject import UNIDENTIFIED
 from paxos.events.rules import rule_label
@@ -75,6 +76,8 @@ class Verdict:
         quorums: the run's quorum sizes for phase 1 and phase 2, if it has its own. ``quorum`` is
             then the size for phase 2.
         subject: a few words that say which code ran, as far as the log shows it.
+        older_disks: the nodes that started on an older copy of their disk. Paxos does not
+            tolerate that, so it is the likely cause of any violation.
 
     For Multi-Paxos, read *slot* for *instance*. Such a verdict has more rules and JSON fields.
     """
@@ -103,6 +106,7 @@ class Verdict:
     quorums: tuple[int, int] | None = field(default=None, repr=False, kw_only=True)
     _omissions: tuple[dict[str, Any], ...] = field(default=(), repr=False, kw_only=True)
     subject: str = field(default=UNIDENTIFIED, repr=False, compare=False, kw_only=True)
+    older_disks: tuple[str, ...] = field(default=(), repr=False, kw_only=True)
 
     @property
     def ok(self) -> bool:
@@ -195,6 +199,7 @@ class Verdict:
             "coverage": dict(self.coverage),
             "conformance": None if self.conformance is None else dict(self.conformance),
             "expectations": [dict(expectation) for expectation in self.expectations],
+            **({"older_disks": list(self.older_disks)} if self.older_disks else {}),
             **({"not_checked": self.not_checked} if self._omissions else {}),
             **({} if self._multi is None else self._multi.as_json()),
         }
@@ -241,9 +246,13 @@ class Verdict:
         return "\n\n".join(parts)
 
     def sentence(self) -> str:
-        """Return the summary with a capital letter and a full stop."""
+        """Return the summary as a sentence, followed by one about any older disks."""
         text = self.summary()
-        return f"{text[0].upper()}{text[1:]}."
+        text = f"{text[0].upper()}{text[1:]}."
+        if not self.older_disks:
+            return text
+        cause = older_disk_sentence(self.older_disks, is_violated=self.verdict == VIOLATED)
+        return f"{text} {cause}"
 
     def summary(self) -> str:
         """Return one clause that says whether safety held, and over how many events."""
@@ -345,7 +354,7 @@ class Verdict:
             _wrapped(f"  {departure['line']:<10} {departure['sentence']}", width, " " * 13)
             for departure in found["departures"][:_SHOWN]
         ]
-        if self.departed:
+        if self.departed and not self.older_disks:
             hint = (
                 "The replay uses the current code. If you have edited it since the nodes started, "
                 "they ran older code: stop the cluster, start it again, and repeat the run."
@@ -392,20 +401,30 @@ class Verdict:
         return "\n".join(parts)
 
 
+def _set_state(verdict: Verdict, state: list[Any]) -> None:
+    """Load a pickle, with defaults for the fields that an earlier release did not have."""
+    for index, one in enumerate(fields(verdict)):
+        object.__setattr__(verdict, one.name, state[index] if state[index:] else one.default)
+
+
+# Before Python 3.11.4, `dataclass` replaces a `__setstate__` that the class itself defines.
+Verdict.__setstate__ = _set_state  # type: ignore[attr-defined]
+
+
 # --- formatting --------------------------------------------------------------------------
 
 
 def _chosen_json(chosen: Chosen | None, name: str | None) -> dict[str, Any] | None:
     if chosen is None:
         return None
-    fields = {
+    found = {
         "value": chosen.value,
         "ballot": chosen.ballot,
         "acceptors": sorted(chosen.acceptances, key=node_key),
         "line": line_id(chosen.moment),
         "at_ns": chosen.moment["at_ns"],
     }
-    return fields if name is None else {"name": name, **fields}
+    return found if name is None else {"name": name, **found}
 
 
 def _violation_json(violation: Violation) -> dict[str, Any]:
