@@ -202,7 +202,7 @@ def test_copies_survive_up_down_and_clean_and_a_restored_volume_is_a_disk(up: La
         image = up.api.commit(node)["Id"]
         planted.callback(up.api.remove_image, image)
         up.api.create_container(image, name=mine)
-        planted.callback(up.api.remove_container, mine)
+        planted.callback(up.api.remove_container, mine, v=True)
         up.api.create_volume(mine, labels=up.api.inspect_volume(node)["Labels"])
         planted.callback(up.api.remove_volume, mine)
         assert mine in up.run("up", *SIZE).stderr
