@@ -290,6 +290,7 @@ QUESTIONS: Final = (
     "2:x 2:x 1:y 1:y",
     "1:x 1:y none",
     "1:x 1:x 2:y",
+    "A: 1:x, B: 2:y, C: none",
 )
 """Questions for ``paxos-lab reach``, with every form of an entry and every kind of answer."""
 

@@ -232,6 +232,29 @@ PRE_VOTE: Final[Scenario] = {
     "notice": "The write of n3 reaches the leader through n2.",
 }
 
+WITHOUT_PRE_VOTE: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "Without the pre-vote, a minority starts a ballot",
+    "nodes": 3,
+    "pre_vote": False,
+    "steps": [
+        _put("fruit", "apple"),
+        {"applied": {}},
+        {"isolate": "n3"},
+        _put("fruit", "pear", "n3", name="late", background=True, timeout_ms=60_000),
+        {"wait": {"event": "multi_round_persisted", "node": "n3"}},
+        {"heal": "all"},
+        {"await": ["late"]},
+        {"applied": {}},
+    ],
+    "expectations": [{"answer": {"of": "late", "outcome": ["ok"]}}],
+    "must_happen": [
+        {"fact": "n3 started a ballot", "lines": {"event": "multi_round_persisted", "node": "n3"}}
+    ],
+    "notice": "n3 starts a ballot although it has no majority.",
+}
+
 FORCED_ELECTION: Final[Scenario] = {
     "version": 1,
     "protocol": "multi",
@@ -257,6 +280,7 @@ SCENARIOS: Final = {
     "locks": LOCKS,
     "flow-control": FLOW_CONTROL,
     "pre-vote": PRE_VOTE,
+    "without-pre-vote": WITHOUT_PRE_VOTE,
     "forced-election": FORCED_ELECTION,
 }
 """The scenarios, by file name."""
