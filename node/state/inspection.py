@@ -18,6 +18,7 @@ from node.state._foreign import wrong_identity, wrong_owner
 from node.state._multi.voting_disks import Claim, voters_among
 from node.state.files import LOCK, RealFiles
 from paxos import storage
+from paxos._pickles import loads_pickles_without
 from paxos._protocols import protocol_info
 from paxos.protocol import NodeId, majority, node_name
 from paxos.storage.errors import StrayFile
@@ -62,6 +63,7 @@ class Finding:
     votes: bool = False
 
 
+@loads_pickles_without()
 @dataclass(frozen=True, slots=True)
 class Survey:
     """One finding per member, and the most common cluster identity ("" if there is none).

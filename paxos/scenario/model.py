@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from paxos._pickles import loads_pickles_without
 from paxos._protocols import SINGLE
 from paxos.events import failpoints, messages, node_key
 from paxos.scenario._multi import actions as _multi
@@ -474,6 +475,7 @@ class MustHappen:
     fact: str
 
 
+@loads_pickles_without("show", "protocol", "quorums", "pre_vote", "release")
 @dataclass(frozen=True, slots=True)
 class Scenario:
     """A parsed and validated scenario.

@@ -40,12 +40,14 @@ from orchestrator.utils._counts import counted
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT, in_use
 from orchestrator.utils.paths import PROJECT, Places
+from paxos._pickles import loads_pickles_without
 from paxos._protocols import PROTOCOL_NAMES
 
 _STOP_LIMIT_S: Final = 5
 _REMOVAL_LIMIT_S: Final = 60
 
 
+@loads_pickles_without()
 @dataclass(frozen=True, slots=True)
 class Belongings:
     """The Docker objects and local files that the orchestrator has created.
