@@ -5,9 +5,9 @@ from typing import Any, Final
 
 from ruamel.yaml import YAML
 from ruamel.yaml.composer import Composer
-from ruamel.yaml.events import AliasEvent
+from ruamel.yaml.events import AliasEvent, DocumentEndEvent, DocumentStartEvent, ScalarEvent
 from ruamel.yaml.nodes import ScalarNode
-from ruamel.yaml.scanner import RoundTripScanner, Scanner
+from ruamel.yaml.scanner import Scanner
 
 from paxos._limits import how_to_raise, scaled
 
@@ -84,7 +84,8 @@ def load(
         prescan(text)
     reader = YAML(typ="safe" if constructor is None else "rt", pure=True)
     reader.Composer = _Composer
-    reader.Scanner = _Scanner if constructor is None else _RoundTripScanner
+    # The round-trip scanner keeps comments, which nothing reads, and fails on some valid ones.
+    reader.Scanner = _Scanner
     if constructor is not None:
         reader.Constructor = constructor
     return reader.load(text)
@@ -99,10 +100,6 @@ class _Scanner(Scanner):
         super().fetch_flow_collection_start(*args, **options)
 
 
-class _RoundTripScanner(_Scanner, RoundTripScanner):
-    """The same scanner for a loader that keeps line numbers."""
-
-
 class _Composer(Composer):
     """A composer that measures the data behind each alias before that data is copied."""
 
@@ -110,6 +107,21 @@ class _Composer(Composer):
         super().__init__(loader)
         self._open_anchors: list[str | None] = []
         self._budget = AliasBudget()
+
+    def compose_document(self) -> Any:
+        """Compose a document, and skip the empty ones after it, as a final ``---`` starts one."""
+        document = super().compose_document()
+        while self.parser.check_event(DocumentStartEvent):
+            line = self.parser.get_event().start_mark.line + 1
+            event = self.parser.get_event()
+            is_empty = isinstance(event, ScalarEvent) and not event.value
+            if not is_empty or not isinstance(self.parser.get_event(), DocumentEndEvent):
+                raise YamlLimitError(
+                    line,
+                    "a second YAML document begins here, but a file holds one scenario; "
+                    "remove this `---`, or move the rest to another file",
+                )
+        return document
 
     def compose_node(self, parent: Any, index: Any) -> Any:
         event = self.parser.peek_event()
