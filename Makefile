@@ -58,6 +58,13 @@ takes.test-all := PYTEST_ARGS
 takes.test-share := PYTEST_ARGS SHARE
 takes.compare-release := RELEASE SEED COUNT CASE JOBS
 takes.lock := UPGRADE
+# The variables above that a target passes on only in some cases.
+may_take.site := RUN
+may_take.fuzz := SEED JOBS
+may_take.explore := NODES DISK_FAULTS
+may_take.up := WORLD
+may_take.down := WORLD
+may_take.state := INSTANCE
 
 taken_by = $(sort $(foreach goal,$(patsubst scenario-%,scenario-NAME,$(1)),$(takes.$(goal))))
 takers_of = $(strip $(foreach one,$(table_targets),$(if $(filter $(1),$(takes.$(one))),$(one))))
@@ -71,12 +78,13 @@ $(foreach target,$(filter demo scenarios explore variants bench,$(goals)),\
 	$(foreach name,$(call unused,$(target),CLASSES VARIANT),\
 	$(error `make $(target)` does not take $(name). Leave it out or use one of: $(call takers_of,$(name)))))
 # Other unused variables must not stop make, because scripts give the same ones to every target.
-# A nested make is silent: it cannot distinguish its own command line from that of its caller.
+# A nested make cannot distinguish its own command line from that of its caller. So it warns only
+# about a variable that its target takes in another case.
 advice.SEED := $(if $(filter fuzz,$(goals)),; use SEEDS=$(SEED)..$(SEED))
-ifeq ($(MAKELEVEL),0)
-$(foreach name,$(call unused,$(goals),$(call taken_by,$(table_targets))),\
+checked := $(if $(filter 0,$(MAKELEVEL)),$(call taken_by,$(table_targets)),\
+	$(sort $(foreach goal,$(goals),$(may_take.$(goal)))))
+$(foreach name,$(call unused,$(goals),$(checked)),\
 	$(warning warning: `make $(goals)` ignores $(name)=$($(name))$(advice.$(name))))
-endif
 
 # Each flag is passed only if its make variable is set; otherwise paxos-lab's default applies.
 nodes := $(if $(NODES),--nodes '$(NODES)')

@@ -147,6 +147,25 @@ def test_nested_make_accepts_the_variables_of_its_caller():
     assert (done.returncode, done.stderr) == (0, "")
 
 
+@pytest.mark.parametrize(
+    ("words", "ignored"),
+    [
+        ("fuzz SEED=7", "SEED"),
+        ("fuzz WORLD=local JOBS=2", "JOBS"),
+        ("explore PROTOCOL=multi NODES=5", "NODES"),
+        ("explore MODEL=messages DISK_FAULTS=1", "DISK_FAULTS"),
+        ("up WORLD=sim", "WORLD"),
+        ("site RUN=../other/run", "RUN"),
+        ("state RECORDS=n1 INSTANCE=2", "INSTANCE"),
+        ("explore NODES=5 PORT=8000", ""),
+    ],
+)
+def test_nested_make_warns_about_a_variable_that_its_target_takes_in_other_cases(words, ignored):
+    done = make(words, MAKELEVEL="1")
+    assert done.returncode == 0
+    assert warned_about(done) == ignored.split()
+
+
 def test_every_make_command_in_the_docs_and_messages_is_accepted():
     paths = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *ROOT.glob("docs/**/*.md")]
     paths += ROOT.glob("orchestrator/**/*.py")
