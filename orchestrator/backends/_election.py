@@ -5,18 +5,13 @@ import warnings
 from paxos.lab.errors import NotPossible
 from paxos.parts import parts_of
 from paxos.scenario import Scenario
-from paxos.simulator._multi.election_choice import (
-    allows_pre_vote,
-    fallback_notice,
-    for_real_nodes,
-    for_simulator,
-)
+from paxos.simulator._multi.election_choice import allows_pre_vote, for_real_nodes, for_simulator
 from paxos.simulator.player import SimulatedRun, play
 from paxos.variants import UnknownVariant
 
 
 def needs_pre_vote(scenario: Scenario) -> bool:
-    """Return whether real nodes run a scenario with the pre-vote. Warn if it is a fallback."""
+    """Return whether real nodes run a scenario with the pre-vote. Warn of any notice."""
     decided, notice = decide_election(scenario, scenario.node_counts[0])
     if notice:
         warnings.warn(notice, stacklevel=3)
@@ -37,10 +32,10 @@ def decide_election(
 
     try:
         if seed is None:
-            decided = for_real_nodes(scenario, simulate)
+            choice = for_real_nodes(scenario, simulate)
         else:
-            decided = for_simulator(scenario, seed, simulate)
+            choice = for_simulator(scenario, seed, simulate)
     except (NotPossible, UnknownVariant):
         # The run itself reports the mistake, if its backend also refuses the scenario.
         return scenario, ""
-    return decided, fallback_notice(scenario, decided)
+    return choice.scenario, choice.notice

@@ -327,7 +327,8 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
             print(verdict.as_text(rest, text_width(), _brief=not verbose))
             files = filter(None, map(classes_of_run, paths))
             subjects = [subject_of(None, file) for file in files] or [verdict.subject]
-            print(*wrapped(subject_sentence(*subjects), text_width()), sep="\n")
+            sentence = subject_sentence(*subjects, elections=[verdict.election])
+            print(*wrapped(sentence, text_width()), sep="\n")
     unmet = [one for one in verdict.expectations if not one["met"]]
     for one in () if as_json else unmet:
         text = unmet_text(one["expectation"], one["evidence"])

@@ -196,7 +196,8 @@ class VerdictReporter(Reporter):
         subjects = [result.verdict.subject for result in results]
         if classes is not None:
             subjects = [subject_of(None, classes)]
-        report.paragraph(self._console, subject_sentence(*subjects))
+        elections = [result.verdict.election for result in results]
+        report.paragraph(self._console, subject_sentence(*subjects, elections=elections))
 
 
 class _SummaryReporter(VerdictReporter):

@@ -30,6 +30,7 @@ from orchestrator.utils.signals import Brake, braked
 from paxos._protocols import MULTI, protocol_info
 from paxos._renamed import RenamedMethods, old_method
 from paxos.events import Line, closing_fields, ends_together
+from paxos.events._election import OtherElection
 from paxos.events.rules import OWN_CLASSES
 from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import Player, RunRecord, Starts
@@ -142,6 +143,7 @@ class Runner(RenamedMethods):
         watch = Watch(instances, self._tell)
         world = self._new_world(watch, scenario)
         record = RealRun(scenario, run, instances, world)
+        record.election = _other_election(scenario)
         follower = self._cluster.follow(watch.put)
 
         def drain(node: str, limit_s: float) -> bool:
@@ -397,3 +399,11 @@ class Runner(RenamedMethods):
         return text
 
     play = old_method(record_run)
+
+
+def _other_election(scenario: Scenario) -> OtherElection | None:
+    if scenario.protocol != MULTI.name:
+        return None
+    from paxos.simulator._multi.election_choice import other_election  # noqa: PLC0415 - slow to load
+
+    return other_election(scenario, is_simulated=False)

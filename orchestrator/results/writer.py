@@ -243,6 +243,7 @@ def _table(place: Place, record: RunRecord) -> dict[str, Any]:
         settings=record.settings,
         variant=record.scenario.variant,
         quorums=record.scenario.quorums,
+        election=record.election,
         protocol=record.scenario.protocol,
     )
 

@@ -12,8 +12,10 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
+from paxos._pickles import loads_pickles_without
 from paxos.checker.order import Key, key_at, name_at
 from paxos.events import Line, LogFormatError, line_id, node_key, problems
+from paxos.events._election import OtherElection, recorded_election
 from paxos.events._quorums import recorded_sizes
 
 TABLE: Final = "run.json"
@@ -61,6 +63,7 @@ class Bookends:
 Told = Bookends  # the name in earlier releases
 
 
+@loads_pickles_without("election")
 @dataclass(frozen=True, slots=True)
 class Run:
     """The description of a run, as in ``run.json``.
@@ -77,6 +80,7 @@ class Run:
         protocol: ``single`` for single-decree Paxos, or ``multi`` for Multi-Paxos.
         quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities, and zeros if
             the description has invalid ones.
+        election: the Multi-Paxos election that the nodes ran, unless it is the current one.
     """
 
     run: str
@@ -92,6 +96,7 @@ class Run:
     previous_part: str = ""
     protocol: str = field(default="single", repr=False)
     quorums: tuple[int, int] | None = field(default=None, repr=False, kw_only=True)
+    election: OtherElection | None = field(default=None, repr=False, kw_only=True)
 
     @property
     def is_told(self) -> bool:
@@ -167,6 +172,7 @@ class Run:
             previous_part=str(table.get("previous_part") or ""),
             protocol=str(table.get("protocol", "single")),
             quorums=recorded_sizes(table),
+            election=recorded_election(table),
         )
 
 

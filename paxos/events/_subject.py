@@ -1,7 +1,9 @@
 """The subject of a verdict: a few words that say which code was checked."""
 
+from collections.abc import Sequence
 from typing import Final, Protocol
 
+from paxos.events._election import OtherElection
 from paxos.events.rules import OWN_CLASSES
 
 BUILT_IN: Final = "the built-in code"
@@ -33,12 +35,24 @@ def subject_of(variant: str | None, classes: SourceFile | None = None) -> str:
     return f"the broken variant {_shown(variant)}" if variant else BUILT_IN
 
 
-def subject_sentence(*subjects: str) -> str:
-    """Return the sentence that follows a verdict on one or more runs."""
+def subject_sentence(*subjects: str, elections: Sequence[OtherElection | None] = ()) -> str:
+    """Return the sentence that follows a verdict on one or more runs.
+
+    Args:
+        elections: each run's election; ``None`` stands for the current one.
+    """
     # The reader may have edited the source, as the tutorial asks. No log shows that.
     own_code = "the Paxos Lab code that ran (including any edits)"
     phrases = (own_code if subject == BUILT_IN else subject for subject in dict.fromkeys(subjects))
-    return f"This verdict is about {' and '.join(phrases)}."
+    return f"This verdict is about {' and '.join(phrases)}{_election_clause(elections)}."
+
+
+def _election_clause(elections: Sequence[OtherElection | None]) -> str:
+    others = [election.phrase for election in elections if election is not None]
+    if not others:
+        return ""
+    scope = f" in {len(others)} of {len(elections)} runs" if len(elections) > 1 else ""
+    return f", but{scope} with {' or '.join(dict.fromkeys(others))}, not the current election"
 
 
 def _shown(name: str) -> str:

@@ -5,6 +5,7 @@ from typing import Any, Final
 
 from paxos._protocols import SINGLE, protocol_info
 from paxos.events import Line
+from paxos.events._election import OtherElection, election_field
 from paxos.events._quorums import sizes_field
 
 SCHEMA_VERSION: Final = 1
@@ -26,6 +27,7 @@ def run_table(
     protocol: str,
     guests: Iterable[str] = (),
     quorums: tuple[int, int] | None = None,
+    election: OtherElection | None = None,
 ) -> dict[str, Any]:
     """Return the content of ``run.json``."""
     return {
@@ -42,6 +44,7 @@ def run_table(
         "settings": settings,
         "variant": variant,
         **sizes_field(quorums),
+        **election_field(election),
         **protocol_info(protocol).json_fields,
     }
 

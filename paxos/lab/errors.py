@@ -6,4 +6,10 @@ class NotPossible(Exception):
 
 
 class StepFailed(Exception):
-    """A step did not complete. The message says why."""
+    """A step did not complete. The message says why.
+
+    Attributes:
+        step_number: the step's position in its script, from 1, if a ``Player`` ran it.
+    """
+
+    step_number: int | None = None

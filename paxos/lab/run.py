@@ -6,6 +6,7 @@ from typing import Any
 
 from paxos._protocols import MULTI
 from paxos._renamed import RenamedMethods, old_method
+from paxos.events._election import OtherElection
 from paxos.events._quorums import sizes_field
 from paxos.lab._logged_failures import logged_failure
 from paxos.lab._multi.backend import multi_backend_of
@@ -105,7 +106,11 @@ class Player(RenamedMethods):
         if step.say:
             self._world.begin_step()
             self._world.write("step_started", step=number, say=step.say)
-        self._run_step(number, step)
+        try:
+            self._run_step(number, step)
+        except StepFailed as failed:
+            failed.step_number = number
+            raise
         return True
 
     def finish(self, failure: str | None) -> None:
@@ -157,6 +162,7 @@ class RunRecord:
         elapsed_s: the time from the first event to the last.
         initial_stores: the stores that a Multi-Paxos run began with, by their last slot.
         kept_disks: ``chosen`` and ``memories`` for ``start.json``, if the disks were not empty.
+        election: the Multi-Paxos election that the nodes ran, unless it is the current one.
     """
 
     scenario: Scenario
@@ -172,6 +178,7 @@ class RunRecord:
     elapsed_s: float = 0.0
     initial_stores: dict[int, str] = field(default_factory=dict)
     kept_disks: dict[str, Any] = field(default_factory=dict)
+    election: OtherElection | None = field(default=None, repr=False, kw_only=True)
 
     @property
     def world(self) -> World:

@@ -37,6 +37,7 @@ class SimulatedRun:
         rows: the client requests of each ``measure`` step, keyed by its row in the results table.
         failure: why the run stopped early; ``None`` if every step completed.
         record: the backend-independent record from which the run directory is written.
+        failed_step: the number of the step that failed, from 1; ``None`` if every step completed.
     """
 
     scenario: Scenario
@@ -49,6 +50,7 @@ class SimulatedRun:
     rows: dict[str, list[Operation]] = field(default_factory=dict)
     failure: str | None = None
     record: RunRecord = field(init=False, repr=False, compare=False)
+    failed_step: int | None = field(default=None, repr=False, compare=False, kw_only=True)
 
     @property
     def members(self) -> tuple[str, ...]:
@@ -73,7 +75,8 @@ def play(
     """Run a scenario in the simulator.
 
     A Multi-Paxos scenario that has neither ``pre_vote`` nor ``release`` runs with the election that
-    it needs. The result's ``scenario`` says which. Turning off the pre-vote causes a warning.
+    it needs. The result's ``scenario`` says which. There is a warning if the pre-vote is turned
+    off, or if the scenario fails and would pass with an older election.
 
     Args:
         parts: the implementation to run. If the scenario names a variant, pass that variant.
@@ -86,9 +89,10 @@ def play(
         trials.append(_play_as_written(one, node_count, its_seed, parts, conditions))
         return trials[-1]
 
-    decided = election_choice.for_simulator(scenario, seed, simulate)
-    if scenario.pre_vote is None and decided.pre_vote is False:
-        warnings.warn(election_choice.fallback_notice(scenario, decided), stacklevel=2)
+    choice = election_choice.for_simulator(scenario, seed, simulate)
+    decided = choice.scenario
+    if choice.notice and decided.release is None:
+        warnings.warn(choice.notice, stacklevel=2)
     if on_stop is None and (same := [run for run in trials if run.scenario is decided]):
         return same[0]
     return _play_as_written(decided, node_count, seed, parts, conditions, on_stop)
@@ -110,6 +114,7 @@ def _play_as_written(
     # The name has no timestamp, so the same seed and commands produce the same bytes.
     name = f"{scenario.name}-{node_count}-seed-{seed}"
     record = RunRecord(scenario, name, instances, player, settings=virtual.settings)
+    record.election = election_choice.other_election(scenario, is_simulated=True)
     record.begin(virtual.starts)
     virtual.begin(scenario.settings)
     if failed := player.run_until_failure(
@@ -132,6 +137,7 @@ def _play_as_written(
         operations=record.operations.all,
         rows=record.rows,
         failure=record.failure,
+        failed_step=failed.step_number if failed else None,
     )
     run.record, record.elapsed_s = record, run.elapsed_s
     return run

@@ -138,6 +138,7 @@ def multi_verdict(log: Log, checked: Checked) -> Verdict:
         expectations=_expectations(checked.order),
         subject=_subject(log, checked.order),
         older_disks=_older_disks(checked.order),
+        election=log.run.election if log.run else None,
         _multi=checked.summary,
     )
 

@@ -3,11 +3,12 @@
 import json
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
+from paxos._pickles import loads_pickles_without
 from paxos.checker._multi.summary import Summary, heading_of
 from paxos.checker._results.coverage import COVERAGE_TEXT
 from paxos.checker.gaps import Doubt
@@ -15,6 +16,7 @@ from paxos.checker.history import Chosen
 from paxos.checker.order import merge
 from paxos.checker.rules import Violation
 from paxos.events import line_id, node_key, show
+from paxos.events._election import OtherElection, election_field
 from paxos.events._multi.slots import slot_name
 from paxos.events._older_disk import older_disk_sentence
 from paxos.events._quorums import sizes_field
@@ -53,6 +55,7 @@ class RuleVerdict:
     reason: str = ""
 
 
+@loads_pickles_without("older_disks", "election")
 @dataclass(frozen=True, slots=True)
 class Verdict:
     """The result of checking a log.
@@ -78,6 +81,7 @@ class Verdict:
         subject: a few words that say which code ran, as far as the log shows it.
         older_disks: the nodes that started on an older copy of their disk. Paxos does not
             tolerate that, so it is the likely cause of any violation.
+        election: the Multi-Paxos election that ``run.json`` records, if it is not the current one.
 
     For Multi-Paxos, read *slot* for *instance*. Such a verdict has more rules and JSON fields.
     """
@@ -107,6 +111,7 @@ class Verdict:
     _omissions: tuple[dict[str, Any], ...] = field(default=(), repr=False, kw_only=True)
     subject: str = field(default=UNIDENTIFIED, repr=False, compare=False, kw_only=True)
     older_disks: tuple[str, ...] = field(default=(), repr=False, kw_only=True)
+    election: OtherElection | None = field(default=None, repr=False, kw_only=True)
 
     @property
     def ok(self) -> bool:
@@ -178,6 +183,7 @@ class Verdict:
             "members": list(self.members),
             "quorum": self.quorum,
             **sizes_field(self.quorums),
+            **election_field(self.election),
             "lines": self.line_count,
             "events": self.event_count,
             "not_judged": {
@@ -399,16 +405,6 @@ class Verdict:
         if unseen and with_unseen:
             parts.append(_wrapped(f"Not seen: {'; '.join(unseen)}.", width, "  "))
         return "\n".join(parts)
-
-
-def _set_state(verdict: Verdict, state: list[Any]) -> None:
-    """Load a pickle, with defaults for the fields that an earlier release did not have."""
-    for index, one in enumerate(fields(verdict)):
-        object.__setattr__(verdict, one.name, state[index] if state[index:] else one.default)
-
-
-# Before Python 3.11.4, `dataclass` replaces a `__setstate__` that the class itself defines.
-Verdict.__setstate__ = _set_state  # type: ignore[attr-defined]
 
 
 # --- formatting --------------------------------------------------------------------------

@@ -11,5 +11,7 @@ def test_file_that_waits_for_a_duel_passes_unchanged(tmp_path, monkeypatch, caps
     path = PROJECT / "tests/data/before_pre_vote/duel.yaml"
     assert run_scenarios([str(path)], "local", [], None, 0, None, as_json=True) == 0
     output = capsys.readouterr()
-    assert json.loads(output.out)[0]["verdict"] == "ok"
+    (result,) = json.loads(output.out)
+    assert result["verdict"] == "ok"
+    assert result["election"] == {"release": None, "pre_vote": False}
     assert "pre_vote" in output.err

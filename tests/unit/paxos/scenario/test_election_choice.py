@@ -157,8 +157,8 @@ def test_safety_violation_prevents_the_fallback(unsafe_with_pre_vote):
         run.lines, run.scenario = violating, replace(scenario, expectations=())
         return run
 
-    assert for_simulator(DUEL, 1, simulate).pre_vote is True
-    assert for_real_nodes(DUEL, simulate).pre_vote is True
+    assert for_simulator(DUEL, 1, simulate).scenario.pre_vote is True
+    assert for_real_nodes(DUEL, simulate).scenario.pre_vote is True
 
 
 @pytest.mark.parametrize("release", [*EARLIER_ELECTIONS, "7.0.0"])

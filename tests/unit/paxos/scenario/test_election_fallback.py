@@ -1,0 +1,175 @@
+"""The fallback to an older election hides no failure, and a run records the election it used."""
+
+import json
+from dataclasses import replace
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.backends._election import decide_election
+from orchestrator.cli.commands.scenario import run_scenarios
+from orchestrator.cli.main import app
+from paxos import sandbox
+from paxos._multi.election import Elector
+from paxos.checker import LogFormatError
+from paxos.checker.table import Run
+from paxos.events._election import OtherElection
+from paxos.events._subject import BUILT_IN, subject_sentence
+from paxos.judging import judge_path
+from paxos.sandbox.recipe import MOST_LINES
+from paxos.scenario import parse
+from paxos.simulator._multi import election_choice
+from paxos.simulator._multi.rehearsals import passes
+from paxos.simulator.player import play
+
+BUGS = {
+    "no majority": ("_is_majority", lambda _self, _replies: False),
+    "no reply": ("reply", lambda _self: None),
+    "replies ignored": ("on_route", lambda _self, _peer, _reply: None),
+    "requests ignored": ("on_pre_vote", lambda _self, _peer, _message: None),
+}
+CRASH = [{"put": {"key": "x", "value": "1", "at": "n1"}}, {"applied": {}}, {"kill": "n1"}]
+WRITE = {"key": "x", "value": "2", "at": "n2", "name": "second", "timeout_ms": 5000}
+ELECTED = {"event": "leader_elected", "node": "n2"}
+ANSWERED = [{"answer": {"of": "second"}}]
+FAILOVERS = {
+    "expectation": {"steps": [*CRASH, {"put": WRITE}], "expectations": ANSWERED},
+    "must_happen": {
+        "steps": [*CRASH, {"put": WRITE}],
+        "must_happen": [{"fact": "n2 leads", "lines": ELECTED}],
+    },
+    "fault ends after the wait": {
+        "steps": [
+            *CRASH,
+            {"put": {**WRITE, "background": True}},
+            {"wait": ELECTED, "limit_s": 4},
+            {"start": "n1"},
+            {"put": {"key": "y", "value": "1", "at": "n1"}},
+            {"await": "second"},
+        ],
+        "expectations": ANSWERED,
+    },
+    "event number": {
+        "steps": [{"wait": {"event": "gate_changed", "seq": 10}}, *CRASH, {"put": WRITE}],
+        "expectations": ANSWERED,
+    },
+}
+NO_PRE_VOTE = {"release": None, "pre_vote": False}
+
+
+def file_data(**fields):
+    return {"title": "Failover", "protocol": "multi", "nodes": 3, **fields}
+
+
+def unnamed_export(release):
+    """Return an export of a failover as releases before 0.11.0 wrote it."""
+    steps = [CRASH[0], CRASH[2], {"put": WRITE}]
+    commands = [{"after": MOST_LINES, "do": step} for step in steps]
+    recipe = {"v": 1, "release": release, "seed": 7, "nodes": 3, "protocol": "multi"}
+    data = sandbox.run({**recipe, "commands": commands}, {})["scenario"]
+    del data["release"]
+    return data
+
+
+def run_file(tmp_path, monkeypatch, data, *, as_json):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    path = tmp_path / "failover.yaml"
+    path.write_text(json.dumps(data), encoding="utf-8")
+    assert run_scenarios([str(path)], "sim", [], None, 0, 1, as_json=as_json) == 0
+
+
+@pytest.mark.parametrize("name", FAILOVERS)
+def test_correct_election_passes_without_a_notice(name):
+    decided, notice = decide_election(parse("failover", file_data(**FAILOVERS[name])), 3, 1)
+    assert (decided.pre_vote, decided.release, notice) == (True, None, "")
+    assert passes(play(decided, 3, 1))
+
+
+@pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.parametrize("name", FAILOVERS)
+def test_planted_bug_fails_the_file_and_the_notice_names_a_line_that_helps(name, bug, monkeypatch):
+    monkeypatch.setattr(Elector, *BUGS[bug])
+    scenario = parse("failover", file_data(**FAILOVERS[name]))
+    decided, notice = decide_election(scenario, 3, 1)
+    assert (decided.pre_vote, decided.release) == (True, None)
+    assert not passes(play(decided, 3, 1))
+    field, value = notice.split("`")[1].split(": ")
+    edited = replace(scenario, **{field: False if value == "false" else value})
+    assert passes(play(edited, 3, 1))
+
+
+def test_planted_bug_keeps_the_pre_vote_on_real_nodes(monkeypatch):
+    monkeypatch.setattr(Elector, *BUGS["no majority"])
+    decided, notice = decide_election(parse("failover", file_data(**FAILOVERS["expectation"])), 3)
+    assert decided.pre_vote is True
+    assert "`pre_vote: false`" in notice
+
+
+def test_export_with_an_added_expectation_keeps_its_release_unless_a_client_fails(monkeypatch):
+    scenario = parse("export", {**unnamed_export("0.9.0"), "expectations": ANSWERED})
+    assert decide_election(scenario, 3, 7)[0].release == "0.9.0"
+    monkeypatch.setattr(Elector, *BUGS["no majority"])
+    decided, notice = decide_election(scenario, 3, 7)
+    assert (decided.pre_vote, decided.release) == (True, None)
+    assert "`release: 0.9.0`" in notice
+
+
+def test_unnamed_export_gets_no_release_whose_exports_are_named(monkeypatch):
+    scenario = parse("export", unnamed_export("0.10.0"))
+    monkeypatch.setattr(election_choice, "EARLIER_ELECTIONS", ("0.11.0", "0.10.0"))
+    decided, notice = decide_election(scenario, 3, 7)
+    assert decided.release == "0.10.0"
+    assert "`release: 0.10.0`" in notice
+
+
+def test_run_has_the_number_of_the_failed_step():
+    scenario = parse("failover", file_data(steps=[*CRASH, {"wait": ELECTED}], pre_vote=True))
+    assert play(scenario, 3, 1).failed_step == 4
+
+
+@pytest.mark.parametrize(
+    ("fields", "expected"),
+    [
+        ({}, None),
+        ({"release": "7.0.0"}, None),
+        ({"pre_vote": False}, NO_PRE_VOTE),
+        ({"release": "0.10.0"}, {"release": "0.10.0", "pre_vote": True}),
+        ({"release": "0.9.0"}, {"release": "0.9.0", "pre_vote": False}),
+    ],
+)
+def test_json_and_run_directory_record_the_election(
+    fields, expected, tmp_path, monkeypatch, capsys
+):
+    run_file(tmp_path, monkeypatch, file_data(steps=CRASH, **fields), as_json=True)
+    (printed,) = json.loads(capsys.readouterr().out)
+    folder = tmp_path / printed["folder"]
+    stored = [json.loads((folder / name).read_bytes()) for name in ("run.json", "verdict.json")]
+    for data in (printed, *stored, judge_path(folder).as_json()):
+        assert data.get("election") == expected
+        assert ("election" in data) is (expected is not None)
+
+
+@pytest.mark.parametrize(("release", "expected"), [("0.9.0", NO_PRE_VOTE), ("0.10.0", None)])
+def test_real_nodes_record_no_release(release, expected):
+    scenario = parse("failover", file_data(steps=CRASH, release=release))
+    election = election_choice.other_election(scenario, is_simulated=False)
+    assert election == (expected and OtherElection(**expected))
+
+
+def test_verdict_names_the_election_also_in_a_later_check(tmp_path, monkeypatch, capsys):
+    run_file(tmp_path, monkeypatch, file_data(steps=CRASH, release="0.10.0"), as_json=False)
+    clause = "but with the election of release 0.10.0, not the current election."
+    assert clause in " ".join(capsys.readouterr().out.split())
+    assert " ".join(CliRunner().invoke(app, ["check"]).output.split()).endswith(clause)
+
+
+def test_sentence_on_a_series_counts_the_runs_with_another_election():
+    sentence = subject_sentence(BUILT_IN, elections=[None, OtherElection(**NO_PRE_VOTE), None])
+    assert "but in 1 of 3 runs with an election that has no pre-vote" in sentence
+
+
+@pytest.mark.parametrize("election", ["old", {}, {"release": "\x1b[2J", "pre_vote": True}])
+def test_malformed_election_is_rejected(election):
+    table = {"members": [], "instances": {}, "pieces": {}, "election": election}
+    with pytest.raises(LogFormatError, match="election"):
+        Run.parse(table)
