@@ -106,7 +106,8 @@ def older_disks_at_start(cluster: Cluster, received: Sequence[Line]) -> list[Old
         ]
     else:
         logs = [[line for line in received if line["node"] == node] for node in nodes]
-    return older_disks_in(logs)
+    # The old disk of a replaced node does no harm, because it has no vote.
+    return [one for one in older_disks_in(logs) if one.of not in cluster.roster.voteless]
 
 
 def older_disks_in(logs: Sequence[Sequence[Line]]) -> list[OlderDisk]:
