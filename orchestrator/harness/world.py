@@ -18,6 +18,7 @@ from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import corrupt_directory, empty_directory
 from orchestrator.harness._listed_network import ListedNetwork
 from orchestrator.harness._multi.kv_calls import KvCalls
+from orchestrator.harness._multi.leader import find_leader
 from orchestrator.harness._multi.replacement_actions import RealReplacing
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.manual_network import ManualNetwork
@@ -114,7 +115,12 @@ class RealWorld(WatchedWorld):
             self._replacer = RealReplacing(cluster, clients, watch, self._answered, log_disk)
             # Number the writes from the current time in microseconds. No run sends a million writes
             # a second, so the next run starts above every number that this run has used.
-            self._multi_backend = MultiBackend(self._store, self._replacer, time.time_ns() // 1000)
+            self._multi_backend = MultiBackend(
+                self._store,
+                self._replacer,
+                partial(find_leader, cluster, clients),
+                time.time_ns() // 1000,
+            )
 
     @property
     def manual(self) -> bool:

@@ -35,6 +35,7 @@ from orchestrator.live._instance_numbers import (
     with_instance,
 )
 from orchestrator.live._kv_commands import answer_of, answer_of_replacement, await_applied
+from orchestrator.live._leader import with_leader_named
 from orchestrator.live._older_disks import OlderDisk, older_disks_at_start
 from orchestrator.live._recording.closer import NO_SPACE
 from orchestrator.live._recording.fault_record import KEEPS_DOWN
@@ -306,6 +307,7 @@ class LiveRun(Runner):
         self._situation.roster = self._cluster.roster
         if self._situation.instances and (number := number_in(data)):
             data = with_instance(data, self._name_of(number) or self._add_used(number, data))
+        data = with_leader_named(data, self._world)
         orders = read_orders(data, self._situation, self._known)
         sentences = [self._carry_out(order, self._seen()) for order in orders]
         self._recorder.notes.name(data)

@@ -16,6 +16,7 @@ from orchestrator.admin._current import RunningCluster, current_throwaway
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
 from orchestrator.backends.topology import Layout
 from orchestrator.live._kv_commands import CLIENT_VERBS
+from orchestrator.live._leader import retry_until_leader
 from orchestrator.live._not_sent import was_not_sent
 from orchestrator.live._outdated import code_check
 from orchestrator.live._refusal import Refusal, sentence
@@ -220,7 +221,7 @@ class SharedWorld:
             self._owner_pid = 0
             return {**done, "run": self._run, "name": self._run.last_wish}
 
-        done = self.controller.do(command).result()
+        done = retry_until_leader(lambda: self.controller.do(command).result())
         run, name = done.pop("run"), done.pop("name")
         if "propose" in data:
             if not data["propose"].get("background", run.manual):

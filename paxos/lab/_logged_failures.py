@@ -23,6 +23,7 @@ _RELEASED: Final = {
     r" s, but the log still lacks": " s in vain for",
     r"there was still no reply to": "no answer had come to the client of",
     r"; learned so far:": "; known:",
+    r" in every instance of the row .*?; the first instance has:": "; known:",
     r"has no pending timer": "has set no timer",
     r"cannot stop (\S+) while it is paused; resume or kill it": r"\1 is paused, and hears no signal",
     r"is already paused": "is paused already",

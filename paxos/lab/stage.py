@@ -7,6 +7,7 @@ from paxos._renamed import RenamedMethods, old_method
 from paxos.events import node_key
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperations
+from paxos.lab._multi.leader import await_leader
 from paxos.lab._multi.replace_procedure import Replacement, restore_disk, start_on_new_disk
 from paxos.lab._multi.steps import (
     await_replacement,
@@ -32,7 +33,9 @@ from paxos.scenario._multi.actions import (
     Retry,
     Workload,
 )
-from paxos.scenario.verb import RUNNING
+from paxos.scenario._multi.leader import targets_leader, with_leader
+from paxos.scenario.verb import RUNNING, Role
+from paxos.scenario.verbs import verb_of
 
 
 class Stage(RenamedMethods):
@@ -72,8 +75,11 @@ class Stage(RenamedMethods):
         """
         if not isinstance(step.action, (do.Wait, do.Await, do.Learned, Applied)):
             self._commanded_at = len(self.world.lines().all)
+        action, world = step.action, self.world
         try:
-            self._dispatch(step.action, step.limit_s)
+            if targets_leader(action):
+                action = with_leader(action, await_leader(world, step.limit_s), world.members)
+            self._dispatch(action, step.limit_s)
         except self._errors as failed:
             raise StepFailed(f"step {number}: {failed}") from failed
 
@@ -126,7 +132,7 @@ class Stage(RenamedMethods):
             case do.Heal(names):
                 faults.heal(names)
             case do.Command(verb, nodes):
-                getattr(faults, verb)(nodes or self.world.members)
+                getattr(faults, verb)(nodes or self._all_nodes_for(action))
             case do.Failpoint():
                 faults.failpoint(action)
             case do.DiskFault():
@@ -149,6 +155,14 @@ class Stage(RenamedMethods):
                 self.world.control.configure(dict(settings))
             case _:
                 raise AssertionError(f"Stage.change_cluster has no case for {action}")
+
+    def _all_nodes_for(self, command: do.Command) -> tuple[str, ...]:
+        """Expand ``all``. A start or a resume skips the nodes that do not need it."""
+        verb, members = verb_of(command), self.world.members
+        if verb.role is not Role.REPAIR:
+            return members
+        # If no node needs the repair, the world reports that for the first one.
+        return tuple(n for n in members if self.world.condition(n) in verb.needs) or members
 
     def _deliver(self, action: do.Deliver, limit_s: float) -> None:
         for receiver in action.receivers:
@@ -184,12 +198,9 @@ class Stage(RenamedMethods):
         wanted = set(learned.by or self.world.members)
         instances = [learned.instance] if learned.row is None else self._rows[learned.row]
 
-        def all_know(lines: Lines) -> bool:
-            return all(
-                node in known and learned.value in (None, known[node])
-                for known in (learners(lines, instance) for instance in instances)
-                for node in wanted
-            )
+        def lacking(lines: Lines, instance: str) -> set[str]:
+            known = learners(lines, instance)
+            return wanted - {node for node in known if learned.value in (None, known[node])}
 
         def is_settled(lines: Lines) -> bool:
             # A simulated run waits in any case, because that is free and its log must not change.
@@ -197,14 +208,22 @@ class Stage(RenamedMethods):
                 for node, value in learners(lines, instances[0]).items():
                     if node in wanted and value != learned.value:
                         raise StepFailed(f"{node} has learned {value}, not {learned.value}")
-            return all_know(lines)
+            return not any(lacking(lines, instance) for instance in instances)
 
         if not self.world.until_lines(is_settled, self.world.deadline(limit_s)):
-            known = learners(self.world.lines(), instances[0])
+            lines = self.world.lines()
+            known = learners(lines, instances[0])
             summary = ", ".join(f"{node} {value}" for node, value in sorted(known.items()))
+            progress = "; learned so far"
+            if learned.row is not None:
+                gaps = _describe_gaps({name: lacking(lines, name) for name in instances})
+                # The log's text for this failure is built from the state of the first instance.
+                progress = (
+                    f" in every instance of the row {learned.row!r}: {gaps}; the first instance has"
+                )
             raise StepTimedOut(
                 f"after {limit_s:g} s not all of {', '.join(sorted(wanted, key=node_key))} "
-                f"had learned {learned.value or 'a value'}; learned so far: {summary or 'nothing'}"
+                f"had learned {learned.value or 'a value'}{progress}: {summary or 'nothing'}"
             )
 
     def _propose(self, propose: do.Propose, limit_s: float) -> None:
@@ -233,3 +252,12 @@ class Stage(RenamedMethods):
     perform = old_method(tick_and_run)
     carry_out = old_method(run_action)
     command = old_method(change_cluster)
+
+
+def _describe_gaps(lacking: Mapping[str, set[str]]) -> str:
+    """Say how many instances each node has not learned, given those nodes for each instance."""
+    gaps = []
+    for node in sorted(set().union(*lacking.values()), key=node_key):
+        missed = [instance for instance, nodes in lacking.items() if node in nodes]
+        gaps.append(f"{node} lacks {len(missed)} of {len(lacking)} (first {missed[0]!r})")
+    return ", ".join(gaps)

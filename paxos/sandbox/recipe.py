@@ -18,6 +18,7 @@ from paxos.scenario import Names, Scenario, ScenarioError, Step, parse, read_ste
 from paxos.scenario._file import QUORUMS
 from paxos.scenario._multi import fields as multi_fields
 from paxos.scenario._multi.actions import Workload
+from paxos.scenario._multi.leader import targets_leader
 from paxos.scenario._multi.protocols import AUTOMATIC, verbs_of
 from paxos.scenario.reading import DataNode, Fields, Path, dotted
 from paxos.scenario.steps import read_settings
@@ -465,10 +466,13 @@ def _command(fields: Fields, names: Names, *, ends_story: bool) -> RecipeCommand
 
 def _step(data: Mapping[str, Any], path: Path, names: Names) -> Step:
     try:
-        return read_step(data, names)
+        step = read_step(data, names)
     except ScenarioError as error:
         within = () if error.path == ("the step",) else error.path
         raise ScenarioError((*path, *within), error.reason) from error
+    if targets_leader(step.action):
+        raise ScenarioError(path, "a recipe cannot use leader, which may wait; name the node")
+    return step
 
 
 def _takes_over(node: DataNode, after: int, names: Names, *, ends_story: bool) -> RecipeCommand:

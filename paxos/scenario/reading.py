@@ -11,6 +11,8 @@ from difflib import get_close_matches
 from typing import Any, Final
 
 from paxos._limits import MOST_ERRORS
+from paxos._protocols import MULTI
+from paxos.scenario._multi.actions import LEADER, LEADER_VERBS
 
 Path = tuple[str | int, ...]
 
@@ -301,6 +303,11 @@ class Names:
 
     def node(self, node: DataNode) -> str:
         """Parse the name of one node."""
+        if node.data == LEADER:
+            reason = "only Multi-Paxos has a leader, but this is single-decree Paxos"
+            if self.protocol == MULTI.name:
+                reason = f"leader is a target only of {', '.join(LEADER_VERBS)}"
+            raise node.error(f"{reason}; name one of {', '.join(self.members)}")
         return node.text(among=self.members)
 
     def nodes(self, fields: Fields, name: str) -> tuple[str, ...]:

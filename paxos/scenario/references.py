@@ -48,6 +48,8 @@ class FileNames(Names):
                 self.faults.add(name)
             case do.Measure(row=row):
                 self.rows.add(row)
+            case do.Learned(row=str(row)):
+                self.need(step, self.rows, "earlier measured row", row)
             case do.Await(names=names):
                 kind = protocol_info(self.protocol).request_noun
                 self.need(step, self.operations, f"earlier {kind}", *names)

@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from ruamel.yaml import YAML
 
 from orchestrator.cli.commands.new import TEMPLATE
@@ -10,6 +11,7 @@ from paxos.scenario._multi import fields as multi_fields
 from paxos.scenario.field_tables import with_fields
 from paxos.scenario.steps import VERBS
 from paxos.simulator.player import play
+from tests.support.multi.transcripts import run_of, unmet
 from tests.support.paths import ROOT
 
 DOCUMENT = (ROOT / "docs/reference/scenario-format.md").read_text(encoding="utf-8")
@@ -46,6 +48,16 @@ def test_minimal_example_runs() -> None:
     data = YAML(typ="safe").load(EXAMPLES[0])
     assert list(data) == ["title", "steps"]
     assert play(parse("two", data), 5, seed=1).failure is None
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_leader_example_kills_two_leaders(seed) -> None:
+    scenario = parse("twice", YAML(typ="safe").load(EXAMPLES[2]))
+    run = run_of(scenario, seed=seed)
+    assert not unmet(run)
+    lines = run.world.lines()
+    leaders = [line["node"] for line in lines.of("leader_elected")]
+    assert [line["of"] for line in lines.of("node_exited")] == leaders[:2]
 
 
 def test_show_example_matches_an_event_of_the_full_example() -> None:

@@ -33,6 +33,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.scenario import shapes, steps
+from paxos.scenario._multi.actions import LEADER, LEADER_VERBS
 from paxos.scenario._multi.protocols import verbs_of, wrong_protocol
 from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.shapes import Field, Shape
@@ -80,7 +81,8 @@ def command_of(verb: Verb) -> click.Command:
     """Build the command for a step."""
     fields = (*_fields(verb), *_wait_fields(verb))
     arguments = [
-        f"{_display_name(one)}: {one.help} {_value_hint(one.shape)}{_multi_hint(verb, one)}"
+        f"{_display_name(one)}: {one.help} {_value_hint(one.shape)}".rstrip()
+        + _multi_hint(verb, one)
         for one in fields
         if one.default is shapes.REQUIRED
     ]
@@ -188,6 +190,8 @@ def _multi_hint(verb: Verb, field: Field) -> str:
         return ""
     if field.name not in {one.name for one in (*_own_fields(verb), *_wait_fields(verb))}:
         return " Multi-Paxos only."
+    if verb.name in LEADER_VERBS:
+        return f" In Multi-Paxos, {LEADER} means the running leader with the highest ballot."
     other = {one.name: one.shape for one in _own_fields(verbs_of(MULTI.name)[verb.name])}
     among = _choices(other.get(field.name, field.shape))
     return f" In Multi-Paxos: {', '.join(among)}." if among != _choices(field.shape) else ""

@@ -25,7 +25,7 @@ from paxos.lab.run import Player
 from paxos.lab.script import rows_of
 from paxos.lab.world import SECOND
 from paxos.scenario import model as do
-from paxos.scenario._multi.actions import NewDisk, Replace
+from paxos.scenario._multi.actions import LEADER, NewDisk, Replace
 
 SHORT_LIMIT_S: Final = 10.0
 _LONGEST_SHORTENED_S: Final = 120.0
@@ -147,6 +147,8 @@ class ReconcilingPlayer(Player):
             return
         # Leave out what the step itself may have changed without logging it.
         containers, targets = self._cluster.tracker.inspect(), self._targets(action)
+        if LEADER in targets:
+            targets = set(self._world.members)
         for node in self._cluster.roster.present:
             if node not in targets or node not in containers:
                 self.reconciler.processes.compare(node, containers.get(node))

@@ -1,5 +1,6 @@
 """The parts that a world has only if its nodes run Multi-Paxos."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -12,6 +13,7 @@ class MultiBackend:
     """A world's interfaces to the key-value store and for replacing a disk.
 
     Attributes:
+        find_leader: returns the running leader with the highest ballot, if there is one.
         first_command_number: the number of the clients' first write. Earlier runs on these disks
             used lower ones.
         incarnations: the incarnation of each node that the run has started again.
@@ -19,6 +21,7 @@ class MultiBackend:
 
     kv: KvClient
     replacing: Replacing
+    find_leader: Callable[[], str | None]
     first_command_number: int = 1
     incarnations: dict[str, int] = field(default_factory=dict)
 

@@ -12,6 +12,10 @@ TIMERS: Final = ("election", "resend", "lease")
 MAX_KEY_BYTES: Final = 1024
 MAX_VALUE_BYTES: Final = 32 * 1024
 
+LEADER: Final = "leader"
+"""The target that means the running leader with the highest ballot."""
+LEADER_VERBS: Final = ("kill", "stop", "power_loss", "pause", "isolate")
+
 LOCK_TTL_S: Final = 10
 TIMEOUT_MS: Final = 30_000
 REPLACE_TIMEOUT_MS: Final = 60_000

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from paxos._protocols import MULTI, SINGLE
 from paxos.scenario import contents, shapes, verbs
-from paxos.scenario._multi import actions, fields
+from paxos.scenario._multi import actions, fields, leader
 from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.shapes import Field
 from paxos.scenario.verb import Button, Input, Option, Place, Role, Verb
@@ -53,6 +53,12 @@ def _field_for_multi(one: Field) -> Field:
     return one
 
 
+def _accepting_leader(verb: Verb) -> Verb:
+    (target,) = verb.fields
+    shape = leader.TARGETS if target.shape.many else leader.ISOLATED
+    return replace(verb, content=replace(target, shape=shape))
+
+
 def _button_for_multi(verb: Verb) -> Button | None:
     """Return a step's button, with the settings, message kinds and slots of Multi-Paxos."""
     if verb.button is None:
@@ -80,6 +86,8 @@ def _for_multi(verb: Verb) -> Verb:
     verb = replace(verb, button=_button_for_multi(verb))
     if "instance" in names and verb.name != "fire":
         verb = replace(verb, told=verb.told + "[ in slot {slot}]")
+    if verb.name in actions.LEADER_VERBS:
+        return _accepting_leader(verb)
     match verb.name:
         case "await":
             return replace(verb, help="Wait for background requests, workloads and replacements.")

@@ -97,7 +97,18 @@ class MultiVirtualWorld(VirtualWorld):
     def __init__(self, world: MultiWorld, instances: Mapping[str, int] | None = None) -> None:
         super().__init__(world, instances or {})
         self.settings = dict.fromkeys(self.members, asdict(world.replica_settings))
-        self._multi_backend = MultiBackend(_SimulatedKv(world), SimulatedReplacing(world))
+        self._multi_backend = MultiBackend(
+            _SimulatedKv(world), SimulatedReplacing(world), self._find_leader
+        )
+
+    def _find_leader(self) -> str | None:
+        ballots = {
+            node.name: leader.ballot
+            for node in self._world.processes.values()
+            if node.replica is not None and not node.paused
+            if (leader := node.replica.leader).leads and leader.ballot is not None
+        }
+        return max(ballots, key=ballots.__getitem__, default=None)
 
     def ask(self, wish: do.Propose, cause: str, answer: Callable[[ClientAnswer], None]) -> None:  # noqa: ARG002
         raise NotPossible(f"{wish.at} runs Multi-Paxos and takes no proposal; use put instead")

@@ -4,8 +4,10 @@ import json
 import re
 import shutil
 
+from ruamel.yaml import YAML
+
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
-from tests.support.terminal import UP, terminal
+from tests.support.terminal import UP, ended, terminal
 
 __all__ = ["terminal"]
 
@@ -23,6 +25,23 @@ def test_stale_read_that_only_etcdctl_sees_is_a_violation(terminal):
     rules = {one["rule"] for one in terminal.down(1)["violations"]}
     assert rules
     assert rules <= {"L3", "linearizable"}
+
+
+def test_leader_is_a_target_and_the_export_has_its_name(terminal):
+    terminal.done(UP_MULTI)
+    # The command waits, because there is no leader before the first request.
+    isolation = terminal.begin("isolate leader")
+    terminal.done("put fruit apple --at n3 --background")
+    assert ended(isolation).startswith("n3 ")
+    terminal.done("put fruit pear --at n1")
+    leader = terminal.json("status")["leader"]
+    assert leader != "n3"
+    terminal.done("kill leader")
+    assert f"{leader} is down" in terminal.json("status")["standing"]
+    assert terminal.down()["verdict"] == "ok"
+    steps = YAML(typ="safe").load(terminal.home / "logs/latest/scenario.yaml")["steps"]
+    assert {"isolate": "n3"} in steps
+    assert {"kill": [leader]} in steps
 
 
 def test_store_survives_down_and_up(terminal):

@@ -91,6 +91,11 @@ CASES = {
     "step 1: after 1 s not all of n1, n2, n3 had learned a value; known: nothing": simulated(
         {"learned": {"by": "all"}, "limit_s": 1}
     ),
+    "step 3: after 1 s not all of n3 had learned a value; known: n1 r 1, n2 r 1": simulated(
+        {"kill": "n3"},
+        {"measure": {"row": "r", "at": "n1", "proposals": 2}},
+        {"learned": {"row": "r", "by": "n3"}, "limit_s": 1},
+    ),
     "step 1: n1 has set no timer retry": simulated(
         {"fire": {"node": "n1", "timer": "retry"}}, manual=True
     ),

@@ -1,0 +1,99 @@
+"""``leader`` as the target of a fault, and ``all`` as the target of a repair, in the simulator."""
+
+import pytest
+from jsonschema import Draft7Validator
+
+from paxos.sandbox.recipe import SandboxError, read_recipe
+from paxos.scenario import Names, ScenarioError, parse
+from paxos.scenario._multi.actions import LEADER_VERBS
+from paxos.scenario.schema import json_schema
+from paxos.scenario.steps import write_step
+from tests.support.multi.transcripts import events_of, run_of, scenario_of
+
+SCHEMA = Draft7Validator(json_schema())
+
+
+def put(at, **fields):
+    """Return a write, which makes the node ``at`` the leader if it finds none."""
+    return {"put": {"key": "k", "value": "v", "at": at, **fields}}
+
+
+def run_steps(*steps):
+    return run_of(scenario_of(*steps, pre_vote=True))
+
+
+def faults_of(run, event="fault_applied"):
+    return [(line["fault"], *line["targets"]) for line in run.world.lines().of(event)]
+
+
+@pytest.mark.parametrize("verb", LEADER_VERBS)
+@pytest.mark.parametrize("node", ["n1", "n3"])
+def test_run_has_the_same_log_as_with_the_leaders_name(verb, node):
+    run = run_steps(put(node), {verb: "leader"})
+    assert faults_of(run) == [(verb, node)]
+    assert events_of(run) == events_of(run_steps(put(node), {verb: node}))
+
+
+@pytest.mark.parametrize(("old", "new"), [("n1", "n3"), ("n3", "n1")])
+def test_highest_ballot_wins_over_an_isolated_leader(old, new):
+    run = run_steps(
+        put(old), {"isolate": "leader"}, put(new), {"kill": "leader"}, {"kill": "leader"}
+    )
+    assert faults_of(run) == [("isolate", old), ("kill", new), ("kill", old)]
+
+
+def test_isolation_of_the_leader_is_healed_by_its_usual_name():
+    run = run_steps(put("n2"), {"isolate": "leader"}, {"heal": "isolate"}, put("n2"))
+    assert run.failure is None
+    assert faults_of(run, "fault_undone") == [("isolate", "n2")]
+
+
+def test_list_may_name_the_leader_twice():
+    run = run_steps(put("n2"), {"kill": ["leader", "n2", "n3"]})
+    assert (run.failure, faults_of(run)) == (None, [("kill", "n2"), ("kill", "n3")])
+
+
+def test_step_waits_for_an_election():
+    run = run_steps(put("n3", background=True), {"kill": "leader"})
+    assert (run.failure, faults_of(run)) == (None, [("kill", "n3")])
+
+
+@pytest.mark.parametrize(("verb", "state"), [("kill", "down"), ("pause", "paused")])
+def test_step_without_a_running_leader_fails_at_its_time_limit(verb, state):
+    run = run_steps(put("n2"), {verb: "leader"}, {"kill": "leader", "limit_s": 2})
+    assert f"step 3: waited 2 s, but no running node is a leader (n2 is {state})" in run.failure
+    assert faults_of(run) == [(verb, "n2")]
+    assert run.world.now_ns() > 2e9
+
+
+@pytest.mark.parametrize(("fault", "repair"), [("kill", "start"), ("pause", "resume")])
+def test_repair_of_all_skips_the_other_nodes_but_needs_one(fault, repair):
+    run = run_steps(put("n2"), {fault: "leader"}, {repair: "all"}, {repair: "all"})
+    assert faults_of(run, "fault_undone") == [(fault, "n2")]
+    assert run.failure.startswith("step 4:")
+
+
+@pytest.mark.parametrize("verb", LEADER_VERBS)
+def test_only_multi_paxos_accepts_leader(verb):
+    single = {"title": "Test", "steps": [{verb: "leader"}]}
+    assert not SCHEMA.is_valid(single)
+    with pytest.raises(ScenarioError, match="only Multi-Paxos has a leader"):
+        parse("test", single)
+
+    multi = single | {"protocol": "multi"}
+    SCHEMA.validate(multi)
+    (step,) = parse("test", multi).steps
+    written = write_step(step, Names(("n1",), (), protocol="multi"))
+    assert parse("test", multi | {"steps": [written]}).steps == (step,)
+
+
+@pytest.mark.parametrize("step", [{"start": "leader"}, put("leader")])
+def test_other_steps_reject_leader(step):
+    with pytest.raises(ScenarioError, match="leader is a target only of kill"):
+        scenario_of(step)
+
+
+def test_recipe_rejects_leader():
+    commands = [{"after": 0, "do": {"kill": "leader"}}]
+    with pytest.raises(SandboxError, match="a recipe cannot use leader"):
+        read_recipe({"v": 1, "protocol": "multi", "nodes": 3, "seed": 1, "commands": commands}, {})
