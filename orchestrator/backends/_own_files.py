@@ -4,11 +4,13 @@ Users keep notes and backups beside these files. A copy has the contents of its 
 the name tells the two apart.
 """
 
+import contextlib
+import os
 import re
 import shutil
 from collections.abc import Collection, Iterable
 from pathlib import Path
-from typing import Final
+from typing import IO, Final
 
 from orchestrator.utils.json_io import object_in
 from orchestrator.utils.locks import LAB_LOCK
@@ -32,7 +34,26 @@ def local_folders(places: Places, node_count: int) -> list[Path]:
     runs = _any_of(["live", "fuzz", *_scenario_names(places)])
     # See ``Unsafe.name``.
     unsafe = rf"-({codes}|quorums-[1-9]-[1-9])(-manual)?(-({runs}))?"
-    return [path for path in found if re.fullmatch(f"{node_count}(-multi)?({unsafe})?", path.name)]
+    known = re.compile(f"{node_count}(-multi)?({unsafe})?")
+    return [path for path in found if known.fullmatch(path.name) or _has_recorded_name(path)]
+
+
+def record_name(folder: Path, lock: IO[bytes]) -> None:
+    """Write a directory's name into its open lock file, so that a copy can be told from it.
+
+    The name may contain that of a user's scenario, which is unknown once its runs are deleted.
+    """
+    # A node reports a full disk itself. Without the record, the directory is only kept.
+    with contextlib.suppress(OSError):
+        lock.truncate(0)
+        os.write(lock.fileno(), os.fsencode(folder.name))
+
+
+def _has_recorded_name(folder: Path) -> bool:
+    try:
+        return (folder / LAB_LOCK).read_bytes() == os.fsencode(folder.name)
+    except OSError:
+        return False
 
 
 def _scenario_names(places: Places) -> set[str]:

@@ -262,6 +262,8 @@ class LocalCluster:
         """
         # The lock lasts while the file is open, so it ends with this process.
         self._lock = own_folder(self._places, self._folder, self.state_place)
+        if self._unsafe.apart:
+            _own_files.record_name(self._folder, self._lock)
 
     def _format(self) -> None:
         try:

@@ -319,3 +319,17 @@ def test_ci_removes_its_leftovers_and_no_copy(tmp_path, programs):
 )
 def test_down_says_whose_volumes_are_kept(stopped, sentence):
     assert describe_kept_volumes([f"{NAME}_n1"], [f"{stopped}_n1"], []).startswith(sentence)
+
+
+def test_clean_removes_the_disks_of_a_users_scenario_that_has_no_run(engine, places):
+    cluster = LocalCluster(places, 3, Unsafe(faults=True, apart="my disks"))
+    for _ in range(2):
+        with contextlib.closing(cluster):
+            cluster.own()
+    folder = cluster.disks[0]
+    write(folder, ["n1/segment-1"])
+    backup = shutil.copytree(folder, folder.with_name(f"{folder.name}-backup"))
+    before = files_in(backup)
+    run("clean", "--force")
+    assert list(folder.parent.iterdir()) == [backup]
+    assert files_in(backup) == before
