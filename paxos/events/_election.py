@@ -45,4 +45,7 @@ def recorded_election(table: Mapping[str, Any]) -> OtherElection | None:
             return OtherElection(None, pre_vote)
         case {"release": str(release), "pre_vote": bool(pre_vote)} if _VERSION.fullmatch(release):
             return OtherElection(release, pre_vote)
-    raise ValueError("'election' needs 'release' (a version or null) and 'pre_vote' (a boolean)")
+        case _:
+            raise ValueError(
+                "'election' needs 'release' (a version or null) and 'pre_vote' (a boolean)"
+            )
