@@ -321,7 +321,8 @@ def test_down_says_whose_volumes_are_kept(stopped, sentence):
     assert describe_kept_volumes([f"{NAME}_n1"], [f"{stopped}_n1"], []).startswith(sentence)
 
 
-def test_clean_removes_the_disks_of_a_users_scenario_that_has_no_run(engine, places):
+@pytest.mark.usefixtures("engine")
+def test_clean_removes_the_disks_of_a_users_scenario_that_has_no_run(places):
     cluster = LocalCluster(places, 3, Unsafe(faults=True, apart="my disks"))
     for _ in range(2):
         with contextlib.closing(cluster):
