@@ -40,11 +40,11 @@ FAILOVERS = {
     },
     "fault ends after the wait": {
         "steps": [
-            *CRASH,
+            *CRASH[:2],
+            {"isolate": "n1"},
             {"put": {**WRITE, "background": True}},
             {"wait": ELECTED, "limit_s": 4},
-            {"start": "n1"},
-            {"put": {"key": "y", "value": "1", "at": "n1"}},
+            {"heal": "all"},
             {"await": "second"},
         ],
         "expectations": ANSWERED,
