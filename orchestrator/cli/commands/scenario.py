@@ -7,11 +7,8 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from orchestrator.admin.live_session import borrowed, tell
-from orchestrator.cli.commands._scenario_cluster import (
-    PlacedSession,
-    Placement,
-    current_with_other_code,
-)
+from orchestrator.cli.commands._scenario_cluster import Placement, current_with_other_code
+from orchestrator.cli.commands._scenario_slips import WarningSession, files_of
 from orchestrator.console.report import paragraph, show_caught, show_next, show_places
 from orchestrator.harness._classes_preflight import advice, for_classes, pass_caveat
 from orchestrator.harness.session import BRIEF, SCREEN, Session, counts_for, show_end
@@ -130,7 +127,7 @@ def run_scenarios(
     outdated = classes_warning(classes, "") if classes else ""
     tell(*filter(None, dict.fromkeys([*series.notices, outdated])), aside=True)
     alone = len(plays) == 1
-    session = PlacedSession(
+    session = WarningSession(
         places,
         detail,
         silent=as_json,
@@ -141,6 +138,8 @@ def run_scenarios(
         step=step,
         classes=classes,
         placement=placement,
+        written=found,
+        files=files_of(names),
     )
     session.name_width = _name_width([(one, count) for one, _, count in plays])
     if seed is not None:
@@ -152,6 +151,7 @@ def run_scenarios(
         session.run_series(plays)
         again = None if seed is None else _replay(names, counts, variant, seed, classes)
         code = show_end(session, again)
+        session.show_slips()
         if outdated and not as_json:
             # Repeated, because the verdict is about the earlier text.
             paragraph(session.console, outdated, "yellow")
@@ -171,6 +171,7 @@ def run_scenarios(
                 **classes_field(classes),
                 "exit_code": result.exit_code,
                 "timed_out": isinstance(result, StoppedResult) and result.timed_out,
+                "warnings": [slip.as_json() for slip in session.slips[result.folder]],
             }
             for result in session.results
         ]

@@ -358,7 +358,8 @@ def _run_step(
                 from orchestrator.admin._multi.lost_container import with_container  # noqa: PLC0415
 
                 client = with_container(places, client, step["replace"]["node"])
-            answer = {"run": client.run, **client.ask("/terminal/order", step)}
+            slips = _warn_about_slips(step["wait"], client) if verb.name == "wait" else {}
+            answer = {"run": client.run, **client.ask("/terminal/order", step), **slips}
         if not answer["ok"]:
             answer["sentence"] = in_own_words(verb, answer["sentence"])
     except LabError as error:
@@ -371,6 +372,15 @@ def _run_step(
     if not (verbose or as_json):
         answer["sentence"] = _INCARNATION.sub("", answer["sentence"])
     _finish(answer, as_json=as_json)
+
+
+def _warn_about_slips(patterns: object, client: LiveClient) -> dict[str, Any]:
+    """Print the slips in a wait's patterns before it begins. Return their field of ``--json``."""
+    from orchestrator.scenarios._slips.terminal import slips_of_wait  # noqa: PLC0415 - only for wait
+
+    slips = slips_of_wait(patterns, client.node_count, client.protocol)
+    tell(*map(str, slips), aside=True)
+    return {"warnings": [slip.as_json() for slip in slips]}
 
 
 def _finish(answer: dict[str, Any], *, as_json: bool) -> None:

@@ -1,0 +1,134 @@
+"""Faults that were applied, but left no trace in the log."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from orchestrator.scenarios._slips import field_types as types
+from orchestrator.scenarios._slips.slip import Slip, quoted
+from paxos._protocols import MULTI
+from paxos.events import failpoints, messages
+from paxos.faults.scripted import rules_of
+from paxos.protocol.kinds import OTHER_INPUTS
+from paxos.scenario import Lines, Scenario
+from paxos.scenario import model as do
+from paxos.scenario._multi import actions
+from paxos.scenario.reading import hint
+
+_FILTER_EVENTS: Final = tuple(event for event in types.EVENTS if "rule" in types.fields_of(event))
+_SEND_EVENTS: Final = {
+    **messages.SENT,
+    **{f"multi_{kind}_sent": kind for kind in actions.MESSAGE_KINDS},
+}
+_Message = tuple[str, str, str]
+"""A message's kind, sender and receiver."""
+
+
+def idle_faults(scenario: Scenario, log: Lines) -> Iterator[Slip]:
+    """Yield the message filters, failpoints and disk faults that affected nothing."""
+    # A run that failed has not reached its later steps.
+    applied = {event["detail"].get("rule") for event in log.of("fault_applied")}
+    affected = [event for event in log.of(*_FILTER_EVENTS) if event["kind"] != "probe"]
+    used = {event["rule"] for event in affected}
+    # With `from` and `to` swapped, a filter still affects a node's messages to itself.
+    used_on_links = {event["rule"] for event in affected if event["source"] != event["to"]}
+    sent = {(_SEND_EVENTS[one["event"]], one["node"], one["to"]) for one in log.of(*_SEND_EVENTS)}
+    first_steps: dict[do.Action, int] = {}
+    for number, step in enumerate(scenario.steps):
+        if isinstance(step.action, do.GateRule | do.Failpoint | do.DiskFault):
+            first_steps.setdefault(step.action, number)
+    for action, number in first_steps.items():
+        slip = None
+        match action:
+            # A rule that blocks a link or its probes takes effect without any message.
+            case do.GateRule() if not action.loses_all and "probe" not in action.kinds:
+                names = {rule.name for rule in rules_of(action, 0)}
+                is_local = len(action.sources) == 1 and action.sources == action.to
+                if action.name in applied and not names & (used if is_local else used_on_links):
+                    slip = _idle_filter(action, sent, affects_self=bool(names & used))
+            case do.Failpoint():
+                slip = _idle_failpoint(action, scenario, log)
+            case do.DiskFault():
+                slip = _idle_disk_fault(action, scenario, log)
+            case _:
+                pass
+        if slip is not None:
+            yield replace(slip, path=("steps", number))
+
+
+def _idle_filter(rule: do.GateRule, sent: set[_Message], *, affects_self: bool) -> Slip:
+    effect = "only a node's messages to itself" if affects_self else "no message"
+    start = f"the filter {quoted(rule.name)} affected {effect}"
+    if _matches_any(rule, sent):
+        advice = "check that it comes before the request, and that a step waits before it ends"
+    elif not _matches_any(replace(rule, sources=rule.to, to=rule.sources), sent):
+        advice = "check `from`, `to` and `kinds`"
+    elif rule.sources and rule.to and not affects_self:
+        return Slip((), f"{start}, but such messages went the other way; swap `from` and `to`")
+    else:
+        advice = "swap `from` and `to`, because such messages went the other way"
+    return Slip(
+        (), f"{start}. That is fine if it only guards the timing; otherwise {advice}", is_note=True
+    )
+
+
+def _matches_any(rule: do.GateRule, sent: set[_Message]) -> bool:
+    return any(
+        source != to
+        and kind in (rule.kinds or [kind])
+        and source in (rule.sources or [source])
+        and to in (rule.to or [to])
+        for kind, source, to in sent
+    )
+
+
+def _idle_failpoint(failpoint: do.Failpoint, scenario: Scenario, log: Lines) -> Slip | None:
+    node, point = failpoint.node, failpoint.point
+    words = failpoints.WORDS[point], failpoints.SIMULATED_WORDS[point]
+
+    def is_logged(event: str) -> bool:
+        return any(one["node"] == node and one["failpoint"] in words for one in log.of(event))
+
+    if not is_logged("failpoint_armed") or is_logged("failpoint_hit"):
+        return None
+    kinds = actions.MESSAGE_KINDS if scenario.protocol == MULTI.name else messages.KINDS
+    if point != "between_sends":
+        kinds = (*kinds, *OTHER_INPUTS.values())
+    if failpoint.kind and failpoint.kind not in kinds:
+        advice = hint(failpoint.kind, kinds, else_all=True)
+        return Slip(
+            (), f"this failpoint never fired: check its kind {quoted(failpoint.kind)}{advice}"
+        )
+    if any(isinstance(one.action, do.Exits) and one.action.node == node for one in scenario.steps):
+        return None  # That step reports a node that does not exit.
+    return Slip(
+        (),
+        f"this failpoint never fired; check that {node} reaches it after this step, "
+        f"and wait for the crash with `exits: {node}`",
+    )
+
+
+def _idle_disk_fault(fault: do.DiskFault, scenario: Scenario, log: Lines) -> Slip | None:
+    node = fault.node
+    applied = [event for event in log.of("fault_applied") if node in event["targets"]]
+    if not any(event["detail"].get("fault") == fault.fault for event in applied):
+        return None
+    own = [event for event in log.of("failpoint_hit", "node_stopped") if event["node"] == node]
+    has_lost_power = any(event["fault"] == "power_loss" for event in applied) or any(
+        event.get("power") for event in own
+    )
+    if fault.fault == "tear" and not has_lost_power:
+        return Slip(
+            (),
+            f"no write was torn, because {node} never lost power; "
+            f"add `power_loss: {node}`, or a failpoint with `power: true`",
+        )
+    has_exited = bool(own) or any(event["of"] == node for event in log.of("node_exited"))
+    # A broken variant may ignore the error.
+    if fault.fault == "fail_sync" and not has_exited and scenario.variant is None:
+        return Slip(
+            (),
+            f"no sync of {node} failed; make it write after this step, "
+            f"and wait with `exits: {{node: {node}, code: 4}}`",
+        )
+    return None

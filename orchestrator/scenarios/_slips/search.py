@@ -1,0 +1,133 @@
+"""The search for slips in a scenario that has run, and for their lines in its file."""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.scenarios._slips.absences import late_absences
+from orchestrator.scenarios._slips.conditions import impossible_patterns
+from orchestrator.scenarios._slips.idle_faults import idle_faults
+from orchestrator.scenarios._slips.network_steps import network_slips
+from orchestrator.scenarios._slips.slip import Slip, failed_search
+from orchestrator.scenarios._slips.spelling import unknown_texts
+from orchestrator.scenarios._slips.stale_waits import stale_waits
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from paxos._limits import MOST_ERRORS
+from paxos.checker import merge
+from paxos.lab.run import RunRecord
+from paxos.scenario import Lines, Names, Pattern, Scenario, Sight
+from paxos.scenario import Path as DataPath
+from paxos.scenario import model as do
+
+_START_EVENTS: Final = ("run_started", "gate_changed", "propose_invoked")
+
+
+def slips_of_run(scenario: Scenario, record: RunRecord, file: Path | None) -> list[Slip]:
+    """Return the first slips of a scenario, with their lines. This function never raises.
+
+    Args:
+        scenario: the scenario as its file has it. The run may have adapted its steps.
+    """
+    shown = None
+    try:
+        shown = None if file is None else Places.shown(file)
+        log = Lines(record.instances)
+        log.extend(merge(event for own in record.world.logs().values() for event in own))
+        slips = find_slips(scenario, record.world.members, log)
+        if file is not None and file.is_relative_to(FOLDER):
+            # A note is for a file's author, and the reader of a bundled scenario is not.
+            slips = [slip for slip in slips if not slip.is_note]
+        if slips and file is not None:
+            slips = _with_lines(slips, file)
+    except Exception as error:
+        slips = [failed_search(error)]
+    # The repetitions of a step have the same line.
+    distinct = list(dict.fromkeys(replace(slip, path=(), file=shown) for slip in slips))
+    distinct.sort(key=lambda slip: (slip.is_note, slip.line or 0))
+    if (more := len(distinct) - MOST_ERRORS) > 0:
+        distinct[MOST_ERRORS:] = [Slip((), f"{more} more are not shown", is_note=True, file=shown)]
+    return distinct
+
+
+def find_slips(scenario: Scenario, members: tuple[str, ...], log: Lines) -> list[Slip]:
+    """Apply every rule to a scenario and the log of its run."""
+    # A pattern may name a node that only the largest of the file's clusters has.
+    largest = tuple(f"n{number + 1}" for number in range(max(scenario.node_counts)))
+    names = Names(largest, scenario.instances, protocol=scenario.protocol)
+    slips = []
+    for path, sight in _sights(scenario):
+        found = list(impossible_patterns(sight, names)) or list(unknown_texts(sight, scenario, log))
+        if path[0] == "must_happen":
+            found += late_absences(sight, log)
+        slips += [replace(slip, path=(*path, *slip.path)) for slip in found]
+    if _is_recording(scenario):
+        return slips
+    slips += network_slips(scenario, members)
+    return [*slips, *idle_faults(scenario, log), *stale_waits(scenario, log)]
+
+
+def _is_recording(scenario: Scenario) -> bool:
+    """Return whether a scenario checks only that its run began, as an unedited export does.
+
+    An export repeats what a user or the fuzzer did, including faults that affected nothing.
+    """
+    sights = [must.sight for must in scenario.must_happen]
+    return not scenario.expectations and any(sights == [(Pattern(one),)] for one in _START_EVENTS)
+
+
+def _sights(scenario: Scenario) -> Iterator[tuple[DataPath, Sight]]:
+    seen: set[str] = set()
+    for number, step in enumerate(scenario.steps):
+        # A `repeat` can make thousands of equal waits, and each costs a pass over the log.
+        if isinstance(step.action, do.Wait) and (key := repr(step.action.sight)) not in seen:
+            seen.add(key)
+            yield ("steps", number, "wait"), step.action.sight
+    for number, must in enumerate(scenario.must_happen):
+        yield ("must_happen", number, "lines"), must.sight
+    for number, sight in enumerate(scenario.show):
+        yield ("show", number), sight
+
+
+def _with_lines(slips: list[Slip], file: Path) -> list[Slip]:
+    """Read the file again, to add line numbers. They are left out if it is gone or has changed."""
+    from orchestrator.scenarios.yaml_parser import Document  # noqa: PLC0415 - slow to load
+
+    if not file.is_file():
+        return slips
+    try:
+        document = Document(file)
+        data = document.plain(())
+        steps = list(_step_paths(data["steps"], ("steps",)))
+        paths = [
+            (*steps[int(slip.path[1])], *slip.path[2:]) if slip.path[0] == "steps" else slip.path
+            for slip in slips
+        ]
+        lines = [document.line_of(tuple(_as_written(path, data))) for path in paths]
+    except (LabError, LookupError, TypeError):
+        return slips
+    return [replace(slip, line=line) for slip, line in zip(slips, lines, strict=True)]
+
+
+def _step_paths(steps: Iterable[Any], path: DataPath) -> Iterator[DataPath]:
+    """Yield the path of each step in the order of execution, with every ``repeat`` expanded."""
+    for position, step in enumerate(steps):
+        if "repeat" in step:
+            inner = _step_paths(step["repeat"]["steps"], (*path, position, "repeat", "steps"))
+            yield from list(inner) * step["repeat"]["times"]
+        else:
+            yield (*path, position)
+
+
+def _as_written(path: DataPath, data: Any) -> Iterator[str | int]:
+    """Adapt a path to a single pattern that is in no list, and to a pattern inside ``absent``."""
+    for part in path:
+        if isinstance(part, int) and not isinstance(data, list):
+            continue
+        if isinstance(data, dict) and "absent" in data:
+            yield "absent"
+            data = data["absent"]
+        yield part
+        data = data[part]

@@ -1,0 +1,137 @@
+"""Texts and nested fields that the catalogue allows, but that a run cannot have logged.
+
+A text that is missing from the log is no slip, because that is what ``absent`` checks. It is one
+if the field has a fixed set of texts, or if the log has nearly the same text in that field.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from difflib import get_close_matches
+from typing import Any, Final
+
+from orchestrator.scenarios._slips import field_types as types
+from orchestrator.scenarios._slips.slip import Slip, quoted
+from paxos._protocols import MULTI
+from paxos.events import CATALOGUE, Line, failpoints
+from paxos.faults.scripted import rules_of
+from paxos.lab.script import rows_of
+from paxos.protocol.effects import Timer
+from paxos.scenario import Lines, Scenario, Sight
+from paxos.scenario import model as do
+from paxos.scenario import pattern as fit
+from paxos.scenario._multi import actions
+from paxos.scenario.reading import closest
+
+_SENTENCE_FIELDS: Final = frozenset(CATALOGUE["plain"]["fields"])
+_SIMILAR: Final = 0.8
+"""The similarity from which a text counts as a misspelling of a logged one."""
+_MOST_COMPARED_COUNT: Final = 1_000
+_MOST_LISTED_COUNT: Final = 16
+
+
+def unknown_texts(sight: Sight, scenario: Scenario, log: Lines) -> Iterator[Slip]:
+    """Yield the slips in a sequence of patterns. Each path begins with a pattern's position."""
+    for position, pattern in enumerate(sight):
+        events = log.of(pattern.event) if pattern.conditions else []
+        for path, condition in pattern.conditions:
+            start = f"`{path}` of {pattern.event}"
+            if path == "instance":
+                continue
+            if meant := _path_meant(path, events):
+                yield Slip((position, path), f"{start} is not in the log; did you mean {meant}?")
+            elif isinstance(condition, fit.Is):
+                logged = [fit.look(event, path) for event in events]
+                for value in condition.values:
+                    if value is None or value in logged:
+                        continue
+                    if advice := _advice(pattern.event, path, value, logged, scenario):
+                        yield Slip((position, path), f"{start} is never {quoted(value)}; {advice}")
+
+
+def _path_meant(path: str, events: Sequence[Line]) -> str | None:
+    """Return the logged path that a nested path misspells, if any."""
+    names = path.split(".")
+    for depth, name in enumerate(names[1:], start=1):
+        parents = (fit.look(event, ".".join(names[:depth])) for event in events)
+        keys = {key for parent in parents if isinstance(parent, dict) for key in parent}
+        if name not in keys and (meant := _nearly(name, sorted(keys))):
+            return ".".join([*names[:depth], meant, *names[depth + 1 :]])
+    return None
+
+
+def _advice(event: str, path: str, value: Any, logged: list[Any], scenario: Scenario) -> str | None:
+    """Say what to write instead of a value that the field never had, if it is a slip."""
+    texts = list(dict.fromkeys(one for one in logged if isinstance(one, str)))
+    if not isinstance(value, str):
+        return "write it in quotes" if str(value) in texts else None
+    if value in (str(one) for one in logged if isinstance(one, int)):
+        return "write it without quotes"
+    if scenario.protocol == MULTI.name and _is_batch(event, path):
+        if value.startswith("["):
+            return None
+        return "it is a slot's whole batch, so write {contains: TEXT}, or use command_invoked"
+    if choices := _choices(event, path, scenario):
+        if value in choices:
+            return None
+        if path == "rule" and f"{value}-1" in choices:
+            return f"that filter has a numbered rule for each link, so write {{contains: {value}}}"
+        meant = closest(value, choices[:_MOST_COMPARED_COUNT])
+        listed = ", ".join(map(quoted, choices[:_MOST_LISTED_COUNT]))
+        return f"did you mean {quoted(meant)}?" if meant else f"write one of {listed}"
+    if value in _written_texts(scenario):
+        return None
+    if meant := _nearly(value, texts):
+        return f"did you mean {quoted(meant)}?"
+    if path in _SENTENCE_FIELDS and value and any(value in text for text in texts):
+        return f"the whole text must be equal, so write {{contains: {quoted(value)}}}"
+    return None
+
+
+def _nearly(word: str, texts: Sequence[str]) -> str | None:
+    """Return a text that ``word`` misspells. One that differs only in numbers is another text."""
+    shape = re.sub(r"\d+", "0", word)
+    if any(re.sub(r"\d+", "0", text) == shape for text in texts):
+        return None
+    by_lower = {text.lower(): text for text in texts[:_MOST_COMPARED_COUNT]}
+    close = get_close_matches(word.lower(), by_lower, 1, _SIMILAR)
+    return by_lower[close[0]] if close else None
+
+
+def _is_batch(event: str, path: str) -> bool:
+    """Return whether a field of a Multi-Paxos event is the value of a slot."""
+    return "slot" in types.fields_of(event) and types.type_at(event, path) == "value"
+
+
+def _choices(event: str, path: str, scenario: Scenario) -> list[str]:
+    """Return every text that a field can have in this scenario, or nothing if that is open."""
+    is_multi = scenario.protocol == MULTI.name
+    steps = [step.action for step in scenario.steps]
+    choices: Sequence[str] = ()
+    if path == "kind":
+        choices = (*(actions.MESSAGE_KINDS if is_multi else do.MESSAGE_KINDS), "probe", "propose")
+    elif path == "timer":
+        choices = actions.TIMERS if is_multi else [timer.value for timer in Timer]
+    elif path == "outcome":
+        # A node calls its reply `chosen` where the client calls it `ok`.
+        choices = ("chosen", *do.OUTCOMES[1:]) if event == "propose_answered" else do.OUTCOMES
+    elif path == "failpoint":
+        choices = (*failpoints.WORDS.values(), *failpoints.SIMULATED_WORDS.values())
+    elif path == "rule" and not any(isinstance(step, do.Cut) for step in steps):
+        # On real nodes, a cut adds rules of its own.
+        filters = (step for step in steps if isinstance(step, do.GateRule))
+        choices = [rule.name for one in filters for rule in rules_of(one, 0)]
+    elif not is_multi and types.type_at(event, path) == "value":
+        measured = (name for row in rows_of(scenario).values() for name in row)
+        choices = [*(step.value for step in steps if isinstance(step, do.Propose)), *measured]
+    return list(dict.fromkeys(choices))
+
+
+def _written_texts(scenario: Scenario) -> set[str | None]:
+    """Return the keys, values and filter names of the steps. They are meant as they are spelled."""
+    steps = [step.action for step in scenario.steps]
+    requests = [step for step in steps if isinstance(step, actions.Request)]
+    filters = [step for step in steps if isinstance(step, do.GateRule)]
+    return {
+        *(text for one in requests for text in (one.key, one.value, one.expected, one.holder)),
+        *(rule.name for one in filters for rule in rules_of(one, 0)),
+    }

@@ -1,0 +1,213 @@
+"""The rules that find slips in a scenario, applied to simulated runs."""
+
+from dataclasses import replace
+from functools import cache
+
+import pytest
+from ruamel.yaml import YAML
+
+from orchestrator.harness.variants import parts_of
+from orchestrator.scenarios._slips import field_types
+from orchestrator.scenarios._slips.search import find_slips
+from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.utils.paths import PROJECT
+from paxos.scenario import parse
+from paxos.scenario.model import MustHappen
+from paxos.scenario.pattern import Is, Pattern
+from paxos.simulator.player import play
+from tests.support.thorough import THOROUGH
+
+load = YAML(typ="safe").load
+PROPOSE, LEARNED = "propose: {at: n1, value: apple}", "learned: {by: all}"
+PUT, HEAL = "put: {key: fruit, value: apple, at: n1}", "heal: all"
+STEPS = {
+    "single": (
+        *("hold: {name: late, from: n1, to: [n4, n5], kinds: accept}", PROPOSE, HEAL),
+        *("kill: n2", "start: n2", "propose: {at: n3, value: pear}", LEARNED),
+    ),
+    "multi": (PUT, "kill: leader", "put: {key: fruit, value: pear}", "start: all", "applied: {}"),
+}
+
+
+def scenario_of(protocol, steps, lines=None):
+    data = {"title": "t", "protocol": protocol, "steps": [load(step) for step in steps]}
+    if lines is not None:
+        data["must_happen"] = [{"fact": "f", "lines": load(lines)}]
+    return parse("t", data)
+
+
+@cache
+def world_of(protocol, steps):
+    return play(scenario_of(protocol, steps), 5, 1).record.world
+
+
+def slips_of(protocol, steps, lines=None):
+    world = world_of(protocol, tuple(steps))
+    return find_slips(scenario_of(protocol, steps, lines), world.members, world.lines())
+
+
+def slips_of_absent(protocol, pattern):
+    lines = f"[{{event: run_started}}, {{absent: {{event: {pattern}}}}}]"
+    return slips_of(protocol, STEPS[protocol], lines)
+
+
+@pytest.mark.parametrize(
+    ("protocol", "pattern", "field", "advice"),
+    [
+        ("single", "value_learned, node: all", "node", "leave out the field"),
+        ("single", "value_learned, node: N2", "node", "write n2"),
+        ("single", "value_learned, node: [n1, 2]", "node", "write n2"),
+        ("single", "value_learned, node: n6", "node", "n1 to n5"),
+        ("single", "value_learned, ballot: 2", "ballot", "2.n1"),
+        ("single", "value_learned, ballot: 1.n6", "ballot", "2.n1"),
+        ("single", "value_learned, ballot.round: 1", "ballot.round", "no nested fields"),
+        ("single", "value_learned, value: aple", "value", "'apple'"),
+        ("single", "value_learned, value: null", "value", '"*"'),
+        ("single", f"value_learned, value: {'x' * 300}", "value", "sha256"),
+        ("single", "value_learned, acceptors: {contains: N1}", "acceptors", "write n1"),
+        ("single", "value_learned, count: 6", "count", "leave them out"),
+        ("single", "node_exited, node: n2", "node", "`of: n2`"),
+        ("single", "node_exited, reason: KILL", "reason", "{contains: 'KILL'}"),
+        ("single", "fault_applied, targets: n2", "targets", "{contains: n2}"),
+        ("single", "fault_applied, fault: killed", "fault", "'kill'"),
+        ("single", "fault_applied, detail.rules: late", "detail.rules", "detail.rule?"),
+        ("single", "promise_sent, accepted: apple", "accepted", "accepted.value"),
+        ("single", "message_held, rule: late", "rule", "{contains: late}"),
+        ("single", "message_held, kind: Accept", "kind", "'accept'"),
+        ("single", "propose_answered, outcome: ok", "outcome", "'chosen'"),
+        ("single", "timer_set, timer: election", "timer", "'patience'"),
+        ("single", "leader_elected", "event", "only Multi-Paxos"),
+        ("multi", "accept_sent", "event", "multi_accept_sent"),
+        ("multi", "leader_elected, node: leader", "node", "n1 to n5"),
+        ("multi", "slot_applied, slot: '1'", "slot", "without quotes"),
+        ("multi", "slot_applied, value: apple", "value", "contains"),
+        ("multi", "slot_opened, commands.key: fruit", "commands.key", "commands.0"),
+        ("multi", "command_invoked, key: friut", "key", "'fruit'"),
+    ],
+    ids=lambda value: value[:40],
+)
+def test_condition_that_cannot_match_gets_warning_with_advice(protocol, pattern, field, advice):
+    (slip,) = slips_of_absent(protocol, pattern)
+    assert (slip.level, slip.path) == ("warning", ("must_happen", 0, "lines", 1, field))
+    assert advice in slip.text
+
+
+@pytest.mark.parametrize(
+    ("protocol", "pattern"),
+    [
+        ("single", "value_learned, value: pear"),
+        ("single", "value_learned, ballot: 7.n2, instance: fruit"),
+        ("single", "promise_sent, accepted.value: [pear, null], node: n5, to: n4"),
+        ("single", "node_exited, of: n3, node: orchestrator"),
+        ("single", "message_held, kind: nack, rule: late-2"),
+        ("single", "promise_received, ignored: the ballot under way is 9.n4"),
+        ("multi", "slot_applied, slot: 'e2:17', value: {contains: plum}"),
+        ("multi", "message_dropped, instance: 3"),
+        ("multi", "command_invoked, op: delete"),
+        ("multi", "slot_opened, origin: gap, commands.1.key: fruit"),
+    ],
+)
+def test_condition_that_is_only_missing_from_the_log_is_no_slip(protocol, pattern):
+    assert slips_of_absent(protocol, pattern) == []
+
+
+@pytest.mark.parametrize("protocol", STEPS)
+def test_no_logged_field_counts_as_impossible(protocol):
+    """The tables of types and protocols must agree with what the nodes log."""
+    world = world_of(protocol, STEPS[protocol])
+    examples = {(event["event"], *event): event for event in world.lines().all}
+    musts = []
+    for event in examples.values():
+        assert field_types.protocol_of(event["event"]) in {None, protocol}
+        plain = ((name, Is((one,))) for name, one in event.items() if not isinstance(one, dict))
+        musts.append(MustHappen((Pattern(event["event"], tuple(plain)),), "f"))
+    scenario = replace(scenario_of(protocol, STEPS[protocol]), must_happen=tuple(musts))
+    assert find_slips(scenario, world.members, world.lines()) == []
+
+
+@pytest.mark.parametrize(
+    ("lines", "levels"),
+    [
+        ("[{event: leader_elected}, absent: {event: leader_elected}]", ["warning"]),
+        ("[{event: leader_elected, count: 2}, absent: {event: leader_elected}]", []),
+        ("[{event: slot_applied, node: $n}, absent: {event: node_exited, of: $n}]", ["note"]),
+        ("[{event: slot_applied, slot: $s}, {event: leader_elected, ballot: $s}]", ["warning"]),
+        ("[{event: slot_applied, slot: $s}, {event: leader_elected, slot: {above: $s}}]", []),
+        ("[absent: {event: leader_resigned, node: $n}, {event: link_down, node: $n}]", ["warning"]),
+        ("{event: slot_applied, each: node}", ["warning"]),
+        ("{event: slot_applied, each: node, count: 6}", ["warning"]),
+        ("{event: slot_applied, each: node, count: 5}", []),
+    ],
+)
+def test_sequence_is_checked_for_late_absence_variables_and_counts(lines, levels):
+    assert [slip.level for slip in slips_of("multi", STEPS["multi"], lines)] == levels
+
+
+@pytest.mark.parametrize(
+    ("steps", "found"),
+    [
+        (["isolate: n2", "isolate: n3", PROPOSE], {1: "warning"}),
+        (["isolate: n2", PROPOSE, HEAL, "isolate: n3", "propose: {at: n1, value: b}"], {}),
+        (["cut: [n1, n2]", "cut: [n1, n3]", PROPOSE], {1: "warning"}),
+        (["cut: [n1, n2]", "isolate: n3", PROPOSE], {}),
+        (["hold: {name: a, to: n2}", "hold: {name: a, to: n3}", PROPOSE], {1: "warning"}),
+        (["partition: [[n1, n2, n3], [n4]]", PROPOSE], {0: "warning"}),
+        (["partition: [[n1, n2, n3], [n3, n4, n5]]", PROPOSE], {}),
+        (["kill: n2", PROPOSE, HEAL], {2: "warning"}),
+        (["hold: {name: a, to: n2}", PROPOSE, HEAL, "release: {name: a}"], {3: "warning"}),
+        (["isolate: n2", HEAL, PROPOSE], {0: "note"}),
+        (["hold: {name: a, from: n2, to: n1, kinds: accept}", PROPOSE], {0: "warning"}),
+        (["hold: {name: a, from: n1, to: n2, kinds: accept}", PROPOSE], {}),
+        (["hold: {name: a, from: n1, to: n1, kinds: accept}", PROPOSE], {}),
+        (["hold: {name: a, to: n1, kinds: accept}", PROPOSE], {0: "note"}),
+        (["hold: {name: guard, from: n2, kinds: prepare}", PROPOSE], {0: "note"}),
+        (["failpoint: {node: n2, point: before_sync, kind: accpet}", PROPOSE], {0: "warning"}),
+        (["failpoint: {node: n2, point: before_sync}", PROPOSE, "exits: n2"], {}),
+        (["disk_fault: {node: n2, fault: tear}", PROPOSE, "kill: n2"], {0: "warning"}),
+        (["disk_fault: {node: n2, fault: tear}", PROPOSE, "power_loss: n2"], {}),
+        ([PROPOSE, LEARNED, "disk_fault: {node: n2, fault: fail_sync}"], {2: "warning"}),
+        (["wait: {event: nack_sent}", "hold: {name: unreached, to: n2}"], {}),
+    ],
+)
+def test_fault_is_reported_only_if_it_replaces_another_or_has_no_effect(steps, found):
+    assert {slip.path[1]: slip.level for slip in slips_of("single", steps)} == found
+
+
+@pytest.mark.parametrize(
+    ("steps", "found"),
+    [
+        (["isolate: leader", "isolate: n3", "get: {key: a, at: n2}"], {2: "warning"}),
+        (["isolate: leader", "get: {key: a, at: n2}", "heal: isolate"], {}),
+        (["kill: leader", "wait: {event: leader_elected}"], {2: "note"}),
+        (["kill: leader", "get: a", "wait: {event: leader_elected, count: 2}"], {}),
+    ],
+)
+def test_rules_cope_with_leader_as_target(steps, found):
+    assert {slip.path[1]: slip.level for slip in slips_of("multi", [PUT, *steps])} == found
+
+
+def correct_files():
+    released = PROJECT / "tests" / "released"
+    if THOROUGH:
+        return [*FOLDER.rglob("*.yaml"), *(released / "0.11.0").rglob("scenarios/*.yaml")]
+    stored = ("live-faults", "fuzz-promise-omits-accepted-seed-1", "torn")
+    return [
+        *(FOLDER / f"{name}.yaml" for name in ("partition", "broken-multi/votes-after-compaction")),
+        *(released / "0.11.0" / "scenarios" / f"{name}.yaml" for name in stored),
+        released / "0.11.0" / "multi" / "scenarios" / "sandbox.yaml",
+    ]
+
+
+@pytest.mark.parametrize("path", sorted(correct_files()), ids=lambda path: path.stem)
+def test_bundled_scenario_or_export_has_no_warning(path):
+    scenario = read_scenario(path)
+    parts = parts_of(scenario.variant, protocol=scenario.protocol)
+    world = play(scenario, scenario.node_counts[0], 1, parts).record.world
+    slips = find_slips(scenario, world.members, world.lines())
+    assert [slip for slip in slips if not slip.is_note] == []
+
+
+def test_export_may_have_idle_faults_but_its_patterns_are_checked():
+    steps = [PROPOSE, HEAL, "wait: {event: value_learned, node: N2}"]
+    (slip,) = slips_of("single", steps, "{event: propose_invoked}")
+    assert slip.path == ("steps", 2, "wait", 0, "node")
