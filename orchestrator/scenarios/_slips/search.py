@@ -37,7 +37,7 @@ def slips_of_run(scenario: Scenario, record: RunRecord, file: Path | None) -> li
         log = Lines(record.instances)
         log.extend(merge(event for own in record.world.logs().values() for event in own))
         slips = find_slips(scenario, record.world.members, log)
-        if file is not None and file.is_relative_to(FOLDER):
+        if file is not None and file.resolve().is_relative_to(FOLDER.resolve()):
             # A note is for a file's author, and the reader of a bundled scenario is not.
             slips = [slip for slip in slips if not slip.is_note]
         if slips and file is not None:
