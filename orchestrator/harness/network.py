@@ -41,13 +41,19 @@ class Network:
         self._rules: dict[str, GateRule] = {}
 
     def cut(self, name: str, pairs: Sequence[Pair]) -> None:
-        """Cut links: by disconnecting Docker networks, or else by filters at both ends."""
-        self._cuts[name] = pairs
+        """Cut links: by disconnecting Docker networks, or else by filters at both ends.
+
+        The cut replaces an active one of the same name.
+        """
+        replaced, self._cuts[name] = self._cuts.get(name, ()), pairs
         if self._cluster.cables is None:
             self._gates.rules[name] = rules_of_cut(name, pairs)
             self._gates.set_at(running(self._cluster))
         else:
             self._cluster.cables.unplug(pairs)
+            if free := [pair for pair in replaced if pair not in self._cut_now()]:
+                self._cluster.cables.plug(free)
+                self.await_links()
 
     def observe_cut(self, name: str, pairs: Sequence[Pair]) -> None:
         """Record links that were cut from outside. Without ``pairs``, the cut has ended."""

@@ -260,6 +260,16 @@ def test_healing_one_of_two_overlapping_cuts_keeps_the_shared_link_cut(
     assert lost(clients) == set()
 
 
+def test_cut_restores_the_links_of_the_cut_that_it_replaces(
+    clients: Clients, faults: Faults
+) -> None:
+    with faults:
+        faults.network.cut(Cut("isolate", "isolate", (("n5",), ("n1", "n2", "n3", "n4"))))
+        faults.network.cut(Cut("isolate", "isolate", (("n4",), ("n1", "n2", "n3", "n5"))))
+        assert lost(clients) == {pair for pair in PAIRS if "n4" in pair}
+    assert lost(clients) == set()
+
+
 def test_node_started_while_disconnected_is_reachable_after_the_heal(
     cluster: DockerCluster, clients: Clients, faults: Faults
 ) -> None:
