@@ -71,6 +71,10 @@ class Plan:
         return range(1, self.size + 1)
 
     @property
+    def client_nodes(self):
+        return list(self.pauses_ms)
+
+    @property
     def is_within_guarantee(self):
         """Whether the manual promises progress under these faults."""
         return not self.lost and not self.flapping
@@ -88,7 +92,7 @@ class Plan:
         """Return the clients' nodes that reach a majority, or have a neighbour that does."""
         hubs = {node for node in self.nodes if 2 * len(self._neighbours(node)) > self.size}
         # A client's commands reach its hub without any of the voting messages.
-        return [node for node in self.pauses_ms if self._neighbours(node, VOTING_KINDS) & hubs]
+        return [node for node in self.client_nodes if self._neighbours(node, VOTING_KINDS) & hubs]
 
     def _neighbours(self, node, harmless_kinds=()):
         """Return the node itself and the peers to which its link works in both directions."""

@@ -6,6 +6,7 @@ from paxos._multi import effects
 from paxos._multi.invariants import broken_invariants
 from paxos._multi.replica import Replica
 from paxos.simulator._multi.releases import parts_of_release
+from paxos.simulator._multi.world import as_multi
 from paxos.simulator.parts import CORRECT
 from tests.support.multi.stall_search.timed_cluster import TimedCluster
 
@@ -15,20 +16,31 @@ ANSWER_COUNT = 4
 FIRST_ELECTION_MS = 10_000
 RETRY_PAUSE_MS = 20
 NEVER_MS = 10**9
+PASSED_LIMIT_MS = 3000
+"""Later commands of its node must pass a command for less than this time; see ``load_run``."""
 
 
 @dataclass(frozen=True)
 class Outcome:
-    """The longest wait of a covered client, and the ballots after the first election."""
+    """The longest wait of a covered client, and the ballots after the first election.
+
+    Only a run under load measures ``passed_ms`` and ``sent_bytes``.
+    """
 
     is_within_guarantee: bool
     wait_ms: int
     limit_ms: int
     ballot_count: int
+    passed_ms: int = 0
+    sent_bytes: int = 0
 
     @property
     def is_late(self):
-        return self.wait_ms > self.limit_ms
+        return self.wait_ms > self.limit_ms or self.is_passed
+
+    @property
+    def is_passed(self):
+        return self.passed_ms >= PASSED_LIMIT_MS
 
     @property
     def has_no_answer(self):
@@ -59,9 +71,7 @@ class Client:
         earlier_revision = max(self.revisions, default=0)
 
         def on_result(result):
-            assert result.revision > earlier_revision, "a write precedes an earlier answer"
-            assert result.revision not in self.revisions, "two writes have the same revision"
-            self.revisions.add(result.revision)
+            record_revision(self.revisions, result.revision, earlier_revision)
             self._on_answer()
 
         def on_deadline():
@@ -83,9 +93,18 @@ class Client:
         cluster.after(self.pause_ms * cluster.random.uniform(0.5, 1.5), self._write)
 
 
+def record_revision(revisions, revision, earlier_revision):
+    """Add a write's revision. It must be new, and above those that were answered before the write."""
+    assert revision > earlier_revision, "a write precedes an earlier answer"
+    assert revision not in revisions, "two writes have the same revision"
+    revisions.add(revision)
+
+
 def replica_of(release):
     """Return the replica with a release's election; ``None`` means today's."""
-    return parts_of_release(CORRECT, release).elections.with_pre_vote if release else Replica
+    if not release:
+        return Replica
+    return parts_of_release(as_multi(CORRECT), release).elections.with_pre_vote
 
 
 def run_plan(plan, replica_class=Replica, trace=None):
@@ -93,25 +112,36 @@ def run_plan(plan, replica_class=Replica, trace=None):
     covered_nodes = plan.covered_clients()
     if not covered_nodes:
         return None
-    cluster, revisions = TimedCluster(plan, replica_class), set()
-    first = Client(cluster, revisions, plan.leader, pause_ms=1, deadline_ms=60_000)
-    first.pause_ms = NEVER_MS  # One write elects the leader.
-    cluster.run(FIRST_ELECTION_MS)
-    assert revisions, "the first write got no answer, although there was no fault"
+    cluster = TimedCluster(plan, replica_class)
+    revisions = elect_leader(cluster)
     cluster.trace, cluster.ballot_count = trace, 0
-    _begin_faults(cluster, plan)
+    begin_faults(cluster, plan)
     clients = {
         node: Client(cluster, revisions, node, pause_ms, plan.deadline_ms)
         for node, pause_ms in plan.pauses_ms.items()
     }
     wait_ms = _longest_wait_ms(cluster, [clients[node] for node in covered_nodes])
-    if replica_class is Replica:
-        for replica in cluster.replicas.values():
-            assert broken_invariants(replica) == []
+    assert_invariants(cluster)
     return Outcome(plan.is_within_guarantee, round(wait_ms), plan.limit_ms, cluster.ballot_count)
 
 
-def _begin_faults(cluster, plan):
+def elect_leader(cluster):
+    """Elect the plan's leader with one write, and return the set of answered revisions."""
+    revisions = set()
+    first = Client(cluster, revisions, cluster.plan.leader, pause_ms=1, deadline_ms=60_000)
+    first.pause_ms = NEVER_MS
+    cluster.run(FIRST_ELECTION_MS)
+    assert revisions, "the first write got no answer, although there was no fault"
+    return revisions
+
+
+def assert_invariants(cluster):
+    if cluster.replica_class is Replica:
+        for replica in cluster.replicas.values():
+            assert broken_invariants(replica) == []
+
+
+def begin_faults(cluster, plan):
     if plan.restart:
         node, downtime_ms = plan.restart
         cluster.kill(node)

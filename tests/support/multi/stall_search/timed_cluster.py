@@ -115,19 +115,23 @@ class TimedCluster(Cluster):
                 self.note(f"n{node} sees its link to n{peer} go {'down' if is_down else 'up'}")
                 self.after(0, self._queue, process, effects.LinkChanged(peer, not is_down))
 
+    def loses(self, way, message):
+        """Return whether a fault drops this message."""
+        is_cut = way in self.silent or way in self.closed
+        return is_cut or (*way, type(message).__name__) in self.lost
+
+    def transmit(self, way, _message):
+        """Put a message on a way, and return the time in ms until it arrives."""
+        return self._delays_ms.get(way, 0)
+
     def _send(self, source, to, message):
         way = source, to
-        is_lost = (
-            to not in self._processes
-            or way in self.silent
-            or way in self.closed
-            or (source, to, type(message).__name__) in self.lost
-        )
+        is_lost = to not in self._processes or self.loses(way, message)
         if self.trace and source != to:
             self.note(f"n{source} {'-x' if is_lost else '->'} n{to}  {message_text(message)}")
         if not is_lost:
             received = effects.Received(source, message)
-            self.after(self._delays_ms.get(way, 0), self._queue, self._processes[to], received)
+            self.after(self.transmit(way, message), self._queue, self._processes[to], received)
 
     # --- inputs and effects -----------------------------------------------------------
 
