@@ -106,6 +106,10 @@ def draw_load_plan(seed):
         plan = _with_cuts(plan, draw, follower)
     if not has_cuts or draw.random() < 0.2:
         plan = _with_single_losses(plan, draw, follower)
+    if draw.random() < 0.15:
+        # With so short a pause, a follower almost always holds a value that it has not applied.
+        busy = Writer(leader, draw.choice([MAX_VALUE_BYTES, _draw_value_bytes(draw)]), pause_ms=5)
+        plan = replace(plan, writers=(busy,), single_writes=plan.single_writes[:1])
     return plan
 
 
