@@ -9,7 +9,7 @@ from paxos.events import Line
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab.operations import Operation
 from paxos.scenario import Lines, Run, Scenario, judge
-from paxos.scenario.model import Command, Exits, Wait
+from paxos.scenario.model import Command, Exits, Release, Wait
 from paxos.scenario.pattern import Pattern
 
 
@@ -56,7 +56,8 @@ def lacks_only_events(run: Rehearsal, older: Rehearsal, seed: int, simulate: Sim
             break
         steps, index = run.scenario.steps, run.failed_step - 1
         before, step, after = steps[:index], steps[index], steps[index + 1 :]
-        if not isinstance(step.action, Wait | Exits):
+        # A release fails only if the messages that it counts on were not held.
+        if not isinstance(step.action, Wait | Exits | Release):
             break
         # The next step may end a fault. So also compare the replies while that fault lasts.
         waiting = (*before, replace(step, action=_WAIT_UNTIL_LIMIT))
