@@ -1,4 +1,4 @@
-"""The search for stalls, and the stalls that it found in 0.10.0. See docs/internals/fuzzer.md."""
+"""The search for stalls, and the stalls that it found. See docs/internals/fuzzer.md."""
 
 from dataclasses import replace
 
@@ -8,6 +8,8 @@ from paxos._multi import effects
 from paxos._multi.messages import Accepted
 from paxos._multi.replica import Replica
 from tests.benchmarks.stalls import main
+from tests.support.multi.stall_search.load_plan import LoadPlan, SingleWrite, Writer, draw_load_plan
+from tests.support.multi.stall_search.load_run import run_load_plan
 from tests.support.multi.stall_search.plan import Flapping, Plan, draw_plan
 from tests.support.multi.stall_search.run import replica_of, run_plan
 from tests.support.multi.stall_search.timed_cluster import TimedCluster
@@ -77,6 +79,28 @@ SLOW_NODE_BEHIND_A_RELAY = Plan(
     slow=(1,),
     silent=((1, 2),),
 )
+RELAYED_UNDER_LOAD = LoadPlan(
+    size=3,
+    leader=1,
+    pauses_ms={},
+    writers=(Writer(2, 20_000, pause_ms=50),) * 2,
+    single_writes=tuple(SingleWrite(2, 1, after_ms) for after_ms in range(0, 1000, 100)),
+    silent=((1, 2), (2, 1)),
+)
+STALLS_UNDER_LOAD = {
+    "link to the leader falls silent on a LAN": replace(RELAYED_UNDER_LOAD, timing_seed=2),
+    "slow link to the leader falls silent": replace(
+        RELAYED_UNDER_LOAD, round_trip_ms=40, far=(1, 2, 3), mbit_per_s=4
+    ),
+    "only Forward is lost beside a busy leader": LoadPlan(
+        size=3,
+        leader=1,
+        pauses_ms={},
+        writers=(Writer(1, 32_768, pause_ms=5),),
+        single_writes=(SingleWrite(2, 1, after_ms=0),),
+        lost_once=((2, 1, "Forward"),),
+    ),
+}
 
 
 def outcomes_of(stall, replica_class):
@@ -167,3 +191,31 @@ def test_trace_does_not_change_a_run():
 def test_command_fails_only_with_the_election_that_stalls(mode):
     assert main([*mode, "--release", "0.10.0"]) == 1
     assert main(mode) == 0
+
+
+@pytest.mark.parametrize("stall", STALLS_UNDER_LOAD)
+def test_known_stall_under_load_is_late_in_0_11(stall):
+    plan = STALLS_UNDER_LOAD[stall]
+    outcome = run_load_plan(plan, replica_of("0.11.0"))
+    assert outcome.wait_ms > outcome.limit_ms
+    # Only a node with further clients can answer a later command.
+    assert outcome.is_passed == (plan.writers[0].node == 2)
+
+
+def test_queue_on_a_slow_link_is_neither_late_nor_passed():
+    writers = (Writer(2, 32_768, pause_ms=1),) * 24
+    outcome = run_load_plan(LoadPlan(size=3, leader=1, pauses_ms={}, writers=writers, mbit_per_s=4))
+    assert 1000 < outcome.wait_ms <= outcome.limit_ms
+    assert outcome.passed_ms == 0
+
+
+def test_seeds_under_load_draw_every_fault():
+    plans = [draw_load_plan(seed) for seed in SEEDS]
+    for fault in ("silent", "closed", "lost_once", "heal_ms", "narrow"):
+        assert {bool(getattr(plan, fault)) for plan in plans} == {False, True}, fault
+    assert {1, 32_768} <= {client.value_bytes for plan in plans for client in plan.clients}
+
+
+@pytest.mark.parametrize("mode", [["--trace", "12"], ["--seeds", "12", "12"]])
+def test_command_finds_a_stall_under_load(mode):
+    assert main(["--load", *mode, "--release", "0.11.0"]) == 1
