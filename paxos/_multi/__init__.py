@@ -17,11 +17,11 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``history``, ``watches``: a node's recent changes, and the clients that follow them.
 - ``election``: decides when to start an *election*, in which this node runs phase 1 as a
   *candidate* for leader.
-- ``late_commands``: the rule for a command that gets no result, and why no client waits forever.
 - ``clients``: keeps a command until it is applied, and gets it to the leader.
+- ``timeout``: what a node does if a command gets no result, and why no client waits forever.
 - ``replica``: one node with all of these roles; the driver's entry point.
-- ``without_pre_vote``, ``mixing``: the simpler election of manual delivery, the model checker and
-  the broken variants.
+- ``without_pre_vote``: the simpler election of manual delivery, the model checker and the broken
+  variants.
 - ``outbox``, ``link``, ``admission``: flow control, which bounds what is on its way to each peer
   and to the leader. It surrounds the roles, and none of them calls it.
 - ``transfer``, ``source``, ``poll``: flow control for a node that is far behind.

@@ -16,6 +16,7 @@ from paxos._multi.learner import Learner
 from paxos._multi.link import Link
 from paxos._multi.outbox import Outbox
 from paxos._multi.source import Source
+from paxos._multi.timeout import ElectionTimeout
 from paxos._multi.transfer import Transfer
 
 
@@ -46,19 +47,17 @@ RULES = {
     "admission window": Rule(
         Admission, "_take_fitting", "self.admitted_bytes < self.window_bytes", "True"
     ),
-    "shrink": Rule(Admission, "_shrink", "self.admitted_bytes <= batch_bytes", "True"),
-    "report excuse": Rule(Admission, "_excuses_timeout", "self.outbox.has_long_report", "False"),
-    "source excuse": Rule(
-        Admission, "_excuses_timeout", "self.outbox.source.excuses_timeout()", "False"
-    ),
+    "shrink": Rule(Admission, "shrink_window", "self.admitted_bytes <= batch_bytes", "True"),
+    "report excuse": Rule(Admission, "are_links_busy", "self.outbox.has_long_report", "False"),
+    "source excuse": Rule(Admission, "are_links_busy", "self.is_catching_up", "False"),
     "busy excuse": Rule(
         Admission,
-        "_excuses_timeout",
+        "are_links_busy",
         "is_moving and work_bytes >= limits.batch_bytes // 2",
         "False",
     ),
     "limit of excuses": Rule(
-        Admission, "_excuses_timeout", "self._excuse_count < _MAX_EXCUSE_COUNT", "True"
+        Admission, "are_links_busy", "self._excuse_count < _MAX_EXCUSE_COUNT", "True"
     ),
     "later source": Rule(Source, "_timeout_ms", "self._has_replaced_source", "False"),
     "offer of values": Rule(Transfer, "_needs_offer", "not is_source", "False"),
@@ -74,7 +73,7 @@ RULES = {
         "kept_bytes <= _KEPT_LOG_FACTOR * (state_bytes + self.context.limits.window_bytes)",
         "False",
     ),
-    "probe of the direct link": Rule(Clients, "on_election_timer", "elector.uses_relay", "False"),
+    "probe of the direct link": Rule(ElectionTimeout, "_end", "elector.uses_relay", "False"),
     "heard back-off": Rule(Elector, "follow", "Timer.ELECTION in self.context.timers", "False"),
     "shorter timeout": Rule(
         Clients, "_time_new_commands", "self.elector.attempt_count <= 1", "True"

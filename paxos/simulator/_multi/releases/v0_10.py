@@ -1,16 +1,16 @@
 """What the nodes of 0.10.0 did differently from today's. A late command had no age."""
 
 from paxos._multi import election, replica, without_pre_vote
-from paxos._multi.late_commands import MAX_STALL_COUNT, Step
 from paxos._multi.messages import Have, Route
+from paxos._multi.timeout import MAX_STALL_COUNT, Step
 from paxos.protocol import Ballot, NodeId
 
 
 class Elector(election.Elector):
-    """An elector that sends late commands along any route, until a ballot is due."""
+    """An elector that counts only consecutive stalls."""
 
     # Today's `stall_count` is also reset by each applied slot.
-    _stalled_timeout_count = 0
+    stalled_timeout_count = 0
 
     @property
     def has_new_ballot(self) -> bool:
@@ -20,7 +20,7 @@ class Elector(election.Elector):
     def follow(self, ballot: Ballot) -> None:
         """Also forget the stalls if the same node has started another ballot."""
         super().follow(ballot)
-        self._stalled_timeout_count = 0
+        self.stalled_timeout_count = 0
 
     def on_route(self, peer: NodeId, reply: Route) -> None:
         """Record a reply. Each reply that completes a majority restarts the timer."""
@@ -38,30 +38,37 @@ class Elector(election.Elector):
     def _has_missed_request(self, peer: NodeId) -> bool:  # noqa: ARG002
         return False
 
-    def on_timeout(self, *, is_late: bool) -> Step | None:
-        """Take the best route that the pre-vote has found, and return the step for late commands."""
+    def on_timeout(self, *, is_late: bool) -> None:
+        """Take the best route that the pre-vote has found, and count the stalls."""
         if self.replies is not None:
             self._take_best_route()
         if self.replies is None or not is_late:
-            self._stalled_timeout_count = 0
-            return None
+            self.stalled_timeout_count = 0
+            return
         is_stalled = not self.has_log_grown and self._is_majority(self.replies.values())
-        self._stalled_timeout_count = self._stalled_timeout_count + 1 if is_stalled else 0
-        limit_count = MAX_STALL_COUNT if self.path else 1
-        if self._stalled_timeout_count >= limit_count and not self.leader.leads:
+        self.stalled_timeout_count = self.stalled_timeout_count + 1 if is_stalled else 0
+
+
+class Timeout(without_pre_vote.RetryingTimeout):
+    """A timeout that sends late commands along any route, until a ballot is due."""
+
+    elector: Elector  # type: ignore[mutable-override]
+
+    def _choose_step(self) -> Step:
+        elector = self.elector
+        limit_count = MAX_STALL_COUNT if elector.path else 1
+        if elector.stalled_timeout_count >= limit_count and not self.leader.leads:
             return Step.START_BALLOT
-        is_working_leader = self.leader.leads and self.has_log_grown
-        return Step.RESEND if self.path or is_working_leader else Step.HAND_OVER
+        return Step.RESEND if elector.path or self._is_working_leader else Step.HAND_OVER
 
 
 class ElectorWithoutPreVote(without_pre_vote.ElectorWithoutPreVote, Elector):
     """An elector under manual delivery, which may still get the replies to a pre-vote."""
 
-    def on_timeout(self, *, is_late: bool) -> Step | None:
-        """Also forget the stalls if no command is late."""
+    def on_timeout(self, *, is_late: bool) -> None:
+        """Forget the stalls if no command is late."""
         if not is_late:
-            self._stalled_timeout_count = 0
-        return super().on_timeout(is_late=is_late)
+            self.stalled_timeout_count = 0
 
 
 class Replica(replica.Replica):
@@ -69,6 +76,7 @@ class Replica(replica.Replica):
 
     elector_class = Elector  # type: ignore[mutable-override]
     clients_class = without_pre_vote.RestartingClients  # type: ignore[mutable-override]
+    timeout_class = Timeout  # type: ignore[mutable-override]
 
 
 class WithoutPreVote(without_pre_vote.WithoutPreVote):

@@ -1,6 +1,6 @@
-"""The replica and the admission control of 0.9.0."""
+"""The replica, the timeout and the admission control of 0.9.0."""
 
-from paxos._multi import admission, replica
+from paxos._multi import admission, replica, timeout
 from paxos._multi.messages import Entries
 from paxos.protocol import NodeId
 from paxos.simulator._multi.releases.v0_9.clients import Clients
@@ -8,23 +8,29 @@ from paxos.simulator._multi.releases.v0_9.election import Elector
 
 
 class Admission(admission.Admission):
-    """Admission control whose timeouts start no pre-vote."""
-
-    clients: Clients  # type: ignore[mutable-override]
-
-    def on_election_timer(self) -> None:
-        """Let the node act on the commands that have no result, unless busy links explain that."""
-        if self._excuses_timeout():
-            self.clients.extend_timeout()
-            return
-        if self.clients.is_overdue:
-            self._shrink()
-        self.clients.on_election_timer()
-        self._release_ended(self.admitted)
+    """Admission control that does not count a candidate's wait for Promises as traffic."""
 
     @property
     def _awaits_promises(self) -> bool:
         return False
+
+
+class Timeout(timeout.ElectionTimeout):
+    """A timeout that starts no pre-vote."""
+
+    clients: Clients  # type: ignore[mutable-override]
+
+    def on_timer(self) -> None:
+        """Let the node act on the commands that have no result, unless busy links explain that."""
+        is_excused = self.admission.are_links_busy()
+        self.admission.count_timeout(is_excused=is_excused)
+        if is_excused:
+            self.clients.extend_timeout()
+            return
+        if self.clients.is_overdue:
+            self.admission.shrink_window()
+        self.clients.on_election_timer()
+        self.admission.release_abandoned()
 
 
 class Replica(replica.Replica):
@@ -33,6 +39,7 @@ class Replica(replica.Replica):
     elector_class = Elector  # type: ignore[mutable-override]
     clients_class = Clients  # type: ignore[mutable-override]
     admission_class = Admission  # type: ignore[mutable-override]
+    timeout_class = Timeout  # type: ignore[mutable-override]
     elector: Elector  # type: ignore[mutable-override]
     clients: Clients  # type: ignore[mutable-override]
 

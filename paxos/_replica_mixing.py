@@ -1,4 +1,8 @@
-"""The combination of a replica, such as a broken variant, with the election of another replica."""
+"""The combination of a Multi-Paxos replica, such as a broken variant, with another election.
+
+Only the simulator, the model checker and a node with unsafe settings need it. It is not in
+``paxos.variants``, because the default node image lacks that package but offers manual delivery.
+"""
 
 from typing import Any, Final
 
@@ -22,6 +26,7 @@ def with_election(replica_class: type[Replica], election: type[Replica]) -> type
             election,
             elector_class=_combined(replica_class.elector_class, election.elector_class),
             clients_class=_combined(replica_class.clients_class, election.clients_class),
+            timeout_class=_combined(replica_class.timeout_class, election.timeout_class),
         )
     return _COMBINATIONS[replica_class, election]
 
@@ -34,6 +39,7 @@ def switch_election(replica: Replica, replica_class: type[Replica]) -> None:
     replica.__class__ = replica_class
     replica.elector.__class__ = replica_class.elector_class
     replica.clients.__class__ = replica_class.clients_class
+    replica.timeout.__class__ = replica_class.timeout_class
 
 
 def _combined(first: type[Any], second: type[Any], **fields: object) -> type[Any]:
