@@ -8,6 +8,7 @@ from typing import Any, Final
 from orchestrator.scenarios._slips.absences import late_absences
 from orchestrator.scenarios._slips.conditions import impossible_patterns
 from orchestrator.scenarios._slips.idle_faults import idle_faults
+from orchestrator.scenarios._slips.leader_repairs import missed_repairs
 from orchestrator.scenarios._slips.network_steps import network_slips
 from orchestrator.scenarios._slips.slip import Slip, failed_search
 from orchestrator.scenarios._slips.spelling import unknown_texts
@@ -66,6 +67,7 @@ def find_slips(scenario: Scenario, members: tuple[str, ...], log: Lines) -> list
     if _is_recording(scenario):
         return slips
     slips += network_slips(scenario, members)
+    slips += missed_repairs(scenario, members, log)
     return [*slips, *idle_faults(scenario, log), *stale_waits(scenario, log)]
 
 

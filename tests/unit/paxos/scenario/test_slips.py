@@ -178,6 +178,10 @@ def test_fault_is_reported_only_if_it_replaces_another_or_has_no_effect(steps, f
     [
         (["isolate: leader", "isolate: n3", "get: {key: a, at: n2}"], {2: "warning"}),
         (["isolate: leader", "get: {key: a, at: n2}", "heal: isolate"], {}),
+        (["kill: leader", "start: n2"], {2: "warning"}),
+        (["pause: leader", "resume: n2"], {2: "warning"}),
+        (["kill: leader", "start: n1"], {}),
+        (["kill: leader", "kill: leader", "kill: n2", "start: n2"], {}),
         (["kill: leader", "wait: {event: leader_elected}"], {2: "note"}),
         (["kill: leader", "get: a", "wait: {event: leader_elected, count: 2}"], {}),
     ],
