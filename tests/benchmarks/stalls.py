@@ -27,7 +27,7 @@ from tests.support.multi.stall_search.run import (
 )
 
 RELEASES = tuple(dict.fromkeys([*EARLIER_ELECTIONS, "0.11.0"]))
-GROUPS = {True: "within the guarantee", False: "with loss by kind or flapping"}
+GROUPS = {True: "within the guarantee", False: "outside the guarantee"}
 ROWS = {
     "Runs": len,
     "Late runs": lambda runs: sum(one.is_late for one in runs),

@@ -63,6 +63,20 @@ class LoadPlan(Plan):
         return sorted({client.node for client in self.clients})
 
     @property
+    def is_within_guarantee(self):
+        return super().is_within_guarantee and not self.outruns_narrow_nodes
+
+    @property
+    def outruns_narrow_nodes(self):
+        """Whether the other nodes' writers can fill more than half of a narrow way.
+
+        The majority does not wait for a narrow node, so it may fall behind without limit.
+        """
+        others = [writer for writer in self.writers if writer.node not in self.narrow]
+        bytes_per_ms = sum(one.value_bytes / (one.pause_ms + self.round_trip_ms) for one in others)
+        return any(self.transfer_ms((one, self.leader), bytes_per_ms) > 0.5 for one in self.narrow)
+
+    @property
     def limit_ms(self):
         """The limit without load, plus the time that the clients' data needs on the slowest way.
 
