@@ -1,7 +1,8 @@
 """What the streams of the Lease and Watch services share: their limit, and how they end.
 
 etcd's clients open a stream again, at any node, after ``UNAVAILABLE``. So that is the status
-whenever another node might do better.
+whenever another node might do better. The exception is the text ``_NO_LEADER``, after which the Go
+client gives up a watch without trying its other endpoints. So only a stranded client gets that text.
 """
 
 import asyncio
@@ -12,6 +13,7 @@ from typing import Any, Final, Generic, TypeVar
 import grpc
 from google.protobuf.message import Message
 
+from node._multi.etcd_api import kv_names
 from node._multi.etcd_api.kv_calls import (
     CALL_ERRORS,
     CallError,
@@ -31,6 +33,8 @@ MAX_STREAM_COUNT: Final = 128
 REFUSAL_DELAY_S: Final = 0.1
 """etcdctl 3.4 opens a watch stream again without any pause, so the node pauses instead."""
 
+_NO_LEADER: Final = "etcdserver: no leader"
+
 Send = Callable[[bytes], Awaitable[None]]
 _Request = TypeVar("_Request", bound=Message)
 
@@ -40,6 +44,7 @@ class Streams(Generic[_Request]):
 
     Args:
         serve: handles one stream. It may raise ``CallRefused``, also within an exception group.
+        reports_no_leader: whether a stranded client that requires a leader gets ``_NO_LEADER``.
     """
 
     def __init__(
@@ -48,12 +53,15 @@ class Streams(Generic[_Request]):
         tasks: Tasks,
         request_class: type[_Request],
         serve: Callable[[AsyncIterator[_Request], Context], Awaitable[None]],
+        *,
+        reports_no_leader: bool = False,
     ) -> None:
         self.handler: Any = grpc.stream_stream_rpc_method_handler(self._handle)
         self._pulse = pulse
         self._tasks = tasks
         self._request_class = request_class
         self._serve = serve
+        self._reports_no_leader = reports_no_leader
         self._count = 0
 
     async def _handle(self, _requests: object, context: Context) -> None:
@@ -78,11 +86,18 @@ class Streams(Generic[_Request]):
         try:
             until_ended = self._pulse.stream()
             self._count_stream()
-        except CallRefused:
+        except CallRefused as error:
             await asyncio.sleep(REFUSAL_DELAY_S)
+            if self._requires_leader(context) and self._pulse.count_refusal(context.peer()):
+                code = grpc.StatusCode.UNAVAILABLE
+                raise CallError(code, _NO_LEADER, reason=str(error)) from None
             raise
         async with until_ended:
             await self._serve(self._requests(context), context)
+
+    def _requires_leader(self, context: Context) -> bool:
+        metadata = tuple(context.invocation_metadata() or ())
+        return self._reports_no_leader and kv_names.REQUIRE_LEADER in metadata
 
     def _count_stream(self) -> None:
         if self._count >= MAX_STREAM_COUNT:

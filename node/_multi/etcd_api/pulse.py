@@ -8,10 +8,14 @@ exists, a node that has applied nothing for a second reads a key: the *pulse*.
 While a pulse is overdue, the node is *cut off*. It then ends its streams and reads, and refuses new
 calls, so that clients move to another node. A write that it has already taken keeps waiting,
 because it may still take effect.
+
+A node cannot tell whether the other nodes have a majority, but its clients find out: a client that
+keeps coming back has found no better node, and is *stranded*.
 """
 
 import asyncio
 import contextlib
+from collections import Counter
 from collections.abc import AsyncIterator
 from typing import Final
 
@@ -23,6 +27,9 @@ from paxos._multi.commands import WRITES, Command, Result
 PULSE: Final = Command("", 0, "get", "paxos-lab/pulse")
 PULSE_INTERVAL_S: Final = 1.0
 CUT_OFF_S: Final = 3.0
+STRANDED_REFUSAL_COUNT: Final = 5
+"""etcd's Go client tries its endpoints in turn, but its other calls take turns too."""
+MAX_REFUSED_CONNECTION_COUNT: Final = 1024
 
 _CUT_OFF: Final = "this node cannot reach a majority of the nodes; try another node"
 _STOPPING: Final = "this node is stopping; try another node"
@@ -45,6 +52,7 @@ class Pulse:
         self._has_ended_streams = False
         self._calls: set[asyncio.Timeout] = set()
         self._streams: set[asyncio.Timeout] = set()
+        self._refusal_counts: Counter[str] = Counter()
 
     async def run(self) -> None:
         """Send pulses until the node stops."""
@@ -58,6 +66,7 @@ class Pulse:
                     await self._read()
                     overdue.cancel()
                     self._is_cut_off = False
+                    self._refusal_counts.clear()
 
     def check(self) -> None:
         """Raise ``CallRefused`` if the node is cut off or stopping."""
@@ -82,6 +91,16 @@ class Pulse:
         if self._is_cut_off or self._has_ended_streams:
             raise self._refusal()
         return self._interruptible(self._streams)
+
+    def count_refusal(self, connection: str) -> bool:
+        """Count a stream that was refused, and return whether its client is stranded."""
+        if not self._is_cut_off or self.is_stopping:
+            return False
+        counts = self._refusal_counts
+        if connection not in counts and len(counts) >= MAX_REFUSED_CONNECTION_COUNT:
+            return True
+        counts[connection] += 1
+        return counts[connection] >= STRANDED_REFUSAL_COUNT
 
     def stop(self) -> None:
         """Refuse new commands. The streams go on until :meth:`end_streams`."""
