@@ -99,7 +99,18 @@ export function currentRule(app) {
     const need = [String(quorum(timeline, rule === "learn" ? 2 : 1))];
     return { rule, node: line.node, parts: filled(reworded(timeline, text), line, { need, ...facts }) };
   }
-  return null;
+  return turn.kind === "election" ? electionRule(timeline, turn) : null;
+}
+
+/**
+ * Return the rule for the start of a Multi-Paxos election. Its event belongs to no slot, so it has no matcher.
+ * @param {Timeline} timeline @param {Turn} turn @returns {Current | null}
+ */
+function electionRule({ multi }, { at }) {
+  if (!multi) return null;
+  const { real } = multi.events[at];
+  const ballot = [`${real.round}.${real.node}`];
+  return { rule: "1a", node: real.node, parts: filled(multi.words.picked, real, { ballot }) };
 }
 
 /**

@@ -15,8 +15,8 @@ export const ELECTION_EVENT = "multi_round_persisted";
  * @property {string} [peer] the node that sent the command
  */
 /**
- * @typedef {"forced" | "epoch" | "outdated" | "no_route" | "stalled_route" | "leader_lost" | "no_leader_yet"
- *   | "link_down" | "timeout" | "no_leader"} Reason
+ * @typedef {"forced" | "epoch" | "outdated" | "route_withdrawn" | "no_route" | "stalled_route" | "leader_lost"
+ *   | "no_leader_yet" | "link_down" | "timeout" | "no_leader"} Reason
  */
 /** @typedef {{reason: Reason, demand: Demand | null, leader: string | null}} Cause */
 
@@ -38,6 +38,10 @@ export class Elections {
     if (event === "multi_forward_received" && line.ignored === undefined) {
       const isLate = line.cause !== undefined && this.nodes.get(source)?.lateForwards.get(node) === line.cause;
       history.otherDemand = { kind: isLate ? "handed_over" : "forwarded", at, peer: source };
+    }
+    if (event === "multi_route_received" && line.ignored === undefined) {
+      if (line.path === "" && this.nodes.get(source)?.hasWithdrawnRoute) history.withdrawals.add(source);
+      else history.withdrawals.delete(source);
     }
     history.add(line, at);
   }
@@ -61,6 +65,11 @@ class NodeHistory {
     this.expiredTimerSetAt = -1;
     /** The path in each reply to its current pre-vote. @type {Map<string, string[]>} */
     this.routes = new Map();
+    /** The peers whose last reply withdrew their route as the leader. @type {Set<string>} */
+    this.withdrawals = new Set();
+    this.isLeader = false;
+    /** Whether it sent its last Route as the leader, and offered no route in it. */
+    this.hasWithdrawnRoute = false;
     /** The highest ballot in its events. Its owner counts as the leader. */
     this.highest = NO_BALLOT;
     /** The peers to which its link is down. @type {Set<string>} */
@@ -130,6 +139,8 @@ class NodeHistory {
     const { event, peer } = line;
     const ballot = line.promised ?? line.ballot;
     if (typeof ballot === "string" && compareBallots(ballot, this.highest) > 0) this.highest = ballot;
+    if (event === "leader_elected" || event === "leader_resigned") this.isLeader = event === "leader_elected";
+    if (event === "multi_route_sent") this.hasWithdrawnRoute = this.isLeader && line.path === "";
     if (event === "link_down") this.linksDown.add(peer);
     if (event === "link_up") this.linksDown.delete(peer);
     if (event === "multi_prevote_sent") this.routes.delete(line.to);
@@ -157,7 +168,9 @@ class NodeHistory {
       // Only a majority that has lost the leader lets a node act before its pre-vote times out.
       if (timeoutAt < 0) return "leader_lost";
       const hasRoute = [...this.routes.values()].some((path) => path.length > 0 && !path.includes(this.node));
-      return hasRoute ? "stalled_route" : "no_route";
+      if (hasRoute) return "stalled_route";
+      const isWithdrawn = leader !== null && this.routes.has(leader) && this.withdrawals.has(leader);
+      return isWithdrawn ? "route_withdrawn" : "no_route";
     }
     if (leader !== null && this.linksDown.has(leader)) return "link_down";
     // A timeout that had no effect may be much older than the command.

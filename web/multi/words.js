@@ -94,6 +94,7 @@ export const multiWords = {
   needsLeader: "Only a leader can propose a command.",
   informed: "v = {value}, as another node reports",
   fromDisk: "v = {value}, as its disk marks it",
+  picked: "it picks b = {ballot}, and syncs it to disk",
   opened: "it opens this slot for {value}",
 };
 
@@ -137,6 +138,12 @@ export const CAPTIONS = {
       text: "{node} starts another election, because its last Prepare began at a slot that is already chosen.",
       label: "{node}: election",
       why: "The candidate was behind, and has now applied that slot. It must not propose there, so it prepares the later slots with a new ballot.",
+    },
+    {
+      when: { reason: "route_withdrawn" },
+      text: "{node} starts an election: {demand}, and the leader {leader} has found no majority.",
+      label: "{node}: election",
+      why: "{demand_why} In a pre-vote, a node asks its peers for a route to the leader. {leader} withdrew its route, because its own pre-vote found no majority that follows it. A majority, counting {node}, now offers no route, so {node} tries to lead.",
     },
     {
       when: { reason: "no_route" },

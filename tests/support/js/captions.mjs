@@ -1,6 +1,7 @@
 // Reports the captions that Next shows from the start of a run to its end, for either protocol.
 // Reads {text, verdict, run} as JSON from standard input.
 import { readFileSync } from "node:fs";
+import { currentRule } from "../../../web/algorithm/current.js";
 import { openFiles } from "../../../web/log/files.js";
 import { buildTimeline } from "../../../web/log/timeline.js";
 import { captionOf, turnsOf } from "../../../web/ring/key_moments.js";
@@ -27,7 +28,8 @@ function captionsOf(timeline, isShown = () => true) {
       const parts = captionOf(app, turn).parts.map((part) => (typeof part === "string" ? part : part.value));
       const event = turn.at < 0 ? null : timeline.nameOf(turn.at);
       const cause = timeline.multi?.run.log.elections.causes.get(timeline.multi.positionAt(turn.at));
-      return { kind: turn.kind, text: parts.join(""), event, cause };
+      const rule = currentRule({ ...app, cursor: turn.rest, playing: false })?.rule;
+      return { kind: turn.kind, text: parts.join(""), event, cause, rule };
     });
 }
 

@@ -19,7 +19,7 @@ STORIES = [story["name"] for story in list_stories() if story["protocol"] == "mu
 FIRST = ("n1", "no_leader_yet", "waiting", None)
 CAUSES = {
     "multi-leader-crash": [FIRST, ("n2", "leader_lost", "waiting", None)],
-    "multi-partial-links": [FIRST, ("n3", "no_route", "handed_over", "n1")],
+    "multi-partial-links": [FIRST, ("n3", "route_withdrawn", "handed_over", "n1")],
     "broken-multi--commit-any-ballot": [FIRST, ("n2", "timeout", "late", None)],
     "broken-multi--promise-one-slot": [FIRST, ("n2", "link_down", "waiting", None)],
 }
@@ -41,6 +41,7 @@ def shown_causes(log):
         line = lines.get(caption["event"])
         if caption["kind"] == "election":
             assert "…" not in caption["text"], "a fact is missing"
+            assert caption["rule"] == "1a"
             explained.add(f"{line['round']}.{line['node']}")
             cause, demand = caption["cause"], caption["cause"]["demand"] or {}
             causes.append((line["node"], cause["reason"], demand.get("kind"), demand.get("peer")))
@@ -102,3 +103,26 @@ def test_cause_follows_from_the_nodes_events(events, reason, demand):
     lines = [{"node": "n2", **event} for event in [*events, election]]
     [cause] = ask_node("multi/elections.mjs", lines)
     assert (cause["reason"], cause["demand"]["kind"]) == (reason, demand)
+
+
+ELECTED = {"node": "n3", "event": "leader_elected", "ballot": "1.n3"}
+RESIGNED = {**ELECTED, "event": "leader_resigned"}
+RESTARTED = {"node": "n3", "event": "node_started"}
+
+
+@pytest.mark.parametrize(
+    ("before", "reason"),
+    [
+        ([ELECTED], "route_withdrawn"),
+        ([ELECTED, RESIGNED], "no_route"),
+        ([ELECTED, RESTARTED], "no_route"),
+        ([], "no_route"),
+    ],
+)
+def test_only_a_node_that_still_leads_withdraws_its_route(before, reason):
+    promise = {"event": "multi_promise_sent", "ballot": "1.n3"}
+    reply = {"node": "n3", "event": "multi_route_sent", "to": "n2", "path": ""}
+    election = {"event": "multi_round_persisted", "slot": 2, "round": 2}
+    events = [promise, *before, COMMAND, *PRE_VOTE, reply, route(""), TIMEOUT, election]
+    [cause] = ask_node("multi/elections.mjs", [{"node": "n2", **event} for event in events])
+    assert (cause["reason"], cause["leader"]) == (reason, "n3")
