@@ -31,8 +31,9 @@ Why this ends every wait, if the node or one of its neighbours reaches a majorit
 A node keeps one age for all its late commands, because a client that gives up and tries again sends
 a new command. So the result of any of them resets the age, and so does a new slot if none is left.
 
-Busy links *excuse* a timeout: it begins again, without a step and without a change of the age.
-These rules affect only progress.
+**Traffic that is ahead of the node's oldest command** *excuses* a timeout, which then begins again,
+without a step and without a change of the age. Once the node has applied something newer, the command
+is *passed*, and no traffic excuses the timeout. These rules affect only progress.
 """
 
 from collections.abc import Iterable
@@ -96,14 +97,17 @@ class ElectionTimeout:
         """Start a pre-vote, excuse the timeout, or take the next step for the late commands."""
         clients, elector, admission = self.clients, self.elector, self.admission
         is_late = clients.is_overdue
+        admission.estimate_slots_ahead()
+        may_be_slow = not admission.is_oldest_passed
 
         # 1. Pre-vote. During a catch-up, it would only take bandwidth from the transfer.
-        if is_late and elector.needs_pre_vote and not admission.is_catching_up:
+        awaits_catch_up = may_be_slow and admission.is_catching_up
+        if is_late and elector.needs_pre_vote and not awaits_catch_up:
             elector.start_pre_vote()
             return
 
         # 2. Excuse. On busy links, the commands may be slow and not lost.
-        is_excused = admission.are_links_busy()
+        is_excused = may_be_slow and admission.are_links_busy()
         admission.count_timeout(is_excused=is_excused)
         if is_excused:
             self._begin_again()

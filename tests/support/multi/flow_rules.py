@@ -59,6 +59,7 @@ RULES = {
     "limit of excuses": Rule(
         Admission, "are_links_busy", "self._excuse_count < _MAX_EXCUSE_COUNT", "True"
     ),
+    "passed command": Rule(ElectionTimeout, "on_timer", "admission.is_oldest_passed", "False"),
     "later source": Rule(Source, "_timeout_ms", "self._has_replaced_source", "False"),
     "offer of values": Rule(Transfer, "_needs_offer", "not is_source", "False"),
     "offer of a snapshot": Rule(Transfer, "try_snapshot", "is_large and not is_source", "False"),

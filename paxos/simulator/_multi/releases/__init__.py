@@ -10,7 +10,7 @@ improve them: ``make compare-release`` checks that they behave as the releases d
 from dataclasses import replace
 from typing import Final
 
-from paxos.simulator._multi.releases import v0_10
+from paxos.simulator._multi.releases import v0_10, v0_11
 from paxos.simulator._multi.releases.v0_8 import Replica as Replica08
 from paxos.simulator._multi.releases.v0_9.replica import Replica as Replica09
 from paxos.simulator._multi.world import Elections, as_multi
@@ -22,6 +22,7 @@ LAST_WITHOUT_MARK: Final = "0.8.0"
 """The last release without the chosen mark. It also stands for all earlier ones."""
 
 _ELECTIONS: Final = {
+    "0.11.0": Elections(v0_11.Replica, v0_11.WithoutPreVote),
     "0.10.0": Elections(v0_10.Replica, v0_10.WithoutPreVote),
     "0.9.0": Elections(Replica09, Replica09),
     "0.8.0": Elections(Replica08, Replica08),

@@ -1,9 +1,10 @@
-"""What the nodes of 0.10.0 did differently from today's. A late command had no age."""
+"""What the nodes of 0.10.0 did differently from those of 0.11.0. A late command had no age."""
 
-from paxos._multi import election, replica, without_pre_vote
+from paxos._multi import election, without_pre_vote
 from paxos._multi.messages import Have, Route
 from paxos._multi.timeout import MAX_STALL_COUNT, Step
 from paxos.protocol import Ballot, NodeId
+from paxos.simulator._multi.releases import v0_11
 
 
 class Elector(election.Elector):
@@ -71,7 +72,7 @@ class ElectorWithoutPreVote(without_pre_vote.ElectorWithoutPreVote, Elector):
             self.stalled_timeout_count = 0
 
 
-class Replica(replica.Replica):
+class Replica(v0_11.Replica):
     """A node of 0.10.0."""
 
     elector_class = Elector  # type: ignore[mutable-override]
@@ -79,7 +80,7 @@ class Replica(replica.Replica):
     timeout_class = Timeout  # type: ignore[mutable-override]
 
 
-class WithoutPreVote(without_pre_vote.WithoutPreVote):
+class WithoutPreVote(v0_11.WithoutPreVote):
     """A node of 0.10.0 under manual delivery."""
 
     elector_class = ElectorWithoutPreVote  # type: ignore[mutable-override]

@@ -2,7 +2,7 @@
 
 import pytest
 
-from paxos._multi.commands import Command
+from paxos._multi.commands import Command, encode_batch
 from paxos._multi.effects import Abandoned, LinkChanged, Received, Requested, Timer, TimerFired
 from paxos._multi.limits import LIMITS
 from paxos._multi.messages import (
@@ -222,21 +222,42 @@ def excused_count(cluster, node, keep_busy):
     raise AssertionError("the node waits forever")
 
 
-@pytest.mark.parametrize(("is_in_phase_2", "count"), [(True, 8), (False, 0)])
-def test_traffic_of_others_excuses_a_limited_number_of_timeouts(is_in_phase_2, count):
+@pytest.mark.parametrize(("is_in_phase_2", "count"), [(True, 1), (False, 0)])
+def test_traffic_of_others_excuses_timeouts_only_until_newer_slots_are_applied(
+    is_in_phase_2, count
+):
     """The Forward of n2 is lost. If the leader's slots are applied, it has no queue to wait in."""
     cluster = led_by_n1()
     request_large(cluster, 2, 2)
     cluster.take()
 
     def write_at_the_leader():
-        cluster.request(1, "put", "k", "x" * 32_768)
-        cluster.flush()
+        for _ in range(4):
+            cluster.request(1, "put", "k", "x" * 32_768)
+            cluster.flush()
         if not is_in_phase_2:
             cluster.fire(1, Timer.RESEND)
             cluster.flush()
 
     assert excused_count(cluster, 2, write_at_the_leader) == count
+
+
+@pytest.mark.parametrize(("applied_count", "is_excused"), [(3, True), (6, True), (7, False)])
+def test_slots_in_phase_2_and_as_many_again_are_ahead_of_a_command(applied_count, is_excused):
+    """The node n2 has three votes when its command becomes late."""
+    cluster = led_by_n1()
+    ballot, first = cluster[1].leader.ballot, cluster[1].learner.applied + 1
+    value = encode_batch([Command("c", 1, "put", "k", "x" * 32_768)])
+    cluster.request(2, "get", "k")
+    for slot in range(first, first + 3):
+        cluster.step(2, Received(1, Accept(slot, ballot, value, chosen=first - 1)))
+    cluster.step(2, TimerFired(Timer.ELECTION, ()))
+    for slot in range(first + 3, first + applied_count + 1):
+        cluster.step(2, Received(1, Accept(slot, ballot, value, chosen=slot - 1)))
+    cluster.take()
+    cluster.step(2, TimerFired(Timer.ELECTION, ()))
+    assert cluster[2].learner.applied == first - 1 + applied_count
+    assert (cluster.take(Forward) == []) == is_excused
 
 
 def test_traffic_excuses_only_eight_timeouts_of_a_stalled_log():
@@ -259,16 +280,52 @@ def test_timeout_is_not_excused_on_quiet_links():
     assert events(cluster, "multi_round_persisted", 2)
 
 
-def test_later_commands_do_not_excuse_the_loss_of_the_oldest_for_long():
+def offer_catch_up(cluster, node):
+    cluster.step(node, Received(3, Ping(99, 0, offered_bytes=10**6)))
+    cluster.take()
+
+
+@pytest.mark.parametrize("is_catching_up", [False, True])
+def test_command_that_a_later_one_has_passed_is_sent_again_at_the_next_timeout(is_catching_up):
+    cluster = led_by_n1()
+    name = cluster.request(2, "get", "k")
+    cluster.take()
+    cluster.request(2, "put", "k", "x" * 32_768)
+    cluster.flush()
+    if is_catching_up:
+        offer_catch_up(cluster, 2)
+    cluster.fire(2, Timer.ELECTION)
+    (forward,) = cluster.take(Forward, to=1)
+    assert [command.name for command in forward.message.commands] == [name]
+
+
+def test_commands_that_are_applied_in_order_excuse_the_timeouts_of_later_ones():
+    cluster = led_by_n1()
+    for _ in range(12):
+        cluster.request(2, "put", "k", "x" * 32_768)
+    forwards = cluster.take(Forward)
+    for forward in forwards[:-1]:
+        cluster.deliver([forward])
+        cluster.flush()
+        cluster.fire(2, Timer.ELECTION)
+        assert cluster.take(Forward) == []
+
+
+@pytest.mark.parametrize("cause", ["timeout", "link"])
+def test_copy_of_a_passed_command_can_be_excused_again(cause):
     cluster = led_by_n1()
     cluster.request(2, "get", "k")
     cluster.take()
-
-    def write():
-        cluster.request(2, "put", "k", "x" * 32_768)
-        cluster.flush()
-
-    assert excused_count(cluster, 2, write) == 8
+    cluster.request(2, "get", "k")
+    cluster.flush()
+    if cause == "timeout":
+        cluster.fire(2, Timer.ELECTION)
+    else:
+        cluster.step(2, LinkChanged(1, is_up=True))
+    assert cluster.take(Forward)
+    offer_catch_up(cluster, 2)
+    cluster.fire(2, Timer.ELECTION)
+    assert cluster.take() == []
 
 
 def test_single_node_needs_no_flow_control():

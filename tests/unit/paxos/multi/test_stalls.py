@@ -219,3 +219,17 @@ def test_seeds_under_load_draw_every_fault():
 @pytest.mark.parametrize("mode", [["--trace", "12"], ["--seeds", "12", "12"]])
 def test_command_finds_a_stall_under_load(mode):
     assert main(["--load", *mode, "--release", "0.11.0"]) == 1
+
+
+@pytest.mark.parametrize("stall", STALLS_UNDER_LOAD)
+def test_known_stall_under_load_is_answered_in_time(stall):
+    plans = [replace(STALLS_UNDER_LOAD[stall], timing_seed=seed) for seed in range(3)]
+    assert [one for one in map(run_load_plan, plans) if one.is_late] == []
+
+
+def test_seeds_under_load_are_safe_and_in_time():
+    seeds = range(400 if THOROUGH else 30)
+    outcomes = {seed: run_load_plan(draw_load_plan(seed)) for seed in seeds}
+    covered = {seed: one for seed, one in outcomes.items() if one}
+    assert len(covered) > len(outcomes) / 2
+    assert {seed: one for seed, one in covered.items() if one.is_late} == {}

@@ -114,9 +114,8 @@ def test_export_with_an_added_expectation_keeps_its_release_unless_a_client_fail
     assert "`release: 0.9.0`" in notice
 
 
-def test_unnamed_export_gets_no_release_whose_exports_are_named(monkeypatch):
+def test_unnamed_export_gets_no_release_whose_exports_are_named():
     scenario = parse("export", unnamed_export("0.10.0"))
-    monkeypatch.setattr(election_choice, "EARLIER_ELECTIONS", ("0.11.0", "0.10.0"))
     decided, notice = decide_election(scenario, 3, 7)
     assert decided.release == "0.10.0"
     assert "`release: 0.10.0`" in notice
@@ -133,6 +132,7 @@ def test_run_has_the_number_of_the_failed_step():
         ({}, None),
         ({"release": "7.0.0"}, None),
         ({"pre_vote": False}, NO_PRE_VOTE),
+        ({"release": "0.11.0"}, {"release": "0.11.0", "pre_vote": True}),
         ({"release": "0.10.0"}, {"release": "0.10.0", "pre_vote": True}),
         ({"release": "0.9.0"}, {"release": "0.9.0", "pre_vote": False}),
     ],

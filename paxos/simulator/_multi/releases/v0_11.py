@@ -1,0 +1,24 @@
+"""What the nodes of 0.11.0 did differently from today's. Any traffic could excuse a timeout."""
+
+from paxos._multi import admission, replica, without_pre_vote
+
+
+class Admission(admission.Admission):
+    """Admission control that ignores the order in which commands are applied."""
+
+    @property
+    def is_oldest_passed(self) -> bool:
+        """Never."""
+        return False
+
+
+class Replica(replica.Replica):
+    """A node of 0.11.0."""
+
+    admission_class = Admission  # type: ignore[mutable-override]
+
+
+class WithoutPreVote(without_pre_vote.WithoutPreVote):
+    """A node of 0.11.0 under manual delivery."""
+
+    admission_class = Admission  # type: ignore[mutable-override]
