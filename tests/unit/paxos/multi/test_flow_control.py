@@ -328,6 +328,21 @@ def test_copy_of_a_passed_command_can_be_excused_again(cause):
     assert cluster.take() == []
 
 
+def test_copy_that_left_before_a_resubmission_passes_no_command():
+    cluster = led_by_n1()
+    for _ in range(6):
+        cluster.request(2, "put", "k", "x" * 32_768)
+    forwards = cluster.take(Forward)
+    cluster.step(2, LinkChanged(1, is_up=True))
+    cluster.take()
+    cluster[2].admission.estimate_slots_ahead()
+    before = cluster[2].learner.applied
+    cluster.deliver(forwards[-1:])
+    cluster.flush(is_lost=lambda packet: isinstance(packet.message, Forward))
+    assert cluster[2].learner.applied == before + 1
+    assert not cluster[2].admission.is_oldest_passed
+
+
 def test_single_node_needs_no_flow_control():
     cluster = Cluster(1)
     names = request_large(cluster, 1, 100)
