@@ -10,12 +10,12 @@ calls, so that clients move to another node. A write that it has already taken k
 because it may still take effect.
 
 A node cannot tell whether the other nodes have a majority, but its clients find out: a client that
-keeps coming back has found no better node, and is *stranded*.
+keeps coming back has found no better node. It is *stranded* if an election should have ended by then.
 """
 
 import asyncio
 import contextlib
-from collections import Counter
+import time
 from collections.abc import AsyncIterator
 from typing import Final
 
@@ -29,6 +29,10 @@ PULSE_INTERVAL_S: Final = 1.0
 CUT_OFF_S: Final = 3.0
 STRANDED_REFUSAL_COUNT: Final = 5
 """etcd's Go client tries its endpoints in turn, but its other calls take turns too."""
+STRANDED_GAP_S: Final = 2.0
+"""A client that stays away for longer than this was served by another node meanwhile."""
+STRANDED_TIMEOUT_COUNT: Final = 6
+"""A failover may take this many election timeouts. With the default, that is ``CUT_OFF_S``."""
 MAX_REFUSED_CONNECTION_COUNT: Final = 1024
 
 _CUT_OFF: Final = "this node cannot reach a majority of the nodes; try another node"
@@ -52,7 +56,9 @@ class Pulse:
         self._has_ended_streams = False
         self._calls: set[asyncio.Timeout] = set()
         self._streams: set[asyncio.Timeout] = set()
-        self._refusal_counts: Counter[str] = Counter()
+        self._sent_at_s = 0.0
+        # For each connection: its refusals in a row, and the time of the last one.
+        self._refusals: dict[str, tuple[int, float]] = {}
 
     async def run(self) -> None:
         """Send pulses until the node stops."""
@@ -62,11 +68,12 @@ class Pulse:
                 before = learner.applied
                 await asyncio.sleep(PULSE_INTERVAL_S)
                 if (self.watch_count or learner.store.leases) and learner.applied == before:
+                    self._sent_at_s = time.monotonic()
                     overdue = asyncio.get_running_loop().call_later(CUT_OFF_S, self._cut_off)
                     await self._read()
                     overdue.cancel()
                     self._is_cut_off = False
-                    self._refusal_counts.clear()
+                    self._refusals.clear()
 
     def check(self) -> None:
         """Raise ``CallRefused`` if the node is cut off or stopping."""
@@ -96,11 +103,16 @@ class Pulse:
         """Count a stream that was refused, and return whether its client is stranded."""
         if not self._is_cut_off or self.is_stopping:
             return False
-        counts = self._refusal_counts
-        if connection not in counts and len(counts) >= MAX_REFUSED_CONNECTION_COUNT:
-            return True
-        counts[connection] += 1
-        return counts[connection] >= STRANDED_REFUSAL_COUNT
+        now_s = time.monotonic()
+        timeout_s = self.replica.context.settings.election_timeout_ms / 1000
+        if now_s - self._sent_at_s < STRANDED_TIMEOUT_COUNT * timeout_s:
+            return False
+        count, last_s = self._refusals.pop(connection, (0, now_s))
+        count = count + 1 if now_s - last_s <= STRANDED_GAP_S else 1
+        self._refusals[connection] = count, now_s
+        if len(self._refusals) > MAX_REFUSED_CONNECTION_COUNT:
+            del self._refusals[next(iter(self._refusals))]
+        return count >= STRANDED_REFUSAL_COUNT
 
     def stop(self) -> None:
         """Refuse new commands. The streams go on until :meth:`end_streams`."""

@@ -1,13 +1,15 @@
 """A watch that requires a leader ends as in etcd, but only if its client finds no majority."""
 
 from subprocess import STDOUT
+from types import SimpleNamespace
 
 import grpc
 import pytest
 
-from node._multi.etcd_api import kv_names
+from node._multi.etcd_api import kv_names, pulse
 from node._multi.etcd_api.pulse import STRANDED_REFUSAL_COUNT
 from node.wire import control_pb2 as control
+from tests.support.multi.cluster import Cluster
 from tests.support.multi.etcdctl import ETCDCTLS, needs_etcdctl
 from tests.support.multi.locks import Etcdctl
 from tests.support.multi.nodes import assert_safe, multi_cluster
@@ -93,3 +95,19 @@ def test_watch_moves_from_a_cut_off_node_if_it_has_another_endpoint(made, watch)
     put(made["n2"], b"second")
     for one in watches:
         one.wait_for("second")
+
+
+@pytest.mark.parametrize(
+    ("timeout_ms", "first_s", "gap_s", "is_stranded"),
+    [(500, 3, 0.5, True), (500, 3, 2.5, False), (3000, 3, 0.5, False), (3000, 18, 0.5, True)],
+)
+def test_client_is_stranded_only_if_it_returns_soon_and_an_election_is_overdue(
+    monkeypatch, timeout_ms, first_s, gap_s, is_stranded
+):
+    times_s = (first_s + number * gap_s for number in range(STRANDED_REFUSAL_COUNT))
+    monkeypatch.setattr(pulse, "time", SimpleNamespace(monotonic=times_s.__next__))
+    replica = Cluster(election_timeout_ms=timeout_ms)[1]
+    cut_off = pulse.Pulse(SimpleNamespace(replica=replica))
+    monkeypatch.setattr(cut_off, "_is_cut_off", True)
+    *earlier, last = (cut_off.count_refusal("client") for _ in range(STRANDED_REFUSAL_COUNT))
+    assert (any(earlier), last) == (False, is_stranded)
