@@ -25,7 +25,9 @@ def used_home(tmp_path_factory):
         for key in ("fruit", "b"):
             etcdctl(first.port_base + 2, "put", key, "apple")
         first.done("configure --checkpoint-slot-count 1000")
-        for key in ("marked", "other", "last"):
+        # The lease causes a pulse, which marks the last write too if `down` is slow. A verdict
+        # names the first wrong key in sorted order, so "marked" must sort before the others.
+        for key in ("marked", "other", "recent"):
             etcdctl(first.port_base + 1, "put", key, "apple")
         assert first.down()["verdict"] == "ok"
     return first.home
@@ -78,7 +80,7 @@ def test_lagging_lost_and_replaced_disks_cause_no_violation(terminal, used_home)
         assert {difference for *_, difference in start["memories"].values()} == {""}
         change_disks()
         terminal.done(f"{UP} --protocol multi")
-        assert etcdctl(terminal.port_base + 1, "get", "last") == ["last", "apple"]
+        assert etcdctl(terminal.port_base + 1, "get", "recent") == ["recent", "apple"]
 
     restart_and_read(terminal, used_home)
     disk = next(terminal.home.rglob("n3/segment-*")).parent
