@@ -139,9 +139,6 @@ class _Stream:
                     revision, _NO_WATCH, created=True, canceled=True, cancel_reason=reason
                 )
             return
-        if request.start_revision < 0:
-            await self._create_compacted(request.watch_id or next(self._free_ids))
-            return
         pulse.watch_count += 1
         try:
             now = await self._current_revision()
@@ -163,16 +160,6 @@ class _Stream:
             pulse.watch_count -= 1
             raise
 
-    async def _create_compacted(self, watch_id: int) -> None:
-        """Create a watch at a negative revision and cancel it as compacted, as etcd does."""
-        first = self._replica.learner.store.history.first
-        reason = "a watch's start revision must not be negative"
-        async with self._writing:
-            await self._send(0, watch_id, created=True)
-            await self._send(
-                0, watch_id, canceled=True, compact_revision=first, cancel_reason=reason
-            )
-
     async def _current_revision(self) -> int:
         """Read the store's revision through the log, because this node may be behind."""
         try:
@@ -189,8 +176,8 @@ class _Stream:
             return "mvcc: watcher range is empty"
         if request.watch_id and request.watch_id in self.watches:
             return "mvcc: duplicate watch ID provided on the WatchStream"
-        if request.watch_id < 0:
-            return "a watch's ID must not be negative"
+        if request.watch_id < 0 or request.start_revision < 0:
+            return "a watch's ID and start revision must not be negative"
         # A client ends a range after a key by appending a zero byte.
         if max(len(request.key), len(request.range_end) - 1) > MAX_KEY_BYTES:
             return f"a watch's key is longer than the limit of {MAX_KEY_BYTES:,} bytes"

@@ -112,6 +112,7 @@ class TestWatches:
             (b"b", {"range_end": b"a"}, "range is empty"),
             (b"a", {"watch_id": 5}, "duplicate watch ID"),
             (b"a", {"watch_id": -1}, "negative"),
+            (b"a", {"start_revision": -1}, "negative"),
             (b"k" * 1025, {}, "limit of 1,024 bytes"),
             (b"k", {"range_end": b"k" * 1026}, "limit of 1,024 bytes"),
         ):
@@ -120,15 +121,6 @@ class TestWatches:
             assert words in reply.cancel_reason
         revision = client.put(b"k" * 1024)
         assert stream.events(1) == [(revision, b"k" * 1024, b"v")]
-
-    @pytest.mark.parametrize("start", [-1, -2])
-    def test_watch_at_a_negative_revision_is_cancelled_as_compacted(self, client, start):
-        stream = client.watch(b"negative", start_revision=start, watch_id=5)
-        reply = stream.read()
-        assert (reply.watch_id, reply.canceled, reply.compact_revision > 0) == (5, True, True)
-        assert not stream.create(b"negative", watch_id=5).canceled
-        revision = client.put(b"negative")
-        assert stream.events(1) == [(revision, b"negative", b"v")]
 
     @pytest.mark.parametrize("kind", ["watches", "renewals"])
     def test_malformed_request_ends_its_stream(self, client, kind):
