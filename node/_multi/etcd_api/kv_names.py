@@ -21,8 +21,8 @@ SESSION_KEY: Final = "paxos-session"
 NUMBER_KEY: Final = "paxos-number"
 CAUSE_KEY: Final = "paxos-cause"
 """The ID of the ``command_invoked`` event that logged the call."""
-REQUIRE_LEADER: Final = ("hasleader", "true")
-"""The key and value that ``WithRequireLeader`` of etcd's Go client sends."""
+REQUIRE_LEADER_KEY: Final = "hasleader"
+"""``WithRequireLeader`` of etcd's Go client sends this key with the value ``true``."""
 
 # Sent with an error, as trailing metadata.
 OUTCOME_KEY: Final = "paxos-outcome"

@@ -97,7 +97,7 @@ class Streams(Generic[_Request]):
 
     def _requires_leader(self, context: Context) -> bool:
         metadata = tuple(context.invocation_metadata() or ())
-        return self._reports_no_leader and kv_names.REQUIRE_LEADER in metadata
+        return self._reports_no_leader and (kv_names.REQUIRE_LEADER_KEY, "true") in metadata
 
     def _count_stream(self) -> None:
         if self._count >= MAX_STREAM_COUNT:
