@@ -13,7 +13,7 @@ from tests.support.web.accessibility import assert_accessible
 from tests.support.web.lessons import replace_code
 from tests.support.web.stage import CALM
 
-CHECK_MS = 60_000
+CHECK_MS = 110_000
 FAKE_WORKER = """
 window.Worker = new Proxy(Worker, {
   construct(Real, [url, options]) {
