@@ -7,6 +7,8 @@ from typing import Final
 
 _LOWEST_OF_A_LABEL: Final = 6
 """Numbers from here on, as in node101 and node102 or in X and Y, do not count a table's acceptors."""
+_LARGEST_CLUSTER: Final = 9
+"""Later letters, such as the X in A, B and X, do not count acceptors either."""
 
 
 def positions(names: Sequence[str]) -> list[int] | None:
@@ -25,14 +27,31 @@ def positions(names: Sequence[str]) -> list[int] | None:
     # A single name before several entries is the title of the table, as in "Q3: 1:x 2:y".
     if list(numbered) == [0] and len(names) > 1:
         return None
+    if all(word == "" for word, _ in numbered.values()) and _are_labels(numbers):
+        return None
     first = min(*numbers, 1)
     return [numbered[at][1] - first if at in numbered else at for at in range(len(names))]
+
+
+def _are_labels(letters: set[int]) -> bool:
+    """Return whether letters, counted from A = 1, are only labels, as in A, B, X or in D, E, F."""
+    lowest, highest = min(letters), max(letters)
+    is_late_run = (
+        highest - lowest + 1 == len(letters)
+        and lowest > _number_of("c")
+        and highest >= _LOWEST_OF_A_LABEL
+    )
+    return is_late_run or highest > _LARGEST_CLUSTER
+
+
+def _number_of(letter: str) -> int:
+    return ord(letter) - ord("a") + 1
 
 
 def _split(name: str) -> tuple[str, int] | None:
     # The normal form turns a subscript into an ordinary digit.
     name = unicodedata.normalize("NFKC", name).casefold()
     if re.fullmatch("[a-z]", name):
-        return "", ord(name) - ord("a") + 1
+        return "", _number_of(name)
     found = re.fullmatch("(.*?)([0-9]+)", name)
     return (found[1], int(found[2])) if found else None

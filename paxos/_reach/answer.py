@@ -4,7 +4,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Any, Final
 
 from paxos._reach import staging
-from paxos._reach.question import Question, read_question
+from paxos._reach.question import Question, QuestionError, read_table
 from paxos._reach.reasons import assumptions, disagreement, first_obstacle, joined, names
 from paxos._reach.search import History, find_continuation, find_history, proposable_values
 
@@ -39,13 +39,13 @@ def answer(text: str) -> Answer:
     Raises:
         QuestionError: the text cannot be read, or is beyond the limits.
     """
-    question = read_question(text)
+    question, notes = read_question(text)
     if obstacle := first_obstacle(question):
         return Answer(
             str(question),
             possible=False,
             headline="Impossible.",
-            explanation=[obstacle.sentence],
+            explanation=[*notes, obstacle.sentence],
             assumptions=assumptions(question),
             obstacle={"ballot": question.name(obstacle.ballot), "rule": obstacle.rule},
         )
@@ -60,7 +60,13 @@ def answer(text: str) -> Answer:
         str(question),
         possible=True,
         headline="Possible in the paper, but not in Paxos Lab." if difference else "Possible.",
-        explanation=[*_unseen(question, history), past, future, _confirmation(question, rows)],
+        explanation=[
+            *notes,
+            *_unseen(question, history),
+            past,
+            future,
+            _confirmation(question, rows),
+        ],
         assumptions=assumptions(question),
         history=rows,
         chosen=chosen,
@@ -68,6 +74,28 @@ def answer(text: str) -> Answer:
         disagreement=difference,
         scenario=scenario,
     )
+
+
+def read_question(text: str) -> tuple[Question, list[str]]:
+    """Return the table that a text means, and sentences that say how it was read.
+
+    Raises:
+        QuestionError: the text cannot be read, or has two readings with different answers.
+    """
+    question, notes, alternatives = read_table(text)
+    for other, message in alternatives:
+        if _outcome(other) != _outcome(question):
+            raise QuestionError(message)
+    return question, notes
+
+
+def _outcome(question: Question) -> tuple[object, ...] | None:
+    """Return the facts of an answer that name no acceptor, or ``None`` if it is impossible."""
+    history = None if first_obstacle(question) else find_history(question)
+    if history is None:
+        return None
+    is_only_in_paper = bool(question.with_promise_below_vote())
+    return is_only_in_paper, chosen_value(question, history)[0], choosable_values(question)[0]
 
 
 def chosen_value(question: Question, shown: History) -> tuple[dict[str, Any], str]:

@@ -10,6 +10,8 @@ from paxos.protocol import node_name
 NEVER: Final = -1
 """A number below every ballot, for an acceptor that has accepted or promised nothing."""
 _ACCEPTOR_COUNTS: Final = range(2, 6)
+_MOST_ACCEPTORS_TO_COMPARE: Final = 6
+"""The limit for a table whose gaps are filled. With seven acceptors, a search can take seconds."""
 _ROUND_LIMIT: Final = 1_000_000
 _LIMIT_CHARS: Final = 500
 
@@ -36,7 +38,8 @@ _ENTRY: Final = re.compile(
     re.VERBOSE | re.IGNORECASE,
 )
 _IN_A_SHELL: Final = "in a shell, put single quotes around the whole table"
-_WRITE_NONE: Final = "Write none for an acceptor that has accepted nothing"
+_WRITE_NONE: Final = "Write none for each acceptor that has accepted nothing"
+_SAME_ANSWER: Final = "the verdict and the values that are or can be chosen stay the same"
 _FORMS: Final = (
     "Write the ballot and then the value, as in 1:x, (1, x) or 2.n3:x, or write none. Add a promise "
     f'as in 1:x@4. A value with a space needs quotes, as in 1:"a b"; {_IN_A_SHELL}'
@@ -48,12 +51,18 @@ class QuestionError(ValueError):
 
 
 class _Row(NamedTuple):
-    """An entry as text, with "" for none, and ``None`` for a promise that is not given."""
+    """An entry as text, with "" for none, and ``None`` for a promise that is not given.
+
+    Attributes:
+        doubt: the error message for a vote that could also be a mark for nothing, such as (0, 0).
+    """
 
     name: str
     ballot: str
     value: str
     promised: str | None
+    is_in_brackets: bool = False
+    doubt: str = ""
 
     def __str__(self) -> str:
         word = "none"
@@ -130,13 +139,62 @@ class Question:
         return " ".join(map(str, rows))
 
 
-def read_question(text: str) -> Question:
-    """Read one entry for each acceptor.
+class Readings(NamedTuple):
+    """The tables that a text may mean.
+
+    Attributes:
+        question: the table to answer.
+        notes: sentences that say how the text was read.
+        alternatives: each other table, with the error message for the case that its answer differs.
+    """
+
+    question: Question
+    notes: list[str]
+    alternatives: list[tuple[Question, str]]
+
+
+def read_table(text: str) -> Readings:
+    """Read one entry for each acceptor, in each plausible way.
 
     Raises:
         QuestionError: an entry cannot be read, or the table is beyond the limits.
     """
-    rows = _rows(text)
+    rows, notes = _with_votes_for_zero(_rows(text))
+    by_place = _by_place(rows)
+    has_gap = max(by_place, default=-1) >= len(rows)
+    listed = rows if has_gap else [by_place[at] for at in sorted(by_place)]
+    if len(rows) not in _ACCEPTOR_COUNTS:
+        raise QuestionError(
+            f"give an entry for each of 2 to 5 acceptors, not {len(rows)}, as in: 1:x 2:y none"
+        )
+    if renamed := [
+        f"{row.name} is {node_name(at)}"
+        for at, row in enumerate(listed, start=1)
+        if row.name != node_name(at) and all(one.name for one in rows)
+    ]:
+        notes.append(f"In this answer, {', '.join(renamed)}, and there are no other acceptors.")
+    alternatives = []
+    if has_gap:
+        alternatives.append((_without_marks(_filled(by_place)), _gap_message(by_place)))
+        notes.append(
+            f"If the acceptors that the names skip exist and have accepted nothing, {_SAME_ANSWER}."
+        )
+    if marks := sorted({f"({row.ballot}, {row.value})" for row in rows if row.doubt}):
+        message = next(row.doubt for row in rows if row.doubt)
+        tables = [listed, _filled(by_place)] if has_gap else [listed]
+        alternatives += [(table, message) for table in tables]
+        notes.append(
+            f"This answer reads {' and '.join(marks)} as none. With votes instead, {_SAME_ANSWER}."
+        )
+    others = [(_question(table), message) for table, message in alternatives]
+    return Readings(_question(_without_marks(listed)), notes, others)
+
+
+def _question(rows: list[_Row]) -> Question:
+    """Turn the ballots of a table into consecutive integers."""
+    if not any(row.ballot == "0" for row in rows):
+        # Many courses start each acceptor with the promise 0.
+        rows = [row._replace(promised="") if row.promised == "0" else row for row in rows]
     ballots = [one for row in rows for one in (row.ballot, row.promised) if one]
     if any(int(one.partition(".")[0]) > _ROUND_LIMIT for one in ballots):
         raise QuestionError(f"ballots may be at most {_ROUND_LIMIT:,}; use smaller numbers")
@@ -151,14 +209,14 @@ def read_question(text: str) -> Question:
 
     entries = tuple(
         Entry(number(ballot), value, None if promised is None else number(promised))
-        for _, ballot, value, promised in rows
+        for _, ballot, value, promised, *_ in rows
     )
     has_round_0 = any(number(one) < owner_count for one in ballots)
     return Question(entries, 0 if has_round_0 else owner_count, owner_count)
 
 
 def _rows(text: str) -> list[_Row]:
-    """Split a table into its entries, in the order of the acceptors."""
+    """Split a table into its entries."""
     rest = _without_frame(text)
     rows: list[_Row] = []
     while rest:
@@ -169,15 +227,7 @@ def _rows(text: str) -> list[_Row]:
         if len(re.findall("[,;|]", found["separator"])) > 1:
             raise QuestionError(f"entry {len(rows) + 1} is empty. {_WRITE_NONE}")
         rest = rest[found.end() :]
-    rows = _in_order(rows)
-    if len(rows) not in _ACCEPTOR_COUNTS:
-        raise QuestionError(
-            f"give an entry for each of 2 to 5 acceptors, not {len(rows)}, as in: 1:x 2:y none"
-        )
-    if any(row.ballot == "0" for row in rows):
-        return rows
-    # Many courses start each acceptor with the promise 0.
-    return [row._replace(promised="") if row.promised == "0" else row for row in rows]
+    return rows
 
 
 def _without_frame(text: str) -> str:
@@ -204,6 +254,7 @@ def _without_frame(text: str) -> str:
 def _row(found: re.Match[str], place: str) -> _Row:
     """Decide whether an entry is a vote, or says that the acceptor has accepted nothing."""
     name, ballot, value, promised = found.group("name", "ballot", "value", "promised")
+    doubt = ""
     has_ballot = not _is_none(ballot) and ballot != "-1"
     if _is_none(value) and (not has_ballot or ballot == "0"):
         ballot = value = ""
@@ -216,15 +267,44 @@ def _row(found: re.Match[str], place: str) -> _Row:
         if not value:
             raise QuestionError(f"{place}, has a blank value. {_WRITE_NONE}")
     elif _could_mean_nothing(ballot, value):
-        raise QuestionError(
+        doubt = (
             f"{place}, could be a vote or a mark for nothing. {_WRITE_NONE}. For a vote, write "
             f'{ballot}:"{value}"; {_IN_A_SHELL}'
         )
-    return _Row(name or "", ballot, value, promised and ("" if _is_none(promised) else promised))
+        # A later ballot beside such a mark could also be a promise.
+        if not _is_round_0(ballot):
+            raise QuestionError(doubt)
+    promised = promised and ("" if _is_none(promised) else promised)
+    return _Row(name or "", ballot, value, promised, bool(found["open"]), doubt)
 
 
-def _in_order(rows: list[_Row]) -> list[_Row]:
-    """Sort the entries by the numbers in their names, and check that each acceptor has one."""
+def _with_votes_for_zero(rows: list[_Row]) -> tuple[list[_Row], list[str]]:
+    """Read 0:0 as a vote if the table writes nothing in another way, and return a note if so.
+
+    Many courses write (0, 0) for nothing, so in brackets the other values must be numbers too.
+    """
+    zeros = [row for row in rows if row.doubt and row.value == "0"]
+    if not zeros or all(row.value for row in rows):
+        return rows, []
+    has_only_numbers = all(row.value.isdecimal() for row in rows if row.value)
+    if any(row.is_in_brackets for row in zeros) and not has_only_numbers:
+        return rows, []
+    note = f"This answer reads {zeros[0].ballot}:0 as a vote for the value 0. {_WRITE_NONE}."
+    return [row._replace(doubt="") if row in zeros else row for row in rows], [note]
+
+
+def _without_marks(rows: list[_Row]) -> list[_Row]:
+    """Read each entry that could be a mark for nothing as none."""
+    return [row._replace(ballot="", value="") if row.doubt else row for row in rows]
+
+
+def _filled(by_place: dict[int, _Row]) -> list[_Row]:
+    """Return the table in which the acceptors that the names skip have accepted nothing."""
+    return [by_place.get(at, _Row("", "", "", None)) for at in range(max(by_place) + 1)]
+
+
+def _by_place(rows: list[_Row]) -> dict[int, _Row]:
+    """Give each entry the place that the number in its name says, counted from 0."""
     names = [row.name for row in rows if row.name]
     if repeated := [name for name in names if names.count(name) > 1]:
         raise QuestionError(
@@ -241,24 +321,30 @@ def _in_order(rows: list[_Row]) -> list[_Row]:
             "with a name and a number of its own, as in: A1: 1:x, A2: 2:y, A3: none"
         )
     by_place = dict(zip(places or range(len(rows)), rows, strict=True))
-    if by_place and max(by_place) >= len(rows):
+    misnamed = [
+        (row.name, node_name(at))
+        for at, row in enumerate(rows, start=1)
+        if re.fullmatch("n[0-9]", row.name) and row.name != node_name(at)
+    ]
+    count = max(by_place, default=-1) + 1
+    can_compare = len(rows) in _ACCEPTOR_COUNTS and count <= _MOST_ACCEPTORS_TO_COMPARE
+    if count > len(rows) and (misnamed or not can_compare):
         raise QuestionError(_gap_message(by_place))
-    for at, row in enumerate(rows, start=1):
-        if re.fullmatch("n[0-9]", row.name) and row.name != node_name(at):
-            raise QuestionError(
-                f"{row.name} would be called {node_name(at)} in the answer. List all acceptors "
-                "in order from n1"
-            )
-    return [by_place[at] for at in sorted(by_place)]
+    if misnamed:
+        given, shown = misnamed[0]
+        raise QuestionError(
+            f"{given} would be called {shown} in the answer. List all acceptors in order from n1"
+        )
+    return by_place
 
 
 def _gap_message(by_place: dict[int, _Row]) -> str:
     """Show the table with and without the acceptors that its numbered names leave out."""
-    rows, count = [by_place[at] for at in sorted(by_place)], max(by_place) + 1
+    rows, count = _without_marks([by_place[at] for at in sorted(by_place)]), max(by_place) + 1
     names = ", ".join(row.name for row in rows if row.name)
     text = f"the names ({names}) skip a number, but each of 2 to 5 acceptors needs an entry."
     if count in _ACCEPTOR_COUNTS:
-        filled = " ".join(str(by_place.get(at, "none")) for at in range(count))
+        filled = " ".join(map(str, _without_marks(_filled(by_place))))
         text += f" If the others have accepted nothing, write: {filled}."
     if len(rows) in _ACCEPTOR_COUNTS:
         text += f" If there are no others, write: {' '.join(map(str, rows))}."
@@ -267,9 +353,12 @@ def _gap_message(by_place: dict[int, _Row]) -> str:
 
 def _could_mean_nothing(ballot: str, value: str) -> bool:
     """Return whether some courses write this pair for an acceptor that has accepted nothing."""
-    is_round_0 = int(ballot.partition(".")[0]) == 0
-    marks = f"{_MAYBE_NONE}|{_MAYBE_NONE_IN_ROUND_0}" if is_round_0 else _MAYBE_NONE
+    marks = f"{_MAYBE_NONE}|{_MAYBE_NONE_IN_ROUND_0}" if _is_round_0(ballot) else _MAYBE_NONE
     return bool(re.fullmatch(marks, value, re.IGNORECASE))
+
+
+def _is_round_0(ballot: str) -> bool:
+    return int(ballot.partition(".")[0]) == 0
 
 
 def _is_none(text: str | None) -> bool:

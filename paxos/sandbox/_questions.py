@@ -8,7 +8,7 @@ from textwrap import shorten
 from typing import Any, Final
 
 from paxos._reach.answer import answer
-from paxos._reach.question import Question, QuestionError, read_question
+from paxos._reach.question import Question, QuestionError, read_table
 from paxos.protocol import node_name
 from paxos.sandbox.recipe import MOST_LINES, MOST_TEXT, VERSION, SandboxError, read_recipe
 from paxos.sandbox.running import played
@@ -32,7 +32,7 @@ def reach(text: str) -> dict[str, Any]:
         raise SandboxError(str(error)) from error
     last_caption = _LAST_CAPTION_WITH_RAISED_PROMISES if found.disagreement else _LAST_CAPTION
     recipe = None if found.scenario is None else _recipe(found.scenario, last_caption)
-    return {**found.as_json(), "table": _table(read_question(text)), "recipe": recipe}
+    return {**found.as_json(), "table": _table(read_table(text).question), "recipe": recipe}
 
 
 def _table(question: Question) -> list[dict[str, str | None]]:

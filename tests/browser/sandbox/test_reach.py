@@ -99,3 +99,12 @@ def test_link_to_a_question_works_on_the_static_site(browser: Browser, tmp_path:
         page = visit("#reach=1:x+2:y+none@4")
         action(page, "reach-skip").click(timeout=180_000)
         watch_and_continue(page)
+
+
+def test_link_with_skipped_names_shows_its_reading(browser: Browser, sandbox_address: str) -> None:
+    with visiting(browser, sandbox_address) as visit:
+        page = visit("#reach=B:+1:x+C:+2:y+D:+none", details=False)
+        expect(page.locator(".sheet-reach tbody tr")).to_have_count(3)
+        action(page, "reach-skip").click()
+        expect_answer(page, "true")
+        expect(page.locator(".sheet-reach")).to_contain_text("B is n1")

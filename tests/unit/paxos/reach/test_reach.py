@@ -9,7 +9,7 @@ from orchestrator.cli.main import run
 from orchestrator.scenarios.files import read_scenario
 from paxos._reach import staging
 from paxos._reach.answer import answer
-from paxos._reach.question import QuestionError, read_question
+from paxos._reach.question import QuestionError, read_table
 from paxos._reach.search import find_history
 from paxos.simulator.player import play
 from tests.benchmarks.reach import random_table
@@ -33,8 +33,8 @@ from tests.support.thorough import THOROUGH
     ],
 )
 def test_question_is_read_as_people_write_it(text, meaning):
-    assert str(read_question(text)) == meaning
-    assert read_question(meaning) == read_question(text)
+    assert str(read_table(text).question) == meaning
+    assert read_table(meaning).question == read_table(text).question
 
 
 @pytest.mark.parametrize(
@@ -106,7 +106,7 @@ def test_histories_of_random_tables_run_with_their_own_ballot_numbers():
     "mistake", [{"promisers": {0, 1}}, {"promisers": {1}}, {"voters": {1, 2}}, {"voters": {2}}]
 )
 def test_confirmation_rejects_a_wrong_history(mistake):
-    question = read_question("1:x 2:y none")
+    question = read_table("1:x 2:y none").question
     first, second = find_history(question)
     history = first, second._replace(**mistake)
     with pytest.raises(AssertionError):

@@ -1,11 +1,14 @@
-"""Each spelling of a table is read as that table, or is refused with advice that works."""
+"""Each spelling of a table gets that table's answer, or is refused with advice that works."""
 
 import random
 import re
 
 import pytest
 
-from paxos._reach.question import QuestionError, read_question
+from paxos._reach import staging
+from paxos._reach.answer import answer, read_question
+from paxos._reach.question import QuestionError
+from paxos.sandbox._questions import reach
 from tests.support.thorough import THOROUGH
 
 VOTES = ["{}:{}", "({},{})", "({}, {})", "<{}, {}>", "⟨{}, {}⟩", '({}, "{}")']
@@ -50,7 +53,19 @@ def spelling(generator, table):
     return generator.choice(["{}", "{}", "{}.", "[{}]"]).format(text)
 
 
-def test_each_spelling_gives_the_same_table_or_a_refusal():
+def table_of(text):
+    question, _ = read_question(text)
+    return str(question)
+
+
+def facts(text):
+    found = answer(text)
+    return found.possible, found.chosen, found.can_be_chosen
+
+
+def test_each_spelling_gives_the_same_answer_or_a_refusal(monkeypatch):
+    # Running each history in the simulator would take most of the time.
+    monkeypatch.setattr(staging, "confirm", lambda *_: None)
     generator = random.Random(1)
     count, read_count = 10_000 if THOROUGH else 2_000, 0
     for _ in range(count):
@@ -59,10 +74,10 @@ def test_each_spelling_gives_the_same_table_or_a_refusal():
         plain = " ".join(f"{one[0]}:{one[1]}" if one else "none" for one in table)
         text = spelling(generator, table)
         try:
-            question = read_question(text)
+            read = table_of(text)
         except QuestionError:
             continue
-        assert str(question) == plain, text
+        assert read == plain or facts(text) == facts(plain), text
         read_count += 1
     assert count / 4 < read_count < count
 
@@ -85,10 +100,35 @@ def test_each_spelling_gives_the_same_table_or_a_refusal():
         ("state: 1:x none 2:y", "1:x none 2:y"),
         ("| A: 1:x |\n| B: none |\n", "1:x none"),
         ("[(1, x), (2, y),]", "1:x 2:y"),
+        ("0:0 1:1 none", '0:"0" 1:1 none'),
+        ("0:0 1:x none", '0:"0" 1:x none'),
+        ("(0,0) (1,1) -", '0:"0" 1:1 none'),
+        ("E: 1:x, W: 2:y, N: none", "1:x 2:y none"),
+        ("D: 1:x, E: 2:y, F: none", "1:x 2:y none"),
+        ("A: 1:x, B: 2:y, X: none", "1:x 2:y none"),
     ],
 )
 def test_clear_spelling_is_read(text, meaning):
-    assert str(read_question(text)) == meaning
+    assert table_of(text) == meaning
+
+
+@pytest.mark.parametrize(
+    ("text", "shown", "other"),
+    [
+        ("B: (1,x), C: (2,y), D: none", "1:x 2:y none", "none 1:x 2:y none"),
+        ("P2: 1:x, P3: 2:y, P4: none", "1:x 2:y none", "none 1:x 2:y none"),
+        ("S1: 1:x, S2: 1:y, S5: none", "1:x 1:y none", "1:x 1:y none none none"),
+        ("(0,0) (1,x) (1,x)", "none 1:x 1:x", '0:"0" 1:x 1:x'),
+    ],
+)
+def test_two_readings_with_one_answer_are_answered_with_a_note(text, shown, other):
+    question, notes = read_question(text)
+    assert str(question) == shown
+    assert facts(text) == facts(shown) == facts(other)
+    in_web_ui = reach(text)
+    assert len(in_web_ui["table"]) == len(shown.split())
+    assert notes
+    assert in_web_ui["explanation"][: len(notes)] == notes
 
 
 @pytest.mark.parametrize(
@@ -96,6 +136,10 @@ def test_clear_spelling_is_read(text, meaning):
     [
         *("(1,x) (2,y) ?", "1:x,,2:y", '(1, " ") none', "A: 1:x, A: 2:y", "S1: 1:x, S9: 2:y"),
         *("- A: 1:x\n- B: 2:y", "A: (1,x) (2,y) B: (2,y)", "(0,init) (1,5)", "1:x||2:y|none"),
+        *("(0,0) (0,0) (1,5)", "none (0,0) (1,x)", "(1,ε) 2:x 2:x", "A: 1:x, B: 1:x, G: none"),
+        "C: 3:x, D: none, E: 1:y, F: none, G: none",
+        # Both readings are possible, but x is chosen in only one.
+        "S1: 1:x, S2: 1:x, S5: none",
     ],
 )
 def test_doubtful_spelling_is_refused(text):
@@ -116,4 +160,4 @@ def test_gap_in_the_names_is_refused_with_the_tables_that_it_may_mean(text, mean
     with pytest.raises(QuestionError) as error:
         read_question(text)
     advised = re.findall(r"write: (.*?\.)(?: |$)", str(error.value))
-    assert [str(read_question(one)) for one in advised] == meanings
+    assert [table_of(one) for one in advised] == meanings
