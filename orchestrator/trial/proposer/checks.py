@@ -18,10 +18,11 @@ from orchestrator.trial.acceptor._file_system import Unobservable
 from orchestrator.trial.acceptor.failures import RESTART
 from orchestrator.trial.capture import codec
 from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.proposer._accepts import ObservedAcceptors, OwnCalls
 from orchestrator.trial.proposer._small_cases import small_cases
 from orchestrator.trial.proposer.cases import CASES, STRANGER, Case
 from orchestrator.trial.proposer.failures import sentence_of, story_of
-from orchestrator.trial.proposer.fake_acceptors import Acceptors, serving
+from orchestrator.trial.proposer.fake_acceptors import serving
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.runner import Part, Trial
 from orchestrator.trial.targets.base import ProgramNode, TimeIsUp, Trouble, connected
@@ -204,8 +205,9 @@ class _Session:
         self._unanswered: list[str] = []
         """The requests that failed since the node's last reply, to explain a crash."""
         own = self._ask_own if {"Prepare", "Accept"} <= trial.serves else None
+        self._own_calls = OwnCalls()
         self._cases = {
-            number: Acceptors(case, number, self._recorder, own)
+            number: ObservedAcceptors(case, number, self._recorder, own, self._own_calls)
             for number, case in enumerate(cases, 1)
         }
 
@@ -234,8 +236,8 @@ class _Session:
     def _live(
         self,
         node: ProgramNode,
-        cases: list[Acceptors],
-        play_case: Callable[[ProgramNode, Acceptors], None],
+        cases: list[ObservedAcceptors],
+        play_case: Callable[[ProgramNode, ObservedAcceptors], None],
     ) -> None:
         """Start the node, run the cases, and kill it."""
         with contextlib.ExitStack() as held:
@@ -249,8 +251,10 @@ class _Session:
             held.callback(self._recorder.ended, STRANGER)
             self._start(node, addresses)
             list(clients.map(lambda case: play_case(node, case), cases))
+            if any(case.has_accept for case in cases):
+                self._own_calls.await_accept()
 
-    def _before_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
+    def _before_kill(self, node: ProgramNode, acceptors: ObservedAcceptors) -> None:
         acceptors.set_up()
         wanted = acceptors.case.wanted
         self._propose_until_done(node, acceptors, "cherry" if wanted is None else wanted)
@@ -260,11 +264,13 @@ class _Session:
                 # A Learn may follow the answer to the client, so wait before killing the node.
                 acceptors.has_told.wait(_LEARN_LIMIT_S)
 
-    def _after_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
+    def _after_kill(self, node: ProgramNode, acceptors: ObservedAcceptors) -> None:
         acceptors.ballots.clear()
         self._propose_until_done(node, acceptors, "date")
 
-    def _propose_until_done(self, node: ProgramNode, acceptors: Acceptors, value: str) -> None:
+    def _propose_until_done(
+        self, node: ProgramNode, acceptors: ObservedAcceptors, value: str
+    ) -> None:
         """Repeat a client request until the case is complete, because the node need not retry."""
         case = acceptors.case
         ends = max(time.monotonic() + PATIENCE_S, self._trial.share_ends)
@@ -283,9 +289,12 @@ class _Session:
             is_through = (
                 len(acceptors.ballots) > len(case.reached) or request_count >= _REQUEST_COUNT
             )
-            if is_through and not case.must_choose:
+            is_late = time.monotonic() > ends
+            # The timeout may have stopped a slow node before the Accept that this case tests.
+            needs_time = acceptors.is_accept_due() and timeout_ms < _LONG_TIMEOUT_MS and not is_late
+            if is_through and not case.must_choose and not needs_time:
                 return
-            if time.monotonic() > ends:
+            if is_late:
                 reachable = case.reached[0][0].replace(" ", ", ")
                 lack = (
                     f"got no value chosen, although {reachable} replied"
@@ -297,7 +306,7 @@ class _Session:
                     f"Its last reply to the client: {answer.reason!r:.200}."
                 )
                 raise TimeIsUp(message, node.output())
-            if not acceptors.ballots:
+            if needs_time or not acceptors.ballots:
                 timeout_ms = min(2 * timeout_ms, _LONG_TIMEOUT_MS)
             time.sleep(_PAUSE_S)
 

@@ -93,9 +93,11 @@ class Acceptors:
         with self._lock:
             self._call_count += 1
             is_open = isinstance(request, protocol.Learn) or not self._over.is_set()
-            is_open &= self._call_count <= _CALL_LIMIT_COUNT
-            call = self._recorder.sent(STRANGER, to, request) if is_open else None
-            arrives = call is not None and self._note(to, request)
+            # Log a call to the node's own acceptor even after the case has ended. Without it, the
+            # checker would conclude that the node calls that acceptor internally.
+            is_logged = (is_open or to == STRANGER) and self._call_count <= _CALL_LIMIT_COUNT
+            call = self._recorder.sent(STRANGER, to, request) if is_logged else None
+            arrives = call is not None and is_open and self._note(to, request)
         back = self._deliver(call) if call and arrives else None
         if back is None or (
             self.case.loses_accepted and isinstance(back.message, protocol.Accepted)

@@ -1,5 +1,6 @@
 """Programs that use the relaxed forms of R1 and R4 pass, and their unsafe neighbours fail."""
 
+import threading
 from dataclasses import replace
 from pathlib import Path
 
@@ -7,11 +8,13 @@ import pytest
 
 from orchestrator.trial.acceptor import checks as acceptor
 from orchestrator.trial.acceptor import sequences
+from orchestrator.trial.proposer import _accepts
 from orchestrator.trial.proposer import checks as proposer
 from orchestrator.trial.proposer.cases import CASES
 from orchestrator.trial.report import Outcome
 from orchestrator.trial.targets.process import LocalProgram
 from paxos.judging import judge_path
+from paxos.protocol import Accept
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import trial
 
@@ -30,6 +33,20 @@ KEEPS_REPORTS = {
         "                self.kept[request.instance].append(reply.promise.accepted)\n"
     ),
 }
+# The first timeout of a case, 250 ms, always expires between the two phases.
+SLOW = {
+    "        try:\n            async with": (
+        "        self.timeouts[request.instance] = request.timeout_ms\n"
+        "        try:\n            async with"
+    ),
+    "        self.learned = {}\n": "        self.learned, self.timeouts = {}, {}\n",
+    "        reports = [": (
+        "        if self.timeouts[instance] <= 250:\n"
+        "            await asyncio.Event().wait()\n"
+        "        reports = ["
+    ),
+}
+TWO_BALLOTS = [case for case in CASES if case.low and case.high and len(case.reached) == 2]
 
 
 @pytest.fixture
@@ -37,6 +54,7 @@ def patched(tmp_path, monkeypatch):
     """Return a function that builds a trial of the example node with some text replaced."""
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     monkeypatch.setattr(proposer, "PATIENCE_S", 120)
+    monkeypatch.setattr(_accepts, "OWN_ACCEPT_LIMIT_S", 20)
 
     def build(changes):
         words = whole_node(tmp_path)
@@ -77,14 +95,33 @@ def test_repeated_accepted_reply_passes_only_if_it_is_safe(
     assert_result(acceptor.short_sequences(given), rule)
 
 
+@pytest.mark.parametrize("speed", [{}, SLOW], ids=["fast", "slow"])
 @pytest.mark.parametrize(
     ("reports", "rule"),
     [("self.kept[instance]", None), ("self.kept[instance][:1]", "R4")],
     ids=["takes the highest", "prefers the remembered one"],
 )
-def test_proposer_that_remembers_reports_must_use_the_highest(patched, reports, rule):
+def test_proposer_that_remembers_reports_must_use_the_highest(patched, reports, rule, speed):
     """One ballot receives a single report, and the next ballot's quorum reports another."""
     choice = {"        if reports:\n": f"        if reports := {reports}:\n"}
-    cases = [case for case in CASES if case.low and case.high and len(case.reached) == 2]
-    assert len(cases) == 2
-    assert_result(proposer.play(patched(KEEPS_REPORTS | choice), cases), rule)
+    assert len(TWO_BALLOTS) == 2
+    assert_result(proposer.play(patched(KEEPS_REPORTS | choice | speed), TWO_BALLOTS), rule)
+
+
+def test_proposer_passes_if_its_accept_to_itself_arrives_after_the_last_case(patched, monkeypatch):
+    """The other acceptors form a quorum, so the client's answer can overtake that Accept."""
+    cases_ended = threading.Event()
+    answer, await_accept = _accepts.ObservedAcceptors.answer, _accepts.OwnCalls.await_accept
+
+    def answer_late(acceptors, to, request):
+        if to == "n3" and isinstance(request, Accept):
+            cases_ended.wait(20)
+        return answer(acceptors, to, request)
+
+    def release_and_await(own_calls):
+        cases_ended.set()
+        await_accept(own_calls)
+
+    monkeypatch.setattr(_accepts.ObservedAcceptors, "answer", answer_late)
+    monkeypatch.setattr(_accepts.OwnCalls, "await_accept", release_and_await)
+    assert_result(proposer.play(patched({}), TWO_BALLOTS), None)
