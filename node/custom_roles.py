@@ -56,7 +56,7 @@ def load(path: Path, prepare: Callable[[str, list[type]], None] | None = None) -
             case []:
                 continue
             case [one]:
-                if wrong := override_problem(one, role):
+                if wrong := override_problem(one, role, text):
                     culprit, problem = wrong
                     raise BadClass(f"{place_of(path, culprit)}: {problem}")
                 found[role] = one

@@ -1,10 +1,12 @@
 """Selection of the role classes in a user's file, which is the same in a node and in the web UI."""
 
+import ast
 import difflib
 from collections.abc import Iterable
 from typing import Any, Final
 
 from paxos import protocol
+from paxos._exercises.layout import attributes_used
 
 FILE_LIMIT_BYTES: Final = 64 * 1024
 """The size limit of ``--classes``, which passes the file to a container in a variable."""
@@ -28,8 +30,11 @@ def classes_by_role(things: Iterable[object]) -> dict[str, list[type]]:
     }
 
 
-def override_problem(own: type, role: str) -> tuple[Any, str] | None:
+def override_problem(own: type, role: str, text: str) -> tuple[Any, str] | None:
     """Find a misspelt or missing override, in whose place the built-in handler would run.
+
+    Args:
+        text: the source of the user's file.
 
     Returns:
         The method or class at fault, and what is wrong with it.
@@ -42,7 +47,7 @@ def override_problem(own: type, role: str) -> tuple[Any, str] | None:
     inherited = [name for name in known if name.startswith("on_") and name not in names]
     for name in sorted(names.keys() - set(known)):
         meant = difflib.get_close_matches(name.lower(), inherited, n=1, cutoff=0.85)
-        if meant and callable(names[name]) and not name.startswith("_"):
+        if meant and callable(names[name]) and not _is_helper(name, text):
             problem = f"{name} is not a handler of {base.__name__}; did you mean {meant[0]}?"
             return names[name], problem
     if names.keys().isdisjoint(known):
@@ -52,3 +57,11 @@ def override_problem(own: type, role: str) -> tuple[Any, str] | None:
             "See docs/how-to/use-the-library.md for an example."
         )
     return None
+
+
+def _is_helper(name: str, text: str) -> bool:
+    """Return whether a method only resembles a handler, as ``can_propose`` does ``on_propose``."""
+    if name.startswith("_"):
+        return True
+    # One handler may call another by its misspelt name, so a call does not excuse such a name.
+    return not name.lower().startswith("on_") and name in attributes_used(ast.parse(text))

@@ -30,6 +30,7 @@ from paxos._handler_errors import attribute_hint, content_error, shape_error
 from paxos._own_classes import FILE_LIMIT_BYTES, classes_by_role, override_problem
 from paxos.protocol import Roles
 from paxos.sandbox._edited_code import described, error_lines, execute, normalized, parsed
+from paxos.sandbox._grading.added_arguments import UnknownArguments
 from paxos.sandbox._grading.attribution import CheckerError
 from paxos.sandbox._grading.calls import InvalidCall
 from paxos.sandbox._grading.loading import new_module
@@ -100,7 +101,7 @@ class EditorFile:
                 extra = next(one for one in classes if one.__name__ not in _OWNERS)
                 problem = f"a file can have only one {role}; remove the class {extra.__name__}"
                 raise SandboxError(self.at(self._line_of(extra), problem))
-            if classes and (wrong := override_problem(classes[0], role)):
+            if classes and (wrong := override_problem(classes[0], role, self.text)):
                 culprit, problem = wrong
                 raise SandboxError(self.at(self._line_of(culprit), problem))
 
@@ -122,7 +123,7 @@ class EditorFile:
         match cause:
             case Missing() | Skipped():
                 return self.at(cause.line, cause.problem)
-            case CheckerError():
+            case CheckerError() | UnknownArguments():
                 return str(cause)
             case InvalidCall(problem=str(problem)):
                 named = (one for one in EXERCISES if one.name == cause.call.name)

@@ -21,16 +21,19 @@ from orchestrator.trial.classes._results import (
 from orchestrator.trial.classes._user_errors import check_result, error_result, located
 from orchestrator.trial.classes._working_copy import copy_folder
 from orchestrator.trial.report import Outcome, Result
+from orchestrator.utils._manual import with_manual_paths
 from paxos._exercises.grade import Grade
 from paxos._exercises.missing import Missing
 from paxos._exercises.source import cache_lines, decoded, rename_advice
 from paxos._exercises.statements import Skipped
 from paxos._exercises.texts import Exercise
 from paxos.sandbox._checks import Check
+from paxos.sandbox._grading.added_arguments import UnknownArguments
 from paxos.sandbox._grading.attribution import CheckerError, checker_error
 from paxos.sandbox._grading.calls import InvalidCall
 from paxos.sandbox._grading.check import Graded, SeveralClasses, check_answer
 from paxos.sandbox._grading.loading import Failure
+from paxos.sandbox._grading.versions import version_advice
 
 _FATAL_LIMIT_COUNT: Final = 5
 """How many statements outside the answers may end the process, or use up its time."""
@@ -114,7 +117,7 @@ def _result(graded: Graded, exercise: Exercise | None, path: Path) -> ExerciseRe
             result = Result(Outcome.UNUSABLE, cause.reason, sentence=cause.sentence(path.name))
         case Skipped():
             result = Result(Outcome.UNUSABLE, sentence=described(cause))
-        case SeveralClasses():
+        case SeveralClasses() | UnknownArguments():
             result = Result(Outcome.UNUSABLE, sentence=f"{path.name}: {cause}.")
         case CheckerError():
             result = error_result(cause)
@@ -127,6 +130,11 @@ def _result(graded: Graded, exercise: Exercise | None, path: Path) -> ExerciseRe
             result = error_result(custom_roles.raised(path, cause, "the file", path.name))
     if graded.last_call:
         result = replace(result, hint=f"The call was {graded.last_call}.")
+    advice = with_manual_paths(version_advice())
+    if graded.needs_newer_python:
+        result = replace(result, sentence=f"{result.sentence} {advice}")
+    elif graded.may_need_newer_python:
+        result = replace(result, hint=advice)
     skipped = [described(one) for one in graded.skipped]
     return ExerciseResult(
         **vars(result), methods=graded.methods, grade=graded.grade, skipped=skipped

@@ -54,9 +54,9 @@ class ExerciseResult(ClassResult):
 def skipped_notes(results: Iterable[Result]) -> list[str]:
     """Describe the skipped statements, except those that are already an exercise's reason."""
     graded = [one for one in results if isinstance(one, ExerciseResult)]
-    reasons = {one.sentence for one in graded}
+    reasons = tuple(one.sentence for one in graded)
     skipped = dict.fromkeys(text for one in graded for text in one.skipped)
-    return [f"Skipped {text}" for text in skipped if text not in reasons]
+    return [f"Skipped {text}" for text in skipped if not any(text in one for one in reasons)]
 
 
 class ClassesReport(Report):

@@ -4,6 +4,7 @@
 2. A statement that fails is skipped. An answer fails if it is or uses such a statement.
 3. An answer is missing if it leaves its work to our own method for the same rule, or never runs.
 4. If an edited supplied method overrules an answer, the answer must also pass with the original.
+5. A failure that may be due to an older Python than the web UI's is an error, not the student's.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -14,17 +15,19 @@ from typing import Any
 from paxos._exercises.dependencies import dependencies
 from paxos._exercises.file import fill_in, role_classes, solved_names
 from paxos._exercises.grade import Grade
-from paxos._exercises.missing import Missing, missing_exercises, never_called
+from paxos._exercises.missing import CALLERS, Missing, missing_exercises, never_called
 from paxos._exercises.statements import Skipped
 from paxos._exercises.texts import EXERCISES, Exercise
 from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import Config, Roles
 from paxos.sandbox._checks import QUICK_STATES, Check, Subject, run_checks
+from paxos.sandbox._grading.added_arguments import AddedArguments, UnknownArguments
 from paxos.sandbox._grading.attribution import CheckerError, checker_error
 from paxos.sandbox._grading.calls import CallMonitor, InvalidCall
 from paxos.sandbox._grading.loading import Failure, LoadedFile, load
 from paxos.sandbox._grading.observer import AnswerObserver
 from paxos.sandbox._grading.usage import is_overruled, uncalled_answers, with_supplied_caller
+from paxos.sandbox._grading.versions import is_grader_older
 from paxos.sandbox.recipe import Stories
 from paxos.simulator.fuzz import rare_collections
 from paxos.simulator.parts import Parts
@@ -40,6 +43,8 @@ class Graded:
     Attributes:
         methods: the student's methods that were checked, such as ``MyAcceptor.on_prepare``.
         last_call: the call of the answer that raised an exception or had an invalid result.
+        needs_newer_python: whether the cause is code that only a newer Python can run.
+        may_need_newer_python: whether it is a syntax error that is not known to be of that kind.
     """
 
     grade: Grade
@@ -47,6 +52,8 @@ class Graded:
     skipped: Sequence[Skipped] = ()
     methods: Sequence[str] = ()
     last_call: str = ""
+    needs_newer_python: bool = False
+    may_need_newer_python: bool = False
 
 
 def check_answer(
@@ -68,13 +75,15 @@ def check_answer(
         try:
             file = load(text, filename, known_failures)
             graded = _graded(file, filename, exercise, observer, stories, on_check)
-        except (SyntaxError, SeveralClasses) as error:
+        except SyntaxError as error:
+            return Graded(Grade.ERROR, error, may_need_newer_python=is_grader_older())
+        except SeveralClasses as error:
             return Graded(Grade.ERROR, error)
         except Exception as error:
             return Graded(Grade.ERROR, CheckerError(error))
     if observer.borrowed:
         graded = Graded(Grade.MISSING, observer.borrowed)
-    return replace(graded, skipped=file.skipped)
+    return replace(_allowing_for_version(graded, file), skipped=file.skipped)
 
 
 def check_roles(
@@ -111,6 +120,20 @@ class SeveralClasses(Exception):
     """The file does not show which of its classes has an answer."""
 
 
+def _allowing_for_version(graded: Graded, file: LoadedFile) -> Graded:
+    """Change a result to an error if the same code may pass in the web UI's Python."""
+    versions, cause = file.version_failures, graded.cause
+    if isinstance(cause, Missing):
+        # An answer is never called if its supplied caller was skipped.
+        caller = CALLERS.get(cause.exercise.name)
+        is_answered = cause == never_called(file.text, cause.exercise)
+        callers = (one for one in versions.statements if is_answered and caller in one.names)
+        cause = next(callers, cause)
+    if versions.explains(cause.problem if isinstance(cause, InvalidCall) else cause):
+        return replace(graded, grade=Grade.ERROR, cause=cause, needs_newer_python=True)
+    return replace(graded, may_need_newer_python=is_grader_older() and cause in versions.invalid)
+
+
 def _graded(
     file: LoadedFile,
     filename: str,
@@ -143,6 +166,8 @@ def _graded(
     run = partial(_monitored_check, CallMonitor(), exercise, stories, on_check)
     try:
         result = _check_if_used(file.text, classes, exercise, kept, observer, run)
+    except UnknownArguments as error:
+        return Graded(Grade.ERROR, error, methods=methods)
     except BaseException as error:  # User code may raise anything, even SystemExit.
         if ours := checker_error(error, filename, partial(check_our_solution, exercise)):
             return Graded(Grade.ERROR, ours)
@@ -175,7 +200,23 @@ def _check_if_used(
     if is_overruled(restored, exercise):
         problem = f"another method of {exercise.owner} ignores its result; remove that method"
         return Missing(exercise, None, problem)
-    return run({exercise.role: restored})
+    added = AddedArguments(classes[exercise.role], exercise)
+    if not added.are_needed:
+        return run({exercise.role: restored})
+
+    def recording(state: object, *given: object, **named: object) -> object:
+        return added.record(state, given, named)
+
+    setattr(classes[exercise.role], exercise.name, recording)
+    run(classes)
+    setattr(restored, exercise.name, lambda state, *given: added.supply(state, given))
+    try:
+        if added.are_known:
+            return run({exercise.role: restored})
+    except InvalidCall:
+        if added.are_known:
+            raise
+    raise UnknownArguments(exercise)
 
 
 def _monitored_check(

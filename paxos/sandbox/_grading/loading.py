@@ -19,6 +19,7 @@ from paxos._exercises.statements import (
     without_syntax_errors,
 )
 from paxos.sandbox._edited_code import described, error_lines, execute
+from paxos.sandbox._grading.versions import VersionFailures
 
 Failure = tuple[Sequence[int], str]
 """The lines of a traceback in the file, the outermost first, and what went wrong."""
@@ -33,6 +34,7 @@ class LoadedFile:
     text: str
     classes: list[type]
     skipped: list[Skipped]
+    version_failures: VersionFailures
 
 
 def new_module(filename: str) -> ModuleType:
@@ -53,29 +55,37 @@ def load(text: str, filename: str, known: Sequence[Failure] = ()) -> LoadedFile:
     Raises:
         SyntaxError: too many statements fail.
     """
-    text, skipped = without_syntax_errors(text)
+    valid, skipped = without_syntax_errors(text)
+    versions = VersionFailures(text, skipped)
+    text = valid
     failures = list(known)
     while len(skipped) <= SKIPPED_LIMIT_COUNT:
         module = new_module(filename)
-        failure = failures.pop() if failures else _first_failure(text, filename, module)
+        failure, error = (failures.pop(), None) if failures else _run(text, filename, module)
         if failure is None:
             classes = dict.fromkeys(one for one in vars(module).values() if isinstance(one, type))
-            return LoadedFile(text, list(classes), sorted(skipped, key=lambda one: one.line))
+            skipped.sort(key=lambda one: one.line)
+            return LoadedFile(text, list(classes), skipped, versions)
         text, statement = without_statement(text, *failure)
         skipped.append(statement)
+        if versions.explains(error):
+            versions.add(statement)
     raise SyntaxError(f"more than {SKIPPED_LIMIT_COUNT} statements fail")
 
 
-def _first_failure(text: str, filename: str, module: ModuleType) -> Failure | None:
+def _run(
+    text: str, filename: str, module: ModuleType
+) -> tuple[Failure | None, BaseException | None]:
+    """Return the first failure, and the exception that caused it, if any."""
     tree = ast.parse(text)
     take_future_flags(tree)
     with _own_streams():
         try:
             execute(tree, filename, vars(module))
         except BaseException as error:  # User code may raise anything, even SystemExit.
-            return error_lines(error, filename), described(error)
+            return (error_lines(error, filename), described(error)), error
         clash = next(file_clashes(ast.parse(text)), None)
-    return ([clash.line], clash.sentence) if clash else None
+    return (([clash.line], clash.sentence) if clash else None), None
 
 
 @contextmanager

@@ -5,6 +5,7 @@ import json
 import re
 import sys
 import textwrap
+from contextlib import nullcontext
 
 import pytest
 
@@ -147,6 +148,48 @@ def test_right_answer_passes_with_a_rewritten_method_that_calls_it(method, chang
     text = with_supplied(RIGHT, method, change)
     assert graded(text, CALLED[method]).grade == "passed"
     LoadedClasses(ClassesFile.of(tmp_path / "my_paxos.py", text.encode()))
+
+
+WITH_QUORUM = SOLUTIONS["find_chosen"].replace("self.config.quorum", "quorum")
+LAST_VOTE_WITH_QUORUM = "def find_chosen(self, votes):\n    return votes[-1].value"
+
+
+@pytest.mark.parametrize(
+    ("answer", "parameters", "arguments", "grade"),
+    [
+        (WITH_QUORUM, "self, votes, quorum", "votes, self.config.quorum", "passed"),
+        (WITH_QUORUM, "self, votes, *, quorum", "votes=votes, quorum=self.config.quorum", "passed"),
+        (f"@staticmethod\n{WITH_QUORUM}", "votes, quorum", "votes, self.config.quorum", "passed"),
+        (LAST_VOTE_WITH_QUORUM, "self, votes, quorum", "votes, self.config.quorum", "failed"),
+        (WITH_QUORUM, "self, quorum, votes", "self.config.quorum, votes", "error"),
+    ],
+    ids=["added", "by name", "static", "wrong", "other order"],
+)
+def test_answer_with_an_added_parameter_is_checked_without_its_overruling_caller(
+    answer, parameters, arguments, grade
+):
+    text = with_answers(find_chosen=answer.replace("self, votes", parameters))
+    text = with_supplied(text, "on_accepted", DAMAGE["on_accepted", "counts again"])
+    text = with_supplied(text, "on_accepted", editing("list(votes)", arguments))
+    assert graded(text, "find_chosen").grade == grade
+
+
+@pytest.mark.parametrize(
+    ("name", "is_called", "is_refused"),
+    [("can_propose", True, False), ("in_propose", False, True), ("on_propse", True, True)],
+)
+def test_method_that_resembles_a_handler_is_refused_unless_it_is_a_called_helper(
+    name, is_called, is_refused, tmp_path
+):
+    source = SOLUTIONS["pick_value"] + f"\ndef {name}(self):\n    return True\n"
+    if is_called:
+        source = source.replace("if not proposals", f"if self.{name}() and not proposals")
+    request = {"do": "answers", "sources": SOLUTIONS | {"pick_value": source}}
+    reply = json.loads(border.answer(json.dumps(request), {})[0])
+    assert ("did you mean on_propose" in reply.get("error", "")) == is_refused
+    file = ClassesFile.of(tmp_path / "my_paxos.py", with_answers(pick_value=source).encode())
+    with pytest.raises(ClassesError, match="on_propose") if is_refused else nullcontext():
+        LoadedClasses(file)
 
 
 def test_answer_may_rely_on_its_rewritten_caller():
