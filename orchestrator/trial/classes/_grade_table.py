@@ -30,10 +30,10 @@ def table(files: Sequence[GradedFile], other_files: Sequence[str], width: int) -
 
     rows = [row("Student", heads)]
     for name, file in zip(names, files, strict=True):
-        rows.append(row(name, [one.grade.label for one in file.results().values()]))
+        rows.append(row(name, [one.grade.label for one in file.results.values()]))
         stopped = (
             one
-            for one in file.results().values()
+            for one in file.results.values()
             if one.outcome in (Outcome.UNUSABLE, Outcome.OUT_OF_TIME)
             and (one.grade is not Grade.MISSING or file.submission.problem)
         )
@@ -44,7 +44,7 @@ def table(files: Sequence[GradedFile], other_files: Sequence[str], width: int) -
     legend = ", ".join(f"{number} is {one.name}" for number, one in enumerate(EXERCISES, start=1))
     passed_count = sum(one.has_passed for one in files)
     summary = f"{passed_count} of {len(files)} submissions passed every exercise, and all of them together."
-    if any(one.grade is Grade.TIMED_OUT for file in files for one in file.results().values()):
+    if any(one.grade is Grade.TIMED_OUT for file in files for one in file.results.values()):
         summary += " Use --time to raise the time limits."
     return "\n".join([*rows, "", *wrapped(f"Exercise {legend}.", width), *wrapped(summary, width)])
 
@@ -65,16 +65,16 @@ def as_json(files: Sequence[GradedFile]) -> list[dict[str, Any]]:
 
 
 def _record(file: GradedFile) -> dict[str, Any]:
-    results = file.results()
+    results = file.results
     reasons: dict[str, list[str]] = {}
     for name, result in results.items():
         if result.grade is not Grade.PASSED:
             reasons.setdefault(_reason(result), []).append(name)
     return {
-        "file": file.submission.path,
-        **{exercise.name: result.grade.value for exercise, result in file.exercises.items()},
+        "file": file.path,
+        **{one.name: results[one.name].grade.value for one in EXERCISES},
         "passed_count": file.passed_count,
-        TOGETHER: file.together.grade.value if file.together else _NOT_CHECKED,
+        TOGETHER: results[TOGETHER].grade.value if TOGETHER in results else _NOT_CHECKED,
         "reasons": " ".join(f"[{', '.join(names)}] {text}" for text, names in reasons.items()),
         "student": file.submission.student,
         "notes": _one_line(" ".join(file.notes)),

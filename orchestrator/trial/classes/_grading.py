@@ -1,9 +1,10 @@
 """Grading of many files with the exercises of "Write Paxos", each in a worker process of its own."""
 
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
 from multiprocessing.pool import ThreadPool
 from pathlib import Path
+from typing import Final
 
 from orchestrator.trial.classes import launcher
 from orchestrator.trial.classes._results import (
@@ -12,66 +13,131 @@ from orchestrator.trial.classes._results import (
     ExerciseResult,
     skipped_notes,
 )
-from orchestrator.trial.classes._submissions import Submission
+from orchestrator.trial.classes._submissions import Submission, listed, why_ungraded
+from orchestrator.trial.classes._submitted_files import SubmittedFile, has_given_name
 from orchestrator.trial.report import Outcome
 from orchestrator.utils.system import core_count
 from paxos._exercises.grade import Grade
-from paxos._exercises.texts import Exercise
+from paxos._exercises.texts import EXERCISES
+
+Results = dict[str, ExerciseResult]
+"""Results by the name of their column. ``together`` is checked only if all exercises have passed."""
+
+_NAMES: Final = tuple(one.name for one in EXERCISES)
+_NO_CREDIT: Final = (Grade.FAILED, Grade.MISSING)
 
 
 @dataclass(frozen=True)
 class GradedFile:
-    """One file's results.
+    """One student's row.
 
     Attributes:
-        together: the result of all answers together. It is checked only if each one has passed.
+        path: the file that gives the row, or the student's folder if there is none.
+        notes: the student's other files, and the statements that were skipped.
     """
 
     submission: Submission
-    exercises: dict[Exercise, ExerciseResult]
-    together: ExerciseResult | None
+    path: str
+    results: Results
+    notes: Sequence[str] = ()
 
     @property
     def passed_count(self) -> int:
         """The number of exercises that have passed."""
-        return sum(one.grade is Grade.PASSED for one in self.exercises.values())
+        return len(_passed(self.results) - {TOGETHER})
 
     @property
     def has_passed(self) -> bool:
         """Whether the answers have passed one by one, and together."""
-        return self.together is not None and self.together.outcome is Outcome.KEPT
-
-    @property
-    def notes(self) -> list[str]:
-        """The files that were not graded, and the statements that were skipped."""
-        return [*filter(None, [self.submission.note]), *skipped_notes(self.exercises.values())]
-
-    def results(self) -> dict[str, ExerciseResult]:
-        """Return the results by the name of their column."""
-        results = {exercise.name: result for exercise, result in self.exercises.items()}
-        return results | ({TOGETHER: self.together} if self.together else {})
+        return TOGETHER in self.results and self.results[TOGETHER].outcome is Outcome.KEPT
 
 
 def grade_each(
     submissions: Sequence[Submission], time_s: int | None, on_graded: Callable[[GradedFile], object]
 ) -> None:
     """Grade the submissions, one for each core at a time, and report each when it is finished."""
+
+    def grade(submission: Submission) -> GradedFile:
+        return grade_student(submission, lambda path: _grade_file(path, time_s))
+
     # Unlike an executor, this pool does not wait for its threads after Ctrl-C. Each worker's
     # supervisor ends that worker when this process exits.
     with ThreadPool(core_count()) as pool:
-        for graded in pool.imap_unordered(lambda one: _grade(one, time_s), submissions):
+        for graded in pool.imap_unordered(grade, submissions):
             on_graded(graded)
 
 
-def _grade(submission: Submission, time_s: int | None) -> GradedFile:
-    def play(parts: Sequence[str]) -> list[ExerciseResult]:
-        results = launcher.play(Path(submission.path), parts, time_s, lambda _: None)
-        return [one for _, one in results if isinstance(one, ExerciseResult)]
-
+def grade_student(submission: Submission, grade_file: Callable[[Path], Results]) -> GradedFile:
+    """Grade each of a student's files. The file that passes the most gives the row."""
     if problem := submission.problem:
         result = ExerciseResult(Outcome.UNUSABLE, sentence=problem, grade=submission.grade)
-        return GradedFile(submission, dict.fromkeys(EXERCISE_PARTS.values(), result), None)
-    results = play(list(EXERCISE_PARTS))
-    is_complete = all(one.grade is Grade.PASSED for one in results)
-    exercises = dict(zip(EXERCISE_PARTS.values(), results, strict=True))
-    return GradedFile(submission, exercises, play([TOGETHER])[0] if is_complete else None)
+        return GradedFile(submission, submission.path, dict.fromkeys(_NAMES, result))
+    graded = {file: grade_file(file.path) for file in submission.candidates}
+    best = max(graded, key=lambda file: len(_passed(graded[file])))
+    others = {file: results for file, results in graded.items() if file != best}
+    row: Results = {}
+    for name, result in graded[best].items():
+        if name == TOGETHER and len(_passed(row)) < len(_NAMES):
+            break
+        doubt = _conflict(name, best, graded) or _unchecked(name, result, submission.ungraded)
+        row[name] = _undecided(best, result, doubt) if doubt else result
+    notes = [f"The row is for {best.name}."] if others or submission.ungraded else []
+    notes += [f"{file.name}: {_summary(results)}." for file, results in others.items()]
+    notes += filter(None, [why_ungraded(submission.ungraded)])
+    path = submission.path if best.path == Path(submission.path) else str(best.path)
+    return GradedFile(submission, path, row, [*notes, *skipped_notes(graded[best].values())])
+
+
+def _grade_file(path: Path, time_s: int | None) -> Results:
+    def play(parts: Sequence[str]) -> list[ExerciseResult]:
+        results = launcher.play(path, parts, time_s, lambda _: None)
+        return [one for _, one in results if isinstance(one, ExerciseResult)]
+
+    results = dict(zip(_NAMES, play(list(EXERCISE_PARTS)), strict=True))
+    if len(_passed(results)) == len(_NAMES):
+        results[TOGETHER] = play([TOGETHER])[0]
+    return results
+
+
+def _conflict(name: str, best: SubmittedFile, graded: Mapping[SubmittedFile, Results]) -> str:
+    """Say which other file makes the result in this column doubtful, or return ""."""
+    ours = graded[best][name].grade
+    for file, results in graded.items():
+        if name not in results:
+            continue
+        theirs = results[name].grade
+        may_be_correct = theirs is Grade.PASSED or (
+            theirs not in _NO_CREDIT and name in file.exercises
+        )
+        # The student was asked for this file, so only the lecturer may set it aside.
+        was_requested = has_given_name(file.path) and bool(file.exercises)
+        loses_credit = ours in _NO_CREDIT and may_be_correct
+        gains_credit = ours is Grade.PASSED and theirs is not Grade.PASSED and was_requested
+        if loses_credit or gains_credit:
+            return f'In {file.name} it is "{theirs}". Keep the file that counts, and grade again.'
+    return ""
+
+
+def _unchecked(name: str, result: ExerciseResult, ungraded: Sequence[SubmittedFile]) -> str:
+    """Name the files that were not graded and may have a better answer, or return ""."""
+    files = [file for file in ungraded if name in file.exercises]
+    if files and result.grade in _NO_CREDIT:
+        return f"A better answer may be in {listed(files)}, which could not be graded."
+    return ""
+
+
+def _undecided(best: SubmittedFile, result: ExerciseResult, doubt: str) -> ExerciseResult:
+    """Leave a result to the lecturer. The reason for a failure becomes the hint."""
+    sentence = f'In {best.name} the result is "{result.grade}". {doubt}'
+    hint = f"{result.sentence} {result.hint}".strip()
+    return replace(
+        result, outcome=Outcome.UNUSABLE, grade=Grade.ERROR, sentence=sentence, hint=hint
+    )
+
+
+def _passed(results: Results) -> set[str]:
+    return {name for name, result in results.items() if result.grade is Grade.PASSED}
+
+
+def _summary(results: Results) -> str:
+    return ", ".join(result.grade for result in results.values())

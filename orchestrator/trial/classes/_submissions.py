@@ -1,7 +1,9 @@
-"""The students in a folder of submissions, and the file of answers of each. No file is executed."""
+"""The students in a folder of submissions, and the files of each that may have answers."""
 
 import os
-from collections.abc import Iterator, Mapping, Sequence
+import zipfile
+import zlib
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path
@@ -9,37 +11,44 @@ from typing import Final, NamedTuple
 
 from orchestrator.trial.classes._submitted_files import (
     Kind,
+    SubmittedFile,
+    examine,
     has_given_name,
     is_archive,
-    kind_of,
-    text_of,
+    is_python_file,
+    is_test_of_answers,
+    role_classes,
 )
 from paxos._exercises.file import FILE_NAME
 from paxos._exercises.grade import Grade
 
+GRADED_LIMIT_COUNT: Final = 8
+"""How many distinct files of one student are graded."""
+
 _FILE_LIMIT_COUNT: Final = 5_000
 _LISTED_COUNT: Final = 5
 _TOOL_FOLDERS: Final = frozenset({"__MACOSX", "__pycache__", "node_modules", "site-packages"})
-_NOT_SUBMISSIONS: Final = (Kind.EXCLUDED, Kind.UNKNOWN, Kind.TEXT)
-"""The kinds of file that do not count as a student if they are outside any student's folder."""
+_ENVIRONMENT_FOLDERS: Final = frozenset({"bin", "etc", "include", "lib", "scripts", "share"})
 
 
 @dataclass(frozen=True, slots=True)
 class Submission:
-    """One row of the grades.
+    """The files of one student, which give one row of the grades.
 
     Attributes:
         student: the name of the student's folder or file.
-        path: the file to grade. If there is a ``problem``, it may be the student's folder.
+        path: that folder or file.
         problem: why there is nothing to grade. Every exercise then gets the result ``grade``.
-        note: the student's other files that may have answers, and were not graded.
+        candidates: the distinct files to grade. The earlier one wins a tie.
+        ungraded: the other files that may have answers.
     """
 
     student: str
     path: str
     problem: str = ""
     grade: Grade = Grade.ERROR
-    note: str = ""
+    candidates: tuple[SubmittedFile, ...] = ()
+    ungraded: tuple[SubmittedFile, ...] = ()
 
 
 class Found(NamedTuple):
@@ -55,88 +64,131 @@ def in_folder(folder: Path, ignored: Sequence[Path] = ()) -> Found:
     visible = (one for one in folder.iterdir() if _may_be_student(one))
     entries = [one for one in visible if os.path.realpath(one) not in skipped]
     entries.sort(key=lambda one: one.name.casefold())
-    students = list(filter(_is_submission, entries))
-    other_files = [one.name for one in entries if one not in students]
+    kinds = {one: _loose_kind(one) for one in entries}
+    other_files = [one.name for one in entries if kinds[one] in (Kind.OURS, Kind.TEXT)]
+    documents = [one for one in entries if kinds[one] is Kind.UNREAD]
+    students = [one for one in entries if one.name not in other_files]
     # An archive often unpacks to a single folder around the students.
-    if len(students) == 1 and students[0].is_dir() and not students[0].is_symlink():
-        inner = in_folder(students[0], ignored)
-        has_several = inner.submissions and len([*inner.submissions, *inner.other_files]) > 1
-        is_one_student = other_files and any(map(has_given_name, students[0].iterdir()))
-        if has_several and not is_one_student:
-            return Found(inner.submissions, other_files + inner.other_files)
+    match [one for one in students if one not in documents]:
+        case [wrapper] if wrapper.is_dir() and not wrapper.is_symlink():
+            inner = in_folder(wrapper, ignored)
+            has_several = inner.submissions and len([*inner.submissions, *inner.other_files]) > 1
+            is_one_student = entries[1:] and any(map(has_given_name, wrapper.iterdir()))
+            if has_several and not is_one_student:
+                outer = [_search(one.name, one) for one in documents]
+                return Found(inner.submissions + outer, other_files + inner.other_files)
     return Found([_search(one.name, one) for one in students], other_files)
 
 
 def from_paths(paths: Sequence[str]) -> list[Submission]:
-    """Take each path as one student's submission. A named file is graded whatever it contains."""
-    return [
-        _search(student, Path(path))
-        if os.path.isdir(path) or is_archive(path)  # noqa: PTH112 - this raises no OSError
-        else Submission(student, path)
-        for student, path in zip(_short_names(paths), paths, strict=True)
-    ]
+    """Take each path as one student's submission. A Python file is graded whatever it contains."""
+    submissions = []
+    for student, path in zip(_short_names(paths), paths, strict=True):
+        # Unlike the methods of Path, these functions raise no OSError.
+        if os.path.isdir(path) or (os.path.isfile(path) and not is_python_file(path)):  # noqa: PTH112, PTH113
+            submissions.append(_search(student, Path(path)))
+        else:
+            file = SubmittedFile(Path(path), student, Kind.ANSWERS)
+            submissions.append(Submission(student, path, candidates=(file,)))
+    return submissions
 
 
 def is_left_by_tool(path: Path) -> bool:
-    """Return whether a path is hidden, a cache or a virtual environment."""
-    return _is_hidden(path) or _is_environment(path)
+    """Return whether a path is hidden, a cache or a part of a virtual environment."""
+    if path.name.lower() in _ENVIRONMENT_FOLDERS:
+        return _is_environment(path.parent)
+    return _is_hidden(path.name)
 
 
-def _is_submission(entry: Path) -> bool:
+def listed(files: Sequence[SubmittedFile]) -> str:
+    """Name the first few files."""
+    more = f" and {len(files) - _LISTED_COUNT} more" if files[_LISTED_COUNT:] else ""
+    return ", ".join(one.name for one in files[:_LISTED_COUNT]) + more
+
+
+def why_ungraded(files: Sequence[SubmittedFile]) -> str:
+    """Say why these files were not graded, and what to do."""
+    sentences = []
+    if unread := [one for one in files if one.kind in (Kind.UNRUNNABLE, Kind.UNREAD)]:
+        is_packed = is_archive(unread[0].name)
+        remedy = "its content" if is_packed else "a Python file with the answers in their classes"
+        sentences.append(f"Cannot run {listed(unread)}. Replace it with {remedy}, and grade again.")
+    if surplus := [one for one in files if one.code]:
+        sentences.append(
+            f"Did not grade {listed(surplus)}, because the limit is {GRADED_LIMIT_COUNT} files "
+            "for each student. Remove some, and grade again."
+        )
+    if ours := [one for one in files if one.kind is Kind.OURS]:
+        sentences.append(f"Did not grade {listed(ours)}: Paxos Lab's own files earn nothing.")
+    return " ".join(sentences)
+
+
+def _loose_kind(entry: Path) -> Kind | None:
+    """Classify a file outside the students' folders. Return ``None`` if it is surely a student's."""
     if not entry.is_file() or entry.name.lower().endswith(FILE_NAME):
-        return True
+        return None
     try:
-        return kind_of(entry, entry.parent) not in _NOT_SUBMISSIONS
+        file = examine(entry, entry.parent)
     except OSError:
-        return True  # Its row reports the error.
+        return None  # Its row reports the error.
+    return Kind.TEXT if is_test_of_answers(file) else file.kind
 
 
 def _search(student: str, entry: Path) -> Submission:
     try:
-        files = list(islice(_files(entry), _FILE_LIMIT_COUNT + 1))
-        if len(files) > _FILE_LIMIT_COUNT:
+        paths = list(islice(_files(entry), _FILE_LIMIT_COUNT + 1))
+        if len(paths) > _FILE_LIMIT_COUNT:
             problem = f"There are more than {_FILE_LIMIT_COUNT:,} files. Keep only the answers."
             return Submission(student, str(entry), problem)
-        kinds = {one: kind_of(one, entry.parent if one == entry else entry) for one in files}
-        return _choose(student, entry, kinds)
+        paths.sort(key=_preference)
+        files = [examine(one, entry.parent if one == entry else entry) for one in paths]
+        return _submission(student, str(entry), files)
     except OSError as error:
         return Submission(student, str(entry), f"{error.filename}: {error.strerror}.")
 
 
-def _choose(student: str, entry: Path, kinds: Mapping[Path, Kind]) -> Submission:
-    """Choose the file with answers, by its name if there are several."""
+def _preference(path: Path) -> tuple[bool, bool, int]:
+    """Order a student's files for a tie, and for the limit."""
+    return not has_given_name(path), not is_python_file(path.name), len(path.parts)
 
-    def files(*wanted: Kind) -> list[Path]:
-        return [path for path, kind in kinds.items() if kind in wanted]
 
-    def listed(paths: Sequence[Path]) -> str:
-        names = [one.name if one == entry else str(one.relative_to(entry)) for one in paths]
-        more = f" and {len(names) - _LISTED_COUNT} more" if names[_LISTED_COUNT:] else ""
-        return ", ".join(names[:_LISTED_COUNT]) + more
+def _submission(student: str, path: str, files: Sequence[SubmittedFile]) -> Submission:
+    def of_kind(*kinds: Kind) -> list[SubmittedFile]:
+        return [one for one in files if one.kind in kinds]
 
-    def ungraded(problem: str, grade: Grade = Grade.ERROR) -> Submission:
-        return Submission(student, str(entry), problem, grade)
+    answers = of_kind(Kind.ANSWERS)
+    # The classes may inherit their answers. If they do not, the grader says what each one lacks.
+    unanswered = [
+        one
+        for one in of_kind(Kind.NO_ANSWERS)
+        if has_given_name(one.path) or role_classes(one.code)
+    ]
+    distinct: dict[str, SubmittedFile] = {}
+    for file in answers + unanswered:
+        distinct.setdefault(file.code, file)
+    # A document beside the answers is taken to be a report.
+    unread = of_kind(Kind.UNRUNNABLE) if answers else of_kind(Kind.UNRUNNABLE, Kind.UNREAD)
+    ungraded = [one for one in unread if not _is_unpacked(one, files)] + of_kind(Kind.OURS)
+    if runnable := tuple(distinct.values()):
+        candidates, surplus = runnable[:GRADED_LIMIT_COUNT], runnable[GRADED_LIMIT_COUNT:]
+        return Submission(student, path, candidates=candidates, ungraded=(*ungraded, *surplus))
+    if ungraded:
+        return Submission(student, path, why_ungraded(ungraded))
+    problem = f"No answers were found in {listed(files)}." if files else "There is no file."
+    return Submission(student, path, problem, Grade.MISSING)
 
-    if not files(Kind.ANSWERS, Kind.RESERVE) and (unreadable := files(Kind.UNREADABLE)):
-        remedy = "Unpack it" if is_archive(unreadable[0].name) else f"Save its code as {FILE_NAME}"
-        return ungraded(f"Cannot read {listed(unreadable)}. {remedy}, and grade again.")
-    # A file without answers is still graded, because that explains what each exercise lacks.
-    candidates = files(Kind.ANSWERS) or files(Kind.UNANSWERED) or files(Kind.RESERVE)
-    candidates = list(filter(has_given_name, candidates)) or candidates
-    if not candidates and (unused := files(Kind.EXCLUDED, Kind.UNKNOWN)):
-        return ungraded(
-            f"Not graded: {listed(unused)}. Answers must be the student's own Python code, "
-            "and not in a backup, a test or a report."
-        )
-    if not candidates:
-        problem = f"No answers were found in {listed([*kinds])}." if kinds else "There is no file."
-        return ungraded(problem, Grade.MISSING)
-    if len({(text_of(one) or "").strip() for one in candidates}) > 1:
-        return ungraded(f"Several files differ: {listed(candidates)}. Keep one, and grade again.")
-    with_code = files(Kind.ANSWERS, Kind.RESERVE, Kind.UNANSWERED, Kind.UNREADABLE, Kind.EXCLUDED)
-    others = [one for one in with_code if one not in candidates]
-    note = f"Graded {listed(candidates[:1])}, and not {listed(others)}." if others else ""
-    return Submission(student, str(candidates[0]), note=note)
+
+def _is_unpacked(archive: SubmittedFile, files: Sequence[SubmittedFile]) -> bool:
+    """Return whether a file is a ZIP archive whose code is also among the student's other files."""
+    try:
+        with zipfile.ZipFile(archive.path) as opened:
+            members = opened.infolist()
+    except (zipfile.BadZipFile, NotImplementedError, ValueError):
+        return False
+    present = {zlib.crc32(one.path.read_bytes()) for one in files if one.code}
+    visible = (one for one in members if not any(map(_is_hidden, one.filename.split("/"))))
+    code = {one.CRC for one in visible if one.file_size and is_python_file(one.filename)}
+    return bool(code) and code <= present
 
 
 def _files(entry: Path) -> Iterator[Path]:
@@ -150,7 +202,7 @@ def _files(entry: Path) -> Iterator[Path]:
 
 def _may_be_student(entry: Path) -> bool:
     """Leave out what tools leave behind, but not a student's folder that is also an environment."""
-    if _is_hidden(entry):
+    if _is_hidden(entry.name):
         return False
     return not _is_environment(entry) or _search(entry.name, entry).grade is not Grade.MISSING
 
@@ -159,9 +211,9 @@ def _is_environment(path: Path) -> bool:
     return os.path.lexists(path / "pyvenv.cfg")
 
 
-def _is_hidden(path: Path) -> bool:
+def _is_hidden(name: str) -> bool:
     """Recognise what tools leave behind, such as .git or __pycache__."""
-    return path.name.startswith(".") or path.name in _TOOL_FOLDERS
+    return name.startswith(".") or name in _TOOL_FOLDERS
 
 
 def _short_names(names: Sequence[str]) -> list[str]:

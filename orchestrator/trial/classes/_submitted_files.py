@@ -1,9 +1,10 @@
-"""The kinds of files that students hand in. No file is executed."""
+"""The kinds of files that students hand in, judged by their content. No file is executed."""
 
 import ast
 import enum
 import re
 import warnings
+from dataclasses import dataclass
 from functools import cache
 from pathlib import Path, PurePath
 from typing import Final
@@ -17,42 +18,47 @@ from paxos._exercises.texts import EXERCISES
 
 _SIZE_LIMIT_BYTES: Final = 1 << 20
 _ARCHIVES: Final = (".zip", ".tar", ".tgz", ".gz", ".bz2", ".xz", ".7z", ".rar")
-_STEM: Final = FILE_NAME.removesuffix(".py")
+_PROJECT_FOLDERS: Final = ("paxos", "tests", "docs", "web")
 _NAMES: Final = frozenset(one.name for one in EXERCISES)
 _METHOD: Final = re.compile(rf"(?m)^[ \t]*def +({'|'.join(_NAMES)})\b")
-_METHOD_IN_MARKUP: Final = re.compile(rf"def\b.{{1,200}}({'|'.join(_NAMES)})")
-_CLASS: Final = re.compile(r"(?m)^[ \t]*class (\w+) *\(.*(?:Acceptor|Proposer|Learner)\b")
-_IMPORTS_ANSWERS: Final = re.compile(rf"(?m)^[ \t]*(from|import) +{_STEM}\b")
-_GIVEN_NAME: Final = re.compile(rf"{_STEM}( ?\(\d+\)|-\d+)?\.py(\.txt)?", re.IGNORECASE)
-_OWNERS: Final = frozenset(one.owner for one in EXERCISES)
-_BACKUP_OR_TEST: Final = re.compile(
-    rf"(~|\.bak|\.orig)$|{_STEM}[\W_]*(backup|old)[\W\d_]*\.py$|(^|/)tests/"
-)
-_MAYBE_BACKUP_OR_TEST: Final = re.compile(
-    r"(?<![a-z])((backups?|old)(?![a-z])|tests?(?![a-z])[^/]*$)"
-)
-"""These words may also be part of the name of a student or an assignment."""
+_METHOD_IN_MARKUP: Final = re.compile(rf"\bdef\b.{{1,200}}?\b({'|'.join(_NAMES)})\b")
+_CLASS: Final = re.compile(r"(?m)^[ \t]*class +(\w+) *([(:].*)")
+_IMPORTS_ANSWERS: Final = re.compile(r"(?m)^[ \t]*(from|import) +my_paxos\b")
+_GIVEN_NAME: Final = re.compile(r"my_paxos( ?\(\d+\)|-\d+)?\.py(\.txt)?", re.IGNORECASE)
 
 
 class Kind(enum.Enum):
     """What a file means for the grade."""
 
     ANSWERS = enum.auto()
-    """Python code with a role's class, and an exercise that is not empty."""
-    RESERVE = enum.auto()
-    """Answers under the name of a backup or a test, which count only if no other file is there."""
-    UNANSWERED = enum.auto()
-    """The file of the exercises, without any answer."""
-    OTHER_CODE = enum.auto()
-    """Any other Python file."""
-    UNREADABLE = enum.auto()
-    """An archive, a notebook or a document that probably contains the answers."""
-    EXCLUDED = enum.auto()
-    """A backup, a test, a report or one of Paxos Lab's files, with code like an answer."""
-    UNKNOWN = enum.auto()
+    """Text with a class and an exercise that is not empty, under any name."""
+    NO_ANSWERS = enum.auto()
+    """Any other Python code, such as the untouched exercises."""
+    UNRUNNABLE = enum.auto()
+    """Code that looks like answers but cannot be run, as in a notebook or an archive."""
+    UNREAD = enum.auto()
     """A file that is not text, or is too large to be read."""
+    OURS = enum.auto()
+    """One of Paxos Lab's own files."""
     TEXT = enum.auto()
     """Any other text."""
+
+
+@dataclass(frozen=True, slots=True)
+class SubmittedFile:
+    """One file of a student.
+
+    Attributes:
+        name: the path below the student's folder.
+        exercises: the names of the exercises that the file may answer.
+        code: the text of a file that can be graded.
+    """
+
+    path: Path
+    name: str
+    kind: Kind
+    exercises: frozenset[str] = frozenset()
+    code: str = ""
 
 
 def is_archive(name: str) -> bool:
@@ -70,77 +76,84 @@ def has_given_name(path: PurePath) -> bool:
     return bool(_GIVEN_NAME.fullmatch(path.name))
 
 
-def kind_of(path: Path, folder: Path) -> Kind:
-    """Classify a file. Only the part of its path below ``folder`` says what it is."""
-    if is_archive(path.name):
-        return Kind.UNREADABLE
-    place, text = path.relative_to(folder).as_posix().lower(), text_of(path)
+def role_classes(text: str) -> set[str]:
+    """Return the names of the classes in a text that extend a role."""
+    roles = ("Acceptor", "Proposer", "Learner")
+    return {name for name, bases in _CLASS.findall(text) if any(one in bases for one in roles)}
+
+
+def is_test_of_answers(file: SubmittedFile) -> bool:
+    """Return whether a file imports the answers, and has none of the supplied classes itself."""
+    has_supplied_class = any(one.owner in role_classes(file.code) for one in EXERCISES)
+    return not has_supplied_class and bool(_IMPORTS_ANSWERS.search(file.code))
+
+
+def examine(path: Path, folder: Path) -> SubmittedFile:
+    """Read and classify a file in a student's folder."""
+    name = path.relative_to(folder).as_posix()
+    if _is_part_of_project(path, folder):
+        return SubmittedFile(path, name, Kind.OURS)
     with warnings.catch_warnings(action="ignore"):  # They would be about the student's code.
-        kind = _kind_by_content(path.name.lower(), text)
-    if _BACKUP_OR_TEST.search(place) or _is_not_own_work(text or ""):
-        return Kind.TEXT if kind in (Kind.TEXT, Kind.OTHER_CODE) else Kind.EXCLUDED
-    if kind is Kind.ANSWERS and _MAYBE_BACKUP_OR_TEST.search(place):
-        return Kind.RESERVE
-    return Kind.UNANSWERED if kind is Kind.OTHER_CODE and has_given_name(path) else kind
+        text = _text_of(path)
+        kind, exercises = _classify(path.name, text)
+    code = (text or "").strip() if kind in (Kind.ANSWERS, Kind.NO_ANSWERS) else ""
+    return SubmittedFile(path, name, kind, exercises, code)
 
 
-def text_of(path: Path) -> str | None:
+def _text_of(path: Path) -> str | None:
     """Return a file's text, or ``None`` if it cannot be a program's source."""
-    if path.stat().st_size > _SIZE_LIMIT_BYTES:
+    if is_archive(path.name) or path.stat().st_size > _SIZE_LIMIT_BYTES:
         return None
-    with warnings.catch_warnings(action="ignore"):
-        text = decoded(path.read_bytes())
-    return None if "\0" in text else text
+    text = decoded(path.read_bytes())
+    # A PDF file may consist of ASCII characters.
+    return None if "\0" in text or text.startswith("%PDF") else text
 
 
-def _kind_by_content(name: str, text: str | None) -> Kind:
-    is_meant_as_code = is_python_file(name) or _STEM in name
-    if text is None or name.endswith(".pdf"):  # A PDF file may consist of ASCII characters.
-        return Kind.UNREADABLE if is_meant_as_code or name.endswith(".ipynb") else Kind.UNKNOWN
-    if not _METHOD.search(text):
-        if is_python_file(name):
-            return Kind.OTHER_CODE
-        # A notebook or a document keeps the lines of its code inside JSON or markup.
-        has_code = text.lstrip().startswith(("{", "<")) and _METHOD_IN_MARKUP.search(text)
-        return Kind.UNREADABLE if has_code else Kind.TEXT
-    is_plain_text = PurePath(name).suffix in ("", ".txt")
-    if is_python_file(name) or (is_plain_text and (is_meant_as_code or _has_no_prose(text))):
-        return Kind.ANSWERS if _has_answers(text) else Kind.UNANSWERED
-    return Kind.UNREADABLE if is_meant_as_code else Kind.EXCLUDED
+def _classify(name: str, text: str | None) -> tuple[Kind, frozenset[str]]:
+    """Return a file's kind, and the exercises that it may answer."""
+    if text is None:
+        is_code = is_python_file(name) or is_archive(name) or name.lower().endswith(".ipynb")
+        return Kind.UNRUNNABLE if is_code else Kind.UNREAD, _NAMES
+    if (classes := _defining_classes(text)) and classes <= _our_classes():
+        return Kind.OURS, frozenset()
+    if answered := _answered(text):
+        return Kind.ANSWERS if _CLASS.search(text) else Kind.UNRUNNABLE, answered
+    # A notebook or a document keeps the lines of its code inside JSON or markup.
+    is_markup = text.lstrip().startswith(("{", "<"))
+    if _METHOD.search(text) or (is_python_file(name) and not is_markup):
+        return Kind.NO_ANSWERS, frozenset()
+    quoted = frozenset(_METHOD_IN_MARKUP.findall(text))
+    return Kind.UNRUNNABLE if quoted else Kind.TEXT, quoted
 
 
-def _is_not_own_work(text: str) -> bool:
-    """Return whether a file has only Paxos Lab's classes, or imports the answers, as a test does."""
-    classes = set(_CLASS.findall(text))
-    if classes and classes <= _our_classes():
-        return True
-    return classes.isdisjoint(_OWNERS) and bool(_IMPORTS_ANSWERS.search(text))
+def _answered(text: str) -> frozenset[str]:
+    """Return the exercises that have a method that is not empty. The method may be invalid."""
+    names = _METHOD.findall(text)
+    try:
+        tree = ast.parse(without_syntax_errors(text)[0] if names else "")
+    except SyntaxError:
+        return frozenset(names)
+    methods = (one for one in ast.walk(tree) if isinstance(one, ast.FunctionDef))
+    empty = [one.name for one in methods if has_empty_body(one)]
+    return frozenset(name for name in names if names.count(name) > empty.count(name))
+
+
+def _defining_classes(text: str) -> set[str]:
+    """Return what identifies a file: its subclasses of the roles, or else its class statements."""
+    return role_classes(text) or {name + bases for name, bases in _CLASS.findall(text)}
 
 
 @cache
-def _our_classes() -> frozenset[str]:
-    """Return the names of the role classes in Paxos Lab's source and examples."""
+def _our_classes() -> set[str]:
+    """Return the classes that identify the files of Paxos Lab's source and examples."""
     files = [*Path(paxos.__file__).parent.rglob("*.py"), *(PROJECT / "examples").glob("*.py")]
     texts = (one.read_text(encoding="utf-8") for one in files)
-    return frozenset(name for text in texts for name in _CLASS.findall(text))
+    return {name for text in texts for name in _defining_classes(text)}
 
 
-def _has_no_prose(text: str) -> bool:
-    """Return whether a text is Python code, with syntax errors at most inside its classes."""
-    try:
-        return all(one.owner for one in without_syntax_errors(text)[1])
-    except SyntaxError:
-        return False
-
-
-def _has_answers(text: str) -> bool:
-    """Return whether a file has a role's class, and an exercise that is not empty."""
-    if not _CLASS.search(text):
-        return False
-    try:
-        valid, _ = without_syntax_errors(text)
-    except SyntaxError:
-        return True
-    methods = (one for one in ast.walk(ast.parse(valid)) if isinstance(one, ast.FunctionDef))
-    empty_count = sum(one.name in _NAMES and has_empty_body(one) for one in methods)
-    return len(_METHOD.findall(text)) > empty_count
+def _is_part_of_project(path: Path, folder: Path) -> bool:
+    """Return whether a file is in a clone of Paxos Lab, whose manual and tests contain answers."""
+    parents = (folder / one for one in path.relative_to(folder).parents[:-1])
+    return path.name != FILE_NAME and any(
+        one.name in _PROJECT_FOLDERS and (one.parent / "paxos/protocol").is_dir() for one in parents
+    )

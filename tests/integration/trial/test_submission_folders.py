@@ -5,41 +5,49 @@ import os
 import shutil
 import subprocess
 import sys
+import zipfile
 from pathlib import Path
 
 import pytest
 
-from orchestrator.trial.classes._submissions import from_paths, in_folder
+from orchestrator.trial.classes._submissions import GRADED_LIMIT_COUNT, from_paths, in_folder
 from paxos._exercises.file import assembled, skeleton
+from paxos._exercises.grade import Grade
 from tests.released.grades import csv_rows
-from tests.support.core.submissions import FIRST_ONLY, RIGHT, SAVED, SOLUTIONS
+from tests.support.core.submissions import (
+    FIRST_ONLY,
+    RIGHT,
+    SAVED,
+    SOLUTIONS,
+    file_with,
+    initials_of,
+    rows_of,
+    write,
+)
 from tests.support.paths import ROOT
 
 EXAMPLE = (ROOT / "examples/acceptor_class.py").read_text()
 NOTEBOOK = json.dumps({"cells": [{"source": RIGHT.splitlines(keepends=True)}]}, indent=1)
 SUBCLASS = "class Mute(MyAcceptor):\n    def on_prepare(self, *_):\n        return self, []\n"
-NEVER_GRADED = {
-    "my_paxos.py~": RIGHT,
-    "my_paxos.py.bak": RIGHT,
-    "my_paxos_old.py": RIGHT,
-    "README.md": f"# My answers\n\n```python\n{RIGHT}```\n",
-    "report.txt": f"This is what I have written:\n\n{RIGHT}",
-    "tests/reference.py": RIGHT,
-    "check.py": f"from my_paxos import *\n{SUBCLASS}",
+TEST = f"from my_paxos import *\n{SUBCLASS}"
+OURS = {
     "acceptor_class.py": EXAMPLE,
     "renamed.py": f"# My notes\n{EXAMPLE}".replace("\n", "\r\n"),
     "variant.py": (ROOT / "paxos/variants/acceptors/accepts_once.py").read_text(),
 }
 
 
-def write(folder, files):
-    for name, content in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_bytes(content if isinstance(content, bytes) else content.encode())
-
-
 def outcomes(found):
-    return {one.student: one.grade if one.problem else Path(one.path).name for one in found}
+    return {
+        student: row.submission.grade if row.submission.problem else Path(row.path).name
+        for student, row in rows_of(found).items()
+    }
+
+
+def row_of(folder, files):
+    write(folder, files)
+    (row,) = rows_of(from_paths([str(folder)])).values()
+    return row
 
 
 @pytest.mark.parametrize("wrapper", ["", "Assignment 1"])
@@ -50,7 +58,7 @@ def test_every_student_folder_has_one_file_or_a_reason(tmp_path, wrapper):
         "nested/hw/final/answers.TXT": SAVED["UTF-16"],
         "nested/__MACOSX/._answers.TXT": b"\0\5",
         "nested/env/pyvenv.cfg": "",
-        "nested/env/other.py": FIRST_ONLY,
+        "nested/env/bin/other.py": FIRST_ONLY,
         "copies/a.py": RIGHT,
         "copies/b.py": SAVED["BOM and CRLF"],
         "invalid/mine.py": skeleton().replace("        ...", "        return (", 1),
@@ -71,43 +79,44 @@ def test_every_student_folder_has_one_file_or_a_reason(tmp_path, wrapper):
         "copies": "a.py",
         "invalid": "mine.py",
         "untouched": "my_paxos.py",
-        "versions": "error",
+        "versions": "a.py",
         "packed": "error",
         "report": "error",
         "nothing": "missing",
     }
-    assert "a.py, b.py" in found["versions"].problem
+    rows = rows_of(found.values())
+    assert "b.py: passed, missing, missing, missing, missing." in rows["versions"].notes
+    assert not rows["copies"].notes
     assert "work.ZIP" in found["packed"].problem
-    assert "my_paxos.py" in found["renamed"].note
+    assert "my_paxos.py" in " ".join(rows["renamed"].notes)
     named = from_paths([str(tmp_path / wrapper / one) for one in found])
     assert named == list(found.values())
 
 
 def test_every_file_of_a_flat_list_is_reported_except_the_grades(tmp_path):
     files = {"ada_1_my_paxos.py": RIGHT, "bo_2_my_paxos-1.py": RIGHT}
-    write(tmp_path, files | {"cy_3.zip": "", "di_4.pdf": "", "grades.csv": ""})
-    expected = {name: name for name in files} | {"cy_3.zip": "error"}
+    write(tmp_path, files | {"cy_3.zip": "", "di_4.pdf": "%PDF", "index.txt": "", "grades.csv": ""})
+    expected = {name: name for name in files} | {"cy_3.zip": "error", "di_4.pdf": "error"}
     found = in_folder(tmp_path, [tmp_path / "grades.csv"])
-    assert (outcomes(found.submissions), found.other_files) == (expected, ["di_4.pdf"])
+    assert (outcomes(found.submissions), found.other_files) == (expected, ["index.txt"])
 
 
 def test_student_is_not_mistaken_for_the_folder_of_a_tool(tmp_path):
     environment = {"pyvenv.cfg": "", "lib/python3/site-packages/other.py": FIRST_ONLY}
     write(tmp_path / "venv", environment)
     write(tmp_path / "ada", environment | {"my_paxos.py": RIGHT})
+    write(tmp_path / "bo/hw", environment | {"my_paxos.py": RIGHT})
     # An archiver may replace each letter outside ASCII with an underscore.
     write(tmp_path, {"___17/my_paxos.py": RIGHT, "__pycache__/my_paxos.pyc": b"\0"})
     assert outcomes(in_folder(tmp_path).submissions) == {
         "ada": "my_paxos.py",
+        "bo": "my_paxos.py",
         "___17": "my_paxos.py",
     }
 
 
-ONLY_ALONE = dict.fromkeys(["Backup 2/my_paxos.py", "test_paxos.py", "tom_old_my_paxos.py"], RIGHT)
-
-
-@pytest.mark.parametrize("name", NEVER_GRADED | ONLY_ALONE)
-def test_other_file_neither_outranks_the_answers_nor_earns_points(tmp_path, name):
+@pytest.mark.parametrize("name", OURS)
+def test_our_own_file_neither_outranks_the_answers_nor_earns_points(tmp_path, name):
     own_files = {
         "answered": {"my_paxos.py": FIRST_ONLY},
         "renamed": {"solution.py": FIRST_ONLY},
@@ -116,20 +125,51 @@ def test_other_file_neither_outranks_the_answers_nor_earns_points(tmp_path, name
         "none": {},
     }
     for student, files in own_files.items():
-        write(tmp_path / student, files | {name: (NEVER_GRADED | ONLY_ALONE)[name]})
-    found = {one.student: one for one in in_folder(tmp_path).submissions}
-    assert bool(found.pop("none").problem) == (name in NEVER_GRADED)
-    for student, submission in found.items():
-        assert Path(submission.path) == tmp_path / student / next(iter(own_files[student]))
-        assert name in submission.note
+        write(tmp_path / student, files | {name: OURS[name]})
+    rows = rows_of(in_folder(tmp_path).submissions)
+    assert name in rows.pop("none").submission.problem
+    for student, row in rows.items():
+        graded = [one.path for one in row.submission.candidates]
+        assert graded == [tmp_path / student / next(iter(own_files[student]))]
+        assert name in " ".join(row.notes)
 
 
-def test_given_name_comes_first_among_files_with_answers(tmp_path):
-    write(tmp_path / "ada", {"a.py": RIGHT, "Test 1/My_Paxos.py": FIRST_ONLY, "z.py": RIGHT})
-    write(tmp_path / "bo", {"a/my_paxos.py": RIGHT, "b/my_paxos.py": FIRST_ONLY})
-    write(tmp_path / "cy", {"my_paxos (1).py": RIGHT, "my_paxos.py": FIRST_ONLY})
-    expected = {"ada": "My_Paxos.py", "bo": "error", "cy": "error"}
-    assert outcomes(in_folder(tmp_path).submissions) == expected
+@pytest.mark.parametrize(
+    ("files", "best", "expected"),
+    [
+        ({"my_paxos.py": "mmmmm", "Test 2 answers.py": "ppfpp"}, "Test 2 answers.py", "ppfpp"),
+        ({"my_paxos.py": "mmmmm", "mine.py": "fffmm"}, "mine.py", "fffmm"),
+        ({"my_paxos.py": "ppfpp", "my_paxos_final.py": "ppppp"}, "my_paxos_final.py", "ppepp"),
+        ({"my_paxos.py": "pmfmm", "my_paxos.py.bak": "ppfpf"}, "my_paxos.py.bak", "pefef"),
+        ({"my_paxos.py": "pfmmm", "my_paxos (1).py": "ppmmm"}, "my_paxos (1).py", "pemmm"),
+        ({"a.py": "ppfpp", "hw/My_Paxos.py": "ppmpp"}, "hw/My_Paxos.py", "ppmpp"),
+        ({"my_paxos.py": "ppfpp", "old.py": "pmmmm"}, "my_paxos.py", "ppfpp"),
+        ({"draft.py": "ppfpp", "final.py": "ppppp"}, "final.py", "ppppp"),
+        ({"acceptor.py": "ppmmm", "proposer.py": "mmpmf"}, "acceptor.py", "ppemm"),
+    ],
+)
+def test_file_that_passes_the_most_gives_the_row(tmp_path, files, best, expected):
+    row = row_of(tmp_path, {name: file_with(initials) for name, initials in files.items()})
+    assert (row.path, initials_of(row)) == (str(tmp_path / best), expected)
+    assert all(name in " ".join(row.notes) for name in files)
+
+
+def test_files_beyond_the_limit_are_named_and_cost_no_grade(tmp_path):
+    files = {f"{n}.py": file_with("pffmm") + f"# {n}" for n in range(GRADED_LIMIT_COUNT)}
+    assert initials_of(row_of(tmp_path, files)) == "pffmm"
+    row = row_of(tmp_path, {"last.py": file_with("ppmmm")})
+    assert len(row.submission.candidates) == GRADED_LIMIT_COUNT
+    assert initials_of(row) == "pefmm"
+    assert "last.py" in " ".join(row.notes)
+
+
+def test_archive_leaves_a_failure_to_the_lecturer_until_it_is_unpacked(tmp_path):
+    with zipfile.ZipFile(tmp_path / "work.zip", "w") as archive:
+        archive.writestr("hw/my_paxos.py", file_with("ppfpp"))
+        archive.writestr("__MACOSX/hw/._my_paxos.py", "attributes")
+    assert initials_of(row_of(tmp_path, {"draft.py": file_with("pffpp")})) == "peepp"
+    shutil.unpack_archive(tmp_path / "work.zip", tmp_path)
+    assert initials_of(row_of(tmp_path, {"report.pdf": "%PDF"})) == "ppfpp"
 
 
 @pytest.mark.parametrize(
@@ -152,7 +192,9 @@ def test_single_folder_is_a_student_or_is_around_the_students(tmp_path):
     write(tmp_path / "b", {"export/ada.py": RIGHT, "export/bo.pdf": b"%PDF"})
     assert outcomes(in_folder(tmp_path / "a").submissions) == {"ada": "my_paxos.py"}
     found = in_folder(tmp_path / "b")
-    assert (outcomes(found.submissions), found.other_files) == ({"ada.py": "ada.py"}, ["bo.pdf"])
+    assert outcomes(found.submissions) == {"ada.py": "ada.py", "bo.pdf": "error"}
+    write(tmp_path / "b", {"task.pdf": b"%PDF"})
+    assert list(outcomes(in_folder(tmp_path / "b").submissions)) == ["ada.py", "bo.pdf", "task.pdf"]
 
 
 @pytest.mark.parametrize("own_file", [skeleton(), FIRST_ONLY], ids=["untouched", "answered"])
@@ -161,7 +203,8 @@ def test_clone_of_the_project_does_not_compete(tmp_path, own_file):
         shutil.copytree(ROOT / part, tmp_path / "ada" / part)
     write(tmp_path / "ada", {"examples/acceptor_class.py": EXAMPLE, "my_paxos.py": own_file})
     (found,) = from_paths([str(tmp_path / "ada")])
-    assert (Path(found.path), found.problem) == (tmp_path / "ada/my_paxos.py", "")
+    assert [one.path for one in found.candidates] == [tmp_path / "ada/my_paxos.py"]
+    assert initials_of(row_of(tmp_path / "ada", {}))[1:] == "mmmm"
 
 
 @pytest.mark.parametrize(
@@ -171,15 +214,17 @@ def test_clone_of_the_project_does_not_compete(tmp_path, own_file):
         {"answers.ipynb": NOTEBOOK, "my_paxos.py": skeleton()},
         {"answers.html": f"<pre>{RIGHT.replace('def ', '<b>def</b> ')}</pre>"},
         {"answers.docx": b"PK\3\4\0"},
+        {"answers.docx": b"PK\3\4\0", "my_paxos.py": skeleton()},
+        {"my_paxos.py": "\n".join(SOLUTIONS.values())},
         {"my_paxos.py": RIGHT + "#" * (1 << 20)},
         {"my_paxos.py": EXAMPLE},
     ],
 )
 def test_work_that_cannot_be_graded_is_an_error(tmp_path, files):
-    write(tmp_path, files)
-    (found,) = from_paths([str(tmp_path)])
-    assert found.grade == "error"
-    assert next(iter(files)) in found.problem
+    row = row_of(tmp_path, files)
+    for result in row.results.values():
+        assert result.grade is Grade.ERROR
+        assert next(iter(files)) in result.sentence
 
 
 @pytest.mark.parametrize("wrapper", ["", "Assignment 1"])
@@ -188,15 +233,14 @@ def test_loose_file_is_a_student_or_is_listed_once(tmp_path, wrapper):
         "old_1_my_paxos.py": RIGHT,
         "test_student_2.py": FIRST_ONLY,
         "cy_3.py": "",
+        "gil_7_report.pdf": b"%PDF\0",
         "fay_6_my_paxos.py": EXAMPLE,
         "di_4.ipynb": NOTEBOOK,
         "ed_5_my_paxos.docx": b"PK\3\4\0",
     }
     others = {
         "old_1.txt": "Name: Old\nFiles: my_paxos.py\nComment: pick_value was hard\n",
-        "old_1_my_paxos.py~": RIGHT,
-        "old_1_report.pdf": b"%PDF\0",
-        "old_1_check.py": NEVER_GRADED["check.py"],
+        "old_1_check.py": TEST,
         "old_1_acceptor_class.py": EXAMPLE,
         "metadata.yml": "old_1: {score: 0}\n",
     }
@@ -208,6 +252,7 @@ def test_loose_file_is_a_student_or_is_listed_once(tmp_path, wrapper):
         "old_1_my_paxos.py": "old_1_my_paxos.py",
         "test_student_2.py": "test_student_2.py",
         "cy_3.py": "missing",
+        "gil_7_report.pdf": "error",
         "fay_6_my_paxos.py": "error",
         "di_4.ipynb": "error",
         "ed_5_my_paxos.docx": "error",
@@ -255,6 +300,26 @@ def test_grading_changes_no_submitted_file_and_lists_the_others(tmp_path):
     ada, bo = csv_rows(tmp_path)
     assert (ada["pick_value"], ada["notes"]) == ("passed", "")
     assert (bo["on_prepare"], bo["pick_value"]) == ("error", "passed")
+
+
+def test_real_grader_finds_the_answers_under_any_name(tmp_path):
+    right = file_with("mmpmm")
+    files = {
+        "ann/my_paxos.py": file_with("mmfmm"),
+        "ann/my_paxos_final.py": right,
+        "bo/my_paxos.py": skeleton(),
+        "bo/README.md": f"# Bo's answers\n\n```python\n{right}```\n",
+        "hill_110_J. Hill HW3": f"Name: Jo Hill\n\n{right}",
+        "lee.pdf": "%PDF",
+    }
+    write(tmp_path / "class", files)
+    run_try(tmp_path, "class", "--csv=grades.csv", "--time=900")
+    assert [(row["file"], row["pick_value"]) for row in csv_rows(tmp_path)] == [
+        ("class/ann/my_paxos_final.py", "error"),
+        ("class/bo/README.md", "passed"),
+        ("class/hill_110_J. Hill HW3", "passed"),
+        ("class/lee.pdf", "error"),
+    ]
 
 
 def test_folder_with_the_name_of_a_program_is_graded_by_the_suggested_command(tmp_path):

@@ -2,7 +2,12 @@
 
 import textwrap
 
+from orchestrator.trial.classes._grading import grade_student
+from orchestrator.trial.classes._results import ExerciseResult
+from orchestrator.trial.report import Outcome
 from paxos._exercises.file import assembled, skeleton
+from paxos._exercises.grade import Grade
+from paxos._exercises.source import decoded
 from tests.support.core.exercise_answers import OTHER_STYLE, SOLUTIONS
 
 RIGHT = assembled(SOLUTIONS)[0]
@@ -141,3 +146,42 @@ def write_submissions(folder, submissions):
         paths[-1].parent.mkdir(parents=True)
         paths[-1].write_bytes(content if isinstance(content, bytes) else content.encode())
     return paths
+
+
+def write(folder, files):
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(content if isinstance(content, bytes) else content.encode())
+
+
+def grade_by_reading(path):
+    """Stand in for the grader, which takes seconds: a method passes if it is our solution."""
+    text, results = decoded(path.read_bytes()), {}
+    for name, solution in SOLUTIONS.items():
+        is_right = textwrap.indent(solution.strip(), "    ") in text
+        is_wrong = textwrap.indent(wrong_answer(name), "    ") in text
+        grade = Grade.PASSED if is_right else Grade.FAILED if is_wrong else Grade.MISSING
+        results[name] = ExerciseResult(Outcome.KEPT if is_right else Outcome.BROKEN, grade=grade)
+    return results
+
+
+def wrong_answer(name):
+    return f"def {name}(self, *given):\n    raise ValueError"
+
+
+def file_with(initials):
+    """Return a file whose five answers are right (p), wrong (f) or untouched (m)."""
+    answers = {
+        name: SOLUTIONS[name] if initial == "p" else wrong_answer(name)
+        for name, initial in zip(SOLUTIONS, initials, strict=True)
+        if initial != "m"
+    }
+    return assembled(answers)[0]
+
+
+def rows_of(submissions):
+    return {one.student: grade_student(one, grade_by_reading) for one in submissions}
+
+
+def initials_of(row):
+    return "".join(result.grade[0] for result in row.results.values())
