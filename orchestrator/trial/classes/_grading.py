@@ -1,5 +1,6 @@
 """Grading of many files with the exercises of "Write Paxos", each in a worker process of its own."""
 
+import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from multiprocessing.pool import ThreadPool
@@ -24,6 +25,7 @@ Results = dict[str, ExerciseResult]
 """Results by the name of their column. ``together`` is checked only if all exercises have passed."""
 
 _NAMES: Final = tuple(one.name for one in EXERCISES)
+_BACKUP_FOLDER: Final = re.compile(r"(?<![a-z])(backups?|old|tests)(?![a-z]).*/", re.IGNORECASE)
 _NO_CREDIT: Final = (Grade.FAILED, Grade.MISSING)
 
 
@@ -109,13 +111,17 @@ def _conflict(name: str, best: SubmittedFile, graded: Mapping[SubmittedFile, Res
         may_be_correct = theirs is Grade.PASSED or (
             theirs not in _NO_CREDIT and name in file.exercises
         )
-        # The student was asked for this file, so only the lecturer may set it aside.
-        was_requested = has_given_name(file.path) and bool(file.exercises)
         loses_credit = ours in _NO_CREDIT and may_be_correct
-        gains_credit = ours is Grade.PASSED and theirs is not Grade.PASSED and was_requested
+        gains_credit = ours is Grade.PASSED and theirs is not Grade.PASSED and _was_requested(file)
         if loses_credit or gains_credit:
             return f'In {file.name} it is "{theirs}". Keep the file that counts, and grade again.'
     return ""
+
+
+def _was_requested(file: SubmittedFile) -> bool:
+    """Return whether a file is the student's ``my_paxos.py``, which only a lecturer may set aside."""
+    is_backup = bool(_BACKUP_FOLDER.search(file.name))
+    return has_given_name(file.path) and bool(file.exercises) and not is_backup
 
 
 def _unchecked(name: str, result: ExerciseResult, ungraded: Sequence[SubmittedFile]) -> str:

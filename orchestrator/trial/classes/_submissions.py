@@ -1,8 +1,6 @@
 """The students in a folder of submissions, and the files of each that may have answers."""
 
 import os
-import zipfile
-import zlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
@@ -15,8 +13,10 @@ from orchestrator.trial.classes._submitted_files import (
     examine,
     has_given_name,
     is_archive,
+    is_hidden,
     is_python_file,
     is_test_of_answers,
+    may_have_other_answers,
     role_classes,
 )
 from paxos._exercises.file import FILE_NAME
@@ -27,7 +27,7 @@ GRADED_LIMIT_COUNT: Final = 8
 
 _FILE_LIMIT_COUNT: Final = 5_000
 _LISTED_COUNT: Final = 5
-_TOOL_FOLDERS: Final = frozenset({"__MACOSX", "__pycache__", "node_modules", "site-packages"})
+_NOT_RUN: Final = (Kind.UNRUNNABLE, Kind.DOCUMENT)
 _ENVIRONMENT_FOLDERS: Final = frozenset({"bin", "etc", "include", "lib", "scripts", "share"})
 
 
@@ -66,7 +66,7 @@ def in_folder(folder: Path, ignored: Sequence[Path] = ()) -> Found:
     entries.sort(key=lambda one: one.name.casefold())
     kinds = {one: _loose_kind(one) for one in entries}
     other_files = [one.name for one in entries if kinds[one] in (Kind.OURS, Kind.TEXT)]
-    documents = [one for one in entries if kinds[one] is Kind.UNREAD]
+    documents = [one for one in entries if kinds[one] in _NOT_RUN]
     students = [one for one in entries if one.name not in other_files]
     # An archive often unpacks to a single folder around the students.
     match [one for one in students if one not in documents]:
@@ -97,7 +97,7 @@ def is_left_by_tool(path: Path) -> bool:
     """Return whether a path is hidden, a cache or a part of a virtual environment."""
     if path.name.lower() in _ENVIRONMENT_FOLDERS:
         return _is_environment(path.parent)
-    return _is_hidden(path.name)
+    return is_hidden(path.name)
 
 
 def listed(files: Sequence[SubmittedFile]) -> str:
@@ -109,7 +109,7 @@ def listed(files: Sequence[SubmittedFile]) -> str:
 def why_ungraded(files: Sequence[SubmittedFile]) -> str:
     """Say why these files were not graded, and what to do."""
     sentences = []
-    if unread := [one for one in files if one.kind in (Kind.UNRUNNABLE, Kind.UNREAD)]:
+    if unread := [one for one in files if one.kind in _NOT_RUN]:
         is_packed = is_archive(unread[0].name)
         remedy = "its content" if is_packed else "a Python file with the answers in their classes"
         sentences.append(f"Cannot run {listed(unread)}. Replace it with {remedy}, and grade again.")
@@ -164,11 +164,13 @@ def _submission(student: str, path: str, files: Sequence[SubmittedFile]) -> Subm
         if has_given_name(one.path) or role_classes(one.code)
     ]
     distinct: dict[str, SubmittedFile] = {}
-    for file in answers + unanswered:
+    for file in sorted(answers + unanswered, key=is_test_of_answers):
         distinct.setdefault(file.code, file)
-    # A document beside the answers is taken to be a report.
-    unread = of_kind(Kind.UNRUNNABLE) if answers else of_kind(Kind.UNRUNNABLE, Kind.UNREAD)
-    ungraded = [one for one in unread if not _is_unpacked(one, files)] + of_kind(Kind.OURS)
+    if answers:  # Then a document is taken to be a report.
+        unread = [one for one in of_kind(Kind.UNRUNNABLE) if may_have_other_answers(one, distinct)]
+    else:
+        unread = of_kind(*_NOT_RUN)
+    ungraded = unread + of_kind(Kind.OURS)
     if runnable := tuple(distinct.values()):
         candidates, surplus = runnable[:GRADED_LIMIT_COUNT], runnable[GRADED_LIMIT_COUNT:]
         return Submission(student, path, candidates=candidates, ungraded=(*ungraded, *surplus))
@@ -176,19 +178,6 @@ def _submission(student: str, path: str, files: Sequence[SubmittedFile]) -> Subm
         return Submission(student, path, why_ungraded(ungraded))
     problem = f"No answers were found in {listed(files)}." if files else "There is no file."
     return Submission(student, path, problem, Grade.MISSING)
-
-
-def _is_unpacked(archive: SubmittedFile, files: Sequence[SubmittedFile]) -> bool:
-    """Return whether a file is a ZIP archive whose code is also among the student's other files."""
-    try:
-        with zipfile.ZipFile(archive.path) as opened:
-            members = opened.infolist()
-    except (zipfile.BadZipFile, NotImplementedError, ValueError):
-        return False
-    present = {zlib.crc32(one.path.read_bytes()) for one in files if one.code}
-    visible = (one for one in members if not any(map(_is_hidden, one.filename.split("/"))))
-    code = {one.CRC for one in visible if one.file_size and is_python_file(one.filename)}
-    return bool(code) and code <= present
 
 
 def _files(entry: Path) -> Iterator[Path]:
@@ -202,18 +191,13 @@ def _files(entry: Path) -> Iterator[Path]:
 
 def _may_be_student(entry: Path) -> bool:
     """Leave out what tools leave behind, but not a student's folder that is also an environment."""
-    if _is_hidden(entry.name):
+    if is_hidden(entry.name):
         return False
     return not _is_environment(entry) or _search(entry.name, entry).grade is not Grade.MISSING
 
 
 def _is_environment(path: Path) -> bool:
     return os.path.lexists(path / "pyvenv.cfg")
-
-
-def _is_hidden(name: str) -> bool:
-    """Recognise what tools leave behind, such as .git or __pycache__."""
-    return name.startswith(".") or name in _TOOL_FOLDERS
 
 
 def _short_names(names: Sequence[str]) -> list[str]:

@@ -4,6 +4,9 @@ import ast
 import enum
 import re
 import warnings
+import zipfile
+import zlib
+from collections.abc import Collection
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path, PurePath
@@ -11,18 +14,22 @@ from typing import Final
 
 import paxos
 from orchestrator.utils.paths import PROJECT
-from paxos._exercises.file import FILE_NAME, has_empty_body
+from paxos._exercises.file import has_empty_body
 from paxos._exercises.source import decoded
 from paxos._exercises.statements import without_syntax_errors
 from paxos._exercises.texts import EXERCISES
 
 _SIZE_LIMIT_BYTES: Final = 1 << 20
+_MEMBER_LIMIT_COUNT: Final = 200
 _ARCHIVES: Final = (".zip", ".tar", ".tgz", ".gz", ".bz2", ".xz", ".7z", ".rar")
-_PROJECT_FOLDERS: Final = ("paxos", "tests", "docs", "web")
+_TOOL_NAMES: Final = ("__MACOSX", "__pycache__", "node_modules", "site-packages", "Thumbs.db")
+_PROJECT_FOLDERS: Final = ("tests", "docs", "web")
 _NAMES: Final = frozenset(one.name for one in EXERCISES)
-_METHOD: Final = re.compile(rf"(?m)^[ \t]*def +({'|'.join(_NAMES)})\b")
+_METHOD: Final = re.compile(rf"(?m)^[ \t\d+>|:]*def +({'|'.join(_NAMES)})\b")
+"""The first line of an exercise, also behind a line number, or in a diff or a quotation."""
 _METHOD_IN_MARKUP: Final = re.compile(rf"\bdef\b.{{1,200}}?\b({'|'.join(_NAMES)})\b")
 _CLASS: Final = re.compile(r"(?m)^[ \t]*class +(\w+) *([(:].*)")
+_ROLE: Final = re.compile(r"(Acceptor|Proposer|Learner)\b")
 _IMPORTS_ANSWERS: Final = re.compile(r"(?m)^[ \t]*(from|import) +my_paxos\b")
 _GIVEN_NAME: Final = re.compile(r"my_paxos( ?\(\d+\)|-\d+)?\.py(\.txt)?", re.IGNORECASE)
 
@@ -36,8 +43,8 @@ class Kind(enum.Enum):
     """Any other Python code, such as the untouched exercises."""
     UNRUNNABLE = enum.auto()
     """Code that looks like answers but cannot be run, as in a notebook or an archive."""
-    UNREAD = enum.auto()
-    """A file that is not text, or is too large to be read."""
+    DOCUMENT = enum.auto()
+    """A file that may be only a report: it cannot be read, or quotes methods without a class."""
     OURS = enum.auto()
     """One of Paxos Lab's own files."""
     TEXT = enum.auto()
@@ -78,8 +85,7 @@ def has_given_name(path: PurePath) -> bool:
 
 def role_classes(text: str) -> set[str]:
     """Return the names of the classes in a text that extend a role."""
-    roles = ("Acceptor", "Proposer", "Learner")
-    return {name for name, bases in _CLASS.findall(text) if any(one in bases for one in roles)}
+    return {name for name, bases in _CLASS.findall(text) if _ROLE.search(bases)}
 
 
 def is_test_of_answers(file: SubmittedFile) -> bool:
@@ -88,72 +94,103 @@ def is_test_of_answers(file: SubmittedFile) -> bool:
     return not has_supplied_class and bool(_IMPORTS_ANSWERS.search(file.code))
 
 
+def is_hidden(name: str) -> bool:
+    """Recognise what tools leave behind, such as .git or __pycache__."""
+    return name.startswith(".") or name in _TOOL_NAMES
+
+
 def examine(path: Path, folder: Path) -> SubmittedFile:
     """Read and classify a file in a student's folder."""
     name = path.relative_to(folder).as_posix()
     if _is_part_of_project(path, folder):
         return SubmittedFile(path, name, Kind.OURS)
+    with path.open("rb") as file:
+        return SubmittedFile(path, name, *_classify(path.name, file.read(_SIZE_LIMIT_BYTES + 1)))
+
+
+def may_have_other_answers(file: SubmittedFile, known: Collection[str]) -> bool:
+    """Return whether a file that cannot be run may hold answers beside the ``known`` code.
+
+    Only a ZIP archive is opened. It is often still there after it has been unpacked.
+    """
+    try:
+        with zipfile.ZipFile(file.path) as archive:
+            names = [one for one in archive.namelist() if not any(map(is_hidden, one.split("/")))]
+            for name in names[:_MEMBER_LIMIT_COUNT]:
+                with archive.open(name) as member:
+                    kind, _, code = _classify(name, member.read(_SIZE_LIMIT_BYTES + 1))
+                if kind is Kind.UNRUNNABLE or (kind is Kind.ANSWERS and code not in known):
+                    return True
+    except (zipfile.BadZipFile, zlib.error, RuntimeError, ValueError, EOFError):
+        return True
+    return len(names) > _MEMBER_LIMIT_COUNT
+
+
+def _classify(name: str, data: bytes) -> tuple[Kind, frozenset[str], str]:
+    """Return a file's kind, the exercises that it may answer, and its code if it can be graded."""
     with warnings.catch_warnings(action="ignore"):  # They would be about the student's code.
-        text = _text_of(path)
-        kind, exercises = _classify(path.name, text)
-    code = (text or "").strip() if kind in (Kind.ANSWERS, Kind.NO_ANSWERS) else ""
-    return SubmittedFile(path, name, kind, exercises, code)
+        text = None if is_archive(name) or len(data) > _SIZE_LIMIT_BYTES else decoded(data).strip()
+        # A PDF file may consist of ASCII characters.
+        if text is None or "\0" in text or text.startswith("%PDF"):
+            is_code = is_python_file(name) or is_archive(name) or name.lower().endswith(".ipynb")
+            return Kind.UNRUNNABLE if is_code else Kind.DOCUMENT, _NAMES, ""
+        kind, exercises = _classify_text(text, is_python=is_python_file(name))
+    return kind, exercises, text if kind in (Kind.ANSWERS, Kind.NO_ANSWERS) else ""
 
 
-def _text_of(path: Path) -> str | None:
-    """Return a file's text, or ``None`` if it cannot be a program's source."""
-    if is_archive(path.name) or path.stat().st_size > _SIZE_LIMIT_BYTES:
-        return None
-    text = decoded(path.read_bytes())
-    # A PDF file may consist of ASCII characters.
-    return None if "\0" in text or text.startswith("%PDF") else text
-
-
-def _classify(name: str, text: str | None) -> tuple[Kind, frozenset[str]]:
-    """Return a file's kind, and the exercises that it may answer."""
-    if text is None:
-        is_code = is_python_file(name) or is_archive(name) or name.lower().endswith(".ipynb")
-        return Kind.UNRUNNABLE if is_code else Kind.UNREAD, _NAMES
-    if (classes := _defining_classes(text)) and classes <= _our_classes():
+def _classify_text(text: str, *, is_python: bool) -> tuple[Kind, frozenset[str]]:
+    if _is_ours(text):
         return Kind.OURS, frozenset()
-    if answered := _answered(text):
-        return Kind.ANSWERS if _CLASS.search(text) else Kind.UNRUNNABLE, answered
-    # A notebook or a document keeps the lines of its code inside JSON or markup.
-    is_markup = text.lstrip().startswith(("{", "<"))
-    if _METHOD.search(text) or (is_python_file(name) and not is_markup):
-        return Kind.NO_ANSWERS, frozenset()
-    quoted = frozenset(_METHOD_IN_MARKUP.findall(text))
-    return Kind.UNRUNNABLE if quoted else Kind.TEXT, quoted
+    answered = _answered(text)
+    # A notebook or a web page keeps the lines of its code inside JSON or markup.
+    if text.startswith(("{", "<")) and not (is_python and answered):
+        quoted = frozenset(_METHOD_IN_MARKUP.findall(text)) | answered
+        return Kind.UNRUNNABLE if quoted or is_python else Kind.TEXT, quoted
+    if not answered:
+        return Kind.NO_ANSWERS if is_python or _METHOD.search(text) else Kind.TEXT, answered
+    if not _CLASS.search(text):
+        return Kind.UNRUNNABLE if is_python else Kind.DOCUMENT, answered
+    # A word processor may have spoilt every answer, for example with typographic quotes.
+    is_runnable = is_python or _answered(_valid_part(text))
+    return Kind.ANSWERS if is_runnable else Kind.UNRUNNABLE, answered
 
 
 def _answered(text: str) -> frozenset[str]:
     """Return the exercises that have a method that is not empty. The method may be invalid."""
     names = _METHOD.findall(text)
-    try:
-        tree = ast.parse(without_syntax_errors(text)[0] if names else "")
-    except SyntaxError:
-        return frozenset(names)
-    methods = (one for one in ast.walk(tree) if isinstance(one, ast.FunctionDef))
-    empty = [one.name for one in methods if has_empty_body(one)]
+    nodes = ast.walk(ast.parse(_valid_part(text) if names else ""))
+    empty = [one.name for one in nodes if isinstance(one, ast.FunctionDef) and has_empty_body(one)]
     return frozenset(name for name in names if names.count(name) > empty.count(name))
 
 
-def _defining_classes(text: str) -> set[str]:
-    """Return what identifies a file: its subclasses of the roles, or else its class statements."""
-    return role_classes(text) or {name + bases for name, bases in _CLASS.findall(text)}
+def _valid_part(text: str) -> str:
+    try:
+        return without_syntax_errors(text)[0]
+    except SyntaxError:
+        return ""
+
+
+def _is_ours(text: str) -> bool:
+    """Return whether a file has only our subclasses of the roles, or is a copy of one of ours."""
+    our_texts, our_classes = _our_code()
+    classes = role_classes(text)
+    return classes <= our_classes if classes else text in our_texts
 
 
 @cache
-def _our_classes() -> set[str]:
-    """Return the classes that identify the files of Paxos Lab's source and examples."""
+def _our_code() -> tuple[set[str], set[str]]:
+    """Return the texts of Paxos Lab's source and examples, and the names of their role classes."""
     files = [*Path(paxos.__file__).parent.rglob("*.py"), *(PROJECT / "examples").glob("*.py")]
-    texts = (one.read_text(encoding="utf-8") for one in files)
-    return {name for text in texts for name in _defining_classes(text)}
+    texts = {one.read_text(encoding="utf-8").strip() for one in files} - {""}
+    return texts, {name for text in texts for name in role_classes(text)}
 
 
 def _is_part_of_project(path: Path, folder: Path) -> bool:
-    """Return whether a file is in a clone of Paxos Lab, whose manual and tests contain answers."""
-    parents = (folder / one for one in path.relative_to(folder).parents[:-1])
-    return path.name != FILE_NAME and any(
-        one.name in _PROJECT_FOLDERS and (one.parent / "paxos/protocol").is_dir() for one in parents
+    """Return whether a file is among Paxos Lab's tests and pages, some of which contain answers."""
+    place = path.relative_to(folder)
+    # A Python file directly in one of these folders may be the student's.
+    parents = place.parents[1:-1] if is_python_file(path.name) else place.parents[:-1]
+    return "tests/released/" in place.as_posix() or any(
+        one.name in _PROJECT_FOLDERS and (folder / one.parent / "paxos/protocol").is_dir()
+        for one in parents
     )

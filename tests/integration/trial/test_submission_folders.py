@@ -1,5 +1,6 @@
 """Finding each student's answers in the folder that a course platform provides."""
 
+import html
 import json
 import os
 import shutil
@@ -33,6 +34,8 @@ TEST = f"from my_paxos import *\n{SUBCLASS}"
 OURS = {
     "acceptor_class.py": EXAMPLE,
     "renamed.py": f"# My notes\n{EXAMPLE}".replace("\n", "\r\n"),
+    "core.py": (ROOT / "paxos/protocol/acceptor.py").read_text(),
+    "tests/released/0.11.0/exercises/my_paxos.py.txt": RIGHT,
     "variant.py": (ROOT / "paxos/variants/acceptors/accepts_once.py").read_text(),
 }
 
@@ -144,6 +147,7 @@ def test_our_own_file_neither_outranks_the_answers_nor_earns_points(tmp_path, na
         ({"my_paxos.py": "pfmmm", "my_paxos (1).py": "ppmmm"}, "my_paxos (1).py", "pemmm"),
         ({"a.py": "ppfpp", "hw/My_Paxos.py": "ppmpp"}, "hw/My_Paxos.py", "ppmpp"),
         ({"my_paxos.py": "ppfpp", "old.py": "pmmmm"}, "my_paxos.py", "ppfpp"),
+        ({"hw/my_paxos.py": "ppppp", "Backup/my_paxos.py": "pfmmm"}, "hw/my_paxos.py", "ppppp"),
         ({"draft.py": "ppfpp", "final.py": "ppppp"}, "final.py", "ppppp"),
         ({"acceptor.py": "ppmmm", "proposer.py": "mmpmf"}, "acceptor.py", "ppemm"),
     ],
@@ -152,6 +156,22 @@ def test_file_that_passes_the_most_gives_the_row(tmp_path, files, best, expected
     row = row_of(tmp_path, {name: file_with(initials) for name, initials in files.items()})
     assert (row.path, initials_of(row)) == (str(tmp_path / best), expected)
     assert all(name in " ".join(row.notes) for name in files)
+
+
+@pytest.mark.parametrize("initials", ["pfmmm", "mmmmm"])
+def test_files_that_only_mention_the_exercises_change_no_result(tmp_path, initials):
+    files = {"README.md": "Write `def on_accept(self)`.", "helpers.py": "class Node:\n    pass"}
+    row = row_of(tmp_path, files | {"my_paxos.py": file_with(initials), "Thumbs.db": b"\0"})
+    assert (initials_of(row), row.notes) == (initials, [])
+    assert row_of(tmp_path, {"check.py": TEST}).path == row.path
+
+
+def test_report_or_archive_without_other_answers_leaves_a_failure_as_it_is(tmp_path):
+    with zipfile.ZipFile(tmp_path / "starter.zip", "w") as archive:
+        archive.writestr("my_paxos.py", skeleton())
+        archive.writestr("logo.png", b"\0")
+    files = {"my_paxos.py": file_with("pfmmm"), "report.md": SOLUTIONS["on_accept"]}
+    assert initials_of(row_of(tmp_path, files)) == "pfmmm"
 
 
 def test_files_beyond_the_limit_are_named_and_cost_no_grade(tmp_path):
@@ -193,8 +213,9 @@ def test_single_folder_is_a_student_or_is_around_the_students(tmp_path):
     assert outcomes(in_folder(tmp_path / "a").submissions) == {"ada": "my_paxos.py"}
     found = in_folder(tmp_path / "b")
     assert outcomes(found.submissions) == {"ada.py": "ada.py", "bo.pdf": "error"}
-    write(tmp_path / "b", {"task.pdf": b"%PDF"})
-    assert list(outcomes(in_folder(tmp_path / "b").submissions)) == ["ada.py", "bo.pdf", "task.pdf"]
+    write(tmp_path / "b", {"export.zip": "", "task.pdf": b"%PDF"})
+    students = outcomes(in_folder(tmp_path / "b").submissions)
+    assert list(students) == ["ada.py", "bo.pdf", "export.zip", "task.pdf"]
 
 
 @pytest.mark.parametrize("own_file", [skeleton(), FIRST_ONLY], ids=["untouched", "answered"])
@@ -207,12 +228,21 @@ def test_clone_of_the_project_does_not_compete(tmp_path, own_file):
     assert initials_of(row_of(tmp_path / "ada", {}))[1:] == "mmmm"
 
 
+@pytest.mark.parametrize("name", ["paxos/hw3.py", "docs/hw3.py", "tests/my_paxos (1).py"])
+def test_answers_inside_a_clone_of_the_project_are_graded(tmp_path, name):
+    files = {"paxos/protocol/__init__.py": "", "docs/tutorial/page.md": RIGHT, name: FIRST_ONLY}
+    assert initials_of(row_of(tmp_path, files)) == "pmmmm"
+
+
 @pytest.mark.parametrize(
     "files",
     [
         {"answers.ipynb": NOTEBOOK},
         {"answers.ipynb": NOTEBOOK, "my_paxos.py": skeleton()},
         {"answers.html": f"<pre>{RIGHT.replace('def ', '<b>def</b> ')}</pre>"},
+        {"answers.html": f"<pre>{html.escape(RIGHT)}</pre>"},
+        {"answers.txt": RIGHT.replace('"', "\u201c")},
+        {"answers.txt": "".join(f"{at} {one}\n" for at, one in enumerate(RIGHT.split("\n")))},
         {"answers.docx": b"PK\3\4\0"},
         {"answers.docx": b"PK\3\4\0", "my_paxos.py": skeleton()},
         {"my_paxos.py": "\n".join(SOLUTIONS.values())},
