@@ -55,8 +55,10 @@ def grade(names: Sequence[str], time_s: int | None, csv: Path | None, *, as_json
         logs.mkdir(parents=True, exist_ok=True)
         csv = logs / time.strftime("%Y%m%d-%H%M%S-grades.csv", time.gmtime())
     elif csv.is_file():
+        inputs = [one.path for one in submissions]
+        inputs += [str(file.path) for one in submissions for file in one.candidates]
         for path in (csv, _partial(csv)):
-            check_output("--csv", path, GRADE_TABLE, [one.path for one in submissions])
+            check_output("--csv", path, GRADE_TABLE, inputs)
     elif not csv.exists():
         # Let an unwritable path fail now, and not after the grading.
         csv.touch()
