@@ -4,8 +4,13 @@ site_name: Paxos Lab manual
 use_directory_urls: false
 extra_css:
   - manual.css
+  - search/search.css
+extra_javascript:
+  - path: search/search_dialog.js
+    type: module
 
 theme:
+  custom_dir: overrides
   # The default fonts come from another host.
   font: false
   favicon: icon.svg
@@ -24,9 +29,9 @@ theme:
 
 plugins:
   - search:
-      # A result must contain every word of a question, and the search has no stop words. So the
-      # default separators are followed by English function words, a line for each class: articles,
-      # question words, pronouns, auxiliary verbs, prepositions and conjunctions.
+      # The search must not match a question's function words, and the theme must not highlight
+      # them. So the default separators are followed by these words, a line for each class:
+      # articles, question words, pronouns, auxiliary verbs, prepositions and conjunctions.
       # "what if", "Why?" and flags such as "--at" are names in the lab.
       separator: "[\\s\\-_,:!?=\\[\\]()\\\\\"`/]+|\\.(?!\\d)|(?<!--)\\b(?:\
         [Aa]n?|[Tt]he|[Tt]h(?:is|at|ese|ose)|\

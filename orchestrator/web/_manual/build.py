@@ -21,6 +21,7 @@ from orchestrator.web.files import PAGE
 _FOLDER: Final = PAGE / "manual"
 _MERMAID_PACKAGE: Final = "@mermaid-js/tiny"
 _MERMAID: Final = _FOLDER / "node_modules" / _MERMAID_PACKAGE
+_SEARCH_LIBRARIES: Final = ("lit-html", "minisearch", "stemmer")
 _DIAGRAM: Final = "```mermaid"
 _WEB_UI: Final = "http://127.0.0.1:8642/#"
 """The start of the pages' links into the web UI."""
@@ -89,6 +90,7 @@ def _write_project(root: Path, work: Path, *, has_mermaid: bool) -> None:
     shutil.copytree(root / "docs", docs)
     shutil.copyfile(PAGE / "icon.svg", docs / "icon.svg")
     shutil.copyfile(_FOLDER / "manual.css", docs / "manual.css")
+    _write_search(work)
     (docs / "examples").mkdir()
     for name, text in examples.pages(root).items():
         (docs / name).write_text(text, "utf-8")
@@ -103,6 +105,22 @@ def _write_project(root: Path, work: Path, *, has_mermaid: bool) -> None:
     navigation = [*sources.navigation(pages["index.md"]), {"Open the web UI": _WEB_UI}]
     settings = (_FOLDER / "zensical.yml").read_text("utf-8")
     (work / "mkdocs.yml").write_text(f"{settings}\nnav: {json.dumps(navigation)}\n", "utf-8")
+
+
+def _write_search(work: Path) -> None:
+    """Add the files that replace the theme's search, which finds only sections with every word."""
+    partials, search = work / "overrides/partials", work / "docs/search"
+    partials.mkdir(parents=True)
+    # The source has another suffix, because every HTML file in web/ is a page of the web UI.
+    shutil.copyfile(_FOLDER / "search.jinja", partials / "search.html")
+    search.mkdir()
+    for path in [_FOLDER / "search.css", *_FOLDER.glob("search_*.js")]:
+        shutil.copyfile(path, search / path.name)
+    for library in _SEARCH_LIBRARIES:
+        vendored = work / "docs/vendor" / library
+        vendored.mkdir(parents=True)
+        for name in (f"{library}.js", "LICENSE"):
+            shutil.copyfile(PAGE / "vendor" / library / name, vendored / name)
 
 
 def _with_mermaid(text: str, name: str) -> str:

@@ -19,9 +19,7 @@ def index_terms(manual: Path) -> None:
     with_anchors = _ROW.sub(lambda row: f'<tr id="{_anchor(row["term"])}">{row[1]}</tr>', html)
     page.write_text(with_anchors, "utf-8")
 
-    # Equally good results keep the order of the index. A word also matches longer words, so
-    # "Accept" must come before "acceptor".
-    terms = sorted(_entries(html), key=lambda entry: len(entry["title"]))
+    terms = list(_entries(html))
     index = json.loads(index_file.read_bytes())
     others = [item for item in index["items"] if not item["location"].startswith(f"{_PAGE}#")]
     index_file.write_text(json.dumps({**index, "items": terms + others}), "utf-8")
@@ -33,7 +31,7 @@ def _entries(html: str) -> Iterator[dict[str, Any]]:
         for row in _ROW.finditer(table):
             term, *cells = re.findall(r"<td>(.*?)</td>", row[0])
             parts = [f"{column}: {cell}" for column, cell in zip(columns, cells, strict=True)]
-            # The search ranks by how early the title, the path and the text match, in that order.
+            # web/manual/search_index.js recognises a term by its path.
             yield {
                 "location": f"{_PAGE}#{_anchor(term)}",
                 "level": 3,

@@ -141,6 +141,20 @@ def test_search_finds_names_that_are_also_function_words(tab):
         expect(results.first).to_be_visible()
 
 
+@pytest.mark.parametrize("shortcut", ["Control+k", "/"])
+def test_search_shows_the_nearest_sections_if_none_has_every_word(tab, shortcut):
+    tab.goto("manual/how-to/install.html")
+    tab.keyboard.press(shortcut)
+    tab.keyboard.type("byzantine failures <xyzzy>")
+    expect(tab.locator("[data-status]:visible")).to_have_attribute("data-status", "nearest")
+    expect(tab.locator("dialog xyzzy")).to_have_count(0)
+    tab.keyboard.press("ArrowDown")
+    expect(tab.get_by_role("option").nth(1)).to_have_attribute("aria-selected", "true")
+    tab.keyboard.press("ArrowUp")
+    tab.keyboard.press("Enter")
+    expect(tab.locator("h2:target mark")).to_have_text("Byzantine")
+
+
 def test_front_page_links_students_into_the_web_ui_of_this_site(manual):
     links = re.findall(r'href="\.\./index\.html#(\w+)', (manual / "index.html").read_text("utf-8"))
     assert links == ["intro", "lessons", "write"]

@@ -1,0 +1,103 @@
+/** The manual's search dialog. Its markup and its texts are in search.jinja. */
+import { render } from "../vendor/lit-html/lit-html.js";
+import { SearchIndex } from "./search_index.js";
+import { resultView } from "./search_result.js";
+
+const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("search-dialog"));
+const input = /** @type {HTMLInputElement} */ (dialog.querySelector("input"));
+const list = /** @type {HTMLElement} */ (dialog.querySelector("ol"));
+const indexUrl = new URL(dialog.dataset.index ?? "", location.href);
+
+/** @type {SearchIndex | undefined} */
+let index;
+let isLoading = false;
+/** @type {import("./search_index.js").Result[]} */
+let results = [];
+let selected = 0;
+
+function openDialog() {
+  dialog.showModal();
+  input.select();
+  if (!index && !isLoading) loadIndex();
+}
+
+async function loadIndex() {
+  isLoading = true;
+  showStatus("loading");
+  try {
+    const response = await fetch(indexUrl);
+    const loaded = new SearchIndex(await response.json());
+    await loaded.build();
+    index = loaded;
+  } catch {
+    showStatus("failed");
+  }
+  isLoading = false;
+  search();
+}
+
+function search() {
+  if (!index) return;
+  results = index.search(input.value);
+  if (results.length === 0) {
+    showStatus(index.words(input.value).length > 0 ? "none" : null);
+  } else {
+    showStatus(results.some((result) => result.hasAllWords) ? null : "nearest");
+  }
+  showResults(0);
+}
+
+/** @param {"loading" | "failed" | "none" | "nearest" | null} status */
+function showStatus(status) {
+  for (const message of dialog.querySelectorAll("[data-status]")) {
+    message.toggleAttribute("hidden", message.getAttribute("data-status") !== status);
+  }
+}
+
+/** @param {number} position of the result to select */
+function showResults(position) {
+  selected = position;
+  const words = index?.words(input.value) ?? [];
+  const views = results.map((result, place) => {
+    const url = new URL(result.location, indexUrl);
+    // With `search.highlight`, the theme marks these words on the page.
+    url.searchParams.set("h", words.join(" "));
+    return resultView(result, { id: `search-result-${place}`, href: url.href, isSelected: place === selected });
+  });
+  render(views, list);
+  input.setAttribute("aria-expanded", String(results.length > 0));
+  input.setAttribute("aria-activedescendant", selectedLink()?.id ?? "");
+  selectedLink()?.scrollIntoView({ block: "nearest" });
+}
+
+function selectedLink() {
+  return document.getElementById(`search-result-${selected}`);
+}
+
+document.getElementById("search-open")?.addEventListener("click", openDialog);
+
+document.addEventListener("keydown", (event) => {
+  const isShortcut = event.ctrlKey || event.metaKey ? event.key === "k" : event.key === "/" && !dialog.open;
+  if (isShortcut) {
+    event.preventDefault();
+    openDialog();
+  }
+});
+
+input.addEventListener("input", search);
+
+input.addEventListener("keydown", (event) => {
+  if (event.isComposing || results.length === 0) return;
+  if (event.key === "ArrowDown") showResults(Math.min(selected + 1, results.length - 1));
+  else if (event.key === "ArrowUp") showResults(Math.max(selected - 1, 0));
+  else if (event.key === "Enter") selectedLink()?.click();
+  else return;
+  event.preventDefault();
+});
+
+dialog.addEventListener("click", (event) => {
+  // A click on the backdrop has the dialog as its target. A link within this page loads no new page.
+  const target = /** @type {Element} */ (event.target);
+  const opensNewTab = event.ctrlKey || event.metaKey;
+  if (target === dialog || (target.closest("a") && !opensNewTab)) dialog.close();
+});
