@@ -37,10 +37,14 @@ def read_classes(
         return None
     if protocol == "multi":
         raise LabError(
-            f"--classes applies only to single-decree Paxos; leave out {option('protocol', 'multi')}"
+            f"{option('classes')} applies only to single-decree Paxos; "
+            f"leave out {option('protocol', 'multi')}"
         )
     if variant is not None:
-        raise LabError("--classes and --variant both replace the roles; leave out one of the two")
+        raise LabError(
+            f"{option('classes')} and {option('variant')} both replace the roles; "
+            "leave out one of the two"
+        )
     from orchestrator.harness._classes import load_classes  # noqa: PLC0415 - fast --help
     from orchestrator.utils._classes_file import read_snapshot  # noqa: PLC0415
 

@@ -13,6 +13,7 @@ from orchestrator.harness._classes_diagnosis import first_mistake, requests_with
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.writer import Result
 from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.errors import LabError
 from paxos.checker import OK, check_lines
 from paxos.events._class_errors import REASON_PREFIX
@@ -88,7 +89,7 @@ def pass_caveat(classes: ClassesFile) -> str:
 
 def _check_kind(scenario: do.Scenario) -> None:
     if scenario.protocol == "multi":
-        problem = "runs Multi-Paxos, but --classes applies only to single-decree Paxos"
+        problem = f"runs Multi-Paxos, but {option('classes')} applies only to single-decree Paxos"
     elif scenario.variant not in {None, OWN_CLASSES}:
         problem = f"runs the broken variant {scenario.variant}, so it cannot run your classes"
     else:

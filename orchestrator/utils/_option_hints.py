@@ -5,11 +5,14 @@ import os
 from orchestrator.utils.command_hints import typed
 
 
-def option(name: str, value: object) -> str:
-    """Spell an option as a variable if make has started this process, and otherwise as a flag."""
+def option(name: str, value: object = None) -> str:
+    """Spell an option as a variable if make has started this process, and otherwise as a flag.
+
+    Without a value, return only its name.
+    """
     if _is_from_make():
-        return f"{name.upper()}={value}"
-    return f"--{name}" if name == "force" else f"--{name} {value}"
+        return name.upper() if value is None else f"{name.upper()}={value}"
+    return f"--{name}" if value is None or name == "force" else f"--{name} {value}"
 
 
 def flag_of(name: str, subcommand: str) -> str:

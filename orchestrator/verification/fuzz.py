@@ -16,6 +16,7 @@ from orchestrator.harness.session import Session
 from orchestrator.harness.variants import MOST_SEED, new_seed
 from orchestrator.scenarios.files import write_scenario
 from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils._option_hints import option
 from orchestrator.utils._repeat_hints import command_to_repeat
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
@@ -119,10 +120,12 @@ def seed_range(seeds: str | None, *, bounded: bool) -> tuple[int, int]:
             count = int(last) - start + 1
     except ValueError as error:
         raise LabError(
-            f"--seeds must be a range such as 1..300 or a number of seeds, not {seeds!r}"
+            f"{option('seeds')} must be a range such as 1..300 or a number of seeds, not {seeds!r}"
         ) from error
     if count < 1 or start < 0:
-        raise LabError(f"--seeds {seeds} is empty or negative; give a range such as 1..300")
+        raise LabError(
+            f"{option('seeds', seeds)} is empty or negative; give a range such as 1..300"
+        )
     return start, count
 
 

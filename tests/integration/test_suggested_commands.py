@@ -179,6 +179,31 @@ def test_option_follows_the_caller_and_a_users_text_stays_intact(monkeypatch, fr
     assert typed(text) == text
 
 
+@pytest.mark.parametrize(
+    ("arguments", "variables"),
+    [
+        ("fuzz --classes a.py --protocol multi", ["CLASSES", "PROTOCOL=multi"]),
+        ("fuzz --classes a.py --variant a", ["CLASSES", "VARIANT"]),
+        ("fuzz --world local --seeds 3", ["SEEDS", "WORLD=local", "SEED=N"]),
+        ("fuzz --seeds a", ["SEEDS"]),
+        ("fuzz --seeds 0", ["SEEDS=0"]),
+        ("fuzz --time inf", ["TIME"]),
+        ("bench --protocol multi --nodes 5", ["PROTOCOL=multi", "NODES=5"]),
+        ("bench --protocol multi --world sim", ["PROTOCOL=multi", "WORLD=sim"]),
+    ],
+)
+def test_error_names_variables_under_make_and_flags_without(
+    monkeypatch, shell, arguments, variables
+):
+    def error():
+        return re.split("(?i)error:", shell.run(arguments, 2))[1]
+
+    flags = re.findall(r"--(\w+)", error())
+    assert flags == [one.partition("=")[0].lower() for one in variables]
+    monkeypatch.setenv("PAXOS_LAB_FROM_MAKE", "1")
+    assert re.findall(r"\b[A-Z]{4,}(?:=\w+)?|--\w+", error()) == variables
+
+
 def test_advice_of_state_works_with_make_and_without(terminal):
     def make_state(*variables):
         command = ["make", "--silent", "--old-file=setup", "state", "WORLD=local", *variables]

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 # ruff: noqa: PLC0415
 
 _THROWAWAY: Final = "The disks are used only until `make down`."
+_DOWN: Final = {"make down": "stop and check"}
 
 
 def need_variant(variant: str, protocol: str) -> None:
@@ -87,7 +88,7 @@ def _print_endpoints(ports: Sequence[int], running: Sequence[str], *, flag: str 
             else:
                 hints[f"paxos-lab kill {first}"] = "inject a fault; --help-all lists more"
             hints["paxos-lab get fruit"] = "read with the lab's own client"
-    _print_hints(hints | {"make state": "show the leader, slots and store"})
+    _print_hints(hints | {"make state": "show the leader, slots and store"} | _DOWN)
 
 
 def _running(seen: Mapping[str, Any]) -> list[str]:
@@ -100,7 +101,6 @@ def _examples(running: Sequence[str]) -> list[str]:
 
 
 def _print_hints(hints: Mapping[str, str]) -> None:
-    hints = {**hints, "make down": "stop and check"}
     width = max(len(command(hint)) for hint in hints)
     for hint, meaning in hints.items():
         print(f"  {command(hint):<{width}}  {meaning}")
@@ -170,7 +170,7 @@ def _print_next_commands(running: Sequence[str], flag: str = "") -> None:
             hints[f"paxos-lab disk-fault {third} fail_sync"] = "fail a sync"
         else:
             hints[f"paxos-lab kill {third}"] = "inject a fault; --help-all lists more"
-    _print_hints(hints | {"make web": "open the web UI"})
+    _print_hints(hints | {"make web": "open the web UI"} | _DOWN)
 
 
 def _describe_ports(layout: Layout) -> str:
@@ -227,13 +227,12 @@ def print_docker_summary(
         return
     print("\nTry next:")
     commands = {
-        f"scenario-{scenario}": "",
-        "state": "show each acceptor's state, on disk and in memory",
+        f"scenario-{scenario}": "run a scenario",
+        "state": "show each acceptor's disk and memory",
         "status": "show nodes, links and faults",
         "web": "watch it and inject faults in the web UI",
-        "down": "stop it; the volumes keep the acceptors' state",
+        "down": "stop it; the volumes keep the disks",
     }
     if "n1" in roster.out or not roster.can_choose:
         del commands[f"scenario-{scenario}"]
-    for verb, meaning in commands.items():
-        print(f"  {command(hints.make(verb)):<25}  {meaning}".rstrip())
+    _print_hints({hints.make(verb): meaning for verb, meaning in commands.items()})

@@ -13,6 +13,7 @@ from click.core import ParameterSource
 
 from orchestrator.admin.live_session import borrowed
 from orchestrator.cli.options import JSON
+from orchestrator.utils._option_hints import option
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE
 
@@ -87,15 +88,16 @@ def bench(
     if all_sizes and world != "local":
         raise click.UsageError("--all-sizes works only with --world local.")
     if protocol == MULTI.name:
-        if (
-            world != "local"
-            or all_sizes
-            or _is_given("rounds")
-            or (_is_given("nodes") and nodes != "3")
-        ):
+        conflicts = {
+            option("world", world): world != "local",
+            option("nodes", nodes): _is_given("nodes") and nodes != "3",
+            "--all-sizes": all_sizes,
+            "--rounds": _is_given("rounds"),
+        }
+        if given := [name for name, is_given in conflicts.items() if is_given]:
             raise click.UsageError(
-                "--protocol multi measures 3 local nodes without faults; leave out --world, "
-                "--nodes, --all-sizes and --rounds."
+                f"{option('protocol', MULTI.name)} measures 3 local nodes without faults; "
+                f"leave out {' and '.join(given)}."
             )
         _bench_multi(decisions, burst_ms, growth_writes, as_json=as_json)
         return
@@ -126,9 +128,9 @@ def _progress(label: str, length: int, *, hidden: bool) -> Iterator[Callable[[in
         yield bar.update
 
 
-def _is_given(option: str) -> bool:
+def _is_given(name: str) -> bool:
     context = click.get_current_context(silent=True)
-    source = context and context.get_parameter_source(option)
+    source = context and context.get_parameter_source(name)
     return source is ParameterSource.COMMANDLINE
 
 

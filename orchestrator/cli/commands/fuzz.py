@@ -92,22 +92,27 @@ def fuzz_command(
     from orchestrator.verification.fuzz_batches import FuzzOrder  # noqa: PLC0415
 
     if seconds is not None and not math.isfinite(seconds):
-        raise LabError(f"--time must be a finite number of seconds, not {seconds}")
+        raise LabError(f"{option('time')} must be a finite number of seconds, not {seconds}")
     if protocol == "multi":
-        single: dict[str, object] = {"recover": recover or None, "quorums": quorums}
+        single: dict[str, object] = {"--recover": recover or None, "--quorums": quorums}
         _refuse(single, "single-decree Paxos", "leave out one of the two")
     else:
-        _refuse({"replace": replace or None}, "Multi-Paxos", "add --protocol multi")
+        _refuse({"--replace": replace or None}, "Multi-Paxos", "add --protocol multi")
     if quorums and classes is not None:
         raise LabError(
             "your classes are fuzzed only with majorities; leave out --quorums or --classes"
         )
     snapshot = read_classes(classes, protocol=protocol, variant=variant)
     if world in {"local", "docker"}:
-        _refuse({"quorums": quorums}, "the simulator", f"leave out --world {world}")
+        _refuse({"--quorums": quorums}, "the simulator", f"leave out --world {world}")
         _refuse(
-            {"seeds": seeds, "jobs": jobs, "scheduler": scheduler, "recover": recover or None},
-            f"the simulator, not to --world {world}",
+            {
+                option("seeds"): seeds,
+                option("jobs"): jobs,
+                "--scheduler": scheduler,
+                "--recover": recover or None,
+            },
+            f"the simulator, not to {option('world', world)}",
             f"for the seed of real nodes, use {option('seed', 'N')}"
             if seeds
             else "leave out one of the two",
@@ -131,7 +136,7 @@ def fuzz_command(
         )
         sys.exit(command.run_real_fuzz(chosen, Places.from_environment(), as_json=as_json))
     _refuse(
-        {"seed": seed, "rate": rate, "clients": clients},
+        {option("seed"): seed, "--rate": rate, "--clients": clients},
         "real nodes",
         f"add {option('world', 'local')} or {option('world', 'docker')}"
         + ("" if seed is None else f", or use {option('seeds', 'A..B')}"),
@@ -171,4 +176,4 @@ def _refuse(options: dict[str, object], where: str, advice: str) -> None:
     """Raise ``LabError`` if the user set one of ``options``, which apply only to ``where``."""
     for name, value in options.items():
         if value is not None:
-            raise LabError(f"--{name} applies only to {where}; {advice}")
+            raise LabError(f"{name} applies only to {where}; {advice}")
