@@ -111,8 +111,10 @@ def format_all(
     for one in found.out:
         folder = root / node_name(one.node_id)
         if one.health is Health.FOREIGN:
-            whose = one.reason.removeprefix("its disk ")
-            raise ForeignDirectory(f"{folder} {whose}: use another directory for this cluster")
+            raise ForeignDirectory(
+                f"{node_name(one.node_id)} cannot use {folder}, because {one.reason}: "
+                "use another directory for this cluster"
+            )
         if one.health is not Health.LOST:
             # Raise the same storage error that the node would report at start-up.
             read_steadily(RealFiles(folder))

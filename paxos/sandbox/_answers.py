@@ -6,9 +6,9 @@ from the editor, never from a link, and runs only in the student's own browser t
 
 import ast
 import io
-import re
+import reprlib
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from types import ModuleType
 from typing import Any, Final
@@ -28,7 +28,7 @@ from paxos._exercises.statements import Skipped
 from paxos._exercises.texts import EXERCISES, Exercise, label
 from paxos._handler_errors import attribute_hint, content_error, shape_error
 from paxos._own_classes import FILE_LIMIT_BYTES, classes_by_role, override_problem
-from paxos.protocol import Roles
+from paxos.protocol import Effect, Roles
 from paxos.sandbox._edited_code import described, error_lines, execute, normalized, parsed
 from paxos.sandbox._grading.added_arguments import UnknownArguments
 from paxos.sandbox._grading.attribution import CheckerError
@@ -43,6 +43,19 @@ _EFFECTS: Final = {
     "acceptor": "state.persist() or Send(source, reply)",
     "proposer": "one of the effects that state.start_phase_2() returns",
 }
+
+
+class ExerciseError(SandboxError):
+    """An error in the answer to an exercise that is not in the editor.
+
+    Attributes:
+        text: the message for that exercise's own editor, which does not name the exercise.
+    """
+
+    def __init__(self, exercise: Exercise, text: str) -> None:
+        super().__init__(f"in {label(exercise)}, {text}")
+        self.exercise = exercise
+        self.text = text
 
 
 class EditorFile:
@@ -61,7 +74,7 @@ class EditorFile:
         self.text, self._origins = assembled(answers)
         self._current = current
         for clash in answer_clashes(ast.parse(self.text), self._origins, answers):
-            raise SandboxError(self.at(clash.line, clash.sentence))
+            raise self.error_at(clash.line, clash.sentence)
         if current in empty_exercises(self.text):
             raise SandboxError(f"this exercise is still empty: write the body of {current.name}")
 
@@ -72,7 +85,7 @@ class EditorFile:
             SandboxError: a statement fails, or replaces a name that the lab needs.
         """
         for clash in file_clashes(ast.parse(self.text)):
-            raise SandboxError(self.at(clash.line, clash.sentence))
+            raise self.error_at(clash.line, clash.sentence)
         module = new_module(FILE_NAME)
         try:
             return module, execute(ast.parse(self.text), FILE_NAME, vars(module))
@@ -80,8 +93,8 @@ class EditorFile:
             # Name the outermost line, because a wrong call also fails inside a correct function.
             lines = (one for one in error_lines(error, FILE_NAME) if one in self._origins)
             problem = "the file cannot be loaded unless you correct or remove this line: "
-            text = self.at(next(lines, None), problem + described(error))
-            raise SandboxError(text + printed_before(error)) from error
+            text = problem + described(error) + printed_before(error)
+            raise self.error_at(next(lines, None), text) from error
 
     def need_loadable(self) -> None:
         """Check that ``try`` and ``--classes`` would load the file, once no exercise is empty.
@@ -100,10 +113,10 @@ class EditorFile:
             if len(classes) > 1:
                 extra = next(one for one in classes if one.__name__ not in _OWNERS)
                 problem = f"a file can have only one {role}; remove the class {extra.__name__}"
-                raise SandboxError(self.at(self._line_of(extra), problem))
+                raise self.error_at(self._line_of(extra), problem)
             if classes and (wrong := override_problem(classes[0], role, self.text)):
                 culprit, problem = wrong
-                raise SandboxError(self.at(self._line_of(culprit), problem))
+                raise self.error_at(self._line_of(culprit), problem)
 
     def _line_of(self, thing: Any) -> int | None:
         """Find the line in an answer that defines a class or a function."""
@@ -113,28 +126,31 @@ class EditorFile:
         lines = (one.lineno for one in definitions if one.name == name)
         return next((line for line in lines if line in self._origins), None)
 
-    def at(self, line: int | None, text: str) -> str:
-        """Start a text with the place in the editors from which a line of the file comes."""
+    def error_at(self, line: int | None, text: str) -> SandboxError:
+        """Return an error about a line of the file, which names its place in the editors."""
         origin = self._origins.get(line or 0)
-        return _at(*origin, self._current, text) if origin else text
+        return _at(*origin, self._current, text) if origin else SandboxError(text)
 
-    def describe(self, cause: Missing | Skipped | BaseException, exercise: Exercise | None) -> str:
-        """Say why an answer could not be checked to the end."""
+    def error_for(
+        self, cause: Missing | Skipped | BaseException, exercise: Exercise | None
+    ) -> SandboxError:
+        """Return an error that says why an answer could not be checked to the end."""
         match cause:
             case Missing() | Skipped():
-                return self.at(cause.line, cause.problem)
+                return self.error_at(cause.line, cause.problem)
             case CheckerError() | UnknownArguments():
-                return str(cause)
+                return SandboxError(str(cause))
             case InvalidCall(problem=str(problem)):
                 named = (one for one in EXERCISES if one.name == cause.call.name)
-                text = f"{cause.call.name} {problem}"
+                printed = f"\n\n{cause.printed}".rstrip()
                 if exercise := exercise or next(named, None):
-                    text = _within(exercise, self._current, _wrong_result(exercise, problem))
-                return f"{text}\n\n{cause.printed}".rstrip()
+                    text = _wrong_result(exercise, problem, cause.effects)
+                    return _within(exercise, self._current, text + printed)
+                return SandboxError(f"{cause.call.name} {problem}{printed}")
             case _:
                 error = cause.__cause__ if isinstance(cause, InvalidCall) else cause
                 assert error is not None, "the call raised an exception"
-                return _located(error, self._current, self._origins) + printed_before(error)
+                return _located(error, self._current, self._origins)
 
 
 @contextmanager
@@ -151,7 +167,7 @@ def guarded_roles(sources: Mapping[str, str]) -> Iterator[Roles]:
     except SandboxError:
         raise
     except BaseException as error:  # Even SystemExit must not stop the tab's Python.
-        raise SandboxError(file.describe(error, None)) from error
+        raise file.error_for(error, None) from error
 
 
 def file_text(sources: Mapping[str, str]) -> str:
@@ -180,7 +196,7 @@ def _validated(sources: Mapping[str, str], current: Exercise | None) -> dict[str
             try:
                 _check_definitions(exercise, parsed(source), answers)
             except SandboxError as error:
-                raise SandboxError(_within(exercise, current, str(error))) from error
+                raise _within(exercise, current, str(error)) from error
             answers[exercise.name] = normalized(source)
     return answers
 
@@ -225,41 +241,46 @@ def _with_checked_result(
     def checked(state: object, *given: object) -> tuple[Any, list[Any]]:
         printer.text = ""
         answer = handler(state, *given)
-        if wrong := shape_error(state, answer) or content_error(state, *answer):
-            text = _wrong_result(exercise, wrong) + printer.paragraph()
-            raise SandboxError(_within(exercise, None, text))
-        return answer[0], list(answer[1])
+        if wrong := shape_error(state, answer):
+            text = _wrong_result(exercise, wrong, ())
+        elif wrong := content_error(state, *answer):
+            text = _wrong_result(exercise, wrong, answer[1])
+        else:
+            return answer[0], list(answer[1])
+        raise ExerciseError(exercise, text + printer.paragraph())
 
     return checked
 
 
-def _wrong_result(exercise: Exercise, problem: str) -> str:
-    # The other effects belong to the bookkeeping.
-    if exercise.role in _EFFECTS:
-        problem = re.sub("Persist or Send .*", _EFFECTS[exercise.role], problem)
+def _wrong_result(exercise: Exercise, problem: str, effects: Sequence[object]) -> str:
+    invalid = [one for one in effects if not isinstance(one, Effect)]
+    if invalid and exercise.role in _EFFECTS:
+        # Name only the effects of the exercise. The others belong to the bookkeeping.
+        wanted = _EFFECTS[exercise.role]
+        problem = f"returned {reprlib.repr(invalid[0])} as an effect, which must be {wanted}"
     return f"your method {exercise.name} {problem}"
 
 
-def _located(error: BaseException, current: Exercise | None, origins: Origins) -> str:
+def _located(error: BaseException, current: Exercise | None, origins: Origins) -> SandboxError:
     """Describe an exception, with the last line of the student's code that led to it."""
     found = [origins[number] for number in error_lines(error, FILE_NAME) if number in origins]
-    text = described(error)
+    text, printed = described(error), printed_before(error)
     if not found:
         # An error about an answer's parameters or result comes from its caller, and names it.
         named = next((one for one in EXERCISES if one.name in text), None)
-        return _within(named, current, text) if named else text
+        return _within(named, current, text + printed) if named else SandboxError(text + printed)
     exercise, line = found[-1]
     if isinstance(error, AttributeError) and type(error.obj).__name__ == exercise.owner:
         # Most fields of a role are bookkeeping, so list only those that the exercise explains.
         names = [name for name, _ in exercise.reference if name.startswith(("self.", "state."))]
         text = text.removesuffix(attribute_hint(error))
         text += f". You can use {', '.join(names) or exercise.parameters}"
-    return _at(exercise, line, current, text)
+    return _at(exercise, line, current, text + printed)
 
 
-def _at(exercise: Exercise, line: int, current: Exercise | None, text: str) -> str:
+def _at(exercise: Exercise, line: int, current: Exercise | None, text: str) -> SandboxError:
     return _within(exercise, current, f"line {line}: {text}")
 
 
-def _within(exercise: Exercise, current: Exercise | None, text: str) -> str:
-    return text if exercise is current else f"in {label(exercise)}, {text}"
+def _within(exercise: Exercise, current: Exercise | None, text: str) -> SandboxError:
+    return SandboxError(text) if exercise is current else ExerciseError(exercise, text)

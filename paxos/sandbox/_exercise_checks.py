@@ -80,7 +80,7 @@ def _result(
     # A statement that ran the first time may still fail when the file is loaded again.
     check = graded.skipped[0] if graded.skipped else graded.cause
     if not isinstance(check, Check):
-        raise SandboxError(file.describe(check, exercise))
+        raise file.error_for(check, exercise)
     return {
         "passed": not check.failure,
         "sentence": check.sentence,

@@ -3,6 +3,9 @@
 A request is an object whose ``do`` names the operation. Its other keys are arguments. A response is
 ``{"ok": true, "result": ...}`` or ``{"ok": false, "error": message}``. A run's log can be large,
 so it is returned separately as bytes, which avoids copying it.
+
+If an error is in another exercise than the checked one, the response also has ``atFault``: the name
+of that ``exercise``, and the ``error`` as its own editor shows it.
 """
 
 import json
@@ -11,7 +14,7 @@ from typing import Any
 
 from paxos._limits import LimitError, check_json
 from paxos.sandbox._answer_runs import run_answers, whatif_answers
-from paxos.sandbox._answers import file_text
+from paxos.sandbox._answers import ExerciseError, file_text
 from paxos.sandbox._exercise_checks import check_answers, check_exercise
 from paxos.sandbox._questions import reach
 from paxos.sandbox._responses import OUT_OF_MEMORY_RESPONSE
@@ -45,6 +48,8 @@ def answer(
         response: dict[str, Any] = {"ok": True, "result": result}
     except SandboxError as error:
         response = {"ok": False, "error": _sentence(str(error))}
+        if isinstance(error, ExerciseError):
+            response["atFault"] = {"exercise": error.exercise.name, "error": _sentence(error.text)}
     except LimitError as error:
         response = {"ok": False, "error": f"The request cannot be read: {error}."}
     except MemoryError:

@@ -148,7 +148,8 @@ export async function runCheck(acts, currentSource, check, { repeatCount = 1, pr
     result = { answer: await check(await acts.engine(), source, signal, onCheck) };
   } catch (error) {
     const sentence = error instanceof Error && error.message !== "" ? error.message : words.needsSandbox;
-    result = { error: signal.aborted ? words.repairStopped : sentence };
+    const atFault = /** @type {Partial<Repair> | undefined} */ (error)?.atFault ?? null;
+    result = signal.aborted ? { error: words.repairStopped } : { error: sentence, atFault };
   }
   // The user may have edited the code or opened another page meanwhile.
   const isCurrent = learnHash(acts.get()) === page && currentSource() === source;

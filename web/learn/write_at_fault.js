@@ -12,9 +12,6 @@ import { draftOf } from "./write_drafts.js";
 
 const texts = words.write;
 
-/** The start of an exception's message, with the name of the exercise that raised it. */
-const IN_EXERCISE = /^In exercise \d+ \((\w+)\)/;
-
 /**
  * Render the button, if the result names another exercise than the open one.
  * @param {App} app @param {Acts} acts @param {Course} course
@@ -22,13 +19,13 @@ const IN_EXERCISE = /^In exercise \d+ \((\w+)\)/;
  * @param {(number: number) => void} openExercise
  */
 export function atFaultButton({ learn }, acts, course, sources, openExercise) {
-  const { answer, error } = learn.repair;
-  const name = answer?.exercise ?? IN_EXERCISE.exec(error ?? "")?.[1];
+  const { answer, atFault } = learn.repair;
+  const name = answer?.exercise ?? atFault?.exercise;
   const number = course.exercises.findIndex((one) => one.name === name) + 1;
   if (number === 0 || number === learn.exercise) return nothing;
   const open = () => {
     openExercise(number);
-    const ownError = error?.replace(new RegExp(`${IN_EXERCISE.source}, line`), "Line") ?? null;
+    const ownError = atFault?.error ?? null;
     const result = isInEditor(name, sources[name]) ? { answer, error: ownError } : { error: texts.laterDraft };
     acts.update((now) => checkChanged(now, result));
   };

@@ -274,9 +274,9 @@ export class Engine {
     this.#queue.shift();
     if (asked.taints) this.#restart();
     else this.#sendFirst();
-    const { ok, result, error, isUnavailable } = JSON.parse(answer);
+    const { ok, result, error, isUnavailable, atFault } = JSON.parse(answer);
     if (ok) asked.resolve(lines.byteLength === 0 ? result : { ...result, lines: new TextDecoder().decode(lines) });
-    else asked.reject(Object.assign(new EngineError(error), { isUnavailable }));
+    else asked.reject(Object.assign(new EngineError(error), { isUnavailable, atFault }));
   }
 
   /** @param {Record<string, unknown>} request @param {boolean} [taints] @param {AbortSignal} [signal] @param {Pending["onCheck"]} [onCheck] @returns {Promise<any>} */

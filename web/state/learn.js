@@ -17,6 +17,7 @@ import { TOUR_KEY, leadsToWriting, lessonAfter, lessonOf, placeIndex, placesOf, 
  * @property {string} progress what the engine is doing
  * @property {any} answer the engine's, or null
  * @property {string | null} error a sentence
+ * @property {{exercise: string, error: string} | null} atFault the other exercise that caused the error, and the sentence for its editor
  */
 
 /**
@@ -41,7 +42,7 @@ import { TOUR_KEY, leadsToWriting, lessonAfter, lessonOf, placeIndex, placesOf, 
  * @property {Repair} repair
  */
 
-export const NO_RESULT = { answer: null, error: null, showsRun: false };
+export const NO_RESULT = { answer: null, error: null, atFault: null, showsRun: false };
 
 /** @type {Learn} */
 export const LEARN_FIRST = {

@@ -29,13 +29,17 @@ class InvalidCall(Exception):
     Attributes:
         problem: the exception that it raised, or a text that follows the handler's name.
         printed: what it printed.
+        effects: the effects that it returned, if the problem is in the content of its result.
     """
 
-    def __init__(self, call: Call, problem: BaseException | str, printed: str) -> None:
+    def __init__(
+        self, call: Call, problem: BaseException | str, printed: str, effects: tuple[Any, ...] = ()
+    ) -> None:
         super().__init__(call.name)
         self.call = call
         self.problem = problem
         self.printed = printed
+        self.effects = effects
 
 
 class CallMonitor:
@@ -110,7 +114,7 @@ class CallMonitor:
 
     def _examine(self, call: Call, after: Any, effects: tuple[Any, ...]) -> None:
         if wrong := content_error(call.state, after, effects):
-            raise self._invalid(call, wrong)
+            raise self._invalid(call, wrong, effects)
         sends = (one for one in effects if isinstance(one, protocol.Send))
         replied = [one.to for one in sends if message_kind(one.message) in REPLIES]
         self.replies_unasked |= replied not in ([], [*call.given[:1]])
@@ -123,5 +127,7 @@ class CallMonitor:
                 "randomness or a clock, or keep state outside the fields of its dataclass",
             )
 
-    def _invalid(self, call: Call, problem: BaseException | str) -> Exception:
-        return self._convert(InvalidCall(call, problem, self._output.text))
+    def _invalid(
+        self, call: Call, problem: BaseException | str, effects: tuple[Any, ...] = ()
+    ) -> Exception:
+        return self._convert(InvalidCall(call, problem, self._output.text, effects))

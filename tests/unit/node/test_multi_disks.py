@@ -152,7 +152,9 @@ def test_a_cluster_of_the_other_protocol_is_foreign(tmp_path, disks, other):
     assert make_ready(tmp_path, *LAB, protocol=disks).voters == [1, 2, 3]
     assert not format_all(tmp_path, *LAB, protocol=disks)
     assert survey(tmp_path, *LAB, protocol=other).having(Health.FOREIGN) == [1, 2, 3]
-    with pytest.raises(ForeignDirectory, match=r"n1 is for \S+( Paxos)?, not .*Paxos"):
+    with pytest.raises(
+        ForeignDirectory, match=r"n1, because its disk is for \S+( Paxos)?, not .*Paxos"
+    ):
         format_all(tmp_path, *LAB, protocol=other)
     swap = partial(new_disk, disk="b", epoch=0) if other == "multi" else replace_disk
     with pytest.raises(NotReplaced):

@@ -44,6 +44,13 @@ def test_a_failure_names_its_exercise_and_line(body):
     assert error.startswith("In exercise 2 (on_accept), line 2: ")
 
 
+@pytest.mark.parametrize("verb", ["exercise", "run_answers"])
+def test_an_invalid_effect_is_quoted_whatever_its_text(verb):
+    source = "def on_prepare(self, source, message):\n    return self, ['Persist or Send it']\n"
+    error = ask(verb, exercise="on_prepare", source=source, sources={"on_prepare": source})["error"]
+    assert "'Persist or Send it' as an effect, which must be state.persist() or" in error
+
+
 def test_nothing_from_the_run_replays_without_the_answers():
     result = ask("run_answers", sources=OTHER_STYLE)
     assert parse("mine", result["scenario"]).variant == "own-classes"

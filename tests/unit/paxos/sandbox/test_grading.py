@@ -168,6 +168,14 @@ def test_download_refuses_a_stored_answer_that_the_grader_would_refuse():
     assert ask("answers", sources=sources)["error"].startswith("In exercise 2 (on_accept), line 2")
 
 
+def test_error_in_another_exercise_has_its_name_and_the_message_for_its_editor():
+    source = submissions.ONLY_SUPER
+    own = ask("exercise", exercise="on_accept", source=source, solutions=SOLUTIONS)
+    other = ask("answers", sources=SOLUTIONS | {"on_accept": source})
+    assert "atFault" not in own
+    assert other["atFault"] == {"exercise": "on_accept", "error": own["error"]}
+
+
 def test_jump_of_the_clock_ends_no_loop(monkeypatch):
     clock = itertools.chain([0, 0], itertools.repeat(3_600))
     # Servers of other tests run in this process, and need the real clock.
