@@ -19,7 +19,7 @@ _SCENARIO_FIELDS: Final = frozenset({"version", "title", "steps"})
 
 
 class OutputKind(NamedTuple):
-    """What an option writes: its name in messages, and a test for a file of that kind."""
+    """A kind of output file: its name in messages, and a test that recognizes such a file."""
 
     name: str
     matches: Callable[[Path], bool]

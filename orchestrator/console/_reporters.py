@@ -1,4 +1,4 @@
-"""What the terminal shows of a series of runs. There is one class for each style of output."""
+"""Terminal reporters for a series of runs, with one class for each style of output."""
 
 import contextlib
 from collections.abc import Iterator, Sequence

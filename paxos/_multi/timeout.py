@@ -53,7 +53,7 @@ MAX_STALL_COUNT: Final = 4
 
 
 class Step(Enum):
-    """What a node does with its late commands when a timeout ends."""
+    """The action that a node takes for its late commands when a timeout ends."""
 
     RESEND = auto()
     HAND_OVER = auto()

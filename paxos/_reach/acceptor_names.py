@@ -1,4 +1,4 @@
-"""What the names in a table, such as S1, B or "acceptor 3", say about the number of acceptors."""
+"""Inference of the number of acceptors from a table's names, such as S1, B or "acceptor 3"."""
 
 import re
 import unicodedata

@@ -47,7 +47,7 @@ export class Elections {
   }
 }
 
-/** What one node has logged since it started, as far as it explains an election. */
+/** One node's history since it started, as far as it explains an election. */
 class NodeHistory {
   /** @param {string} node */
   constructor(node) {

@@ -1,4 +1,4 @@
-"""What the event catalogue says about an event's protocol and the types of its fields."""
+"""Lookup of an event's protocol and the types of its fields in the event catalogue."""
 
 from typing import Final
 

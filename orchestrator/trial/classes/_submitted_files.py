@@ -35,7 +35,7 @@ _GIVEN_NAME: Final = re.compile(r"my_paxos( ?\(\d+\)|-\d+)?\.py(\.txt)?", re.IGN
 
 
 class Kind(enum.Enum):
-    """What a file means for the grade."""
+    """The kind of a submitted file, which decides how it affects the grade."""
 
     ANSWERS = enum.auto()
     """Text with a class and an exercise that is not empty, under any name."""

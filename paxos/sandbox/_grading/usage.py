@@ -1,4 +1,4 @@
-"""What a student's class does with the two answers that a supplied method must call.
+"""Check that a student's class uses the two answers that a supplied method must call.
 
 A student can delete or edit that method. So a node with the class gets a few messages, while a
 stub takes the answer's place. This shows whether the answer is called, and whether it decides.

@@ -36,7 +36,7 @@ _BATCH_SIZE = 10
 _BATCH_LIMIT_S = 600
 
 Losses = dict[str, dict[str, str]]
-"""What a case's ``link`` has lost, and its ``export`` if it has one."""
+"""The losses of a case's ``link``, and of its ``export`` if it has one."""
 
 
 class WorkerError(Exception):

@@ -1,4 +1,4 @@
-"""What the user sees of a link or an export: its moves, the clients' replies and the verdict."""
+"""The visible outcome of a link or an export: its moves, the clients' replies and the verdict."""
 
 import json
 from collections.abc import Mapping

@@ -54,6 +54,10 @@ APPLE = {"ballot": "1.n2", "value": "apple"}
 
 SENTENCES: list[tuple[Line, str]] = [
     (
+        line("request_refused", method="Info", status="INTERNAL", reason="too large", count=1),
+        "n1 refuses a call to Info: too large.",
+    ),
+    (
         sent("prepare", "n2", ballot="2.n1"),
         "n1 sends Prepare(2.n1) to n2.",
     ),

@@ -1,4 +1,4 @@
-"""What the nodes of 0.10.0 did differently from those of 0.11.0. A late command had no age."""
+"""The differences between the nodes of 0.10.0 and those of 0.11.0. A late command had no age."""
 
 from paxos._multi import election, without_pre_vote
 from paxos._multi.messages import Have, Route

@@ -1,4 +1,4 @@
-"""What the nodes of 0.11.0 did differently from today's. Any traffic could excuse a timeout."""
+"""The differences between the nodes of 0.11.0 and today's. Any traffic could excuse a timeout."""
 
 from paxos._multi import admission, replica, without_pre_vote
 

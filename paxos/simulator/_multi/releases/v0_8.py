@@ -1,4 +1,4 @@
-"""What the nodes of 0.8.0 did differently from those of 0.9.0. They stand for all earlier ones."""
+"""The differences between the nodes of 0.8.0 and those of 0.9.0, also used for older releases."""
 
 from paxos._multi import outbox, transfer
 from paxos._multi.effects import Effect, Timer

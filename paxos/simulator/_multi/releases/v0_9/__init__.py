@@ -1,1 +1,1 @@
-"""What the nodes of 0.9.0 did differently from today's."""
+"""The differences between the nodes of 0.9.0 and today's."""
