@@ -6,7 +6,6 @@ from collections.abc import Iterable
 from typing import Any, Final
 
 from paxos import protocol
-from paxos._exercises.layout import attributes_used
 
 FILE_LIMIT_BYTES: Final = 64 * 1024
 """The size limit of ``--classes``, which passes the file to a container in a variable."""
@@ -64,4 +63,7 @@ def _is_helper(name: str, text: str) -> bool:
     if name.startswith("_"):
         return True
     # One handler may call another by its misspelt name, so a call does not excuse such a name.
-    return not name.lower().startswith("on_") and name in attributes_used(ast.parse(text))
+    if name.lower().startswith("on_"):
+        return False
+    nodes = ast.walk(ast.parse(text))
+    return any(isinstance(node, ast.Attribute) and node.attr == name for node in nodes)

@@ -69,15 +69,22 @@ def in_folder(folder: Path, ignored: Sequence[Path] = ()) -> Found:
     documents = [one for one in entries if kinds[one] in _NOT_RUN]
     students = [one for one in entries if one.name not in other_files]
     # An archive often unpacks to a single folder around the students.
-    match [one for one in students if one not in documents]:
-        case [wrapper] if wrapper.is_dir() and not wrapper.is_symlink():
-            inner = in_folder(wrapper, ignored)
-            has_several = inner.submissions and len([*inner.submissions, *inner.other_files]) > 1
-            is_one_student = entries[1:] and any(map(has_given_name, wrapper.iterdir()))
-            if has_several and not is_one_student:
-                outer = [_search(one.name, one) for one in documents]
-                return Found(inner.submissions + outer, other_files + inner.other_files)
+    wrapper = _only_folder([one for one in students if one not in documents])
+    if wrapper:
+        inner = in_folder(wrapper, ignored)
+        has_several = inner.submissions and len([*inner.submissions, *inner.other_files]) > 1
+        is_one_student = entries[1:] and any(map(has_given_name, wrapper.iterdir()))
+        if has_several and not is_one_student:
+            outer = [_search(one.name, one) for one in documents]
+            return Found(inner.submissions + outer, other_files + inner.other_files)
     return Found([_search(one.name, one) for one in students], other_files)
+
+
+def _only_folder(paths: Sequence[Path]) -> Path | None:
+    """Return the only path, if it is a folder and not a link to one."""
+    if len(paths) == 1 and paths[0].is_dir() and not paths[0].is_symlink():
+        return paths[0]
+    return None
 
 
 def from_paths(paths: Sequence[str]) -> list[Submission]:
