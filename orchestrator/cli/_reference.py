@@ -26,8 +26,9 @@ shortcuts. Every command takes `-h` or `--help`, and `paxos-lab --version` print
 
 `make` passes a variable such as `NODES=3` on as the option of the same name. If no given target \
 uses a variable on its command line, `make` prints a warning and continues; called by another \
-`make`, it omits the warning. The exceptions are `CLASSES` and `VARIANT`: a target that checks \
-code but cannot use them fails, because it would check other code than you asked for.
+`make`, it omits the warning. The exceptions are `CLASSES` and `VARIANT`: `demo`, `scenarios`, \
+`explore`, `variants` and `bench` fail if they get one that they cannot use, because they would \
+run other code than you asked for.
 
 ## Shared options
 

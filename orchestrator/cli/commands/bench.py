@@ -97,7 +97,7 @@ def bench(
         if given := [name for name, is_given in conflicts.items() if is_given]:
             raise click.UsageError(
                 f"{option('protocol', MULTI.name)} measures 3 local nodes without faults; "
-                f"leave out {' and '.join(given)}."
+                f"leave out {', '.join(given)}."
             )
         _bench_multi(decisions, burst_ms, growth_writes, as_json=as_json)
         return
