@@ -12,6 +12,7 @@ from playwright.sync_api import expect
 from orchestrator.utils.errors import LabError
 from orchestrator.web._manual import build, sources
 from orchestrator.web.assets._docs import table_rows
+from tests.support.paths import ROOT
 from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH
 from tests.support.web.static_site import served, small_site
@@ -153,6 +154,14 @@ def test_search_shows_the_nearest_sections_if_none_has_every_word(tab, shortcut)
     tab.keyboard.press("ArrowUp")
     tab.keyboard.press("Enter")
     expect(tab.locator("h2:target mark")).to_have_text("Byzantine")
+
+
+def test_theme_sets_each_variable_that_our_styles_use(manual):
+    ours = "".join(one.read_text("utf-8") for one in (ROOT / "web/manual").glob("*.css"))
+    theme = "".join(one.read_text("utf-8") for one in manual.glob("assets/stylesheets/**/*.css"))
+    used = set(re.findall(r"var\((--[\w-]+)", ours))
+    assert used
+    assert used <= set(re.findall(r"(--[\w-]+):", theme))
 
 
 def test_front_page_links_students_into_the_web_ui_of_this_site(manual):

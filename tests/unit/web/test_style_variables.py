@@ -9,5 +9,7 @@ WEB = ROOT / "web"
 
 def test_each_variable_of_the_styles_is_set() -> None:
     """A browser silently ignores a variable that is not set."""
-    styles = "".join(one.read_text("utf-8") for one in [WEB / "style.css", *WEB.glob("*/*.css")])
+    # The manual's styles use its theme's variables. test_manual.py checks those.
+    features = [one for one in WEB.glob("*/*.css") if one.parent.name != "manual"]
+    styles = "".join(one.read_text("utf-8") for one in [WEB / "style.css", *features])
     assert set(re.findall(r"var\((--[\w-]+)", styles)) <= set(re.findall(r"(--[\w-]+):", styles))
