@@ -14,6 +14,7 @@ let isLoading = false;
 /** @type {import("./search_index.js").Result[]} */
 let results = [];
 let selected = 0;
+let isPressOnBackdrop = false;
 
 function openDialog() {
   dialog.showModal();
@@ -62,7 +63,8 @@ function showResults(position) {
     const url = new URL(result.location, indexUrl);
     // With `search.highlight`, the theme marks these words on the page.
     url.searchParams.set("h", words.join(" "));
-    return resultView(result, { id: `search-result-${place}`, href: url.href, isSelected: place === selected });
+    const id = `search-result-${place}`;
+    return resultView(result, { id, href: url.href, isSelected: place === selected, query: input.value });
   });
   render(views, list);
   input.setAttribute("aria-expanded", String(results.length > 0));
@@ -76,9 +78,13 @@ function selectedLink() {
 
 document.getElementById("search-open")?.addEventListener("click", openDialog);
 
+/** @param {KeyboardEvent} event */
+function isControlK(event) {
+  return (event.ctrlKey || event.metaKey) && event.key === "k";
+}
+
 document.addEventListener("keydown", (event) => {
-  const isShortcut = event.ctrlKey || event.metaKey ? event.key === "k" : event.key === "/" && !dialog.open;
-  if (isShortcut) {
+  if (isControlK(event) || (event.key === "/" && !event.ctrlKey && !event.metaKey)) {
     event.preventDefault();
     openDialog();
   }
@@ -86,18 +92,29 @@ document.addEventListener("keydown", (event) => {
 
 input.addEventListener("input", search);
 
-input.addEventListener("keydown", (event) => {
-  if (event.isComposing || results.length === 0) return;
-  if (event.key === "ArrowDown") showResults(Math.min(selected + 1, results.length - 1));
+dialog.addEventListener("keydown", (event) => {
+  // The theme's shortcuts, such as n for the next page, must not act behind the dialog.
+  event.stopPropagation();
+  if (event.isComposing) return;
+  const isOnButton = event.target instanceof HTMLButtonElement;
+  if (isControlK(event)) dialog.close();
+  else if (results.length === 0) return;
+  else if (event.key === "ArrowDown") showResults(Math.min(selected + 1, results.length - 1));
   else if (event.key === "ArrowUp") showResults(Math.max(selected - 1, 0));
-  else if (event.key === "Enter") selectedLink()?.click();
+  else if (event.key === "Enter" && !isOnButton) selectedLink()?.click();
   else return;
   event.preventDefault();
 });
 
+// An event on the backdrop has the dialog as its target. So has the click that ends a drag from
+// the field to the backdrop, which must not close the dialog.
+dialog.addEventListener("pointerdown", (event) => {
+  isPressOnBackdrop = event.target === dialog;
+});
+
 dialog.addEventListener("click", (event) => {
-  // A click on the backdrop has the dialog as its target. A link within this page loads no new page.
   const target = /** @type {Element} */ (event.target);
-  const opensNewTab = event.ctrlKey || event.metaKey;
-  if (target === dialog || (target.closest("a") && !opensNewTab)) dialog.close();
+  // A link within this page loads no new page.
+  const followsLinkHere = target.closest("a") && !event.ctrlKey && !event.metaKey;
+  if ((target === dialog && isPressOnBackdrop) || followsLinkHere) dialog.close();
 });

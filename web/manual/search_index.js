@@ -10,14 +10,16 @@ import { stemmer } from "../vendor/stemmer/stemmer.js";
 
 const RESULT_LIMIT_COUNT = 50;
 const WORD_BREAK = /[^\p{L}\p{N}.]+/u;
+/** A query such as `paxos.multi` or `--for`, in which the punctuation matters. */
+const NAME = /^\S*[-_.]\S+$/;
+const SHORTEST_PREFIX_LENGTH = 3;
 
 /** @type {import("minisearch").SearchOptions} */
 const MATCHING = {
-  processTerm: stemmer,
   boost: { title: 2 },
   // The changelog mentions every topic, but the other pages describe the current release.
   boostDocument: (_id, _stem, stored) => (String(stored?.location).startsWith("changelog.") ? 0.5 : 1),
-  prefix: (stem) => stem.length > 2,
+  prefix: (stem) => stem.length >= SHORTEST_PREFIX_LENGTH,
   // One wrong letter in a short word usually makes another word.
   fuzzy: (stem) => (stem.length > 4 ? 0.2 : false),
 };
@@ -33,17 +35,17 @@ export class SearchIndex {
       path: item.path.map(plainText),
       text: plainText(item.text),
     }));
-    /** @type {Map<string, string>} Stemming each word only once makes indexing faster. */
-    const stems = new Map();
+    /** @type {Map<string, string>} The manual's words, and the stem of each. */
+    this.stems = new Map();
     this.index = new MiniSearch({
       fields: ["title", "path", "text"],
       storeFields: ["location"],
       tokenize: (text) => this.words(text),
       processTerm: (word) => {
-        if (!stems.has(word)) stems.set(word, stemmer(word));
-        return stems.get(word);
+        if (!this.stems.has(word)) this.stems.set(word, stemmer(word));
+        return this.stems.get(word);
       },
-      searchOptions: MATCHING,
+      searchOptions: { ...MATCHING, processTerm: (word) => this.stemsFor(word) },
     });
   }
 
@@ -63,18 +65,29 @@ export class SearchIndex {
       .filter(Boolean);
   }
 
+  /**
+   * Return the stems to look up for a query's word. A word that is still being typed can be longer
+   * than its stem, as "majorit" is than "major", so it stands for the words that it begins.
+   * @param {string} word
+   */
+  stemsFor(word) {
+    const mayBeUnfinished = word.length >= SHORTEST_PREFIX_LENGTH && !this.stems.has(word);
+    const completions = mayBeUnfinished ? [...this.stems].filter(([known]) => known.startsWith(word)) : [];
+    return completions.length > 0 ? [...new Set(completions.map(([, stem]) => stem))] : [stemmer(word)];
+  }
+
   /** @param {string} query @returns {Result[]} the best result first */
   search(query) {
     const words = this.words(query);
-    const stemCount = new Set(words.map(stemmer)).size;
+    const stemsOfWords = words.map((word) => this.stemsFor(word));
     const typed = query.trim().toLowerCase();
     const matches = this.index.search(query).map((match) => {
       const section = this.sections[match.id];
-      const hasAllWords = match.queryTerms.length === stemCount;
+      const hasAllWords = stemsOfWords.every((stems) => stems.some((stem) => match.queryTerms.includes(stem)));
       return { ...section, stems: match.terms, hasAllWords, exactness: this.exactness(section, typed, words) };
     });
     // The sort is stable, so equally exact matches stay in the order of their scores.
-    matches.sort((a, b) => b.exactness - a.exactness || Number(b.hasAllWords) - Number(a.hasAllWords));
+    matches.sort((a, b) => b.exactness - a.exactness);
     return matches.slice(0, RESULT_LIMIT_COUNT);
   }
 
@@ -87,20 +100,32 @@ export class SearchIndex {
     const title = section.title.toLowerCase();
     const titleWords = this.words(section.title);
     const isTitle = title === typed || titleWords.join(" ") === words.join(" ");
-    if (isTitle && section.path[0] === "Glossary") return title === typed ? 5 : 4;
+    if (isTitle && section.path[0] === "Glossary") return title === typed ? 6 : 5;
+    const isPage = !section.location.includes("#");
+    if (isPage && title.split(":")[0] === typed) return 4;
     if (title === typed) return 3;
-    if (words.every((word) => titleWords.some((titleWord) => titleWord.startsWith(word)))) return 2;
+    const isInTitle = NAME.test(typed)
+      ? hasPhrase(title, typed)
+      : words.every((word) => titleWords.some((titleWord) => titleWord.startsWith(word)));
+    if (isInTitle) return 2;
     return hasPhrase(section.text.toLowerCase(), typed) ? 1 : 0;
   }
 }
 
 /**
- * Return whether a phrase is in a text, starting at the beginning of a word.
- * @param {string} text @param {string} phrase
+ * Return where a phrase first starts at the beginning of a word in a text, or null if it never does.
+ * @param {string} text @param {string} phrase not empty
  */
+export function phraseOffset(text, phrase) {
+  for (let offset = text.indexOf(phrase); offset >= 0; offset = text.indexOf(phrase, offset + 1)) {
+    if (!/\w/.test(text.charAt(offset - 1))) return offset;
+  }
+  return null;
+}
+
+/** @param {string} text @param {string} phrase */
 function hasPhrase(text, phrase) {
-  const textsBefore = text.split(phrase).slice(0, -1);
-  return textsBefore.some((before) => !/\w/.test(before.slice(-1)));
+  return phraseOffset(text, phrase) !== null;
 }
 
 /** @param {string} markup */

@@ -1,6 +1,7 @@
 /** One result of the manual's search: its title, its place in the manual, and an excerpt. */
 import { html } from "../vendor/lit-html/lit-html.js";
 import { stemmer } from "../vendor/stemmer/stemmer.js";
+import { phraseOffset } from "./search_index.js";
 
 const EXCERPT_LENGTH = 240;
 const LEAD_LENGTH = 40;
@@ -8,14 +9,14 @@ const WORD = /([\p{L}\p{N}]+(?:\.\d+)*)/u;
 
 /**
  * @param {import("./search_index.js").Result} result
- * @param {{ id: string, href: string, isSelected: boolean }} option
+ * @param {{ id: string, href: string, isSelected: boolean, query: string }} option
  */
-export function resultView({ title, path, text, stems }, { id, href, isSelected }) {
+export function resultView({ title, path, text, stems }, { id, href, isSelected, query }) {
   return html`<li role="presentation">
     <a role="option" id=${id} href=${href} aria-selected=${isSelected} tabindex="-1">
       <h2>${marked(title, stems)}</h2>
       <small>${path.join(" / ")}</small>
-      <p>${marked(excerpt(text, stems), stems)}</p>
+      <p>${marked(excerpt(text, stems, query), stems)}</p>
     </a>
   </li>`;
 }
@@ -26,14 +27,20 @@ function marked(text, stems) {
 }
 
 /**
- * Return the part of a text that starts shortly before its first matching word.
- * @param {string} text @param {string[]} stems
+ * Return the part of a text that starts shortly before the query, or else before its first matching word.
+ * @param {string} text @param {string[]} stems @param {string} query
  */
-function excerpt(text, stems) {
-  const parts = text.split(WORD);
-  const first = parts.findIndex((part) => stems.includes(stemmer(part)));
-  const offset = parts.slice(0, Math.max(first, 0)).join("").length;
+function excerpt(text, stems, query) {
+  const literal = phraseOffset(text.toLowerCase(), query.trim().toLowerCase());
+  const offset = literal ?? firstMatchOffset(text, stems);
   const start = offset > LEAD_LENGTH ? text.lastIndexOf(" ", offset - LEAD_LENGTH) + 1 : 0;
   const end = start + EXCERPT_LENGTH;
   return `${start > 0 ? "…" : ""}${text.slice(start, end)}${end < text.length ? "…" : ""}`;
+}
+
+/** @param {string} text @param {string[]} stems */
+function firstMatchOffset(text, stems) {
+  const parts = text.split(WORD);
+  const first = parts.findIndex((part) => stems.includes(stemmer(part)));
+  return parts.slice(0, Math.max(first, 0)).join("").length;
 }

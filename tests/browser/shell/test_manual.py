@@ -156,6 +156,59 @@ def test_search_shows_the_nearest_sections_if_none_has_every_word(tab, shortcut)
     expect(tab.locator("h2:target mark")).to_have_text("Byzantine")
 
 
+def search(tab, query):
+    """Open the search on a page that has a next one, type a query, and return the first result."""
+    tab.goto("manual/how-to/install.html")
+    tab.keyboard.press("Control+k")
+    tab.get_by_role("combobox").fill(query)
+    first = tab.get_by_role("option").first
+    expect(first).to_be_visible()
+    return first
+
+
+def test_search_finds_a_word_while_it_is_typed(tab):
+    first = search(tab, "paxos")
+    for word in ("majority", "election", "implementation"):
+        for length in range(3, len(word)):
+            tab.get_by_role("combobox").fill(word[:length])
+            expect(first).to_be_visible()
+            expect(tab.locator("[data-status]:visible")).to_have_count(0)
+
+
+def test_search_puts_a_page_before_sections_with_the_same_title(tab):
+    search(tab, "Multi-Paxos")
+    links = tab.get_by_role("option").evaluate_all("links => links.map(link => link.href)")
+    first_outside_glossary = next(link for link in links if "/glossary.html" not in link)
+    assert urlsplit(first_outside_glossary).fragment == ""
+
+
+@pytest.mark.parametrize("name", ["--take-over", "leader_elected", "paxos.multi"])
+def test_first_result_for_a_name_shows_that_name(tab, name):
+    expect(search(tab, name)).to_contain_text(name)
+
+
+def test_search_stays_open_until_the_reader_closes_it(tab):
+    search(tab, "quorum")
+    dialog, field = tab.locator("#search-dialog"), tab.get_by_role("combobox")
+    field.hover()
+    tab.mouse.down()
+    tab.mouse.move(5, 300)
+    tab.mouse.up()
+    expect(dialog).to_be_visible()
+    # Outside the field, n is the theme's shortcut for the next page.
+    tab.evaluate("addEventListener('keydown', event => document.title += event.key)")
+    title = tab.title()
+    tab.keyboard.press("Tab")
+    tab.keyboard.press("n")
+    assert tab.title() == title
+    tab.keyboard.press("Control+k")
+    expect(dialog).to_be_hidden()
+    tab.keyboard.press("/")
+    expect(field).to_have_value("quorum")
+    tab.mouse.click(5, 300)
+    expect(dialog).to_be_hidden()
+
+
 def test_theme_sets_each_variable_that_our_styles_use(manual):
     ours = "".join(one.read_text("utf-8") for one in (ROOT / "web/manual").glob("*.css"))
     theme = "".join(one.read_text("utf-8") for one in manual.glob("assets/stylesheets/**/*.css"))
