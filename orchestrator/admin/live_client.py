@@ -38,8 +38,8 @@ from paxos._protocols import SINGLE
 READY: Final = "ready"
 """The daemon's message to its parent after a successful start. Any other text is an error."""
 _OF_CONTAINER: Final = ".container"
-_DISCOVERY_STEM: Final = re.compile(r"\d{8}-\d{6}-live(-\d+)?-[a-z0-9_]{8}")
 """The suffix of a discovery file that was written in a container; see ``admin._clients.container_client``."""
+_DISCOVERY_STEM: Final = re.compile(r"\d{8}-\d{6}-live(-\d+)?-[a-z0-9_]{8}")
 
 # The client for containers is imported only if it is needed, because the Docker SDK loads slowly.
 # ruff: noqa: PLC0415, PLC0414

@@ -289,11 +289,13 @@ def test_killed_daemon_takes_its_nodes_down_and_its_run_file_is_ignored(terminal
         fcntl.flock(note, fcntl.LOCK_SH)
         with pytest.raises(ConnectionResetError):
             node.recv(1)
-    (folder / "torn.json").touch()
+    # A power loss can leave a run file empty. Only its name then shows that it is ours.
+    (folder / f"{daemon.run}-torn1234.json").touch()
+    (folder / "notes.json").touch()
     said = terminal.done("heal", 2)
     assert "was killed" in said
     assert daemon.run in said
-    assert not list(folder.iterdir())
+    assert [one.name for one in folder.iterdir()] == ["notes.json"]
 
 
 def test_up_reports_a_port_in_use_and_starts_nothing(terminal):
