@@ -54,6 +54,8 @@ class Network:
             if free := [pair for pair in replaced if pair not in self._cut_now()]:
                 self._cluster.cables.plug(free)
                 self.await_links()
+                # After a short cut, a connection can still count as ready while it loses packets.
+                self.probe(self._open_ways(free), answered=True)
 
     def observe_cut(self, name: str, pairs: Sequence[Pair]) -> None:
         """Record links that were cut from outside. Without ``pairs``, the cut has ended."""
@@ -69,7 +71,11 @@ class Network:
             else:
                 self._cluster.cables.plug(free)
             self.await_links()
-        return both_ways(pair for pair in free if pair not in self._cut_one_way_now())
+        return self._open_ways(free)
+
+    def _open_ways(self, pairs: Sequence[Pair]) -> list[Way]:
+        """Return both directions of each of these links, unless a rule cuts one direction."""
+        return both_ways(pair for pair in pairs if pair not in self._cut_one_way_now())
 
     def set_rule(self, rule: GateRule) -> int:
         """Install a rule at every running node, and return the number of those nodes."""
