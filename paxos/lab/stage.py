@@ -7,7 +7,7 @@ from paxos._renamed import RenamedMethods, old_method
 from paxos.events import node_key
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperations
-from paxos.lab._multi.leader import await_leader, election_hint
+from paxos.lab._multi.leader import await_leader, await_logged_election, election_hint
 from paxos.lab._multi.replace_procedure import Replacement, restore_disk, start_on_new_disk
 from paxos.lab._multi.steps import (
     await_replacement,
@@ -16,7 +16,7 @@ from paxos.lab._multi.steps import (
     send_admit,
     wait_until_applied,
 )
-from paxos.lab._new_waits import OBSERVING
+from paxos.lab._new_waits import OBSERVING, without_elections_of
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.faults import Faults
@@ -59,6 +59,8 @@ class Stage(RenamedMethods):
         self._errors: tuple[type[Exception], ...] = (StepFailed, NotPossible, *world.errors)
         # The number of events when the last command began.
         self._commanded_at = 0
+        # The nodes whose processes that command acted on.
+        self._commanded_nodes: tuple[str, ...] = ()
 
     def tick_and_run(self, number: int, step: do.Step) -> None:
         """Advance the clock, if it is simulated, and run one step.
@@ -74,16 +76,23 @@ class Stage(RenamedMethods):
 
         The caller must have called ``world.begin_step``, as :meth:`tick_and_run` does.
         """
-        if not isinstance(step.action, OBSERVING):
-            self._commanded_at = len(self.world.lines().all)
         action = step.action
         world = self.world
         try:
             if targets_leader(action):
                 action = with_leader(action, await_leader(world, step.limit_s), world.members)
+                await_logged_election(world, step.limit_s)
+            if not isinstance(action, OBSERVING):
+                self._mark_command(action)
             self._dispatch(action, step.limit_s)
         except self._errors as failed:
             raise StepFailed(f"step {number}: {failed}") from failed
+
+    def _mark_command(self, action: do.Action) -> None:
+        self._commanded_at = len(self.world.lines().all)
+        self._commanded_nodes = ()
+        if isinstance(action, do.Command):
+            self._commanded_nodes = action.nodes or self.world.members
 
     def _dispatch(self, action: do.Action, limit_s: float) -> None:
         match action:
@@ -182,11 +191,16 @@ class Stage(RenamedMethods):
         return replacement
 
     def _wait(self, wait: do.Wait, limit_s: float) -> None:
-        start = self._commanded_at if wait.new else 0
+        start = 0
+        sight = wait.sight
+        if wait.new:
+            start = self._commanded_at
+            halted = {*self.faults.down, *self.faults.paused}.intersection(self._commanded_nodes)
+            sight = without_elections_of(sight, halted, self.world.members)
         if not self.world.until_lines(
-            lambda lines: lines.find(wait.sight, start) is not None, self.world.deadline(limit_s)
+            lambda lines: lines.find(sight, start) is not None, self.world.deadline(limit_s)
         ):
-            hint = election_hint(self.world, wait.sight, start)
+            hint = election_hint(self.world, self.faults, sight, start)
             raise StepTimedOut(
                 f"waited {limit_s:g} s, but the log still lacks {sentence(wait.sight)}{hint}"
             )

@@ -150,6 +150,20 @@ def _reject_common_mistakes(node: DataNode, protocol: str) -> None:
             raise node.at(key).error(f"in a file, write {key} as two steps: {both}")
         if content is None and any(field.name in node.data for field in verb.shape.fields):
             raise node.at(key).error(f"the fields of {key} must be indented further")
+        _reject_step_fields_inside(node.at(key), key)
+
+
+def _reject_step_fields_inside(content: DataNode, verb: str) -> None:
+    """Reject a field of the step that was written among the arguments of its action."""
+    # `say` is left out, because it is also a field of an event.
+    names = ("new", "limit_s", "look") if verb == "wait" else ("limit_s", "look")
+    for entry in content.items() if isinstance(content.data, list) else [content]:
+        for name in names:
+            if isinstance(entry.data, Mapping) and name in entry.data:
+                raise entry.at(name).error(
+                    f"`{name}` belongs beside `{verb}`, not inside it; "
+                    f"put it on a line of its own, indented as far as `{verb}`"
+                )
 
 
 def _read_action(fields: Fields, names: Names, errors: Errors) -> do.Action:

@@ -60,6 +60,20 @@ def test_leader_example_kills_two_leaders(seed) -> None:
     assert [line["of"] for line in lines.of("node_exited")] == leaders[:2]
 
 
+@pytest.mark.parametrize("seed", range(3))
+def test_wait_for_a_new_leader_ends_with_another_nodes_election(seed):
+    (example,) = re.findall(
+        r"### Waiting for a new leader.*?```yaml\n(.*?)```", DOCUMENT, re.DOTALL
+    )
+    data = YAML(typ="safe").load(example)
+    assert run_of(parse("new", data), seed=seed).failure is None
+
+    del data["steps"][-1]  # The run now ends with the wait.
+    lines = run_of(parse("new", data), seed=seed).world.lines()
+    killed, successor = (line["node"] for line in lines.of("leader_elected"))
+    assert [line["of"] for line in lines.of("node_exited")] == [killed] != [successor]
+
+
 def test_show_example_matches_an_event_of_the_full_example() -> None:
     """A reader can append it to the template."""
     scenario = parse("mine", YAML(typ="safe").load(EXAMPLES[1] + EXAMPLES[-1]))

@@ -45,7 +45,7 @@ def stale_waits(scenario: Scenario, log: Lines) -> Iterator[ScenarioWarning]:
             "above it; a wait also matches earlier events unless it has `new: true`"
         )
         if wait.new:
-            # A fault on `leader` may first wait for an election, and real nodes' events arrive late.
+            # The events of real nodes arrive late.
             text = "despite `new: true`, this wait was met before the last fault above it began"
         yield ScenarioWarning(("steps", number), text, is_note=True)
 

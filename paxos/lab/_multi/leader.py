@@ -1,11 +1,13 @@
 """The search for the node that a step means by ``leader``, and why no election took place."""
 
 from contextlib import suppress
+from itertools import product
 from typing import Final
 
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import NotPossible
+from paxos.lab.faults import Faults
 from paxos.lab.world import World
 from paxos.scenario import Lines, Sight
 from paxos.scenario.verb import RUNNING
@@ -94,7 +96,7 @@ def no_leader_hint(world: World) -> str:
     return ""
 
 
-def election_hint(world: World, sight: Sight, start: int) -> str:
+def election_hint(world: World, faults: Faults, sight: Sight, start: int) -> str:
     """Return the text to append to the failure of a wait, if it lacks an event of an election.
 
     Args:
@@ -121,6 +123,22 @@ def election_hint(world: World, sight: Sight, start: int) -> str:
         return f"; {why_no_leader(world)}"
     # An isolated leader keeps its role until another node has a request.
     causes = lines.of("fault_applied", "command_invoked")
-    if causes and causes[-1]["event"] == "fault_applied":
+    is_idle = bool(causes) and causes[-1]["event"] == "fault_applied"
+    if is_idle and _may_lack_quorum(world, faults, leader):
         return f"; the leader is still {leader}; {_IDLE}"
     return f"; the leader is {leader}"
+
+
+def _may_lack_quorum(world: World, faults: Faults, leader: str) -> bool:
+    """Return whether the active faults may separate the leader from every majority."""
+    members = world.members
+    blocked = {pair for cut in faults.cuts.values() for pair in cut.pairs(members)}
+    for rule in faults.rules.values():
+        blocked.update(product(rule.sources or members, rule.to or members))
+    reached = [
+        node
+        for node in members
+        if node not in {leader, *faults.down, *faults.paused, *world.absent}
+        and blocked.isdisjoint({(leader, node), (node, leader)})
+    ]
+    return 1 + len(reached) <= len(members) // 2

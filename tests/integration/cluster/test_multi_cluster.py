@@ -4,6 +4,7 @@ import json
 import re
 import shutil
 
+import pytest
 from ruamel.yaml import YAML
 
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
@@ -149,13 +150,23 @@ def test_scenario_leaves_a_running_cluster_alone(terminal):
     assert [entry["key"] for entry in terminal.json("state")["store"]["entries"]] == ["mine"]
 
 
-def test_wait_for_a_new_leader_ignores_an_election_that_is_logged_late(terminal):
+@pytest.mark.parametrize(
+    "steps",
+    [
+        "put: {key: a, value: b}, kill: leader",
+        "kill: n3, put: {key: a, value: b, at: n1, background: true}, kill: leader",
+        "kill: n3, put: {key: a, value: b, at: n1, background: true}, pause: n1",
+    ],
+)
+def test_wait_for_a_new_leader_ignores_an_election_that_is_logged_late(terminal, steps):
     file = terminal.home / "idle.yaml"
     file.write_text(
-        "{protocol: multi, pre_vote: true, title: A, nodes: 3, steps: [put: {key: a, value: b}, "
-        "kill: leader, {wait: {event: leader_elected}, new: true, limit_s: 1}]}"
+        "{protocol: multi, pre_vote: true, title: A, nodes: 3, "
+        f"steps: [{steps}, "
+        "{wait: {event: leader_elected}, new: true, limit_s: 1}]}"
     )
     terminal.done(f"scenario '{file}' --world local", 1)
     log = (terminal.home / "logs/latest/events.jsonl").read_text().splitlines()
     (end,) = (event for event in map(json.loads, log) if event["event"] == "run_finished")
-    assert end["reason"] == "step 3: waited 1 s in vain for leader_elected"
+    wait_number = len(YAML(typ="safe").load(file)["steps"])
+    assert end["reason"] == f"step {wait_number}: waited 1 s in vain for leader_elected"

@@ -3,7 +3,7 @@
 import pytest
 from jsonschema import Draft7Validator
 
-from paxos.lab._new_waits import commands_before_new_waits
+from paxos.lab._new_waits import commands_before_new_waits, without_elections_of
 from paxos.sandbox.recipe import SandboxError, read_recipe
 from paxos.scenario import Names, ScenarioError, parse
 from paxos.scenario._multi.actions import LEADER_VERBS
@@ -12,6 +12,7 @@ from paxos.scenario.steps import write_step
 from tests.support.multi.transcripts import events_of, run_of, scenario_of
 
 SCHEMA = Draft7Validator(json_schema())
+NEW_LEADER = {"wait": {"event": "leader_elected"}, "new": True, "limit_s": 3}
 
 
 def put(at, **fields):
@@ -99,6 +100,51 @@ def test_fault_on_all_needs_one_node():
 def test_wait_for_an_election_says_why_it_fails(steps, event, ending):
     run = run_steps(put("n2"), *steps, {"wait": {"event": event}, "new": True})
     assert f"lacks {event}{ending}" in run.failure
+
+
+@pytest.mark.parametrize(
+    ("fault", "is_leader_cut_off"),
+    [
+        ({"kill": "n1"}, False),
+        ({"isolate": "n1"}, False),
+        ({"cut_one_way": {"name": "mute", "from": "n1"}}, False),
+        ({"cut_one_way": {"name": "mute", "from": "n2"}}, True),
+        ({"partition": [["n1", "n3"], ["n2"]]}, True),
+    ],
+)
+def test_request_is_advised_only_if_the_leader_is_cut_off(fault, is_leader_cut_off):
+    run = run_steps(put("n2"), fault, NEW_LEADER)
+    assert "the leader is" in run.failure
+    assert ("send a request" in run.failure) == is_leader_cut_off
+
+
+@pytest.mark.parametrize("verb", LEADER_VERBS)
+def test_wait_for_a_new_leader_ignores_the_election_that_the_fault_waited_for(verb):
+    run = run_steps({"kill": "n3"}, put("n1", background=True), {verb: "leader"}, NEW_LEADER)
+    assert len(run.world.lines().of("leader_elected")) == 1
+    assert run.failure.startswith("step 4:")
+
+
+@pytest.mark.parametrize(("halted", "is_met"), [((), True), (("n1",), True), (("n2",), False)])
+def test_election_of_a_halted_node_is_not_new(halted, is_met):
+    run = run_steps(put("n2"))
+    (step,) = scenario_of(NEW_LEADER).steps
+    sight = without_elections_of(step.action.sight, halted, run.world.members)
+    assert (run.world.lines().find(sight) is not None) == is_met
+
+
+@pytest.mark.parametrize(
+    ("verb", "content", "field"),
+    [
+        ("wait", {"event": "leader_elected", "new": True}, "new"),
+        ("wait", [{"event": "leader_elected"}, {"new": True}], "new"),
+        ("wait", {"event": "leader_elected", "limit_s": 3}, "limit_s"),
+        ("applied", {"limit_s": 3}, "limit_s"),
+    ],
+)
+def test_field_of_a_step_inside_its_action_is_said_to_belong_beside_it(verb, content, field):
+    with pytest.raises(ScenarioError, match=f"`{field}` belongs beside `{verb}`"):
+        scenario_of({verb: content})
 
 
 def test_applied_says_that_an_idle_cluster_has_no_leader():

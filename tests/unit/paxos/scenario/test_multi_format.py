@@ -133,5 +133,5 @@ def test_misspelt_protocol_is_the_only_error(wrong):
 
 def test_example_of_the_reference_page_passes():
     page = (ROOT / "docs/reference/scenario-format.md").read_text("utf-8")
-    (example,) = re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)
+    example, _ = re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)
     assert unmet(run_of(parse("example", YAML(typ="safe").load(example)))) == []

@@ -207,7 +207,6 @@ BACKGROUND_PUT = "put: {key: fruit, value: pear, background: true}"
         [PUT, "cut_one_way: {name: mute, from: n1}", ELECTED],
         [PUT, "failpoint: {node: n1, point: after_sync}", BACKGROUND_PUT, "exits: n1", ELECTED],
         [BACKGROUND_PUT, "kill: leader", ELECTED],
-        [BACKGROUND_PUT, "kill: leader", "{wait: {event: leader_elected}, new: true}"],
         [PUT, "kill: leader", "get: a", "kill: leader", "wait: {event: leader_elected, count: 2}"],
     ],
 )
