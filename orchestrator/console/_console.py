@@ -2,14 +2,29 @@
 
 import contextlib
 from collections.abc import Iterator
-from typing import IO
+from typing import IO, Any
 
 from rich.console import Console, ConsoleOptions, RenderableType
 from rich.segment import Segment
+from rich.status import Status
 from rich.text import Text
 
 from orchestrator.utils._terminal import CleanStream, replaced
 from orchestrator.utils.wrapping import MOST_WIDTH, NO_READER, WIDTH
+
+
+def _literal(content: RenderableType) -> RenderableType:
+    return Text(content) if isinstance(content, str) else content
+
+
+class _LiteralStatus(Status):
+    """A spinner that shows a string as it is. Rich's reads markup, whatever its console does."""
+
+    def __init__(self, status: RenderableType, **options: Any) -> None:
+        super().__init__(_literal(status), **options)
+
+    def update(self, status: RenderableType | None = None, **options: Any) -> None:
+        super().update(None if status is None else _literal(status), **options)
 
 
 class _Console(Console):
@@ -35,6 +50,9 @@ class _Console(Console):
         for part in super().render(renderable, options):
             yield part if part.control else Segment(replaced(part.text), part.style)
 
+    def status(self, status: RenderableType, **options: Any) -> Status:
+        return _LiteralStatus(status, console=self, **options)
+
     def on_broken_pipe(self) -> None:
         # Rich would exit with code 1, which Paxos Lab uses to report a violation.
         with contextlib.suppress(SystemExit):
@@ -43,7 +61,13 @@ class _Console(Console):
 
 
 def make_console(*, stderr: bool = False, quiet: bool = False) -> Console:
-    """Return a console as wide as the terminal, up to a limit, with colour only where wanted."""
-    console = _Console(stderr=stderr, highlight=False, soft_wrap=False, quiet=quiet)
+    """Return a console as wide as the terminal, up to a limit, with colour only where wanted.
+
+    It reads no markup and no emoji codes, because a string may contain a user's text, such as
+    ``a[i]`` or ``x:key:y``. To style a text, use ``Text`` or the argument ``style``.
+    """
+    console = _Console(
+        stderr=stderr, markup=False, emoji=False, highlight=False, soft_wrap=False, quiet=quiet
+    )
     console.width = min(MOST_WIDTH, console.width) if console.is_terminal else WIDTH
     return console

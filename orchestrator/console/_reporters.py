@@ -92,7 +92,7 @@ class Reporter:
     def show_progress(self, text: str) -> None:
         """Replace the text beside the spinner."""
         if self._status is not None:
-            self._status.update(Text(text))
+            self._status.update(text)
 
     @contextlib.contextmanager
     def waiting(self, scenario: Scenario) -> Iterator[None]:

@@ -256,9 +256,9 @@ def _print_conclusion(
         "bold",
     )
     for step in saved["steps"]:
-        console.print(f"  {step}", soft_wrap=True, markup=False)
+        console.print(f"  {step}", soft_wrap=True)
     console.print()
-    console.print(saved["evidence"], soft_wrap=True, style="red", markup=False)
+    console.print(saved["evidence"], soft_wrap=True, style="red")
     paragraph(console, subject)
     console.print()
     if not saved["reproduces"]:

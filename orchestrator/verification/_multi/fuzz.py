@@ -193,14 +193,12 @@ def _print_failure(console: Console, order: FuzzOrder, saved: dict[str, Any]) ->
     if setup := _describe_setup(saved):
         paragraph(console, setup, "dim")
     for step in saved["steps"]:
-        console.print(f"  {step}", soft_wrap=True, markup=False)
+        console.print(f"  {step}", soft_wrap=True)
     console.print()
     # The rest of the verdict is in the run directory and in --json.
-    console.print(
-        saved["violation"] or saved["evidence"], soft_wrap=True, style="red", markup=False
-    )
+    console.print(saved["violation"] or saved["evidence"], soft_wrap=True, style="red")
     if saved["difference"]:
-        console.print(saved["difference"], style="red", markup=False)
+        console.print(saved["difference"], style="red")
     paragraph(console, subject_sentence(subject_of(order.variant)))
     console.print()
     paragraph(console, f"Log: {Places.shown(Path(saved['folder']))}")

@@ -10,7 +10,6 @@ from typing import Final
 
 import click
 from rich.console import Console
-from rich.text import Text
 
 from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
@@ -133,7 +132,7 @@ def _progress_line(console: Console) -> Iterator[Callable[[str], None]]:
     """Show progress in one changing line on a terminal, and otherwise print it now and then."""
     if console.is_terminal:
         with console.status("") as status:
-            yield lambda text: status.update(Text(text))
+            yield status.update
         return
     printed = time.monotonic()
 
