@@ -112,6 +112,11 @@ def copy(source: Source, target: Path) -> None:
         raise ValueError(f"{target} exists with other content")
 
 
+def printable(text: str) -> str:
+    """Escape the control characters in a text, with which a file's name could rewrite the screen."""
+    return "".join(sign if sign.isprintable() else ascii(sign)[1:-1] for sign in text)
+
+
 def sort(sources: list[Source], platform: str, folder: Path) -> int:
     """Copy each file into its student's folder, and return the exit code."""
     targets = {}
@@ -137,10 +142,11 @@ def sort(sources: list[Source], platform: str, folder: Path) -> int:
             continue
         students.append(target.parts[0])
         if target != numbered:
-            print(f"Renamed {numbered} to {target.name}", file=sys.stderr)
-    print(f"Sorted into {folder}. Students: {len(set(students))}. Files: {len(students)}.")
+            print(printable(f"Renamed {numbered} to {target.name}"), file=sys.stderr)
+    summary = f"Sorted into {folder}. Students: {len(set(students))}. Files: {len(students)}."
+    print(printable(summary))
     if problems:
-        print("Not copied:", *problems, sep="\n  ", file=sys.stderr)
+        print("Not copied:", *map(printable, problems), sep="\n  ", file=sys.stderr)
         print("Copy each file that counts into its student's folder yourself.", file=sys.stderr)
     return 1 if problems else 0
 
@@ -155,14 +161,15 @@ def main() -> int:
     download = arguments.download
     folder = arguments.folder
     if folder.resolve().is_relative_to(download.resolve()):
-        parser.error(f"{folder} would be part of the download. Give a folder outside {download}.")
+        problem = f"{folder} would be part of the download. Give a folder outside {download}."
+        parser.error(printable(problem))
     try:
         if download.is_dir():
             return sort(files_in_folder(download), arguments.platform, folder)
         with zipfile.ZipFile(download) as archive:
             return sort(files_in_archive(archive), arguments.platform, folder)
     except (OSError, zipfile.BadZipFile) as error:
-        parser.error(f"cannot read {download}: {error}. Give a ZIP archive or a folder.")
+        parser.error(printable(f"cannot read {download}: {error}. Give a ZIP archive or a folder."))
 
 
 if __name__ == "__main__":

@@ -123,3 +123,15 @@ def test_names_in_the_guide_are_sorted_as_it_says(tmp_path):
         pack(tmp_path / "download.zip", {name: ""})
         run_script(tmp_path, platform, "download.zip", platform)
         assert contents(tmp_path / platform) == {target: ""}
+
+
+def test_control_characters_in_names_are_printed_as_escapes(tmp_path):
+    name = "é[i]\x1b[2J\x9b\u202e"
+    pack(tmp_path / "download.zip", {f"{name}\nforged": "", f"{name}_1_2_a-1.py": ""})
+    for download, count in (("download.zip", 3), (f"{name}.zip", 1)):
+        done = run_script(tmp_path, "canvas", download, name)
+        output = done.stdout + done.stderr
+        assert output.count(r"é[i]\x1b[2J\x9b\u202e") >= count
+        assert all(line.isprintable() for line in output.split("\n"))
+        assert "\nforged" not in output
+    assert contents(tmp_path / name) == {f"{name}_1/a.py": ""}
