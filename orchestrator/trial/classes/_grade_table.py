@@ -2,6 +2,7 @@
 
 import csv
 import io
+import re
 import shlex
 from collections.abc import Sequence
 from typing import Any, Final
@@ -16,7 +17,8 @@ from paxos._exercises.texts import EXERCISES
 
 _NOT_CHECKED: Final = "not checked"
 _CELL_WIDTH: Final = max(map(len, Grade))
-_FORMULA_STARTS: Final = ("=", "+", "-", "@")
+_BEFORE_FORMULA: Final = re.compile(r'(^|;)(?=[ "]*[=+@-])')
+"""Where a formula may start. In many locales, a spreadsheet starts a cell after each semicolon."""
 
 
 def table(files: Sequence[GradedFile], other_files: Sequence[str], width: int) -> str:
@@ -117,5 +119,4 @@ def _as_text(cell: object) -> object:
     """Keep a spreadsheet from running a file's name or a student's message as a formula."""
     if not isinstance(cell, str):
         return cell
-    text = _one_line(cell)
-    return f"'{text}" if text.lstrip().startswith(_FORMULA_STARTS) else text
+    return _BEFORE_FORMULA.sub(r"\1'", _one_line(cell))

@@ -36,7 +36,7 @@ class GradedFile:
     Attributes:
         path: the file that gives the row, or the student's folder if there is none.
         notes: the student's other files, and the statements that were skipped.
-        has_other_results: whether the results of another file differ, or are unknown.
+        has_other_results: whether the results of another file with answers differ, or are unknown.
     """
 
     submission: Submission
@@ -90,9 +90,15 @@ def grade_student(submission: Submission, grade_file: Callable[[Path], Results])
     notes += filter(None, [why_ungraded(submission.ungraded)])
     path = submission.path if best.path == Path(submission.path) else str(best.path)
     notes += skipped_notes(graded[best].values())
-    results_differ = len({_summary(results) for results in graded.values()}) > 1
+    attempts = [results for file, results in graded.items() if not _is_starter_file(file, results)]
+    results_differ = len({_summary(results) for results in attempts}) > 1
     has_ungraded_answers = any(file.exercises for file in submission.ungraded)
     return GradedFile(submission, path, row, notes, results_differ or has_ungraded_answers)
+
+
+def _is_starter_file(file: SubmittedFile, results: Results) -> bool:
+    """Return whether a file has no answer, neither in its text nor by inheritance."""
+    return not file.exercises and all(result.grade is Grade.MISSING for result in results.values())
 
 
 def _grade_file(path: Path, time_s: int | None) -> Results:

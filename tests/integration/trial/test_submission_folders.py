@@ -1,5 +1,6 @@
 """Finding each student's answers in the folder that a course platform provides."""
 
+import csv
 import html
 import json
 import os
@@ -11,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.trial.classes._grade_table import table
+from orchestrator.trial.classes._grade_table import as_csv, table
 from orchestrator.trial.classes._submissions import GRADED_LIMIT_COUNT, from_paths, in_folder
 from paxos._exercises.file import assembled, skeleton
 from paxos._exercises.grade import Grade
@@ -333,6 +334,27 @@ def test_summary_counts_the_rows_whose_files_have_other_results(tmp_path):
     passing = {f"{number}.py": f"{RIGHT}# {number}" for number in range(GRADED_LIMIT_COUNT)}
     write(tmp_path / "tuesday", passing | {"zoe.py": file_with("fffff")})
     assert "2 rows have other files" in printed_table(tmp_path)
+
+
+@pytest.mark.parametrize("starter", ["my_paxos.py", "starter/my_paxos.py", "template.py"])
+def test_untouched_starter_file_is_not_taken_for_another_student(tmp_path, starter):
+    write(tmp_path / "ada", {"answers.py": RIGHT, starter: skeleton()})
+    write(tmp_path / "bo", {"a.py": RIGHT, "b.py": FIRST_ONLY, starter: skeleton()})
+    rows = rows_of(in_folder(tmp_path).submissions)
+    assert [row.has_other_results for row in rows.values()] == [False, True]
+    assert starter in " ".join(rows["ada"].notes)
+
+
+@pytest.mark.parametrize("delimiter", [",", ";"])
+@pytest.mark.parametrize("name", ["=2+3", "a;=2+3;b", "a; +2;-3;@b", 'a;"=2+3";b', "a,=2;;=3"])
+def test_no_cell_of_the_grades_is_a_formula(tmp_path, name, delimiter):
+    write(tmp_path, {f"{name}/{name}.pdf": "%PDF", "a;b-c/my_paxos.py": RIGHT})
+    text = as_csv(list(rows_of(in_folder(tmp_path).submissions).values())).decode("utf-8-sig")
+    cells = [cell for row in csv.reader(text.splitlines(), delimiter=delimiter) for cell in row]
+    assert [cell for cell in cells if cell.lstrip().startswith(("=", "+", "-", "@"))] == []
+    students = [row["student"] for row in csv.DictReader(text.splitlines())]
+    assert {student.replace("'", "") for student in students} == {name, "a;b-c"}
+    assert "a;b-c" in students
 
 
 def test_only_a_loose_document_leads_to_the_sorting_script(tmp_path):
