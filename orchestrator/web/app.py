@@ -24,6 +24,7 @@ from orchestrator.results._announcements import announcements_folder
 from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.paths import Places
 from orchestrator.web import files, security
+from orchestrator.web._run_list import run_list
 from orchestrator.web._sandbox import ServerSandbox
 from orchestrator.web.derived import NAMES, CannotMake, Derived
 from orchestrator.web.generated import GeneratedContent, on_thread
@@ -150,7 +151,7 @@ def _run_routes(logs: Path) -> list[Route]:
         return files.missing() if path is None else files.file_response(path)
 
     return [
-        Route("/runs.json", lambda _: JSONResponse({"runs": files.list_runs(logs)})),
+        Route("/runs.json", lambda _: JSONResponse(run_list(logs))),
         Route("/runs/{run}/{file}", run_file),
     ]
 

@@ -172,6 +172,24 @@ def test_unreadable_path_is_named_with_a_remedy(home, deny, pattern, words, code
     assert false_claim not in output
 
 
+def test_web_ui_is_told_of_a_run_that_its_list_leaves_out(home, deny):
+    def run_list():
+        code = (
+            "import json, pathlib; from orchestrator.web._run_list import run_list; "
+            "print(json.dumps(run_list(pathlib.Path('logs').resolve())))"
+        )
+        command = [*OBEY_MODES * IS_ROOT, sys.executable, "-c", code]
+        return json.loads(subprocess.check_output(command, cwd=home))
+
+    shutil.copytree(home / "logs/latest", home / "logs/renamed")
+    assert list(run_list()) == ["runs"]
+    remedy = deny("logs/renamed")
+    content = run_list()
+    assert [run["scenario"] for run in content["runs"]] == ["basic"]
+    assert "logs/renamed" in content["read_problem"]
+    assert remedy in content["read_problem"]
+
+
 def test_down_does_not_take_unreadable_live_runs_for_none(home, deny):
     (home / "state/live").mkdir(exist_ok=True)
     remedy = deny("state/live")

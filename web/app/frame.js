@@ -96,6 +96,15 @@ function instances(app, narrow) {
  * @property {(files: File[]) => void} files
  */
 
+/** @param {App} app @param {ChooserActs} act */
+function runList({ runs, runsProblem, trouble }, act) {
+  if (runs === null) return html`<p class="muted">${trouble === null ? words.loadingPage : nothing}</p>`;
+  if (runs.length === 0) return runsProblem === null ? html`<p class="muted">${words.noRuns}</p>` : nothing;
+  return html`<ul class="plain runs columns">
+    ${runs.map((entry) => html`<li>${runCard(entry, act)}</li>`)}
+  </ul>`;
+}
+
 /** The lists of runs and stories. @param {App} app @param {ChooserActs} act */
 export function chooser(app, act) {
   const isMulti = (/** @type {StoryEntry} */ story) => story.protocol === "multi";
@@ -105,11 +114,8 @@ export function chooser(app, act) {
     <div class="chooser stack">
       ${files(act)}
       <h3>${words.runsTitle}</h3>
-      ${app.runs === null || app.runs.length === 0
-        ? html`<p class="muted">${app.runs === null ? (app.trouble === null ? words.loadingPage : nothing) : words.noRuns}</p>`
-        : html`<ul class="plain runs columns">
-            ${app.runs.map((entry) => html`<li>${runCard(entry, act)}</li>`)}
-          </ul>`}
+      ${app.runsProblem === null ? nothing : html`<p class="notice" data-runs-problem>${words.unreadableRuns(app.runsProblem)}</p>`}
+      ${runList(app, act)}
       ${storyList(words.storiesTitle, correct.filter((story) => !isMulti(story)), act)}
       ${storyList(words.multiStoriesTitle, correct.filter(isMulti), act)}
       ${broken.length === 0

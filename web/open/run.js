@@ -28,9 +28,9 @@ export function makeOpener({ get, update }, catalogue) {
 
   /** @returns {Promise<import("../state/app.js").RunEntry[]>} */
   async function fetchRuns() {
-    const { runs } = await getJson("runs.json");
-    update((now) => ({ ...now, runs }));
-    return runs;
+    const list = await getJson("runs.json");
+    update((now) => change.runsListed(now, list));
+    return list.runs;
   }
 
   /** Fetch the list of runs again, because a run may have been recorded since. On an error, the old list stays. */
@@ -47,7 +47,10 @@ export function makeOpener({ get, update }, catalogue) {
     }
     const isNamed = (/** @type {{run: string}} */ one) => one.run === name;
     const entry = runs?.find(isNamed) ?? (await fetchRuns()).find(isNamed);
-    if (entry === undefined) throw new LogError(words.noSuchRun(name));
+    if (entry === undefined) {
+      const { runsProblem } = get();
+      throw new LogError(runsProblem === null ? words.noSuchRun(name) : words.unlistedRun(name, runsProblem));
+    }
     return openAt(await catalogue(), folderOf(kind, name), entry.files, name, progress, entry.bytes);
   }
 

@@ -54,6 +54,7 @@ export const FIRST = {
   hasOpenedRun: false, // whether the user opened the recorded run, rather than the first screen or a guide
   /** @type {string | null} */ toast: null, // brief feedback on the last action
   /** @type {RunEntry[] | null} */ runs: null, // null until the server has answered, or if there is no server
+  /** @type {string | null} */ runsProblem: null, // why the server could not read all runs
   /** @type {StoryEntry[] | null} */ stories: null,
   /** @type {string | null} */ busy: null, // what is being loaded
   progress: 0, // of the loading, from 0 to 1; 0 if unknown
@@ -243,6 +244,11 @@ export function messageToggled(app) {
 /** Show an error, with a button for another try. @param {App} app @param {string} trouble @param {() => void} run @returns {App} */
 export function failed(app, trouble, run) {
   return { ...app, busy: null, trouble, retry: { trouble, run } };
+}
+
+/** Take over the content of runs.json. @param {App} app @param {{runs: RunEntry[], read_problem?: string}} list @returns {App} */
+export function runsListed(app, list) {
+  return { ...app, runs: list.runs, runsProblem: list.read_problem ?? null };
 }
 
 /** Clear the selection and close whatever is open. @param {App} app @returns {App} */

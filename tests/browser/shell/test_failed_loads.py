@@ -54,6 +54,25 @@ def test_dropped_request_is_repeated_and_a_lasting_failure_offers_another_try(
     expect(page.get_by_role("alert")).to_have_count(0)
 
 
+def test_page_says_why_a_run_is_not_listed(visit):
+    problem = "logs/<b>mine</b> cannot be read"
+    content = {"runs": [], "read_problem": problem}
+
+    def prepare(page):
+        page.route("**/runs.json", lambda route: route.fulfill(json=content))
+
+    page = visit("#runs", details=False, prepare=prepare)
+    expect(page.locator("[data-runs-problem]")).to_contain_text(problem)
+    expect(page.locator(".chooser")).not_to_contain_text("no recorded runs")
+    page.evaluate("location.hash = '#run=mine'")
+    expect(page.get_by_role("alert")).to_contain_text(problem)
+
+    del content["read_problem"]
+    page = visit("#runs", details=False, prepare=prepare)
+    expect(page.locator(".chooser")).to_contain_text("no recorded runs")
+    expect(page.locator("[data-runs-problem]")).to_have_count(0)
+
+
 def test_failed_download_does_not_lose_the_moves_of_a_challenge(visit):
     def start_challenge():
         page.evaluate("location.hash = '#exhibit=two-phases.99'")
