@@ -60,6 +60,7 @@ def test_a_workflow_job_runs_the_container_commands_of_the_readme() -> None:
     section = readme.split("## Partition a cluster of containers")[1].split("\n## ")[0]
     commands = re.findall(r"^(?:\$ )?(make .*)$", section, re.MULTILINE)
     assert "make up" in commands
+    assert commands[-1] == "make down", "the tutorial's local nodes need the containers' ports"
     steps = YAML(typ="safe").load(ROOT / ".github/workflows/test.yml")["jobs"]["containers"][
         "steps"
     ]
