@@ -70,7 +70,6 @@ def start_majority(
             _need_no_cluster_of_up(api, node_count)
             _remove_earlier_cluster(api, layout, say)
         _need_same_protocol(api, layout)
-        _need_supported_engine(api)
         build_images(PROJECT, say, [layout.target])
         try:
             return start_cluster(api, places, layout, say)
@@ -245,27 +244,6 @@ def make_disks_ready(
         raise LabError(message) from error
 
 
-def _need_supported_engine(api: docker.APIClient) -> None:
-    """Reject rootless Podman, whose port forwarding does not work for the nodes.
-
-    Rootless Podman forwards a published port to an arbitrary one of a container's addresses. Only
-    the address on the control network would work: the Control service listens nowhere else, and a
-    partition can remove any of the other addresses.
-
-    Raises:
-        LabError: the engine is rootless Podman.
-    """
-    with engine.doing("querying the kind of engine"):
-        is_rootless = "name=rootless" in (api.info().get("SecurityOptions") or ())
-        if is_rootless and "Podman" in str(api.version().get("Components")):
-            raise LabError(
-                "rootless Podman is not supported, because it may forward a node's ports to the "
-                "wrong network: use rootful Podman (`podman machine set --rootful`, "
-                "or on Linux DOCKER_HOST=unix:///run/podman/podman.sock as root), Docker, "
-                f"or {local_processes()}"
-            )
-
-
 class UnsafeDockerCluster(DockerCluster):
     """A cluster of unsafe containers, created for one run and then removed with its disks.
 
@@ -293,7 +271,6 @@ class UnsafeDockerCluster(DockerCluster):
             self._held = held.pop_all()
         try:
             with engine.connect() as api:
-                _need_supported_engine(api)
                 build_images(PROJECT, say, [layout.target])
                 need_own(api, places, layout)
                 _remove_earlier_cluster(api, layout, say)

@@ -6,6 +6,7 @@ import shutil
 import socket
 import time
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -459,6 +460,26 @@ def test_only_rootless_podman_is_refused(
     engine.info = {"SecurityOptions": options}
     assert ("rootless Podman is not supported" in refusal(tmp_path)) == is_refused
     assert (programs.calls == []) == is_refused
+
+
+@pytest.mark.parametrize("is_throwaway", [False, True])
+def test_rootless_podman_is_refused_before_an_image_is_built(
+    tmp_path, engine, monkeypatch, is_throwaway
+):
+    def own_without_image(*_):
+        raise _start_lock.NoImageForLock("there is no image")
+
+    builds = []
+    monkeypatch.setattr(_start_lock, "own", own_without_image)
+    monkeypatch.setattr(_start_lock, "build_images", lambda *call: builds.append(call))
+    engine.version["Components"] = [{"Name": "Podman Engine"}]
+    engine.info = {"SecurityOptions": ["name=rootless"]}
+    start = provision.start_majority
+    if is_throwaway:
+        start = partial(provision.UnsafeDockerCluster, unsafe=Unsafe(manual=True))
+    with pytest.raises(LabError, match="rootless Podman"):
+        start(Places(tmp_path), 3, say=print)
+    assert builds == []
 
 
 def test_disks_that_no_image_can_read_are_not_called_healthy(engine: Engine) -> None:
