@@ -104,6 +104,8 @@ MAKE_LIMIT_S: Final = 600.0
 BUILD_LIMIT_S: Final = 900.0
 DOWNLOAD_LIMIT_S: Final = 600.0
 QUERY_LIMIT_S: Final = 30.0
+_LEFTOVER_PASS_COUNT: Final = 200
+"""Each pass removes at least one leftover from each chain. A build leaves one for each step."""
 
 LAST_LINES_COUNT: Final = 15
 """The number of output lines that the error for a failed command quotes."""
@@ -499,8 +501,14 @@ def remove_images() -> None:
     for image in (*IMAGE_OF_TARGET.values(), LAB_IMAGE):
         if has_image(image):
             _run(["docker", "image", "rm", image], check=False)
-    if leftovers := build_leftovers():
+    # The containerd image store lists a leftover's parent only once the leftover is removed.
+    tried: list[str] = []
+    for _ in range(_LEFTOVER_PASS_COUNT):
+        leftovers = build_leftovers()
+        if set(leftovers) <= set(tried):
+            return
         _run(["docker", "image", "rm", *leftovers], limit_s=MAKE_LIMIT_S, check=False)
+        tried = leftovers
 
 
 def build_leftovers() -> list[str]:

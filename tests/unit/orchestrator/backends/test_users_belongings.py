@@ -306,6 +306,18 @@ def test_unnamed_image_from_a_commit_is_not_a_build_leftover(programs):
     assert [call for call in programs.calls if " rm " in call] == ["docker image rm built"]
 
 
+def test_build_leftovers_that_appear_one_by_one_are_removed_in_one_call(tmp_path, programs):
+    """The containerd store hides a parent until its child is gone. ``used`` cannot be removed."""
+    (depth := tmp_path / "depth").write_text("5\n")
+    listing = 'echo used; [ "$depth" = 0 ] || echo "layer$depth"'
+    removal = f'[ "$depth" = 0 ] || echo $((depth - 1)) > "{depth}"'
+    cases = f"*lab.paxos=1) {listing};; *rm*layer*) {removal};; *inspect*) exit 1;;"
+    programs.add("docker", f'read depth < "{depth}"; case "$*" in {cases} esac')
+    images.remove_images()
+    removals = [call for call in programs.calls if " rm " in call]
+    assert removals == [f"docker image rm layer{number} used" for number in (5, 4, 3, 2, 1)]
+
+
 @pytest.mark.parametrize("tags", ["", "mine:old"])
 def test_rebuild_removes_the_old_image_unless_a_user_has_tagged_it(programs, monkeypatch, tags):
     programs.add("docker", f'case "$*" in *RepoTags*) echo {tags};; esac')
