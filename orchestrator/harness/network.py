@@ -13,6 +13,7 @@ from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cluster, Pair
 from orchestrator.backends.readiness import await_links, pair_of, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.harness._injected_exits import despite_injected_exits
 from orchestrator.harness.message_filters import GateTable, rules_of, rules_of_cut
 from orchestrator.utils.errors import LabError
 from paxos.lab._timeouts import TimedOut
@@ -164,7 +165,8 @@ class Network:
     def await_links(self) -> int:
         """Wait until every link that is not cut is ready, and return their number."""
         cut = self._cut_now() | self._cut_one_way_now()
-        return await_links(self._cluster, self._clients, cut, LINKS_LIMIT_S)
+        wait = partial(await_links, self._cluster, self._clients, cut, LINKS_LIMIT_S)
+        return despite_injected_exits(self._cluster, wait)
 
     def _gate_names(self, name: str) -> set[str]:
         return {rule.name for rule in self._gates.rules.get(name, ())}

@@ -16,6 +16,7 @@ from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.readiness import SERVE_LIMIT_S, await_serving, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import corrupt_directory, empty_directory
+from orchestrator.harness._injected_exits import despite_injected_exits, has_injected_exit
 from orchestrator.harness._listed_network import ListedNetwork
 from orchestrator.harness._multi.kv_calls import KvCalls
 from orchestrator.harness._multi.leader import find_leader
@@ -225,13 +226,29 @@ class RealWorld(WatchedWorld):
 
     def resume(self, nodes: Sequence[str], tell: Callable[[str, str], None]) -> None:
         self._network.prepare_to_run(nodes)
-        proofs = at_once(self._cluster.resume, nodes)
-        reachable = [node for node in nodes if is_reachable(self._cluster, node)]
-        self._network.bring_up_to_date(reachable)
-        at_once(self.give_settings, self._behind.intersection(reachable))
+        proofs = at_once(self._resume, nodes)
+        despite_injected_exits(self._cluster, partial(self._update_resumed, nodes))
         self._network.await_links()
         for node, proof in zip(nodes, proofs, strict=True):
             tell(node, proof)
+
+    def _resume(self, node: str) -> str:
+        condition = self._cluster.condition(node)
+        if condition is Condition.RUNNING:
+            # An earlier attempt resumed the node, and failed afterwards.
+            return ""
+        try:
+            return self._cluster.resume(node)
+        except LabError:
+            # A message that was waiting for the node may fire its failpoint at once.
+            if condition is Condition.PAUSED and has_injected_exit(self._cluster, node):
+                return ""
+            raise
+
+    def _update_resumed(self, nodes: Sequence[str]) -> None:
+        reachable = [node for node in nodes if is_reachable(self._cluster, node)]
+        self._network.bring_up_to_date(reachable)
+        at_once(self.give_settings, self._behind.intersection(reachable))
 
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
         exit_ = self._cluster.wait_exit(node, limit_s)
