@@ -30,7 +30,12 @@ _RELEASED: Final = {
     r"cannot stop (\S+) while it is paused; resume or kill it": r"\1 is paused, and hears no signal",
     r"is already paused": "is paused already",
     r"is already running$": "runs already",
-    r"is running; kill or stop it before the disk fault": "runs, and its disk cannot",
+    r"is (running|paused); kill or stop it before `(start`, or use `resume|refuses)`": (
+        "runs already"
+    ),
+    r"is down; start it before `(pause|failpoint)`": "is down",
+    r"is down; start it before `resume`": "is not paused",
+    r"is (running|paused); kill or stop it before the disk fault": "runs, and its disk cannot",
     r"is down; start it before the disk fault": "is down, and its disk cannot",
     r"cannot recover (\S+): its disk is healthy": r"\1 is not recovered: its disk is sound",
     r"cannot recover (\S+):": r"\1 is not recovered:",

@@ -17,6 +17,7 @@ from paxos.lab._multi.steps import (
     wait_until_applied,
 )
 from paxos.lab._new_waits import OBSERVING, without_elections_of
+from paxos.lab._node_states import NodeStep, prepare_step
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.faults import Faults
@@ -126,9 +127,19 @@ class Stage(RenamedMethods):
             case do.Fire():
                 self.world.hand.fire(action, limit_s)
             case _:
-                # Defer interrupts, so that a fault is never left half applied.
-                with self.world.undisturbed():
-                    self.change_cluster(action, limit_s)
+                self._change(action, limit_s)
+
+    def _change(self, action: do.Action, limit_s: float) -> None:
+        # Defer interrupts, so that a fault is never left half applied.
+        with self.world.undisturbed():
+            if (change := self._prepare_change(action)) is not None:
+                self.change_cluster(change, limit_s)
+
+    def _prepare_change(self, action: do.Action) -> do.Action | None:
+        """Adapt an action to the states of its nodes. Return ``None`` if it has no effect."""
+        if isinstance(action, NodeStep):
+            return prepare_step(self.world, self.faults, action)
+        return action
 
     def change_cluster(self, action: do.Action, limit_s: float = 0.0) -> None:
         """Perform an action that changes nodes or links."""

@@ -14,7 +14,7 @@ _UNDOES: Final = {"start": ("kill", "stop", "power_loss"), "resume": ("pause",)}
 def missed_repairs(
     scenario: Scenario, members: tuple[str, ...], log: Lines
 ) -> Iterator[ScenarioWarning]:
-    """Yield each such step. Real nodes do not refuse the start of a node that is running."""
+    """Yield each such step. It passes without effect, and the former leader stays as it is."""
     for repair, faults in _UNDOES.items():
         applied = (event for event in log.of("fault_applied") if event["fault"] in faults)
         hit = {node for event in applied for node in event["targets"]}

@@ -10,6 +10,7 @@ from orchestrator.scenarios._slips.conditions import impossible_patterns
 from orchestrator.scenarios._slips.idle_faults import idle_faults
 from orchestrator.scenarios._slips.leader_repairs import missed_repairs
 from orchestrator.scenarios._slips.network_steps import network_slips
+from orchestrator.scenarios._slips.node_steps import node_slips
 from orchestrator.scenarios._slips.slip import ScenarioWarning, failed_search
 from orchestrator.scenarios._slips.spelling import unknown_texts
 from orchestrator.scenarios._slips.stale_waits import stale_waits
@@ -70,7 +71,11 @@ def find_slips(scenario: Scenario, members: tuple[str, ...], log: Lines) -> list
     if _is_recording(scenario):
         return warnings
     warnings += network_slips(scenario, members)
-    warnings += missed_repairs(scenario, members, log)
+    repairs = list(missed_repairs(scenario, members, log))
+    # Such a repair has no effect either, and its own warning also gives the cause.
+    explained = {warning.path for warning in repairs}
+    warnings += repairs
+    warnings += [slip for slip in node_slips(scenario, members, log) if slip.path not in explained]
     return [*warnings, *idle_faults(scenario, log), *stale_waits(scenario, log)]
 
 

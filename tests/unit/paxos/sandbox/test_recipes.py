@@ -217,6 +217,11 @@ class TestFaults:
         assert [refusal["sentence"] for refusal in result["refused"]] == [sentence]
         assert result["line_count"] == without["line_count"]
 
+    def test_command_that_a_scenario_would_skip_is_still_refused(self) -> None:
+        """A stored link must replay as it did."""
+        result = played((6, {"kill": ["n3", "n3"]}))
+        assert [refusal["sentence"] for refusal in result["refused"]] == ["n3 is down."]
+
 
 class TestOneMessage:
     def moment(self, event: str) -> tuple[str, int]:

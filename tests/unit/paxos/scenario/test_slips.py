@@ -168,6 +168,16 @@ def test_sequence_is_checked_for_late_absence_variables_and_counts(lines, levels
         (["disk_fault: {node: n2, fault: tear}", PROPOSE, "power_loss: n2"], {}),
         ([PROPOSE, LEARNED, "disk_fault: {node: n2, fault: fail_sync}"], {2: "warning"}),
         (["wait: {event: nack_sent}", "hold: {name: unreached, to: n2}"], {}),
+        (["kill: n2", "kill: n2", "stop: [n1, n2]", "start: all"], {1: "warning", 2: "warning"}),
+        (["start: n2", "resume: n2"], {0: "warning", 1: "warning"}),
+        (["start: all", "resume: all", "pause: all", "resume: all"], {0: "warning", 1: "warning"}),
+        (["pause: n2", "pause: n2", "stop: n2", "start: n2"], {1: "warning"}),
+        (["pause: n2", "power_loss: all"], {1: "note"}),
+        (["failpoint: {node: n2, point: before_sync}", PROPOSE, "start: n2"], {}),
+        (
+            ["failpoint: {node: n2, point: before_sync}", PROPOSE, "exits: n2", "kill: n2"],
+            {3: "warning"},
+        ),
     ],
 )
 def test_fault_is_reported_only_if_it_replaces_another_or_has_no_effect(steps, found):
@@ -182,6 +192,8 @@ def test_fault_is_reported_only_if_it_replaces_another_or_has_no_effect(steps, f
         (["kill: leader", "start: n2"], {2: "warning"}),
         (["pause: leader", "resume: n2"], {2: "warning"}),
         (["kill: leader", "start: n1"], {}),
+        (["kill: leader", "kill: n1"], {2: "warning"}),
+        (["kill: leader", "kill: n2"], {}),
         (["kill: leader", "kill: leader", "kill: n2", "start: n2"], {}),
         (["kill: leader", "wait: {event: leader_elected}"], {2: "note"}),
         (["kill: leader", "get: a", "wait: {event: leader_elected, count: 2}"], {}),
