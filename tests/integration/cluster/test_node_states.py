@@ -97,25 +97,6 @@ def test_kill_records_a_node_that_has_already_exited_on_a_failpoint(local):
     assert local[0].condition("n1") is Condition.RUNNING
 
 
-@pytest.mark.parametrize(
-    ("steps", "reason"),
-    [
-        ([{"kill": "n3"}, {"pause": "n3"}], "n3 is down"),
-        ([{"kill": "n3"}, {"resume": "n3"}], "n3 is not paused"),
-        ([{"kill": "n3"}, {"failpoint": {"node": "n3", "point": "after_sync"}}], "n3 is down"),
-        ([{"pause": "n3"}, {"start": "n3"}], "n3 runs already"),
-        ([{"pause": "n3"}, {"refuses": "n3"}], "n3 runs already"),
-        (
-            [{"pause": "n3"}, {"disk_fault": {"node": "n3", "fault": "lose"}}],
-            "n3 runs, and its disk cannot lose",
-        ),
-    ],
-)
-def test_refused_step_logs_its_released_reason(steps, reason):
-    (finished,) = play(scenario_of(*steps), 3, 1).record.world.lines().of("run_finished")
-    assert finished["reason"] == f"step 2: {reason}"
-
-
 def fail_next_wait_for_links(monkeypatch, before_failing):
     await_links = network.await_links
     errors = [LabError("the links are not ready")]

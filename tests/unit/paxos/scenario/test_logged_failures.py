@@ -13,6 +13,7 @@ from orchestrator.backends.base import Condition
 from orchestrator.harness.runner import Runner
 from paxos.lab._logged_failures import _RELEASED, logged_failure
 from paxos.lab.errors import NotPossible
+from paxos.sandbox._recipe_stage import RecipeStage
 from paxos.scenario import parse
 from paxos.scenario._multi.actions import Retry
 from paxos.simulator.player import play
@@ -28,6 +29,16 @@ def simulated(*steps, manual=False, **fields):
         (finished,) = (line for line in result.lines if line["event"] == "run_finished")
         assert finished["reason"] == logged_failure(result.failure)
         return result.failure
+
+    return run
+
+
+def in_sandbox(*steps):
+    """Like ``simulated``, for steps that fail only in the scenario of a recipe."""
+
+    def run(monkeypatch):
+        monkeypatch.setattr("paxos.lab.run.Stage", RecipeStage)
+        return simulated(*steps)(monkeypatch)
 
     return run
 
@@ -110,9 +121,15 @@ CASES = {
     "step 1: n1 has set no timer retry": simulated(
         {"fire": {"node": "n1", "timer": "retry"}}, manual=True
     ),
-    "step 2: n1 is paused, and hears no signal": simulated(PAUSE, {"stop": "n1"}),
-    "step 2: n1 is paused already": simulated(PAUSE, PAUSE),
-    "step 1: n1 runs already": simulated({"start": "n1"}),
+    "step 2: n1 is paused, and hears no signal": in_sandbox(PAUSE, {"stop": "n1"}),
+    "step 2: n1 is paused already": in_sandbox(PAUSE, PAUSE),
+    "step 1: n1 runs already": in_sandbox({"start": "n1"}),
+    "step 2: n1 runs already": simulated(PAUSE, {"start": "n1"}),
+    "step 1: n2 runs already": simulated({"refuses": "n2"}),
+    "step 2: n1 is down": simulated(KILL, FAILPOINT),
+    "step 2: n2 is down": simulated(NO_MAJORITY, {"pause": "n2"}),
+    "step 2: n1 is not paused": simulated(KILL, {"resume": "n1"}),
+    "step 2: n1 runs, and its disk cannot lose": simulated(PAUSE, disk("lose")),
     "step 1: n1 runs, and its disk cannot lose": simulated(disk("lose")),
     "step 2: n1 is down, and its disk cannot tear": simulated(KILL, disk("tear")),
     "step 2: n1 is not recovered: its disk is sound": simulated(KILL, disk("recover")),
