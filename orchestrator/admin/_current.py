@@ -57,10 +57,21 @@ class RunningCluster:
         return f"{nodes} with {up_options(plan.unsafe)}" if plan.unsafe else nodes
 
 
+def world_sentence(world: str, node_count: int, protocol: str) -> str:
+    """Return the first line of ``status``, ``state`` and ``logs``, which names their cluster."""
+    what = "docker" if world == "docker" else "local processes"
+    return f"World: {what}, {node_count} nodes{', Multi-Paxos' if protocol == MULTI.name else ''}."
+
+
+def record_path(places: Places) -> Path:
+    """Return the path of the file that each ``up`` writes."""
+    return places.state / "current.json"
+
+
 def make_current(places: Places, plan: DaemonPlan) -> None:
     """Record that ``up`` has started this cluster, or has found it running."""
     plans = [plan, *(other for other in started_clusters(places) if _key(other) != _key(plan))]
-    path = _record_path(places)
+    path = record_path(places)
     draft = path.with_suffix(f".{os.getpid()}")
     with writing(places, places.state):
         places.state.mkdir(parents=True, exist_ok=True)
@@ -71,7 +82,7 @@ def make_current(places: Places, plan: DaemonPlan) -> None:
 def started_clusters(places: Places) -> list[DaemonPlan]:
     """List the clusters that ``up`` has started, the latest first. They may have stopped since."""
     try:
-        return [_read_plan(**fields) for fields in json.loads(_record_path(places).read_bytes())]
+        return [_read_plan(**fields) for fields in json.loads(record_path(places).read_bytes())]
     except (OSError, ValueError, TypeError):
         # Without the record, the clusters that are running are still found.
         return []
@@ -237,10 +248,6 @@ def _key(cluster: DaemonPlan | LiveClient) -> str:
 
 def _read_plan(classes: dict[str, str] | None, **fields: Any) -> DaemonPlan:
     return DaemonPlan(**fields, classes=ClassesFile(**classes) if classes else None)
-
-
-def _record_path(places: Places) -> Path:
-    return places.state / "current.json"
 
 
 def _lock_folder(places: Places, plan: DaemonPlan) -> Path:

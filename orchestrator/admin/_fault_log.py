@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import IO, Final
 
 from orchestrator.admin.discovery import FoundCluster
-from orchestrator.admin.live_client import run_owners
+from orchestrator.admin.live_client import LiveClient, run_owners
 from orchestrator.results._scenario_faults import SHARED_EVENTS, open_shared_faults
 from orchestrator.utils.paths import Places
 from paxos._protocols import SINGLE
@@ -23,13 +23,15 @@ class FaultLog:
     def __init__(self, places: Places, cluster: FoundCluster) -> None:
         self._places = places
         self._found = cluster
+        self._is_of_web_ui = cluster.daemon is not None and not cluster.daemon.is_daemon
         self._folder: Path | None = None
         self._offset = 0
         self._scenario: IO[bytes] | None = None
 
     def read(self) -> list[Line]:
         """Return the fault events that are new since the last call."""
-        return self._read_live_run() + self._read_scenario()
+        # No scenario runs on the web UI's own nodes.
+        return self._read_live_run() + ([] if self._is_of_web_ui else self._read_scenario())
 
     def close(self) -> None:
         """Close the file of a scenario. It stays open between reads, because its run deletes it."""
@@ -51,12 +53,17 @@ class FaultLog:
             self.close()
         return events
 
+    def _controls_cluster(self, owner: LiveClient) -> bool:
+        """Return whether a live run of the cluster's world and size is on this very cluster."""
+        is_of_web_ui = bool(owner.unsafe) and not owner.is_daemon
+        return bool(owner.unsafe) == bool(self._found.unsafe) and is_of_web_ui == self._is_of_web_ui
+
     def _read_live_run(self) -> list[Line]:
         logs = self._places.logs
         cluster = self._found
         events: list[Line] = []
         owners = run_owners(self._places, cluster.world, cluster.node_count, tidies=False)
-        for owner in [o for o in owners if bool(o.unsafe) == bool(cluster.unsafe)][:1]:
+        for owner in list(filter(self._controls_cluster, owners))[:1]:
             parts = [logs / owner.run, *logs.glob(f"{owner.run}-part-*[0-9]")]
             folder = max(parts, key=lambda path: (len(path.name), path.name))
             if folder != self._folder:

@@ -3,13 +3,16 @@
 import contextlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin._current import (
     RunningCluster,
     running_clusters,
     started_clusters,
+    world_sentence,
 )
+from orchestrator.admin._later_disks import later_disks_notice
 from orchestrator.admin._unchecked import (
     unchecked_before,
     unchecked_clusters,
@@ -19,7 +22,7 @@ from orchestrator.admin._unchecked import (
 from orchestrator.admin._up_options import up_options
 from orchestrator.admin.live_client import DaemonPlan, LiveClient
 from orchestrator.admin.live_session import tell
-from orchestrator.backends.base import SAFE, Unsafe
+from orchestrator.backends.base import SAFE, Endpoints, Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.selection import engine_answers
@@ -54,7 +57,8 @@ class FoundCluster:
     Attributes:
         world: ``docker`` or ``local``.
         why: a sentence for the user that names the cluster.
-        daemon: the client for the daemon that controls a live run on it, if there is one.
+        daemon: the client for the daemon or the web UI's server that controls a live run on it,
+            if there is one.
         protocol: ``single`` or ``multi``.
         plan: the cluster's settings, if it is running.
     """
@@ -76,10 +80,27 @@ class FoundCluster:
 
     def local(self, places: Places) -> LocalCluster:
         """Return the local cluster, for inspection."""
+        if self.daemon and not self.daemon.is_daemon:
+            return _WebUiCluster(places, self.daemon, self.unsafe)
         base = self.daemon.port_base if self.daemon else None
         return LocalCluster(
             places, self.node_count, self.unsafe, port_base=base, protocol=self.protocol
         )
+
+
+class _WebUiCluster(LocalCluster):
+    """The local nodes of the web UI. They took any free ports, so only its server knows those."""
+
+    def __init__(self, places: Places, server: LiveClient, unsafe: Unsafe) -> None:
+        super().__init__(places, server.node_count, unsafe, protocol=server.protocol)
+        self._server = server
+
+    @cached_property
+    def _addresses(self) -> dict[str, dict[str, str]]:
+        return dict(self._server.look()["endpoints"])
+
+    def endpoints(self, node: str) -> Endpoints:
+        return Endpoints(**self._addresses[node])
 
 
 def find(
@@ -121,7 +142,8 @@ def find(
     unchecked = unchecked_clusters(places, world) + unchecked_disks(places, world)
     if candidates:
         tell(*unchecked, aside=True)
-        return _of_stopped(places, candidates, is_default=not (world or node_count or protocol))
+        is_default = not (world or node_count or protocol)
+        return _of_stopped(places, candidates, world, is_default=is_default)
     size = "" if node_count is None else f" of {node_count} nodes"
     start = ClusterHints(world, node_count, protocols[0]).how_to_start()
     if unchecked:
@@ -144,27 +166,30 @@ def _of_running(running: RunningCluster) -> FoundCluster:
     return replace(cluster, why="\n".join(rows), daemon=running.daemon, plan=plan)
 
 
-def _of_stopped(places: Places, candidates: list[_Candidate], *, is_default: bool) -> FoundCluster:
+def _of_stopped(
+    places: Places, candidates: list[_Candidate], world: str | None, *, is_default: bool
+) -> FoundCluster:
     """Choose among stopped clusters. Without options, prefer the one that ``up`` started last."""
     last = next(iter(started_clusters(places)), None)
-    if last is None or not is_default:
-        return _first(candidates)
-    if not last.unsafe:
+    if last and is_default and last.unsafe:
+        other = _first(candidates)
+        notice = (
+            f"The {RunningCluster(last).description} have stopped, and their throwaway disks are "
+            "no longer used. The following is another cluster, which ran the built-in code."
+        )
+        return replace(other, why="\n".join([*wrapped(notice, text_width()), other.why]))
+    if world != "docker":
+        tell(*later_disks_notice(places), aside=True)
+    if last and is_default:
         preferred = last.world, last.node_count, last.protocol
         return _first(sorted(candidates, key=lambda candidate: candidate != preferred))
-    other = _first(candidates)
-    notice = (
-        f"The {RunningCluster(last).description} have stopped, and their throwaway disks are no "
-        "longer used. The following is another cluster, which ran the built-in code."
-    )
-    return replace(other, why="\n".join([*wrapped(notice, text_width()), other.why]))
+    return _first(candidates)
 
 
 def _first(candidates: Sequence[_Candidate]) -> FoundCluster:
     """Return the first cluster. Its ``why`` mentions any Multi-Paxos disks that were skipped."""
     world, count, protocol = candidates[0]
-    what = "docker" if world == "docker" else "local processes"
-    why = f"World: {what}, {count} nodes{', Multi-Paxos' if protocol == MULTI.name else ''}."
+    why = world_sentence(world, count, protocol)
     if protocol == SINGLE.name and any(other == MULTI.name for _, _, other in candidates):
         why += f"\nFor the Multi-Paxos disks, add {option('protocol', MULTI.name)}."
     return FoundCluster(world, count, why, protocol=protocol)

@@ -143,7 +143,7 @@ def borrowed(
     }
     if throwaway is not None:
         owners = run_owners(places, throwaway.world, throwaway.node_count)
-        if owner := next((client for client in owners if client.unsafe), None):
+        if owner := next((client for client in owners if client.is_daemon and client.unsafe), None):
             daemons[owner] = throwaway
         elif not needs_no_daemon(throwaway):
             raise borrowed_error(throwaway)

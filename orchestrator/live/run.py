@@ -407,10 +407,12 @@ class LiveRun(Runner):
             for name, value in self._world.settings.items()
             if any(usual.get(name) != value for usual in self._record.settings.values())
         ]
+        local_nodes = self._cluster.members if self._cluster.world == "local" else ()
         return {
             **({"log_failure": failure} if (failure := self._recorder.log_failure) else {}),
             "conditions": conditions,
             "exit_codes": {node: exit_.code for node, exit_ in exits.items() if exit_},
+            "endpoints": {node: asdict(self._cluster.endpoints(node)) for node in local_nodes},
             "no_container": sorted(
                 self._removed | {n for n in out if out[n].cause == NO_CONTAINER}
             ),

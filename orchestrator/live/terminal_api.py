@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
-from orchestrator.admin._current import RunningCluster, current_throwaway
+from orchestrator.admin._current import RunningCluster, current_throwaway, throwaway_flag
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
 from orchestrator.backends.topology import Layout
 from orchestrator.live._kv_commands import CLIENT_VERBS
@@ -109,7 +109,7 @@ class SharedWorld:
                 plan is not None,
                 os.getpid(),
                 *self.address,
-                plan.unsafe if plan else "",
+                plan.unsafe if plan else self._own_nodes_flag(),
                 protocol=state.get("protocol", SINGLE.name),
             )
             self._check_code = code_check(run_owner)
@@ -118,6 +118,12 @@ class SharedWorld:
             self._run.end()
             raise
         return self
+
+    def _own_nodes_flag(self) -> str:
+        """Return ``LiveClient.unsafe`` for a run of the web UI, by which the CLI finds its disks."""
+        if self.disks is None or not (unsafe := self.disks.unsafe):
+            return ""
+        return throwaway_flag(unsafe.variant, unsafe.snapshot, manual=unsafe.manual)
 
     def state(self) -> Answer:
         """Return the fields of ``live.json`` that describe this run."""

@@ -4,13 +4,13 @@ import contextlib
 import stat
 import tempfile
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from node.state.files import LOCK
 from orchestrator.admin.discovery import FoundCluster, inside
 from orchestrator.backends._disk_owner import directory_problem
-from orchestrator.backends.base import Cluster, Unsafe
+from orchestrator.backends.base import SAFE, Cluster, Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -32,11 +32,17 @@ class DiskCopy:
 
 @dataclass(frozen=True, slots=True)
 class Disks:
-    """The disks of a cluster. ``copy`` takes a member's name, and may raise ``LabError``."""
+    """The disks of a cluster.
+
+    Attributes:
+        copy: takes a member's name, and may raise ``LabError``.
+        unsafe: the settings with which a live run created these disks, if they are throwaway disks.
+    """
 
     members: tuple[str, ...]
     protocol: str
     copy: Callable[[str], DiskCopy]
+    unsafe: Unsafe = SAFE
 
 
 def disks_of(places: Places, cluster: FoundCluster) -> Disks:
@@ -49,8 +55,10 @@ def disks_of(places: Places, cluster: FoundCluster) -> Disks:
 def disks_in_use(cluster: Cluster, unsafe: Unsafe) -> Disks:
     """Return the disks of an open cluster that was created with these settings."""
     if isinstance(cluster, LocalCluster):
-        return directories(cluster)
-    return volumes(len(cluster.members), unsafe, cluster.roster.protocol)
+        disks = directories(cluster)
+    else:
+        disks = volumes(len(cluster.members), unsafe, cluster.roster.protocol)
+    return replace(disks, unsafe=unsafe)
 
 
 def directories(cluster: LocalCluster) -> Disks:

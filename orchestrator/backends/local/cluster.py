@@ -20,6 +20,7 @@ from orchestrator.backends._disk_owner import directory_problem
 from orchestrator.backends._multi.directory_swapper import DirectorySwapper
 from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
+from orchestrator.backends.local._cluster_name import cluster_name
 from orchestrator.backends.local.fork_server import TETHER, Process
 from orchestrator.backends.log_files import FileFollower
 from orchestrator.backends.membership import Membership
@@ -88,8 +89,6 @@ class LocalCluster:
         suffix = protocol_info(self._protocol).path_suffix
         name = f"{node_count}{suffix}{f'-{unsafe.name}' if unsafe else ''}"
         self._folder = places.state / "local" / name
-        # Leave out the scenario's name, because a cluster name has a length limit.
-        self._cluster = f"paxos-lab-local-{node_count}{'-unsafe' if unsafe else ''}"
         self.state_place = places.shown(self._folder)
         self._processes: dict[str, Process] = {}
         self._endpoints: dict[str, base.Endpoints] = {}
@@ -101,7 +100,7 @@ class LocalCluster:
                 )
         self._ports = contextlib.ExitStack()
         self._lock: IO[bytes] | None = None
-        self._disk_swapper = DirectorySwapper(places, *self.disks)
+        self._name_cluster()
 
     @property
     def disks(self) -> tuple[Path, str, tuple[int, ...]]:
@@ -126,6 +125,7 @@ class LocalCluster:
         if self._unsafe and not isinstance(self._unsafe, ReusedDisks):
             for node in self.members:
                 shutil.rmtree(self._folder / node, ignore_errors=True)
+            self._name_cluster()
         self._format()
         self._write_classes()
         for node in self.members:
@@ -265,6 +265,11 @@ class LocalCluster:
         self._lock = own_folder(self._places, self._folder, self.state_place)
         if self._unsafe.apart:
             _own_files.record_name(self._folder, self._lock)
+
+    def _name_cluster(self) -> None:
+        """Set the cluster's name, which depends on the disks that exist."""
+        self._cluster = cluster_name(self._folder, self.members, self._unsafe)
+        self._disk_swapper = DirectorySwapper(self._places, *self.disks)
 
     def _format(self) -> None:
         try:

@@ -397,12 +397,12 @@ def status(
     verbose: bool = False,
 ) -> None:
     """Show nodes, ports, links and active faults."""
-    from orchestrator.admin.discovery import find
+    from orchestrator.admin._shown_cluster import find_shown
     from orchestrator.admin.status import read_status, show_status
     from orchestrator.console._console import make_console
 
     places = Places.from_environment()
-    cluster = find(places, world, _count(nodes), protocol=protocol)
+    cluster = find_shown(places, world, _count(nodes), protocol=protocol)
     status = read_status(places, cluster)
     if "warning" not in status:
         _warn_if_edited(cluster)
@@ -448,12 +448,12 @@ def state(
     it shows the leader, the slots of the replicated log and the store.
     """
     from orchestrator.admin._multi import state_report
-    from orchestrator.admin.discovery import find
+    from orchestrator.admin._shown_cluster import find_shown
     from orchestrator.admin.state import read_cluster, show_state
     from orchestrator.console._console import make_console
 
     places = Places.from_environment()
-    cluster = find(places, world, _count(nodes), protocol=protocol)
+    cluster = find_shown(places, world, _count(nodes), protocol=protocol)
     _warn_if_edited(cluster)
     if records is not None:
         if instance is not None:
@@ -538,12 +538,12 @@ def logs(
     protocol: str | None = None,
 ) -> None:
     """Follow the merged log of all nodes, as readable sentences."""
-    from orchestrator.admin.discovery import find
+    from orchestrator.admin._shown_cluster import find_shown
     from orchestrator.admin.logs import Printer, follow
     from orchestrator.console._console import make_console
 
     places = Places.from_environment()
-    cluster = find(places, world, _count(nodes), protocol=protocol)
+    cluster = find_shown(places, world, _count(nodes), protocol=protocol)
     _warn_if_edited(cluster)
     if not as_json:
         print(typed(cluster.why))

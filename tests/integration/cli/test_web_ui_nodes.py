@@ -1,0 +1,88 @@
+"""``status``, ``state`` and ``logs`` show the nodes that the web UI has started."""
+
+import contextlib
+import json
+
+import pytest
+
+from node.state.formatting import make_ready
+from orchestrator.admin.live_client import LiveClient, noted
+from orchestrator.backends._reused_disks import ReusedDisks
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.utils.paths import Places
+from paxos.variants._multi import VARIANTS
+from tests.support.terminal import UP, terminal
+from tests.support.web.server import lab_web, live_run
+
+__all__ = ["terminal"]
+
+WEB = "--world", "local", "--nodes", "3"
+
+
+def outputs(terminal, words):
+    """Run a command that must succeed, and return its standard output and standard error."""
+    process = terminal.begin(words)
+    out, err = process.communicate(timeout=240)
+    assert process.returncode == 0, err
+    return out, " ".join(err.split())
+
+
+def test_commands_show_the_nodes_of_the_web_ui_and_not_older_disks(terminal):
+    older = terminal.home / "state/local/3"
+    make_ready(older, "paxos-lab-local-3", (1, 2, 3))
+    with lab_web(terminal.home, *WEB) as (site, _), live_run(site) as run:
+        terminal.done("propose n2 pear")
+        cut = terminal.done("cut n1 n3")
+        terminal.done("heal")
+        site.command(kill="n3")
+
+        status = terminal.json("status")
+        assert (status["run"], status["standing"]) == (run, ["n3 is down"])
+        assert status["cluster"] == "paxos-lab-local-3-throwaway"
+        assert [node["condition"] for node in status["nodes"]] == ["running", "running", "exited"]
+
+        (instance,) = terminal.json("state")["instances"]
+        for place in ("disk", "memory"):
+            assert instance["nodes"]["n2"][place]["accepted"]["value"] == "pear"
+        assert "pear" in terminal.done("state --records n2")
+
+        log = terminal.done("logs --no-follow --last 500")
+        assert "pear" in log
+        assert cut in log
+
+    state, notice = outputs(terminal, "state --json")
+    assert json.loads(state)["nodes"][0]["disk"] == str(older / "n1")
+    assert "3-correct-live" in notice
+
+
+def test_broken_variant_of_the_web_ui_comes_before_the_current_cluster(terminal):
+    terminal.done(UP)
+    with lab_web(terminal.home, "--world", "local", "--nodes", "5") as (site, _):
+        variant = next(iter(VARIANTS))
+        assert site.post("live/begin", {"protocol": "multi", "variant": variant})[0] == 200
+        state, notice = outputs(terminal, "status --json")
+        assert json.loads(state)["cluster"] == "paxos-lab-local-5-unsafe"
+        assert "3 local processes" in notice
+        assert variant in terminal.done("state")
+        assert terminal.json("status --nodes 3")["cluster"] == "paxos-lab-local-3"
+        assert site.post("live/end", {})[0] == 200
+
+
+def test_nodes_of_an_older_web_ui_are_reported_as_not_shown(terminal):
+    make_ready(terminal.home / "state/local/3", "paxos-lab-local-3", (1, 2, 3))
+    server = LiveClient("run", "local", 5, None, is_keeper=False, process=1, port=0, token="")
+    assert outputs(terminal, "status")[1] == ""
+    with noted(Places(terminal.home), server):
+        assert "5 local processes" in outputs(terminal, "status")[1]
+
+
+@pytest.mark.parametrize(("kind", "suffix"), [(ReusedDisks, "unsafe"), (Unsafe, "throwaway")])
+def test_throwaway_disks_of_1_0_0_keep_their_name_until_they_are_erased(tmp_path, kind, suffix):
+    make_ready(tmp_path / "state/local/3-correct-live", "paxos-lab-local-3-unsafe", (1, 2, 3))
+    cluster = LocalCluster(Places(tmp_path), 3, kind.live("disk-faults"))
+    with contextlib.closing(cluster):
+        assert cluster.disks[1] == "paxos-lab-local-3-unsafe"
+        cluster.open()
+        assert cluster.roster.present == cluster.members
+        assert cluster.read_disk("n1")["cluster"] == f"paxos-lab-local-3-{suffix}"
