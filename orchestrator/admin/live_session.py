@@ -179,8 +179,10 @@ def _confirm_undo(daemon: LiveClient, orders: list[str]) -> None:
         # Scripts use `make up` to repair what their Docker commands have broken.
         return
     raise LabError(
-        f"injected faults {faults}. Nothing was done. Undo them (`paxos-lab heal`, "
-        "`paxos-lab start all`, `paxos-lab resume all`), or end the live run with `make down`"
+        f"injected faults {faults}. Nothing was done. End the live run with `make down`, or undo "
+        "each fault: `paxos-lab heal` for the network, `paxos-lab start all`, "
+        "`paxos-lab resume all`, `paxos-lab restart NODE` for a node that is set to crash, and "
+        "`paxos-lab configure` with a setting's earlier value"
     )
 
 

@@ -227,6 +227,20 @@ def test_scenario_with_active_faults_fails_or_asks_on_a_terminal(up):
     assert up.json("status")["standing"] == []
 
 
+@pytest.mark.parametrize(
+    ("fault", "repair"),
+    [
+        ("failpoint n2 after_sync", "restart n2"),
+        ("configure --patience-ms 777", "configure --patience-ms 400"),
+    ],
+)
+def test_refused_scenario_names_the_command_that_undoes_the_fault(up, fault, repair):
+    up.done(fault)
+    assert f"paxos-lab {repair.split()[0]}" in up.done("scenario sizes --nodes 3", 2)
+    up.done(repair)
+    assert up.json("status")["standing"] == []
+
+
 def test_web_ui_shares_the_run_and_leaves_its_faults_on_exit(up):
     up.done("cut n1 n2")
     with lab_web(up.home) as (site, server), Listener(site, 2, resumed=True) as listener:
