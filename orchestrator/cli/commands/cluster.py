@@ -89,11 +89,8 @@ class _Progress:
 
     def say(self, sentence: str) -> None:
         """Print that a step has started."""
-        from rich.text import Text
-
-        # Not as markup, because the output of a build contains brackets.
-        self.console.print(Text(f"{self.elapsed_s:6.1f} s  {sentence}"), soft_wrap=True)
-        self._status.update(Text(sentence))
+        self.console.print(f"{self.elapsed_s:6.1f} s  {sentence}", soft_wrap=True)
+        self._status.update(sentence)
 
 
 @click.command()
