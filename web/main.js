@@ -159,7 +159,6 @@ new ResizeObserver(([{ contentRect }]) => {
 }).observe(root);
 
 function draw() {
-  live.beforeDraw();
   const app = get();
   const due = panels.due(app);
   if (due) render(page(app, pageActs), root);
@@ -291,7 +290,7 @@ async function reportFailedLists() {
 /** Fetch the lists of runs and stories. The stories can be slow, so the first run does not wait for them. */
 function fetchOffers() {
   const offers = {
-    runs: getJson("runs.json").then((found) => update((now) => ({ ...now, runs: found.runs }))),
+    runs: getJson("runs.json").then((found) => update((now) => change.runsListed(now, found))),
     stories: getJson("stories.json").then((found) => update((now) => ({ ...now, stories: found.stories }))),
   };
   // Avoid an unhandled rejection. Code that awaits a list later still gets its error.

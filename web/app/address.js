@@ -132,7 +132,13 @@ export function makeAddress(acts, live, returnTo, lists, welcome) {
     if (!wanting()) return;
     const recipe = fields.get("sandbox");
     if (recipe !== null) return followSandbox(recipe, { at, slot }, wanting);
-    if (fields.has("live")) return live.enter();
+    if (fields.has("live")) {
+      if (kind !== "run") return live.enter();
+      if (await live.openMoment({ run: name, at, instance, slot }, wanting)) return;
+      // The list may date from before the run was saved.
+      await acts.refreshRuns();
+      if (!wanting()) return;
+    }
     if (kind === null) {
       if (fields.size > 0) update((now) => ({ ...now, trouble: words.brokenLink }));
       return showFirst(wanting);
@@ -273,6 +279,8 @@ export function makeAddress(acts, live, returnTo, lists, welcome) {
     if (pageHash !== "") return `${page}#${pageHash}`;
     if (app.timeline === null) throw new Error(words.nothingToLink);
     if (app.mode === "sandbox" && app.recipe !== null) return page + momentHash(app, `sandbox=${await packRecipe(app.recipe)}`) + challengeField(app);
+    // The address stays `#live`, so that a reload follows the cluster. A link must outlast the run.
+    if (app.source?.kind === "live") return page + momentHash(app, `live&run=${encodeURIComponent(app.source.name)}`);
     const hash = hashOf(app);
     if (hash === "") throw new Error(words.noLinkToFile);
     return page + hash;

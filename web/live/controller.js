@@ -8,6 +8,7 @@
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Step} from "../state/command.js" */
 /** @import {Answer} from "./api.js" */
+/** @import {LinkedMoment} from "./linked_moment.js" */
 /** @import {Announced, Live, LiveInfo} from "../state/live.js" */
 
 import { readVariants } from "../learn/list.js";
@@ -19,11 +20,11 @@ import { folderOf } from "../log/source.js";
 import { sentenceOf } from "../state/actions.js";
 import * as change from "../state/app.js";
 import { nothing } from "../vendor/lit-html/lit-html.js";
-import { askLive, post } from "./api.js";
+import { askLive, askScenarios, post } from "./api.js";
 import { Feed } from "./feed.js";
+import { hasArrived, showMoment } from "./linked_moment.js";
 import { otherScenarios, scenarioStatus } from "./scenario_view.js";
 import { hasReachedStop, isStepping, makeScenarioFinder, stopAfter } from "./scenarios.js";
-import { makeStopSkipper } from "./stop_skipper.js";
 import { liveBeside, liveStage } from "./view.js";
 import { scenario as scenarioTexts, live as texts } from "./words.js";
 
@@ -44,6 +45,8 @@ export function makeLive(acts, catalogue, togglePlayback) {
   let multi = null;
   /** The events that wait for that code. @type {Line[] | null} */
   let waiting = null;
+  /** The moment that a link names, until its event has arrived. @type {LinkedMoment | null} */
+  let linked = null;
 
   /** @param {Partial<Live>} part */
   const set = (part) => update((now) => ({ ...now, live: { ...now.live, ...part } }));
@@ -55,7 +58,6 @@ export function makeLive(acts, catalogue, togglePlayback) {
     refused: () => void again(),
   });
   const finder = makeScenarioFinder(get, set, watch, follow);
-  const skipper = makeStopSkipper(get, goLive);
 
   /** @param {Line[]} lines */
   function arrived(lines) {
@@ -72,16 +74,23 @@ export function makeLive(acts, catalogue, togglePlayback) {
     );
   }
 
-  /** Add events. A scenario plays on, unless the user has paused it before its newest event. @param {Line[]} lines */
+  /** @param {Line[]} lines */
   function add(lines) {
     const before = get();
     update((now) => grown(now, lines));
-    if (before.mode !== "live" || before.live.watched === null) return;
+    if (before.mode === "live" && before.live.watched !== null) playScenario(before, lines);
+    showLinked();
+  }
+
+  /**
+   * Play a scenario's new events, unless the user has paused it before its newest event.
+   * @param {App} before the state before they were added @param {Line[]} lines
+   */
+  function playScenario(before, lines) {
     set({ stop: lines.reduce(stopAfter, before.live.stop) });
     // The nodes keep retrying during a stop. Playing every retry would leave the picture behind.
     const isSameStop = before.live.stop !== null && before.live.stop === get().live.stop;
     if (isSameStop && hasReachedStop(before) && !isStepping(before)) return goLive();
-    if (!isSameStop && get().live.stop !== null) skipper.start();
     // A new timeline opens at its end, from where playback starts at the beginning.
     const isNew = get().source !== before.source;
     const hasMore = change.isAtEnd(before) && !change.isAtEnd(get());
@@ -246,6 +255,27 @@ export function makeLive(acts, catalogue, togglePlayback) {
     if (get().live.info?.state !== undefined) await finder.restart();
   }
 
+  /**
+   * Show a moment of a live run or a running scenario. Return false if that run is no longer active.
+   * @param {LinkedMoment} moment @param {() => boolean} isWanted whether the link is still the latest request
+   */
+  async function openMoment(moment, isWanted) {
+    const [info, scenarios] = await Promise.all([askLive(), askScenarios()]);
+    const scenario = scenarios?.find(({ run, state }) => run === moment.run && state === "running");
+    if (!isWanted() || (info.run !== moment.run && scenario === undefined)) return false;
+    await enter();
+    if (scenario !== undefined && get().live.watched?.id !== scenario.id) watch(scenario);
+    linked = moment;
+    showLinked();
+    return true;
+  }
+
+  function showLinked() {
+    if (linked === null || !hasArrived(get(), linked)) return;
+    showMoment(acts, linked).catch((error) => acts.trouble(sentenceOf(error)));
+    linked = null;
+  }
+
   async function attach() {
     const info = await ask();
     if (get().mode === "live" && info.run) listen(info);
@@ -343,8 +373,8 @@ export function makeLive(acts, catalogue, togglePlayback) {
   return {
     ask,
     enter,
+    openMoment,
     goLive,
-    beforeDraw: skipper.beforeDraw,
     /** Attach when live mode is entered, and disconnect when it is left. @param {boolean} here */
     modeChanged(here) {
       if (here) void enter();

@@ -25,8 +25,7 @@ const BEHIND_MS = 5000;
 
 /** Whether the clock runs: during playback, or while following a live run. @param {App} app */
 function isRunning(app) {
-  if (calm.matches || !change.isStaged(app) || app.timeline === null) return false;
-  return app.playing || (app.mode === "live" && app.live.following && (app.cursor < app.timeline.length - 1 || change.slotExit(app) !== null));
+  return !calm.matches && change.isStaged(app) && change.isPlaying(app);
 }
 
 /** Return the key moment that playback has already passed when it enters a Multi-Paxos slot, or -1. @param {App} app */

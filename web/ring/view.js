@@ -8,7 +8,7 @@
 
 import { narrate } from "../log/narration.js";
 import { overlapWarning, sizesText } from "../log/quorum_wording.js";
-import { slotExit } from "../state/app.js";
+import { isPlaying, slotExit } from "../state/app.js";
 import { isSimplified } from "../state/challenges.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
@@ -121,7 +121,7 @@ function sentence(app, act, hint, clients, headline) {
     ${say}
     <div class="go" ?hidden=${own && turns.length === 1}>
       <button ?disabled=${first} @click=${act.back}>${texts.back}</button>
-      <button class="primary" @click=${act.play}>${app.playing ? texts.pause : last ? texts.again : violation === null ? texts.play : texts.goOn}</button>
+      <button class="primary" @click=${act.play}>${isPlaying(app) ? texts.pause : last ? texts.again : violation === null ? texts.play : texts.goOn}</button>
       <button ?disabled=${last} @click=${act.next}>${texts.next}</button>
       ${caption.why.length === 0 || asks ? nothing : html`<button class="quiet" aria-expanded=${app.why} @click=${act.why}>${texts.why}</button>`}
       ${clients}

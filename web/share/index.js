@@ -99,11 +99,12 @@ async function makeLink(acts) {
   }
 }
 
-/** Return the generated link if it still points to the current moment, or else null. @param {App} app @returns {string | null} */
+/** Return the generated link, or null if it is out of date. @param {App} app @returns {string | null} */
 function linkNow({ share: { link }, source, cursor, instance, mode, timeline }) {
-  if (link === null || link.source !== source || link.instance !== (timeline?.multi?.slot ?? instance)) return null;
-  // A live run has the same link at every moment.
-  return link.cursor === cursor || mode === "live" ? link.text : null;
+  if (link === null || link.source !== source) return null;
+  // A live run moves on by itself, and the user needs time to copy the link.
+  if (mode === "live") return link.text;
+  return link.cursor === cursor && link.instance === (timeline?.multi?.slot ?? instance) ? link.text : null;
 }
 
 /** @param {Event} event @param {Acts} acts */

@@ -16,6 +16,7 @@ import { words } from "../words.js";
  * @property {(name: string, at?: string | number, instance?: number, slot?: string) => Promise<void>} openStory at an event's ID or index
  * @property {(name: string, isWanted: () => boolean) => Promise<void>} openStoryIf open a story, unless it is no longer wanted when it has loaded
  * @property {(files: File[]) => Promise<void>} openPicked open a log and the files that accompany it
+ * @property {() => Promise<unknown>} refreshRuns fetch the list of runs again
  * @property {() => void} stay cancel any pending load and keep the current run
  * @property {(name: string, at?: string | number, instance?: number, slot?: string) => Promise<void>} openRun
  * @property {(recipe: Recipe, at?: string | number, slot?: string) => Promise<void>} openSandbox

@@ -203,10 +203,19 @@ export function isAtEnd(app) {
   return app.timeline !== null && app.cursor >= app.timeline.length - 1 && slotExit(app) === null;
 }
 
+/** Return whether the picture advances by itself: during playback, or while the stage catches up with a live run. @param {App} app */
+export function isPlaying(app) {
+  return app.playing || (app.mode === "live" && app.live.following && isStaged(app) && !isAtEnd(app));
+}
+
 /** Play or pause. At the end, playing starts from the beginning. @param {App} app @returns {App} */
 export function playToggled(app) {
   if (app.timeline === null) return app;
-  if (!isAtEnd(app) || app.playing) return { ...app, playing: !app.playing, playTo: Infinity };
+  if (isPlaying(app)) {
+    const live = app.mode === "live" ? { ...app.live, following: false } : app.live;
+    return { ...app, playing: false, playTo: Infinity, live };
+  }
+  if (!isAtEnd(app)) return { ...app, playing: true, playTo: Infinity };
   const first = app.staysInSlot ? undefined : app.timeline.multi?.run.log.route.slotAt(0);
   return { ...moved(app, 0), playing: true, playTo: Infinity, slotWanted: first === undefined ? null : { slot: first, at: 0 } };
 }
@@ -272,7 +281,8 @@ export function messagePicked(app, flight) {
 
 /** Open a sheet, or close it when it is open. @param {App} app @param {Sheet} sheet @returns {App} */
 export function sheetToggled(app, sheet) {
-  return { ...app, sheet: app.sheet === sheet ? null : sheet, trouble: null };
+  // A link that Export made earlier may name another moment of a live run.
+  return { ...app, sheet: app.sheet === sheet ? null : sheet, trouble: null, share: { ...app.share, link: null } };
 }
 
 /** Mark a node for one side of a partition, or unmark it. @param {App} app @param {string} node @returns {App} */

@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 from paxos._exercises.file import assembled
 from tests.support.core.exercise_answers import SOLUTIONS
 from tests.support.terminal import UP, ended, terminal
-from tests.support.web.page import action, recorded_texts, recording, visiting
+from tests.support.web.page import action, choose, visiting
 from tests.support.web.server import lab_web
 from tests.support.web.stage import CALM
 
@@ -24,6 +24,15 @@ instances: [fruit]
 steps:
   - propose: {name: apple, at: n1, value: apple}
 """
+RECORD_KINDS = """
+window.drawnKinds = new Set();
+(function look() {
+    for (const message of document.querySelectorAll("#ring .flight"))
+        drawnKinds.add(message.ariaLabel.split(" ")[0]);
+    requestAnimationFrame(look);
+})();
+"""
+"""Keeps the kinds of message that the ring has drawn, in the order of their first appearance."""
 
 
 @contextlib.contextmanager
@@ -35,11 +44,17 @@ def stepping(terminal, scenario):
             run.terminate()
 
 
+def skip_to_stop(page):
+    expect(page.locator(".watched")).to_contain_text("waits for Enter", timeout=LIMIT_MS)
+    action(page, "skip-to-now").click()
+    expect(page.locator("[data-stop]")).to_be_visible()
+
+
 def test_page_follows_scenarios_however_they_end(terminal, browser):
     terminal.done(UP)
     with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}", **CALM)
-        watched, stop = page.locator(".watched"), page.locator("[data-stop]")
+        watched = page.locator(".watched")
         expect(page.locator("#tool-kill")).to_be_visible()
 
         # These five nodes are another cluster than the three of the live run.
@@ -47,7 +62,7 @@ def test_page_follows_scenarios_however_they_end(terminal, browser):
             expect(action(page, "watch-scenario")).to_be_visible(timeout=LIMIT_MS)
             expect(page.locator("#tool-kill")).to_be_visible()
             action(page, "watch-scenario").click()
-            expect(stop).to_be_visible(timeout=LIMIT_MS)
+            skip_to_stop(page)
             expect(page.locator("#tool-kill")).to_have_count(0)
             page.keyboard.press("g")
             expect(page.locator("#ring .wall")).to_have_count(1)
@@ -67,9 +82,16 @@ def test_page_follows_scenarios_however_they_end(terminal, browser):
         terminal.done("down")
 
         with stepping(terminal, "partition") as run:
-            expect(stop).to_be_visible(timeout=LIMIT_MS)
+            skip_to_stop(page)
+            choose(page, "Export")
+            page.get_by_role("button", name="Make the link").click()
+            link = page.get_by_role("textbox", name="Link").input_value()
             page.reload()
-            expect(stop).to_be_visible(timeout=LIMIT_MS)
+            skip_to_stop(page)
+            linked = visit(link[link.index("#") :], **CALM)
+            expect(linked.locator("[data-stop]")).to_be_visible()
+            expect(linked.locator(".go .primary")).not_to_have_text("Pause")
+            linked.goto("about:blank")
             run.kill()
         expect(watched).to_have_attribute("data-state", "silent")
         expect(action(page, "leave-scenario")).to_be_visible()
@@ -81,28 +103,30 @@ def test_page_follows_scenarios_however_they_end(terminal, browser):
         expect(page.locator("header .title")).to_have_attribute("data-run", latest)
 
 
-def test_page_reaches_a_stop_and_then_follows_live_commands(terminal, browser):
+def test_page_plays_the_decision_before_a_stop_and_then_follows_live_commands(terminal, browser):
     mine, short = terminal.home / "mine.py", terminal.home / "short.yaml"
     mine.write_text(assembled(SOLUTIONS)[0])
     short.write_text(f"{SHORT}    look: Look at the disks.\n")
     terminal.done(f"{UP} --classes {mine}")
     with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
         page = visit(
-            f"#live&token={site.token}", details=False, prepare=lambda tab: recording(tab, "#say")
+            f"#live&token={site.token}",
+            details=False,
+            prepare=lambda tab: tab.add_init_script(RECORD_KINDS),
         )
         watched, own_code = page.locator(".watched"), page.locator(".own-code")
         expect(own_code).to_contain_text("mine.py")
-        # At the lowest speed, playback alone would take more than a minute to reach the stop.
-        for _ in range(2):
-            page.locator(".stage-speed button").first.click()
 
         with stepping(terminal, f"{short} --classes {mine}") as run:
             expect(watched).to_contain_text("waits for Enter", timeout=LIMIT_MS)
-            earlier_count = len(recorded_texts(page))
-            expect(page.locator("#say [data-stop]")).to_contain_text("disks", timeout=40_000)
-            # Playback skips the captions for which there is no time, and does not rush through them.
-            assert len(recorded_texts(page)[earlier_count:]) <= 3
-            page.locator(".go .primary").click()
+            expect(page.locator("#say [data-stop]")).to_contain_text("disks", timeout=LIMIT_MS)
+            assert page.evaluate("[...window.drawnKinds]")[:4] == [
+                "Prepare",
+                "Promise",
+                "Accept",
+                "Accepted",
+            ]
+            page.locator(".go").get_by_role("button", name="Replay").click()
             expect(page.locator("#say [data-stop]")).to_have_count(0)
             action(page, "skip-to-now").click()
             expect(own_code).to_contain_text("mine.py")
