@@ -18,6 +18,13 @@ PLACES = """async () => (await import("./lessons/guides.js")).allPlaces().map(pl
 })"""
 """Lists the key, the link and the number of answers of every step of every guide."""
 
+NUMBERS_IN_RING = """() => {
+    const ring = document.getElementById("ring").getBoundingClientRect();
+    return [...document.querySelectorAll(".strip .number")]
+        .filter(number => number.getBoundingClientRect().top < ring.bottom - 1).length;
+}"""
+"""Counts the evidence numbers of the strip that reach into the ring's area."""
+
 
 def hidden_at(page: Page, key: str) -> list[str]:
     """Wait until the guide shows a step's scene, and list what is not in view."""
@@ -45,6 +52,13 @@ def test_every_step_and_answer_is_in_view_with_the_current_rule(visit: Visit, an
             awaited(page, "document.querySelector('.reveal strong')")
             hidden += hidden_at(page, key)
     assert not hidden, "\n".join(hidden)
+
+
+def test_the_numbers_of_the_evidence_stay_below_the_ring(visit: Visit) -> None:
+    page = visit("#exhibit=persistence.4")
+    ready(page)
+    expect(page.locator(".strip .number")).to_have_count(4)
+    assert page.evaluate(NUMBERS_IN_RING) == 0
 
 
 def test_the_rules_that_do_not_fit_can_be_scrolled_into_view(visit: Visit) -> None:
