@@ -1,9 +1,9 @@
-"""The ``host:port`` addresses of nodes: parsing them, and connecting to them."""
+"""The ``host:port`` addresses of nodes: parsing them, connecting to them, and checking them."""
 
 import asyncio
 import ipaddress
 import socket
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple
 
@@ -47,9 +47,57 @@ def parse_addresses(texts: Sequence[str]) -> list[Address]:
     return addresses
 
 
-async def connect(address: Address) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """Connect to the first IP address of a host that answers, or raise ``OSError``."""
-    *others, last = await _resolve(address)
+class Listener(NamedTuple):
+    """A node's entry in ``addresses``, its ``listen`` argument, and the addresses that it bound."""
+
+    own: Address
+    listen: Address | None
+    bound: Sequence[Address]
+
+    def why_unreachable(self, peer_ips: Sequence[str]) -> str | None:
+        """Return a warning if a peer with these IP addresses probably cannot connect to the node.
+
+        It is no error, because a proxy or a tunnel may forward the peer's connections.
+        """
+        bound_ips = [ipaddress.ip_address(address.host) for address in self.bound]
+        peer = [ipaddress.ip_address(ip) for ip in peer_ips]
+        own_ip = _as_ip(self.own.host)
+        host, port = self.listen or self.own
+        listening = f"listens only on {', '.join(map(str, self.bound))}"
+
+        listens_on_own_name = own_ip is None and host == self.own.host
+        is_peer_remote = not any(ip.is_loopback for ip in peer)
+        if listens_on_own_name and is_peer_remote and all(ip.is_loopback for ip in bound_ips):
+            return (
+                f"{listening}, because {host} resolves to loopback on this machine. Peers on other "
+                "machines cannot connect to that. Pass listen= with an IP address of this machine "
+                "that they can reach, or correct the name's entry, usually in /etc/hosts"
+            )
+
+        # Peers connect to the node's own entry. If that is a name, they may resolve it differently
+        # than this machine does, so go by the kind of address that the peer itself has.
+        peer_uses_ipv4 = all(ip.version == 4 for ip in ([own_ip] if own_ip else peer))
+        if self.listen and peer_uses_ipv4 and all(ip.version == 6 for ip in bound_ips):
+            return (
+                f"{listening}, which refuses IPv4 connections, but its peers seem to use IPv4. "
+                f'Pass listen= with an IPv4 address of this machine, or listen="0.0.0.0:{port}" '
+                "for all interfaces"
+            )
+        return None
+
+
+async def connect(
+    address: Address, on_resolved: Callable[[Sequence[str]], None] | None = None
+) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+    """Connect to the first IP address of a host that answers, or raise ``OSError``.
+
+    Args:
+        on_resolved: called with the host's IP addresses, before the first attempt.
+    """
+    ips = await _resolve(address)
+    if on_resolved:
+        on_resolved(ips)
+    *others, last = ips
     for ip in others:
         with suppress(OSError):
             async with asyncio.timeout(_CONNECT_LIMIT_S):

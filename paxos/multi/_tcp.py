@@ -19,7 +19,7 @@ from collections.abc import Callable, Sequence
 from typing import Final, cast
 
 from paxos._multi.effects import LinkChanged
-from paxos.multi._addresses import Address, connect
+from paxos.multi._addresses import Address, Listener, connect
 
 _log: Final = logging.getLogger("paxos.multi")
 
@@ -82,6 +82,8 @@ class Network:
             )
             text = f"n{self._node} cannot listen on {address}: {_reason(error)}. {advice}"
             raise type(error)(error.errno or errno.EADDRNOTAVAIL, text) from None
+        bound = [Address(*sock.getsockname()[:2]) for sock in self._server.sockets]
+        self._listener = Listener(self._addresses[self._node], listen, bound)
 
     async def start(self, limit_bytes: int) -> Sequence[asyncio.Task[None]]:
         """Accept connections, and return the tasks that keep connecting to the peers.
@@ -93,6 +95,7 @@ class Network:
         self._limit_bytes = limit_bytes
         loop = asyncio.get_running_loop()
         await self._server.start_serving()
+        _log.info("n%d: listens on %s", self._node, ", ".join(map(str, self._listener.bound)))
         self._dialers = [loop.create_task(self._dial(peer)) for peer in self._peers.values()]
         return self._dialers
 
@@ -149,7 +152,7 @@ class Network:
 
     async def _use_new_connection(self, peer: int) -> None:
         """Connect to a peer, and send on that connection until it fails."""
-        reader, writer = await connect(self._addresses[peer])
+        reader, writer = await connect(self._addresses[peer], self._check_listener)
         try:
             _write(writer.transport, self._greeting(self._node, peer))
             async with asyncio.timeout(_SILENT_LIMIT_COUNT * _KEEPALIVE_S):
@@ -162,6 +165,10 @@ class Network:
             await self._read_receipts(peer, reader)
         finally:
             writer.transport.abort()
+
+    def _check_listener(self, peer_ips: Sequence[str]) -> None:
+        if warning := self._listener.why_unreachable(peer_ips):
+            self._warn(warning)
 
     async def _read_receipts(self, peer: int, reader: asyncio.StreamReader) -> None:
         """Send keepalives, and raise an error when the connection ends or stays silent."""
