@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+import os
 import time
 from collections import defaultdict
 from collections.abc import Sequence
@@ -17,6 +18,7 @@ from paxos.multi._addresses import parse_address, parse_addresses
 from paxos.multi._arguments import check_settings, owner_of
 from paxos.multi._disk import Disk, check_create_or_rejoin
 from paxos.multi._driver import ReplicaDriver
+from paxos.multi._fork import raise_fork_error, refuse_calls_after_fork
 from paxos.multi._machine import StateMachine, check_machine
 from paxos.multi._outputs import Output
 from paxos.multi._requests import TIMEOUT_MS, Reply, command_of
@@ -46,7 +48,7 @@ class Node:
         rejoin: whether a missing or empty directory replaces a lost disk, as for :class:`Disk`.
             Pass it only if the disk is known to be lost. An ordinary start needs neither option.
         listen: the ``host:port`` to listen on, if that is not this node's entry in ``addresses``,
-            as behind a port mapping. The host may be ``0.0.0.0``.
+            as behind a port mapping. The host may be ``0.0.0.0`` (IPv4) or ``[::]`` (IPv6 only).
         settings: ``checkpoint_slot_count``, ``election_timeout_ms``, ``resend_interval_ms`` and
             ``snapshot_limit_bytes``, as for :class:`Replica`.
     """
@@ -79,6 +81,7 @@ class Node:
         self._network = Network(node, parsed, cluster, self._receive, self._on_link_changed)
         self._syncer = ThreadPoolExecutor(1, "paxos-sync")
         self._runner: asyncio.Task[None] | None = None
+        self._pid = 0
         self._has_input = asyncio.Event()
         self._has_stopped = asyncio.Event()
         self._calls: dict[int, asyncio.Future[Reply]] = {}
@@ -118,6 +121,8 @@ class Node:
             dialers = await self._network.start(self._replica.max_message_bytes)
             undo.pop_all()
         self._report_vote(self._replica.why_no_vote())
+        self._pid = os.getpid()
+        refuse_calls_after_fork(self)
         self._runner = asyncio.create_task(self._run())
         for task in (self._runner, *dialers):
             task.add_done_callback(self._on_task_done)
@@ -125,6 +130,8 @@ class Node:
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if self._runner and os.getpid() != self._pid:
+            return  # A forked process shares the node's sockets, and lacks its thread for syncs.
         self._stop(None)
         # The disk stays locked until a sync in progress has ended, even if this is cancelled.
         closed = asyncio.wrap_future(self._syncer.submit(self._disk.close))
@@ -201,6 +208,8 @@ class Node:
             raise self._failure.with_traceback(None)
         if self._runner is None or self._has_stopped.is_set():
             raise RuntimeError("this Node is not running: use it inside `async with`")
+        if os.getpid() != self._pid:
+            raise_fork_error()
         if asyncio.get_running_loop() is not self._loop:
             raise RuntimeError(
                 "this Node runs on another event loop: from another thread, use "
