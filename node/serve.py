@@ -31,6 +31,7 @@ from node.rpc.manual_transport import ManualDelivery
 from node.rpc.paxos_service import PAXOS, PaxosService, handlers
 from node.rpc.peer_client import GrpcTransport, Links, Peer
 from node.rpc.peers_service import PeersService
+from node.runtime._descriptors import connections_per_listener, raise_open_file_limit
 from node.runtime.driver import Driver
 from node.runtime.memory_limit import MemoryBudget
 from node.runtime.shutdown import EXIT_STOPPED
@@ -101,10 +102,13 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
         # A snapshot is one message, and may be larger than the configured limit.
         limit_bytes = max(config.message_limit_bytes, stream_limit_bytes(len(config.members)))
         peer_config = replace(config, message_limit_bytes=limit_bytes)
+    connection_count = connections_per_listener(config, raise_open_file_limit())
     # Bind the ports first. Opening the disk uses up an incarnation number, which would be
     # wasted if a port then turned out to be in use.
-    public = _server(peer_config, config.listen, "PAXOS_LISTEN", stream_count=len(config.peers))
-    control = _server(config, (config.control_listen,), "PAXOS_CONTROL_LISTEN")
+    public = _server(
+        peer_config, config.listen, "PAXOS_LISTEN", connection_count, stream_count=len(config.peers)
+    )
+    control = _server(config, (config.control_listen,), "PAXOS_CONTROL_LISTEN", connection_count)
     files = RealFiles(Path(config.state_dir))
     try:
         storage, recovered = _open(files, config, played.keeping)
@@ -278,10 +282,17 @@ class Node(BaseNode):
 
 
 def _server(
-    config: Config, addresses: tuple[Address, ...], setting: str, stream_count: int = 0
+    config: Config,
+    addresses: tuple[Address, ...],
+    setting: str,
+    connection_count: int,
+    stream_count: int = 0,
 ) -> grpc.aio.Server:
     server = grpc.aio.server(
-        options=server_options(config),
+        options=[
+            *server_options(config),
+            ("grpc.max_allowed_incoming_connections", connection_count),
+        ],
         maximum_concurrent_rpcs=config.call_limit_count + stream_count,
     )
     for address in addresses:
@@ -305,6 +316,7 @@ def _open(files: RealFiles, config: Config, keeping: Keeping) -> tuple[Storage, 
         ) from error
     except OSError as error:
         raise StorageFailed(f"{files} can't be used: {error.strerror}") from error
+    directory_of(files).keep_spares()
     whose = config.cluster, config.node, config.members
     if keeping is KEEPING:
         storage, recovered = open_storage(

@@ -7,9 +7,13 @@ state. A process that went on using the path would overwrite that state without 
 import os
 import stat
 from pathlib import Path
-from typing import BinaryIO, Literal
+from typing import BinaryIO, Final, Literal
 
 from paxos.storage._directory import check_same_directory
+from paxos.storage._spare_descriptors import SpareDescriptors
+
+_SPARE_COUNT: Final = 16
+"""Eight for the files that stay open, and the rest for brief uses and for other threads."""
 
 
 class Directory:
@@ -21,6 +25,7 @@ class Directory:
     def __init__(self, path: Path) -> None:
         self.path = path
         self._descriptor: int | None = None
+        self._spares = SpareDescriptors(0)
 
     def pin(self, parent: "Directory | None" = None) -> None:
         """Keep to the directory that the path names now, or to the one of its name in ``parent``."""
@@ -30,8 +35,20 @@ class Directory:
                 parent.open(self.path.name, flags) if parent else os.open(self.path, flags)
             )
 
+    def keep_spares(self) -> None:
+        """Keep spare descriptors, so that a pinned directory works if the process has no other."""
+        self._spares.close()
+        self._spares = SpareDescriptors(_SPARE_COUNT)
+        self.refill_spares()
+
+    def refill_spares(self) -> None:
+        """Replace the spare descriptors that were used, as far as possible."""
+        if self._descriptor is not None:
+            self._spares.refill(self._descriptor)
+
     def close(self) -> None:
-        """Undo :meth:`pin`."""
+        """Undo :meth:`pin`, and free the spare descriptors."""
+        self._spares.close()
         if self._descriptor is not None:
             os.close(self._descriptor)
             self._descriptor = None
@@ -43,7 +60,8 @@ class Directory:
 
     def open(self, name: str, flags: int, mode: int = 0o644) -> int:
         """Return a new descriptor."""
-        return os.open(self._name(name), flags, mode, dir_fd=self._descriptor)
+        here = self._descriptor
+        return self._spares.run(lambda: os.open(self._name(name), flags, mode, dir_fd=here))
 
     def file(self, name: str, mode: Literal["rb", "r+b", "wb"]) -> BinaryIO:
         """Open a file object."""
@@ -58,7 +76,8 @@ class Directory:
             file.write(content)
 
     def names(self) -> list[str]:
-        return os.listdir(self.path if self._descriptor is None else self._descriptor)  # noqa: PTH208 - a descriptor
+        here = self.path if self._descriptor is None else self._descriptor
+        return self._spares.run(lambda: os.listdir(here))  # noqa: PTH208 - a descriptor
 
     def stat(self, name: str) -> os.stat_result | None:
         """Return an entry's status, or ``None`` if it is missing."""

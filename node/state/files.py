@@ -377,6 +377,7 @@ class RealFiles(InDirectory):
         """Make all file names durable."""
         with self._busy:
             _sync_and_close(self._directory.open(".", os.O_RDONLY))
+            self._directory.refill_spares()
             self._unsynced.synced_directory()
             self._directory.check_path()
 

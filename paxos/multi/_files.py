@@ -1,21 +1,18 @@
 """A locked directory on a real disk. Unlike ``node/state/files.py``, it injects no faults."""
 
-import errno
 import os
-from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 from paxos.storage import StorageError
 from paxos.storage._directory import check_same_directory
 from paxos.storage._fsync import sync_content, sync_names
+from paxos.storage._spare_descriptors import SpareDescriptors
 
 # Only `Disk` needs this module. The rest of the package also runs where it is missing.
 with suppress(ImportError):
     import fcntl
-
-_Result = TypeVar("_Result")
 
 _SPARE_COUNT: Final = 8
 """A new segment needs two descriptors. The others allow for threads that take a freed one first."""
@@ -35,7 +32,7 @@ class LockedFiles:
         self._folder = folder
         self._lock: int | None = None
         self._open: dict[str, int] = {}
-        self._spares: list[int] = []
+        self._spares = SpareDescriptors(_SPARE_COUNT)
 
     def __str__(self) -> str:
         return str(self._folder)
@@ -67,8 +64,7 @@ class LockedFiles:
     def close(self) -> None:
         """Close all descriptors, and release the lock."""
         self._close_file()
-        while self._spares:
-            os.close(self._spares.pop())
+        self._spares.close()
         if self._lock is not None:
             os.close(self._lock)
             self._lock = None
@@ -80,7 +76,7 @@ class LockedFiles:
     def names(self) -> list[str]:
         # A new ext4 volume already holds lost+found, and tools leave files such as .keep.
         # A Path cannot hold a descriptor.
-        names = self._with_spares(lambda: os.listdir(self._directory))  # noqa: PTH208
+        names = self._spares.run(lambda: os.listdir(self._directory))  # noqa: PTH208
         return [name for name in names if name != "lost+found" and not name.startswith(".")]
 
     def read(self, name: str) -> bytes:
@@ -106,11 +102,11 @@ class LockedFiles:
         descriptor = self._writable(name, create=False)
         sync_content(descriptor)
         self._check_name(name, descriptor)
-        self._reserve_spares()
+        self._spares.refill(self._directory)
 
     def sync_directory(self) -> None:
         sync_names(self._directory)
-        self._reserve_spares()
+        self._spares.refill(self._directory)
 
     def _check_name(self, name: str, descriptor: int) -> None:
         """Raise ``OSError`` if an open file has lost its name, so that no restart would read it."""
@@ -126,26 +122,11 @@ class LockedFiles:
         return self._open[name]
 
     def _open_file(self, name: str, flags: int) -> int:
-        return self._with_spares(lambda: os.open(name, flags, 0o644, dir_fd=self._directory))
+        return self._spares.run(lambda: os.open(name, flags, 0o644, dir_fd=self._directory))
 
     def _close_file(self) -> None:
         if self._open:
             os.close(self._open.popitem()[1])
-
-    def _with_spares(self, action: Callable[[], _Result]) -> _Result:
-        """Run an action that needs a new descriptor, and free spare ones until it gets one."""
-        while True:
-            try:
-                return action()
-            except OSError as error:
-                if error.errno != errno.EMFILE or not self._spares:
-                    raise
-                os.close(self._spares.pop())
-
-    def _reserve_spares(self) -> None:
-        with suppress(OSError):
-            while len(self._spares) < _SPARE_COUNT:
-                self._spares.append(os.dup(self._directory))
 
     @property
     def _directory(self) -> int:
