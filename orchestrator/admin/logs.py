@@ -173,9 +173,19 @@ def _of_local(
         # The last line may be incomplete.
         whole = written[: written.rfind(b"\n") + 1]
         read[node] = len(whole)
-        sink(read_lines(node, whole)[-last_count:])
+        sink(_since_first_start(read_lines(node, whole))[-last_count:])
     with contextlib.closing(FileFollower(paths, sink, read)) as follower:
         yield follower
+
+
+def _since_first_start(events: list[Line]) -> list[Line]:
+    """Leave out the events of earlier clusters. A node's log remains when its disk is erased."""
+    first_starts = [
+        index
+        for index, event in enumerate(events)
+        if event["incarnation"] == 1 and event["seq"] == 1
+    ]
+    return events[max(first_starts, default=0) :]
 
 
 def _last(entries: list[_Entry], count: int | None) -> list[_Entry]:

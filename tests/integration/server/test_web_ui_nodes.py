@@ -56,6 +56,20 @@ def test_commands_show_the_nodes_of_the_web_ui_and_not_older_disks(terminal):
     assert "3-correct-live" in notice
 
 
+@pytest.mark.parametrize("protocol", ["single", "multi"])
+def test_logs_leave_out_an_earlier_cluster_whose_disks_were_erased(terminal, protocol):
+    with lab_web(terminal.home, *WEB, "--protocol", protocol) as (site, _):
+        with live_run(site):
+            pass
+        with live_run(site):
+            site.command(kill="n1")
+            site.command(start="n1")
+            log, _ = outputs(terminal, "logs --no-follow --last 5000 --json")
+    events = [json.loads(line) for line in log.splitlines()]
+    starts = [(event["node"], event["incarnation"]) for event in events if event["seq"] == 1]
+    assert sorted(starts) == [("n1", 1), ("n1", 2), ("n2", 1), ("n3", 1)]
+
+
 def test_broken_variant_of_the_web_ui_comes_before_the_current_cluster(terminal):
     terminal.done(UP)
     with lab_web(terminal.home, "--world", "local", "--nodes", "5") as (site, _):
