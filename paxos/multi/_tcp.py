@@ -95,7 +95,6 @@ class Network:
         self._limit_bytes = limit_bytes
         loop = asyncio.get_running_loop()
         await self._server.start_serving()
-        _log.info("n%d: listens on %s", self._node, ", ".join(map(str, self._listener.bound)))
         self._dialers = [loop.create_task(self._dial(peer)) for peer in self._peers.values()]
         return self._dialers
 
@@ -142,7 +141,9 @@ class Network:
                 if peer in self._outgoing:
                     _log.warning("n%d: lost %s: %s", self._node, name, _reason(error))
                 elif is_first:
-                    _log.info("n%d: waiting for %s: %s", self._node, name, _reason(error))
+                    bound = ", ".join(map(str, self._listener.bound))
+                    text = "n%d: waiting for %s: %s (this node listens on %s)"
+                    _log.info(text, self._node, name, _reason(error), bound)
                 if peer in self._outgoing or is_first:
                     self._on_link_changed(LinkChanged(peer, is_up=False))
             finally:

@@ -155,7 +155,7 @@ def test_each_change_of_a_peer_is_logged_once(addresses, caplog):
     caplog.set_level(logging.INFO, "paxos.multi")
     run(main)
     changes = [text.split()[1] for text in caplog.messages if text.startswith("n1:")]
-    assert changes == ["listens", "waiting", "connected", "lost", "connected", "lost"]
+    assert changes == ["waiting", "connected", "lost", "connected", "lost"]
 
 
 def test_peer_of_release_0_7_is_refused_and_named_once(addresses, caplog):
