@@ -2,6 +2,7 @@
 
 :class:`Node` is a complete node on TCP, and :class:`World` is a simulated cluster. :class:`Replica`
 is one node without I/O, for your own network, and :class:`Disk` can keep its records.
+:func:`verify_machine` tests your state machine.
 ``docs/how-to/replicate-a-service.md`` is the guide, and ``docs/reference/library.md`` the reference.
 The algorithm itself is in ``paxos/_multi/``.
 """
@@ -27,17 +28,20 @@ __all__ = [
     "StateMachine",
     "World",
     "Write",
+    "verify_machine",
 ]
 
 if TYPE_CHECKING:
     from paxos.multi._node import Node
+    from paxos.multi._verify.verify import verify_machine
     from paxos.multi._world import World
 else:
+    _LAZY_MODULES = {"Node": "_node", "World": "_world", "verify_machine": "_verify.verify"}
 
     def __getattr__(name: str) -> object:
-        """Import these on first use, because a replica needs neither network nor simulator."""
-        if name in {"Node", "World"}:
-            return getattr(import_module(f"paxos.multi._{name.lower()}"), name)
+        """Import these on first use, because a replica needs no network, simulator or tests."""
+        if name in _LAZY_MODULES:
+            return getattr(import_module(f"paxos.multi.{_LAZY_MODULES[name]}"), name)
         raise AttributeError(f"module 'paxos.multi' has no attribute {name!r}")
 
     def __dir__() -> list[str]:

@@ -5,6 +5,7 @@ no further operation. A machine's first checkpoint marks its records as a machin
 """
 
 import json
+import logging
 from typing import ClassVar, Final, Protocol, Self
 
 from paxos._multi.commands import Command, Result, Status
@@ -16,13 +17,21 @@ from paxos._multi.replica import Replica
 from paxos._multi.store import Store
 from paxos.multi._packs import unpack
 from paxos.multi._requests import Reply
+from paxos.multi._restore_check import restore_problem
 from paxos.storage import ForeignDirectory
+
+_log: Final = logging.getLogger("paxos.multi")
 
 MAX_KEPT_RESULT_BYTES: Final = 1024
 """The largest result that a session keeps, for a node that skips the command by a snapshot."""
 MAX_SNAPSHOT_BYTES: Final = MAX_STORE_BYTES
 _FIX_THE_CODE: Final = "fix the machine's code on all nodes, and restart them from their records"
 _RESTART: Final = "restart it from them. If the machine exits or calls its replica, fix that first"
+_DOUBTFUL_RESTORE: Final = (
+    "n%d may have lost its state: %s.restore %s. Unless you expect that, as after a change of the "
+    "snapshot's format, stop all nodes before their next checkpoint replaces the stored state, and "
+    "test the class with paxos.multi.verify_machine"
+)
 
 
 class StateMachine(Protocol):
@@ -61,22 +70,27 @@ class GuardedMachine:
         self._snapshot_limit_bytes = snapshot_limit_bytes
         # The method, its argument, what went wrong, and the remedy.
         self._failure: tuple[str, tuple[bytes, ...], str, str] | None = None
+        self._has_warned = False
 
     def check(self) -> None:
         """Raise :class:`MachineError` unless every call so far has succeeded."""
         if self._failure:
             raise self._error()
 
+    def restore(self, data: bytes) -> None:
+        """Restore a snapshot. Stop if that has certainly failed, and warn once if it may have."""
+        problem = restore_problem(self._machine, data, self._invoke("restore", data))
+        if problem and problem.is_certain:
+            self._failure = "restore", (data,), problem.text, _FIX_THE_CODE
+            raise self._error()
+        self._failure = None
+        if problem and not self._has_warned:
+            self._has_warned = True
+            _log.warning(_DOUBTFUL_RESTORE, self._node, type(self._machine).__name__, problem.text)
+
     def call(self, method: str, *data: bytes) -> bytes:
-        """Call one of the three methods, and check what it returns."""
-        # Set first, so that it also covers a KeyboardInterrupt and a call back into the replica.
-        self._failure = method, data, "was interrupted, or called its replica", _RESTART
-        try:
-            returned = getattr(self._machine, method)(*data)
-        except Exception as error:
-            self._failure = method, data, f"raised {error!r:.200}", _FIX_THE_CODE
-            raise self._error() from error
-        result = b"" if method == "restore" else returned
+        """Call ``apply`` or ``snapshot``, and check what it returns."""
+        result = self._invoke(method, *data)
         if not isinstance(result, bytes):
             what = f"returned {type(result).__name__} instead of bytes"
             self._failure = method, data, what, _FIX_THE_CODE
@@ -90,6 +104,16 @@ class GuardedMachine:
             self._failure = None
             return result
         raise self._error()
+
+    def _invoke(self, method: str, *data: bytes) -> object:
+        """Call a method. The machine counts as failed until the caller has checked the result."""
+        # Set first, so that it also covers a KeyboardInterrupt and a call back into the replica.
+        self._failure = method, data, "was interrupted, or called its replica", _RESTART
+        try:
+            return getattr(self._machine, method)(*data)
+        except Exception as error:
+            self._failure = method, data, f"raised {error!r:.200}", _FIX_THE_CODE
+            raise self._error() from error
 
     def _error(self) -> MachineError:
         assert self._failure is not None, "only a failed call has an error"
@@ -105,12 +129,15 @@ class _MachineStore(Store):
     """A store that passes each new write to the machine. It has no keys or leases."""
 
     machine: ClassVar[GuardedMachine]
+    _restored: bytes | None = None
+    """The restored snapshot, until a command runs. A faulty restore must not spoil a checkpoint."""
 
     def run(self, command: Command) -> Result:
         if command.op == "admit":
             return super().run(command)
         if earlier := self.earlier_result(command):
             return earlier
+        self._restored = None
         outputs = tuple([self.machine.call("apply", data) for data in unpack(command)])
         kept = tuple([out if len(out) <= MAX_KEPT_RESULT_BYTES else None for out in outputs])
         remembered = Result(Status.OK, self.revision, outputs=kept)
@@ -123,7 +150,8 @@ class _MachineStore(Store):
             for name, (number, result) in sorted(self.sessions.items())
         }
         voters = {"epoch": self.epoch, "disks": dict(sorted(self.disks.items()))}
-        fields = {"machine": self.machine.call("snapshot"), "sessions": sessions}
+        snapshot = self.machine.call("snapshot") if self._restored is None else self._restored
+        fields = {"machine": snapshot, "sessions": sessions}
         text = to_json(fields | voters if self.epoch else fields)
         # The learner writes a large state less often.
         self.byte_count = len(text)
@@ -137,7 +165,9 @@ class _MachineStore(Store):
             store.byte_count = len(text)
             store.epoch = data.get("epoch", 0)
             store.disks = data.get("disks", {})
-            cls.machine.call("restore", unpacked(data["machine"]))
+            snapshot = unpacked(data["machine"])
+            cls.machine.restore(snapshot)
+            store._restored = snapshot
             for name, (number, *kept) in data["sessions"].items():
                 outputs = tuple(map(unpacked, kept))
                 result = Result(Status.OK, store.revision, repeated=True, outputs=outputs)

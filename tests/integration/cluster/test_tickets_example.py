@@ -3,6 +3,7 @@
 import os
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -48,6 +49,8 @@ def test_guide_prints_its_output_and_a_failed_node_ends_its_process(root, tmp_pa
             script,
         )
         script = script.replace("800$1", "${ports[$1]}")
+        script = script.replace("python -c", f"{shlex.quote(sys.executable)} -c")
+        shutil.copy(root / "examples/tickets.py", tmp_path)
         with subprocess.Popen(
             ["bash", "-c", script.replace("python tickets.py", program)],
             cwd=tmp_path,

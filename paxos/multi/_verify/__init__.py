@@ -1,0 +1,1 @@
+"""The test of a user's state machine, :func:`verify_machine`."""

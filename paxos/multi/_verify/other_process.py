@@ -1,0 +1,121 @@
+"""A run of a sample in a new process, which has another hash seed, clock and time zone.
+
+``multiprocessing`` would run the caller's script again even if the machine is defined elsewhere, and
+cannot find a test file that pytest has imported by its path.
+"""
+
+import os
+import pickle
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from importlib import import_module
+from importlib.util import module_from_spec, spec_from_file_location
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any, Final
+
+from paxos.multi._verify.sample import Factory, Sample
+
+_START: Final = f"""
+import sys
+folder, *sys.path = sys.argv[1:]
+del sys.argv[1:]
+from {__name__} import run_sample
+run_sample(folder)
+"""
+_TIME_ZONE: Final = "XXX-23:17"
+"""A POSIX time zone that is ahead of every real one."""
+_CLOCK_ADVANCE_S: Final = 40_000_000
+_NOT_IMPORTABLE: Final = (
+    "another process must be able to import the factory. Define it at the top level of a file, and "
+    "give it arguments with functools.partial. If that file is a script, call verify_machine under "
+    '`if __name__ == "__main__":`'
+)
+_DEPENDS_ON_PROCESS: Final = (
+    "apply depends on the order of a set, on hash() or id(), on the clock or the time zone, or on "
+    "state outside the machine"
+)
+
+_is_other_process = False
+
+
+def check_importable(factory: Factory) -> None:
+    """Raise ``ValueError`` if another process clearly cannot get the factory."""
+    try:
+        pickle.dumps(factory)
+    except (pickle.PicklingError, AttributeError, TypeError) as error:
+        raise ValueError(_NOT_IMPORTABLE) from error
+    if _is_other_process:
+        raise ValueError("verify_machine was called while the factory's file was being imported")
+
+
+def check_in_other_process(sample: Sample, hash_seed: int, limit_s: float) -> None:
+    """Raise ``AssertionError`` if a new process gets other results."""
+    name = getattr(sample.factory, "func", sample.factory).__module__
+    file = getattr(sys.modules.get(name), "__file__", None)
+    with TemporaryDirectory() as folder:
+        Path(folder, "module").write_bytes(pickle.dumps((name, file)))
+        Path(folder, "sample").write_bytes(pickle.dumps(sample))
+        process = subprocess.run(
+            [sys.executable, "-c", _START, folder, *map(str, sys.path)],
+            env=os.environ | {"PYTHONHASHSEED": str(hash_seed), "TZ": _TIME_ZONE},
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            timeout=limit_s,
+            check=False,
+        )
+        report = Path(folder, "report")
+        if not report.exists():
+            output = process.stderr.decode(errors="replace")[-1000:]
+            raise ValueError(f"{_NOT_IMPORTABLE}. The other process ended with:\n{output}")
+        if mistake := _read(report):
+            raise AssertionError(mistake)
+
+
+def _read(path: Path) -> Any:
+    return pickle.loads(path.read_bytes())  # noqa: S301 - only the two processes can write there
+
+
+def run_sample(folder: str) -> None:
+    """In the new process, run the sample in a folder, and write the first mistake to its report."""
+    global _is_other_process  # noqa: PLW0603
+    _is_other_process = True
+    # This comes first, because the machine's file may use `from time import time`.
+    _advance_clocks()
+    _import(*_read(Path(folder, "module")))
+    sample: Sample = _read(Path(folder, "sample"))
+    mistake = ""
+    try:
+        sample.check_new_machine("in another process", _DEPENDS_ON_PROCESS)
+        sample.check_restarts(" in another process", _DEPENDS_ON_PROCESS)
+    except AssertionError as error:
+        mistake = str(error)
+    Path(folder, "report").write_bytes(pickle.dumps(mistake))
+
+
+def _advance_clocks() -> None:
+    def advanced(clock: Callable[[], float], amount: int) -> Callable[[], float]:
+        return lambda: clock() + amount
+
+    for name in ("time", "monotonic", "perf_counter"):
+        setattr(time, name, advanced(getattr(time, name), _CLOCK_ADVANCE_S))
+        setattr(time, f"{name}_ns", advanced(getattr(time, f"{name}_ns"), _CLOCK_ADVANCE_S * 10**9))
+
+
+def _import(name: str, file: str | None) -> None:
+    """Import the factory's module by its name, or else from its file."""
+    if name != "__main__":
+        with suppress(ImportError):
+            import_module(name)
+            return
+    # Under another name, a script skips its block `if __name__ == "__main__":`.
+    spec = file and spec_from_file_location("__machine__" if name == "__main__" else name, file)
+    if not spec or spec.loader is None:
+        raise ImportError(f"the module {name} has no file")
+    module = module_from_spec(spec)
+    sys.modules[name] = module
+    sys.modules[spec.name] = module
+    spec.loader.exec_module(module)
