@@ -28,9 +28,9 @@ MAX_SNAPSHOT_BYTES: Final = MAX_STORE_BYTES
 _FIX_THE_CODE: Final = "fix the machine's code on all nodes, and restart them from their records"
 _RESTART: Final = "restart it from them. If the machine exits or calls its replica, fix that first"
 _DOUBTFUL_RESTORE: Final = (
-    "n%d may have lost its state: %s.restore %s. Unless you expect that, as after a change of the "
-    "snapshot's format, stop all nodes before their next checkpoint replaces the stored state, and "
-    "test the class with paxos.multi.verify_machine"
+    "n%d may have lost its state: %s.restore %s. Unless you expect that, as with a timestamp in "
+    "the snapshot or an older format, stop all nodes before their next checkpoint replaces the "
+    "stored state, and test the class with paxos.multi.verify_machine"
 )
 
 

@@ -34,6 +34,7 @@ _NOT_IMPORTABLE: Final = (
     "give it arguments with functools.partial. If that file is a script, call verify_machine under "
     '`if __name__ == "__main__":`'
 )
+_PLACE: Final = "in another process with a later clock"
 _DEPENDS_ON_PROCESS: Final = (
     "apply depends on the order of a set, on hash() or id(), on the clock or the time zone, or on "
     "state outside the machine"
@@ -89,8 +90,8 @@ def run_sample(folder: str) -> None:
     sample: Sample = _read(Path(folder, "sample"))
     mistake = ""
     try:
-        sample.check_new_machine("in another process", _DEPENDS_ON_PROCESS)
-        sample.check_restarts(" in another process", _DEPENDS_ON_PROCESS)
+        sample.check_new_machine(_PLACE, _DEPENDS_ON_PROCESS)
+        sample.check_restarts(f" {_PLACE}", _DEPENDS_ON_PROCESS)
     except AssertionError as error:
         mistake = str(error)
     Path(folder, "report").write_bytes(pickle.dumps(mistake))

@@ -13,8 +13,6 @@ from paxos.multi._machine import StateMachine, check_machine
 
 Factory = Callable[[], StateMachine]
 
-_MAX_RESTORE_POINT_COUNT: Final = 100
-
 _NOT_DETERMINISTIC: Final = (
     "apply uses randomness or the clock, or the machines share state, such as a class attribute"
 )
@@ -33,16 +31,18 @@ class Sample:
     """Commands, with the results and snapshots of a machine that has applied them in order.
 
     Attributes:
+        restore_point_count: the most points at which a snapshot is taken and restored.
         snapshots: the snapshots at some points, by the number of commands that were applied before.
     """
 
     factory: Factory
     commands: Sequence[bytes]
+    restore_point_count: int = 100
     results: list[bytes] = field(default_factory=list)
     snapshots: dict[int, bytes] = field(default_factory=dict)
 
     def record_results(self) -> None:
-        """Apply the commands to a first machine, and check that a second one agrees."""
+        """Apply the commands to a first machine, and keep its results."""
         machine = self.factory()
         check_machine(machine)
         cause = "apply raises or returns no bytes for some commands; return each error as a result"
@@ -50,7 +50,14 @@ class Sample:
             _call(machine, "apply", [command], f"as command {number}", cause)
             for number, command in enumerate(self.commands, start=1)
         ]
+
+    def check_in_this_process(self) -> None:
+        """Run the checks in the order that finds the most specific cause first."""
         self.check_new_machine("on a second machine", _NOT_DETERMINISTIC)
+        self._record_snapshots()
+        self.check_restarts()
+        self._check_catch_ups()
+        self._check_later_snapshots()
 
     def shows_state(self) -> bool:
         """Return whether some result depends on an earlier command."""
@@ -62,11 +69,11 @@ class Sample:
                 return True
         return False
 
-    def record_snapshots(self) -> None:
+    def _record_snapshots(self) -> None:
         """Take snapshots between the commands, and check that they change no result."""
         machine = self.factory()
         count = len(self.commands)
-        interval = -(-count // _MAX_RESTORE_POINT_COUNT)
+        interval = -(-count // self.restore_point_count)
         for point in range(count):
             if point % interval == 0:
                 self.snapshots[point] = _snapshot(machine, f"after {_commands(point)}")
@@ -82,7 +89,7 @@ class Sample:
             situation = f"after a new machine{place} restored the state after {_commands(point)}"
             self._check_restore(self.factory(), snapshot, point, situation, cause)
 
-    def check_catch_ups(self) -> None:
+    def _check_catch_ups(self) -> None:
         """Check the results of a used machine after each snapshot, as at a node that was behind."""
         for point, snapshot in self.snapshots.items():
             for applied_count in sorted({point // 2, max(0, point - 1)} - {0}):
@@ -93,7 +100,7 @@ class Sample:
                 machine = self._used_machine(applied_count)
                 self._check_restore(machine, snapshot, point, situation, _STATE_IS_KEPT)
 
-    def check_later_snapshots(self) -> None:
+    def _check_later_snapshots(self) -> None:
         """Check the snapshot of a machine that has itself restored one, as at a second restart."""
         cause = "restore leaves a state that snapshot cannot save, or snapshot returns an old copy"
         for point, snapshot in self.snapshots.items():

@@ -156,6 +156,52 @@ def test_mistake_is_named_with_its_likely_cause(kind, cause):
         multi.verify_machine(kind, COMMANDS)
 
 
+class SharedNotes:
+    """The given order sets each key before it reads it, which hides the shared state."""
+
+    notes: ClassVar = {}
+
+    def apply(self, command):
+        if command.startswith(b"set"):
+            self.notes["key"] = command.decode()
+        return self.notes.get("key", "").encode()
+
+    def snapshot(self):
+        return json.dumps(self.notes).encode()
+
+    def restore(self, data):
+        self.notes.update(json.loads(data))
+
+
+class ShortHistory(Club):
+    def join(self, name):
+        self.names.add(f"{name}{len(self.names):04}")
+
+    def apply(self, command):
+        super().apply(command)
+        return b"%d" % len(self.names)
+
+    def snapshot(self):
+        return json.dumps([sorted(self.names)[:1000], self.pick_count]).encode()
+
+
+class NeedsAJoinFirst(Club):
+    def pick(self):
+        self.names.remove(min(self.names))
+
+
+@pytest.mark.parametrize(
+    ("kind", "commands"), [(SharedNotes, [b"set a", b"get", b"set b"]), (ShortHistory, [b"join a"])]
+)
+def test_mistake_that_needs_another_order_or_many_commands_is_named(kind, commands):
+    with pytest.raises(AssertionError, match=kind.__name__):
+        multi.verify_machine(kind, commands)
+
+
+def test_order_in_which_apply_raises_is_skipped():
+    multi.verify_machine(NeedsAJoinFirst, [b"join ann", b"pick"])
+
+
 def test_error_has_the_command_and_both_results():
     with pytest.raises(AssertionError) as raised:
         multi.verify_machine(IdleRestore, COMMANDS)
