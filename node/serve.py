@@ -102,13 +102,13 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
         # A snapshot is one message, and may be larger than the configured limit.
         limit_bytes = max(config.message_limit_bytes, stream_limit_bytes(len(config.members)))
         peer_config = replace(config, message_limit_bytes=limit_bytes)
-    connection_count = connections_per_listener(config, raise_open_file_limit())
+    public_count, control_count = connections_per_listener(config, raise_open_file_limit())
     # Bind the ports first. Opening the disk uses up an incarnation number, which would be
     # wasted if a port then turned out to be in use.
     public = _server(
-        peer_config, config.listen, "PAXOS_LISTEN", connection_count, stream_count=len(config.peers)
+        peer_config, config.listen, "PAXOS_LISTEN", public_count, stream_count=len(config.peers)
     )
-    control = _server(config, (config.control_listen,), "PAXOS_CONTROL_LISTEN", connection_count)
+    control = _server(config, (config.control_listen,), "PAXOS_CONTROL_LISTEN", control_count)
     files = RealFiles(Path(config.state_dir))
     try:
         storage, recovered = _open(files, config, played.keeping)

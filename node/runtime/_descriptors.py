@@ -19,6 +19,8 @@ _OWN_COUNT: Final = 64
 """For the state directory, the event loop and gRPC itself, which need about 45 together."""
 _PER_PEER_COUNT: Final = 4
 """For the connection to a peer, its replacement, and name lookups."""
+_CONTROL_DIVISOR: Final = 8
+"""The Control service gets an eighth of the connections, because only the lab calls it."""
 _MIN_CLIENT_COUNT: Final = 4
 """Even under a tiny limit, an address admits the peers and this many clients."""
 
@@ -35,12 +37,20 @@ def raise_open_file_limit() -> int:
     return _as_count(soft)
 
 
-def connections_per_listener(config: Config, open_file_count: int) -> int:
-    """Return how many connections each listening socket may hold. gRPC has no limit on the sum."""
+def connections_per_listener(config: Config, open_file_count: int) -> tuple[int, int]:
+    """Return how many connections each public socket may hold, and each one for control.
+
+    gRPC has no limit on their sum.
+    """
     peer_count = len(config.peers)
     free_count = open_file_count - _OWN_COUNT - _PER_PEER_COUNT * peer_count
-    listener_count = sum(map(_count_listeners, (*config.listen, config.control_listen)))
-    return max(free_count // listener_count, peer_count + _MIN_CLIENT_COUNT)
+    control_count = free_count // _CONTROL_DIVISOR
+    public_count = free_count - control_count
+    least_count = peer_count + _MIN_CLIENT_COUNT
+    return (
+        max(public_count // sum(map(_count_listeners, config.listen)), least_count),
+        max(control_count // _count_listeners(config.control_listen), least_count),
+    )
 
 
 def _as_count(limit: int) -> int:

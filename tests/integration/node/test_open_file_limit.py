@@ -68,10 +68,10 @@ def writer(node, protocol):
     )
 
 
-@pytest.mark.parametrize(("limit", "share"), [(256, 92), (1024, 476)])
+@pytest.mark.parametrize(("limit", "shares"), [(256, (161, 23)), (1024, (833, 119))])
 @pytest.mark.parametrize("protocol", ["single", "multi"])
 def test_node_at_its_hard_limit_refuses_excess_clients_and_keeps_working(
-    tmp_path, monkeypatch, set_own_limit, protocol, limit, share
+    tmp_path, monkeypatch, set_own_limit, protocol, limit, shares
 ):
     set_own_limit(4096)
     with cluster(tmp_path, PAXOS_PROTOCOL=protocol, PAXOS_CHECKPOINT_SLOT_COUNT="10") as nodes:
@@ -84,7 +84,7 @@ def test_node_at_its_hard_limit_refuses_excess_clients_and_keeps_working(
         first_segment = max(node.state_dir.glob("segment-*"))
 
         with ExitStack() as clients:
-            for address in (node.address, node.control_address):
+            for address, share in zip((node.address, node.control_address), shares, strict=True):
                 assert share - 4 <= count_admitted(clients, address, limit) < share
             for instance in range(2, WRITE_COUNT):
                 write(instance)
