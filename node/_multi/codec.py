@@ -20,7 +20,7 @@ from node.codec import WireError
 from node.config import BOUNDS
 from node.rpc.outbox import BATCH_LIMIT_BYTES
 from paxos._multi import messages
-from paxos._multi.commands import decode_batch, encode_batch
+from paxos._multi.commands import CHANGES, decode_batch, encode_batch
 from paxos._multi.data import InvalidCommand, to_json
 from paxos._multi.limits import MAX_MESSAGE_BYTES
 from paxos._multi.messages import EPOCH_SLOT_COUNT, KINDS, Message, epoch_of
@@ -286,11 +286,13 @@ def _flag(header: dict[str, Any], name: str) -> bool:
 
 def _batch(value: str) -> str:
     try:
-        decode_batch(value)
+        commands = decode_batch(value)
     except InvalidCommand as error:
         # The error may quote a field name, which can be long or invalid Unicode.
         text = str(error)[:200].encode(errors="backslashreplace").decode()
         raise WireError("bad batch", text) from None
+    if any(command.op in CHANGES for command in commands):
+        raise WireError("bad batch", "only library nodes can change their members")
     return value
 
 

@@ -10,6 +10,7 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``acceptor``: one promise for all slots.
 - ``leader``: phase 1 once, no-ops in gaps, batching and pipelining.
 - ``learner``: applies slots in order; catch-up, snapshots and checkpoints.
+- ``membership``: which nodes vote in an epoch, and so what a quorum is.
 - ``marker``: stores with each vote how far the log is chosen, which shortens a restart.
 - ``store``: the state machine, with the sessions that make a write take effect at most once.
 - ``keys``, ``transactions``, ``data``: the store's entries, and atomic changes of several.

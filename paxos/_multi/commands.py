@@ -35,6 +35,8 @@ WRITES: Final = frozenset({"put", "delete", "cas", "txn", "grant", "revoke"})
 READS: Final = frozenset({"get", "range", "query", "leases"})
 WITHOUT_KEY: Final = frozenset({"txn", "query", "grant", "renew", "revoke", "expire", "leases"})
 """The commands whose ``key`` is empty. Nodes of release 0.3.0 do not know them."""
+CHANGES: Final = frozenset({"invite", "retire"})
+"""The commands that change the members; see ``membership``. Release 1.0.0 cannot decode them."""
 COMPARED: Final = ("value", "created", "modified", "version")
 """The fields of an :class:`Entry` that ``cas`` can compare."""
 
@@ -56,11 +58,15 @@ _ARGUMENTS: Final = {
     "revoke": ({"lease"}, set()),
     "expire": ({"lease"}, set()),
     "leases": (set(), {"lease"}),
+    "invite": ({"value", "expected"}, set()),
+    "retire": ({"value", "expected"}, set()),
 }
 _MAX_OVERHEAD_BYTES: Final = 256
 """More than the JSON of a command's field names, session, operation and numbers."""
 _SESSION: Final = re.compile(r"[A-Za-z0-9._/-]{1,64}")
 _NODE_OR_DISK: Final = re.compile(r"[A-Za-z0-9._-]{1,32}")
+_MEMBER: Final = re.compile(r"n[1-9][0-9]?")
+_CHANGE: Final = re.compile(r',"op":"(?:invite|retire)"')
 
 
 class Command(NamedTuple):
@@ -73,8 +79,10 @@ class Command(NamedTuple):
             which lets a node vote with a new disk in place of its old disk. The others take no
             key: ``txn``, ``query`` (a transaction that only reads), and for leases ``grant``,
             ``renew``, ``revoke``, ``expire`` and ``leases`` (which reads one or all).
+            ``invite`` and ``retire`` add and remove a member, and take the arguments of ``admit``.
         key: the key; for ``range`` the first key; for ``admit`` the node's name.
-        value: the new value. A ``cas`` without one deletes. For ``admit``, the disk's name.
+        value: the new value. A ``cas`` without one deletes. For ``admit``, the disk's name. For
+            ``invite`` and ``retire``, the address of each member afterwards, as a JSON object.
         compare: the field that ``cas`` compares. For a missing key, the numeric fields count as 0.
         expected: what that field must equal. For ``admit``, the current epoch.
         end: the key before which ``range`` stops, if any.
@@ -230,6 +238,8 @@ def validate(command: Command) -> None:
     ):
         # Both names become part of the names of the sessions that the node lends.
         raise InvalidCommand("a node or disk name has 1 to 32 letters, digits, dots, - or _")
+    if command.op in CHANGES:
+        _validate_members(command)
     if command.end is not None:
         validate_text("end of the range", command.end, MAX_KEY_BYTES)
     if command.compare is not None and command.compare not in COMPARED:
@@ -248,6 +258,22 @@ def _validate_key(command: Command) -> None:
         raise InvalidCommand("the key is empty")
 
 
+def _validate_members(command: Command) -> None:
+    try:
+        addresses = json.loads(str(command.value))
+    except (ValueError, RecursionError):
+        addresses = None
+    if not (
+        type(addresses) is dict
+        and all(map(_MEMBER.fullmatch, [command.key, *addresses]))
+        and all(type(address) is str and address for address in addresses.values())
+        and (command.key in addresses) == (command.op == "invite")
+    ):
+        raise InvalidCommand(
+            f"{command.op} needs a node, and the address of each member afterwards"
+        )
+
+
 def _validate_txn_and_lease(command: Command) -> None:
     if command.txn is not None:
         validate_txn(command.txn)
@@ -259,6 +285,11 @@ def _validate_txn_and_lease(command: Command) -> None:
         type(command.ttl_s) is int and MIN_TTL_S <= command.ttl_s <= MAX_TTL_S
     ):
         raise InvalidCommand(f"a lease's TTL must be from {MIN_TTL_S} to {MAX_TTL_S:,} seconds")
+
+
+def has_change(batch: str) -> bool:
+    """Return whether a batch has an ``invite`` or a ``retire``. JSON escapes the quotes in values."""
+    return _CHANGE.search(batch) is not None
 
 
 def encode_batch(commands: Iterable[Command]) -> str:

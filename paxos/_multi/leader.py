@@ -98,7 +98,9 @@ class Leader:
         first = self.learner.applied + 1
         self.round = max(self.round, highest.round) + 1
         self.ballot = Ballot(self.round, context.node_id)
-        self.election = Election(first, dict.fromkeys(context.members, first))
+        # A voter that this node cannot address yet is awaited too, or it would count as a Promise.
+        acceptors = sorted(self.learner.membership.voters.union(context.members))
+        self.election = Election(first, dict.fromkeys(acceptors, first))
         # The round is persisted first, so that a restart cannot use the ballot again.
         context.emit(Persist(RoundRecord(first, self.round)))
         for member in context.members:
@@ -124,8 +126,9 @@ class Leader:
             context.send(source, Prepare(message.last + 1, message.ballot))
             return
         del election.awaited[source]
-        promised = tuple(member for member in context.members if member not in election.awaited)
-        if len(promised) >= context.quorum:
+        membership = self.learner.membership
+        promised = tuple(sorted(membership.voters.difference(election.awaited)))
+        if membership.is_quorum(promised):
             context.emit(Elected(election.first, message.ballot, promised))
             self.election = None
             self.next_slot = election.first
@@ -265,7 +268,7 @@ class Leader:
         return vote.ballot == self.ballot
 
     def _is_chosen(self, slot: OpenSlot) -> bool:
-        return len(slot.acceptors) >= self.context.quorum
+        return self.learner.membership.is_quorum(slot.acceptors)
 
     def chosen_value(self, number: int) -> str | None:
         """Return the value of an open slot, if a quorum has accepted it."""

@@ -13,6 +13,7 @@ from paxos._multi.commands import READS, Name, Result, decode_batch
 from paxos._multi.context import Context, ScaledSlotCount
 from paxos._multi.data import byte_count
 from paxos._multi.effects import Applied, EpochStarted, Installed
+from paxos._multi.membership import Membership, membership_of
 from paxos._multi.messages import EPOCH_SLOT_COUNT, Entries, Snapshot, epoch_of
 from paxos._multi.records import Checkpoint
 from paxos._multi.store import Store
@@ -28,6 +29,7 @@ class Learner:
 
     Attributes:
         applied: the last slot that is applied to ``store``.
+        membership: the voters of the next slot.
         log: the values of recent slots, for peers that are behind.
         snapshot: the store at the last checkpoint, for peers that are further behind.
         bytes_since_checkpoint: the size of the values that were applied after ``snapshot``.
@@ -39,6 +41,7 @@ class Learner:
         self.context = context
         self.applied = stored.slot
         self.store = self.store_class.load(stored.store, context.limits)
+        self.membership = self._stored_membership()
         self.log: dict[int, str] = {}
         self.snapshot = Snapshot(stored.slot, stored.store)
         self.bytes_since_checkpoint = 0
@@ -51,6 +54,9 @@ class Learner:
         """
         context = self.context
         return self.store.voting_disk(node_name(context.node_id)) == context.disk
+
+    def _stored_membership(self) -> Membership:
+        return membership_of(self.context.founders, self.store.addresses, self.store.disks)
 
     def apply(self, value: str, awaited: Container[Name]) -> list[tuple[Name, Result]]:
         """Run the batch of the next slot, and return the results of the awaited commands."""
@@ -67,7 +73,7 @@ class Learner:
         return results
 
     def has_epoch_ended(self) -> bool:
-        """Return whether the slot that was just applied admitted a new disk."""
+        """Return whether the slot that was just applied admitted a disk or changed the members."""
         return self.store.epoch > epoch_of(self.applied)
 
     def skip_to_next_epoch(self) -> None:
@@ -76,6 +82,7 @@ class Learner:
         Nothing is lost: no node applies those slots, so no client has had a reply from one.
         """
         self.applied = self.store.epoch * EPOCH_SLOT_COUNT
+        self.membership = self._stored_membership()
         self.context.emit(EpochStarted(self.applied, tuple(sorted(self.store.disks.items()))))
 
     def catch_up(self, peer: NodeId, peer_applied: int) -> int:
@@ -114,6 +121,7 @@ class Learner:
         self.log = {}
         history = self.store.history
         self.store = self.store_class.load(snapshot.store, self.context.limits)
+        self.membership = self._stored_membership()
         # A restarted node often gets a snapshot of revisions that it had already applied. Without
         # their changes, it would have to cancel the watches that resume here.
         if history.extend_to(self.store.revision):

@@ -12,14 +12,16 @@ MESSAGE_VERSION: Final = 4
 """The version of these messages and of the commands in them. Raise it with any change to either.
 
 Nodes refuse a peer with another version at once. If they refused only the messages that they do not
-know, a mixed cluster would work until one of those is needed.
+know, a mixed cluster would work until one of those is needed. A library node uses version 5 only
+for a change of members, and from then on; see ``paxos/multi/_versions.py``.
 """
 
 EPOCH_SLOT_COUNT: Final = 1_000_000_000
-"""The number of slots in an *epoch*, a range of slots in which each node votes with one fixed disk.
+"""The number of slots in an *epoch*, a range of slots with fixed voters, each on one fixed disk.
 
 A replacement disk lacks the old disk's promises and votes, so it may vote only in later slots. When
-the nodes apply the ``admit`` command for the new disk, they all skip ahead to the next epoch.
+the nodes apply the ``admit`` command for the new disk, they all skip ahead to the next epoch. So
+they do after a change of members.
 """
 
 

@@ -9,10 +9,11 @@ import json
 from typing import Self
 
 from paxos._multi import leases
-from paxos._multi.commands import WRITES, Command, Entry, Result, Status
+from paxos._multi.commands import CHANGES, WRITES, Command, Entry, Result, Status
 from paxos._multi.data import NO_END, bytes_of, to_json, unpacked
 from paxos._multi.keys import Keys, Lease
 from paxos._multi.limits import LIMITS, Limits
+from paxos._multi.membership import INVITED, RETIRED, may_change
 from paxos._multi.records import ORIGINAL_DISK
 from paxos._multi.transactions import Operation
 
@@ -28,14 +29,17 @@ class Store(Keys):
 
     Attributes:
         sessions: the number and result of each session's last write.
-        disks: the voting disk of each node whose disk was replaced.
-        epoch: the number of such replacements.
+        disks: the voting disk of each node whose disk was replaced or that was added, or its mark if
+            it is invited or was removed; see ``membership``.
+        addresses: the members with their addresses, or none until the members first change.
+        epoch: the number of changes to ``disks``.
     """
 
     def __init__(self, limits: Limits = LIMITS, revision: int = 1) -> None:
         super().__init__(limits, revision)
         self.sessions: dict[str, tuple[int, Result]] = {}
         self.disks: dict[str, str] = {}
+        self.addresses: dict[str, str] = {}
         self.epoch = 0
         self.client_session_count = 0
 
@@ -43,9 +47,11 @@ class Store(Keys):
         """Run a command and return its result."""
         if command.op in WRITES:
             return self.earlier_result(command) or self._write_once(command)
-        # A repeat of one of the next three does no harm, so they need no session.
+        # A repeat of one of the following does no harm, so they need no session.
         if command.op == "admit":
             return self._admit(command)
+        if command.op in CHANGES:
+            return self._change_members(command)
         if command.op == "renew":
             return leases.renew(self, str(command.lease))
         if command.op == "expire":
@@ -153,18 +159,31 @@ class Store(Keys):
         """
         node = command.key
         disk = str(command.value)
-        if self.is_current(command) and disk not in (ORIGINAL_DISK, self.voting_disk(node)):
-            old = node, self.voting_disk(node)
-            self.sessions = {
-                k: last for k, last in self.sessions.items() if session_owner(k) != old
-            }
-            self.disks[node] = disk
-            self.epoch += 1
+        is_member = node in self.addresses or not self.addresses
+        is_new = disk not in (ORIGINAL_DISK, self.voting_disk(node))
+        if self.is_current(command) and is_member and is_new:
+            self._end_epoch(node, disk)
         is_admitted = self.voting_disk(node) == disk
         return Result(Status.OK if is_admitted else Status.MISMATCH, self.revision)
 
+    def _change_members(self, command: Command) -> Result:
+        """Invite or retire a node, and end the epoch. Like an ``admit``, this works in only one epoch."""
+        mark = INVITED if command.op == "invite" else RETIRED
+        addresses = json.loads(str(command.value))
+        if not (self.is_current(command) and may_change(command.key, mark, addresses, self.disks)):
+            return Result(Status.MISMATCH, self.revision)
+        self.addresses = addresses
+        self._end_epoch(command.key, mark)
+        return Result(Status.OK, self.revision)
+
+    def _end_epoch(self, node: str, disk: str) -> None:
+        old = node, self.voting_disk(node)
+        self.sessions = {k: last for k, last in self.sessions.items() if session_owner(k) != old}
+        self.disks[node] = disk
+        self.epoch += 1
+
     def is_current(self, admit: Command) -> bool:
-        """Return whether an ``admit`` was issued for the current epoch."""
+        """Return whether an ``admit`` or a change of members was issued for the current epoch."""
         return admit.expected == self.epoch
 
     def dump(self) -> str:
@@ -180,6 +199,7 @@ class Store(Keys):
             "binary": [pair for pair in entries if isinstance(pair[0], bytes)],
             "stamp": self.stamp,
             "leases": dict(sorted(self.leases.items())),
+            "addresses": dict(sorted(self.addresses.items())),
         }
         return to_json(
             {
@@ -201,6 +221,7 @@ class Store(Keys):
         store = cls(limits, data["revision"])
         store.epoch = data["epoch"]
         store.disks = data["disks"]
+        store.addresses = data.get("addresses", {})
         store.stamp = data.get("stamp", 0)
         for name, lease in data.get("leases", {}).items():
             store.leases[name] = Lease(*lease)

@@ -2,12 +2,15 @@
 
 import asyncio
 import ipaddress
+import re
 import socket
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple
 
 _CONNECT_LIMIT_S: Final = 2.0
+_HOST_LABEL: Final = re.compile(r"[A-Za-z0-9_-]{1,63}")
+_MAX_HOST_LENGTH: Final = 253
 
 
 class Address(NamedTuple):
@@ -45,6 +48,25 @@ def parse_addresses(texts: Sequence[str]) -> list[Address]:
             raise ValueError(f"{text} does not name one node: give each node its own address")
         addresses.append(address)
     return addresses
+
+
+def parse_member_address(text: str, argument: str) -> Address:
+    """Parse the address of an added node. This is strict, because all nodes store and dial it."""
+    address = parse_address(text, argument)
+    ip = _as_ip(address.host)
+    is_valid = not ip.is_unspecified if ip else _is_host_name(address.host)
+    if not is_valid or len(address.host) > _MAX_HOST_LENGTH:
+        raise ValueError(
+            f"{argument}: {text!r:.80} does not name one machine: give a host name or an IP "
+            "address that the other nodes can reach, and a port"
+        )
+    return Address(str(ip), address.port) if ip else address
+
+
+def _is_host_name(host: str) -> bool:
+    labels = host.removesuffix(".").split(".")
+    # A last label of digits is a mistyped IP address.
+    return all(map(_HOST_LABEL.fullmatch, labels)) and not labels[-1].isdigit()
 
 
 class Listener(NamedTuple):

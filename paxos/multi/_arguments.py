@@ -1,5 +1,6 @@
 """Checks of the arguments that the public classes share. Each raises ``ValueError``."""
 
+from dataclasses import replace
 from typing import Final
 
 from paxos._multi.context import ScaledSlotCount, Settings
@@ -10,7 +11,9 @@ from paxos.variants import _multi as broken
 VARIANTS: Final[tuple[str, ...]] = tuple(broken.VARIANTS)
 """The names of the deliberately broken variants."""
 
-_MAX_NODE_COUNT: Final = 99
+MAX_NODE_COUNT: Final = 99
+NODE_NUMBERS: Final = tuple(range(1, MAX_NODE_COUNT + 1))
+"""The numbers that a cluster can give to its nodes in its whole life."""
 _MAX_SETTINGS: Final = {
     "checkpoint_slot_count": 100_000,
     "election_timeout_ms": 600_000,
@@ -22,8 +25,8 @@ _MAX_TIME_MS: Final = 2**53
 
 def members_of(node_count: int) -> tuple[int, ...]:
     """Return the nodes of a cluster of this size."""
-    if type(node_count) is not int or not 1 <= node_count <= _MAX_NODE_COUNT:
-        raise ValueError(f"node_count must be from 1 to {_MAX_NODE_COUNT}, not {node_count!r:.40}")
+    if type(node_count) is not int or not 1 <= node_count <= MAX_NODE_COUNT:
+        raise ValueError(f"node_count must be from 1 to {MAX_NODE_COUNT}, not {node_count!r:.40}")
     return tuple(range(1, node_count + 1))
 
 
@@ -45,6 +48,12 @@ def owner_of(node: int, node_count: int, cluster: str) -> FormatRecord:
     if type(cluster) is not str:
         raise ValueError(f"the cluster's name must be text, not {cluster!r:.40}")
     return original_format(cluster, node, members, "", "multi")
+
+
+def owner_of_added(node: int, founder_count: int, cluster: str) -> FormatRecord:
+    """Return the same for a node that was added later. It has the founders' cluster identity."""
+    founder = owner_of(1, founder_count, cluster)
+    return replace(founder, node_id=node, members=(*founder.members, node))
 
 
 def check_settings(**given: int) -> None:

@@ -12,12 +12,22 @@ from paxos.multi._arguments import owner_of
 from paxos.multi._files import LockedFiles
 from paxos.multi._outputs import UnencodedWrite, Write
 from paxos.multi._records import decode_record, encode_record, on_disk, reword
-from paxos.multi._rejoin import replacement_name
+from paxos.multi._rejoin import JOIN_PREFIX, replacement_name
 from paxos.protocol import AcceptorRecord, RoundRecord
-from paxos.storage import Damaged, NotFormatted, StorageError, open_storage
+from paxos.storage import (
+    Damaged,
+    ForeignDirectory,
+    NotFormatted,
+    Recovered,
+    Storage,
+    StorageError,
+    open_storage,
+    read_storage,
+)
 from paxos.storage._checkpoints import CheckpointRecord
 from paxos.storage._segment_names import segment_indexes
 from paxos.storage.formatting import first_line
+from paxos.storage.records import FormatRecord
 from paxos.storage.recovery import located
 from paxos.storage.segments import TEMPORARY, make_segment, segment_name
 
@@ -25,6 +35,10 @@ _log: Final = logging.getLogger("paxos.multi")
 
 _SEGMENT_ROOM_BYTES: Final = 256 << 10
 """Starting a segment takes three syncs, so a busy node needs large ones."""
+_HOW_TO_CHANGE_MEMBERS: Final = (
+    "To change the members, keep the first list of addresses, and call Node.add or Node.remove. "
+    "Start an added node with Node.from_ticket."
+)
 
 
 def check_create_or_rejoin(*, create: bool, rejoin: bool) -> None:
@@ -65,7 +79,11 @@ class Disk:
         rejoin: bool = False,
     ) -> None:
         check_create_or_rejoin(create=create, rejoin=rejoin)
-        owner = owner_of(node, node_count, cluster)
+        self._open(path, owner_of(node, node_count, cluster), create=create, rejoin=rejoin)
+
+    def _open(
+        self, path: str | PathLike[str], owner: FormatRecord, *, create: bool, rejoin: bool
+    ) -> None:
         self._owner = owner
         folder = Path(path).absolute()
         files = LockedFiles(folder)
@@ -74,9 +92,7 @@ class Disk:
         try:
             if is_empty := self._lock(folder, create=create or rejoin):
                 self._format(is_replacement=rejoin)
-            self._storage, recovered = open_storage(
-                files, cluster, node, owner.members, identity=owner.identity, protocol="multi"
-            )
+            self._storage, recovered = self._open_storage()
         except BaseException as error:
             self.close()
             if isinstance(error, StorageError):
@@ -162,10 +178,31 @@ class Disk:
                 )
             return True
 
+    def _open_storage(self) -> tuple[Storage, Recovered]:
+        owner = self._owner
+        try:
+            return open_storage(
+                self._files,
+                owner.cluster,
+                owner.node_id,
+                owner.members,
+                identity=owner.identity,
+                protocol="multi",
+            )
+        except ForeignDirectory as error:
+            stored = read_storage(self._files)
+            is_same_node = (stored.cluster, stored.node_id) == (owner.cluster, owner.node_id)
+            if is_same_node and stored.members != owner.members:
+                error.args = (f"{error} {_HOW_TO_CHANGE_MEMBERS}",)
+            raise
+
+    def _new_disk_name(self, directory_id: str, *, is_replacement: bool) -> str:
+        return replacement_name(time.time_ns(), directory_id) if is_replacement else ORIGINAL_DISK
+
     def _format(self, *, is_replacement: bool) -> None:
         """Write the first record atomically, so that no crash can give a replacement a vote."""
         directory_id = secrets.token_hex(6)
-        disk = replacement_name(time.time_ns(), directory_id) if is_replacement else ORIGINAL_DISK
+        disk = self._new_disk_name(directory_id, is_replacement=is_replacement)
         line = first_line(on_disk(self._owner, disk, directory_id))
         with located(self._files):
             make_segment(self._files, segment_name(1), line)
@@ -184,3 +221,21 @@ class Disk:
                 "from this Disk's records, and sync each of its writes once"
             )
         return record.checkpoint if isinstance(record, CheckpointRecord) else record
+
+
+class AddedDisk(Disk):
+    """The disk of a node that was added later. An empty directory is always formatted without a vote.
+
+    Args:
+        rejoin: whether that disk may replace the node's voting disk. Otherwise it may only take up
+            an open invitation.
+    """
+
+    def __init__(self, path: str | PathLike[str], owner: FormatRecord, *, rejoin: bool) -> None:
+        self._may_replace = rejoin
+        self._open(path, owner, create=False, rejoin=True)
+
+    def _new_disk_name(self, directory_id: str, *, is_replacement: bool) -> str:
+        if self._may_replace:
+            return super()._new_disk_name(directory_id, is_replacement=is_replacement)
+        return JOIN_PREFIX + directory_id

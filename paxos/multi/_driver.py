@@ -9,12 +9,20 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from paxos._multi import effects
-from paxos._multi.commands import Command
+from paxos._multi.commands import CHANGES, Command
 from paxos._multi.context import CHECKPOINT_SLOT_COUNT, Context
-from paxos._multi.messages import Accept, Accepted, Commit, Ping
+from paxos._multi.messages import Accept, Accepted, Commit, Message, Ping, Route
 from paxos._multi.records import Checkpoint, Record, recover
 from paxos.chance import Chance
-from paxos.multi._arguments import check_settings, check_time, core_class, settings_of
+from paxos.multi._arguments import (
+    MAX_NODE_COUNT,
+    NODE_NUMBERS,
+    check_settings,
+    check_time,
+    core_class,
+    members_of,
+    settings_of,
+)
 from paxos.multi._machine import (
     MAX_SNAPSHOT_BYTES,
     GuardedMachine,
@@ -22,13 +30,20 @@ from paxos.multi._machine import (
     check_kind,
     machine_core_class,
 )
-from paxos.multi._messages import MessageEncoder, decode_message, max_message_bytes
+from paxos.multi._messages import (
+    MessageEncoder,
+    decode_message,
+    has_reconfigured_version,
+    max_message_bytes,
+)
 from paxos.multi._open_requests import OpenRequests
 from paxos.multi._outputs import Output, UnencodedWrite, Write
 from paxos.multi._packs import encode_submit
 from paxos.multi._records import encode_record, on_disk, read_records
 from paxos.multi._rejoin import Rejoin
+from paxos.multi._roll_call import RollCall
 from paxos.multi._step_guard import StepGuard
+from paxos.multi._versions import needs_checkpoint
 from paxos.storage.records import FormatRecord, IncarnationRecord
 
 
@@ -39,6 +54,8 @@ class ReplicaDriver:
     only queued, so that :meth:`start_requests` or :meth:`tick` can start many together.
 
     Args:
+        founder_count: the number of the cluster's first nodes, if its members may change. Any node
+            then becomes a peer with its first message, or with the first report about its link.
         may_pack: whether submits that are queued together share a command.
         may_send_early: whether the caller uses :meth:`take_early_messages`.
     """
@@ -49,6 +66,7 @@ class ReplicaDriver:
         records: Iterable[bytes],
         *,
         machine: StateMachine | None,
+        founder_count: int | None = None,
         may_pack: bool = False,
         may_send_early: bool = False,
         seed: int = 0,
@@ -65,19 +83,26 @@ class ReplicaDriver:
             None if machine is None else GuardedMachine(machine, node, snapshot_limit_bytes)
         )
         self.max_message_bytes = max_message_bytes(node_count, snapshot_limit_bytes)
+        self._reconfigured_message_bytes = max_message_bytes(MAX_NODE_COUNT, snapshot_limit_bytes)
         # Messages carry this identity, so a machine and a store reject each other's messages.
         suffix = "/machine" if self._machine else ""
-        self._address = replace(owner, identity=owner.identity + suffix)
+        senders = NODE_NUMBERS if founder_count else owner.members
+        self._address = replace(owner, identity=owner.identity + suffix, members=senders)
         self._encoder = MessageEncoder(self._address)
         stored = read_records(records, owner)
         self._owner = on_disk(owner, stored.disk, stored.directory_id)
         settings.setdefault("checkpoint_slot_count", CHECKPOINT_SLOT_COUNT)
-        context = Context(node, owner.members, settings_of(**settings), stored.disk)
+        founders = members_of(founder_count or node_count)
+        # An added node does not know the founders' addresses, and they may all be gone.
+        members = founders if node in founders else (node,)
+        context = Context(node, members, settings_of(**settings), stored.disk, founders=founders)
         state = recover(stored.checkpoint, stored.instances, stored.chosen)
         check_kind(state, has_machine=machine is not None)
         core = machine_core_class(self._machine) if self._machine else core_class(variant)
         self._core = core(context, state)
         self._core.apply_marked_slots()
+        self.learner = self._core.learner
+        self.roll_call = RollCall(self._core)
         self._incarnation = stored.incarnation + 1
         self._record_count = stored.record_count
         # A directory that was created again counts its starts from 1 again. Its ID gives it other
@@ -120,7 +145,7 @@ class ReplicaDriver:
 
     def request(self, now_ms: float, command: Command, timeout_ms: float) -> int:
         """Queue a command of the store, and return the request's number."""
-        if self._machine:
+        if self._machine and command.op != "admit" and command.op not in CHANGES:
             raise ValueError(f"a replica with a machine has no keys: use submit, not {command.op}")
         return self._queue(now_ms, command, timeout_ms)
 
@@ -140,12 +165,28 @@ class ReplicaDriver:
         received = decode_message(self._address, message)
         self._set_clock(now_ms)
         with self._guard:
+            self._meet(received.source)
+            if has_reconfigured_version(message):
+                # A snapshot may now hold the sessions of nodes that this one does not know yet. A
+                # peer offers a large snapshot before it sends it, so the limit rises in time.
+                self.max_message_bytes = self._reconfigured_message_bytes
+                if answer := self.roll_call.answer_to(received.message):
+                    self._send_for_roll_call(received.source, answer)
+                    return
+                if isinstance(received.message, Route):
+                    self.roll_call.on_answer(now_ms, received.source, received.message)
             self._step(received)
+
+    def call_roll(self) -> None:
+        """Ask each connected peer for an answer, which ``roll_call`` records."""
+        for peer in self.reachable_peers():
+            self._send_for_roll_call(peer, self.roll_call.question())
 
     def on_link_changed(self, now_ms: float, change: effects.LinkChanged) -> None:
         """Handle a new connection to a peer, or the lack of one."""
         self._set_clock(now_ms)
         with self._guard:
+            self._meet(change.peer)
             self._step(change)
 
     def tick(self, now_ms: float) -> None:
@@ -160,7 +201,7 @@ class ReplicaDriver:
             for timer in effects.Timer:
                 if timer in self._timers and self._timers[timer] <= now_ms:
                     del self._timers[timer]
-                    self._step(effects.TimerFired(timer, self._reachable_peers()))
+                    self._step(effects.TimerFired(timer, self.reachable_peers()))
 
     # --- outputs ----------------------------------------------------------------------
 
@@ -173,6 +214,11 @@ class ReplicaDriver:
     def votes(self) -> bool:
         """Whether this node's disk votes, according to the slots that the node has applied."""
         return self._core.learner.votes
+
+    def reachable_peers(self) -> tuple[int, ...]:
+        """Return the peers whose links are not known to be down."""
+        links_down = self._core.elector.links_down
+        return tuple(peer for peer in self._core.context.peers if peer not in links_down)
 
     def why_no_vote(self) -> str:
         """Return why this node does not vote and what to do, or an empty text if it votes."""
@@ -249,9 +295,12 @@ class ReplicaDriver:
         if self._first_input_ms is None:
             self._first_input_ms = now_ms
 
-    def _reachable_peers(self) -> tuple[int, ...]:
-        links_down = self._core.elector.links_down
-        return tuple(peer for peer in self._core.context.peers if peer not in links_down)
+    def _meet(self, peer: int) -> None:
+        if peer not in self._core.context.members:
+            self._core.add_peer(peer)
+
+    def _send_for_roll_call(self, peer: int, message: Message) -> None:
+        self._messages.append((peer, self._encoder.encode(peer, message, is_reconfigured=True)))
 
     def _queue(self, now_ms: float, content: Command | str, timeout_ms: float) -> int:
         check_time("timeout_ms", timeout_ms)
@@ -273,6 +322,9 @@ class ReplicaDriver:
         inputs = deque([given])
         while inputs:
             caused = self._core.step(inputs.popleft())
+            if any(type(e) is effects.Persist and needs_checkpoint(e.record) for e in caused):
+                self._core.write_checkpoint()
+                caused += self._core.outbox.take_effects()
             if self._rejoin.is_waiting:
                 uptime_ms = self._now_ms - (self._first_input_ms or 0)
                 inputs.extend(self._rejoin.next_inputs(caused, uptime_ms))
@@ -299,7 +351,9 @@ class ReplicaDriver:
                 may_be_early = self._may_send_early and not self._messages
                 is_early = may_be_early and isinstance(message, Accept | Commit | Ping)
                 messages = self._early_messages if is_early else self._messages
-                messages.append((to, self._encoder.encode(to, message)))
+                is_reconfigured = bool(self.learner.store.addresses)
+                data = self._encoder.encode(to, message, is_reconfigured=is_reconfigured)
+                messages.append((to, data))
             case effects.SetTimer(timer, least_ms, most_ms):
                 self._timers[timer] = self._now_ms + self._chance.between(least_ms, most_ms)
             case effects.Answer(_, results):

@@ -8,7 +8,7 @@ import json
 import logging
 from typing import ClassVar, Final, Protocol, Self
 
-from paxos._multi.commands import Command, Result, Status
+from paxos._multi.commands import CHANGES, Command, Result, Status
 from paxos._multi.data import to_json, unpacked
 from paxos._multi.learner import Learner
 from paxos._multi.limits import LIMITS, MAX_STORE_BYTES, Limits
@@ -133,7 +133,7 @@ class _MachineStore(Store):
     """The restored snapshot, until a command runs. A faulty restore must not spoil a checkpoint."""
 
     def run(self, command: Command) -> Result:
-        if command.op == "admit":
+        if command.op == "admit" or command.op in CHANGES:
             return super().run(command)
         if earlier := self.earlier_result(command):
             return earlier
@@ -150,6 +150,8 @@ class _MachineStore(Store):
             for name, (number, result) in sorted(self.sessions.items())
         }
         voters = {"epoch": self.epoch, "disks": dict(sorted(self.disks.items()))}
+        if self.addresses:
+            voters["addresses"] = dict(sorted(self.addresses.items()))
         snapshot = self.machine.call("snapshot") if self._restored is None else self._restored
         fields = {"machine": snapshot, "sessions": sessions}
         text = to_json(fields | voters if self.epoch else fields)
@@ -165,6 +167,7 @@ class _MachineStore(Store):
             store.byte_count = len(text)
             store.epoch = data.get("epoch", 0)
             store.disks = data.get("disks", {})
+            store.addresses = data.get("addresses", {})
             snapshot = unpacked(data["machine"])
             cls.machine.restore(snapshot)
             store._restored = snapshot

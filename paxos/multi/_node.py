@@ -5,27 +5,41 @@ import logging
 import os
 import time
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from dataclasses import replace
+from functools import partial
 from os import PathLike
 from typing import Any, Final, Self
 
 from paxos._multi.commands import Command
 from paxos._multi.effects import LinkChanged
-from paxos.multi._addresses import parse_address, parse_addresses
-from paxos.multi._arguments import check_settings, owner_of
-from paxos.multi._disk import Disk, check_create_or_rejoin
+from paxos.multi._addresses import parse_address, parse_addresses, parse_member_address
+from paxos.multi._arguments import (
+    NODE_NUMBERS,
+    check_node,
+    check_settings,
+    check_time,
+    owner_of,
+    owner_of_added,
+)
+from paxos.multi._change import Change, current_members
+from paxos.multi._disk import AddedDisk, Disk, check_create_or_rejoin
 from paxos.multi._driver import ReplicaDriver
 from paxos.multi._fork import raise_fork_error, refuse_calls_after_fork
 from paxos.multi._machine import StateMachine, check_machine
 from paxos.multi._outputs import Output
 from paxos.multi._requests import TIMEOUT_MS, Reply, command_of
+from paxos.multi._routes import Routes
 from paxos.multi._step_guard import interruption_error
 from paxos.multi._tcp import Network
+from paxos.multi._ticket import Ticket
+from paxos.storage.records import FormatRecord
 
 _log: Final = logging.getLogger("paxos.multi")
+
+_CLOSED: Final = "the node was closed"
 
 
 class Node:
@@ -39,7 +53,8 @@ class Node:
 
     Args:
         node: this node's place in ``addresses``, from 1.
-        addresses: each node's ``host:port``, in the same order everywhere. Peers are not
+        addresses: the ``host:port`` of each of the cluster's first nodes, in the same order
+            everywhere. It stays the same after :meth:`add` and :meth:`remove`. Peers are not
             authenticated, so keep these ports on a network that you trust.
         path: this node's directory.
         cluster: a name that all nodes share. Give each new cluster a fresh one.
@@ -67,18 +82,58 @@ class Node:
         **settings: Any,
     ) -> None:
         parsed = parse_addresses(addresses)
-        self._listen = None if listen is None else parse_address(listen, "listen")
-        self._owner = owner_of(node, len(parsed), cluster)
-        check_settings(**settings)
+        owner = owner_of(node, len(parsed), cluster)
         check_create_or_rejoin(create=create, rejoin=rejoin)
+        self._open_disk: Callable[[], Disk] = partial(
+            Disk, path, node, len(parsed), cluster=cluster, create=create, rejoin=rejoin
+        )
+        self._set_up(owner, Routes.of_founder(node, parsed), machine, listen, settings)
+
+    @classmethod
+    def from_ticket(
+        cls,
+        ticket: str,
+        path: str | PathLike[str],
+        *,
+        machine: StateMachine | None = None,
+        rejoin: bool = False,
+        listen: str | None = None,
+        **settings: Any,
+    ) -> Self:
+        """Return a node that :meth:`add` has invited. Use the same call for each of its starts.
+
+        A missing or empty directory is formatted. It gets the node's vote once it has caught up,
+        unless another directory already has that vote. Pass ``rejoin=True`` only if that other one
+        is known to be lost. The remaining arguments are those of :class:`Node`.
+        """
+        cluster, founder_count, number, address = Ticket.parse(ticket)
+        owner = owner_of_added(number, founder_count, cluster)
+        node = cls.__new__(cls)
+        node._open_disk = partial(AddedDisk, path, owner, rejoin=rejoin)
+        routes = Routes(number, founder_count, {number: address})
+        node._set_up(owner, routes, machine, listen, settings)
+        return node
+
+    def _set_up(
+        self,
+        owner: FormatRecord,
+        routes: Routes,
+        machine: StateMachine | None,
+        listen: str | None,
+        settings: dict[str, Any],
+    ) -> None:
+        self._listen = None if listen is None else parse_address(listen, "listen")
+        check_settings(**settings)
         if machine is not None:
             check_machine(machine)
-        self._path = path
+        self._owner = owner
+        self._routes = routes
         self._machine = machine
         self._settings = settings
-        self._create = create
-        self._rejoin = rejoin
-        self._network = Network(node, parsed, cluster, self._receive, self._on_link_changed)
+        self._network = Network(
+            routes, owner.cluster, self._receive, self._on_link_changed, self._on_task_done
+        )
+        self._followed_epoch = 0
         self._syncer = ThreadPoolExecutor(1, "paxos-sync")
         self._runner: asyncio.Task[None] | None = None
         self._pid = 0
@@ -96,9 +151,6 @@ class Node:
     async def __aenter__(self) -> Self:
         if self._runner is not None:
             raise RuntimeError("a Node runs only once: create a new one, with a new machine")
-        node = self._owner.node_id
-        count = len(self._owner.members)
-        cluster = self._owner.cluster
         loop = asyncio.get_running_loop()
         self._loop = loop
         # The clock of uvloop stands still while a callback runs, which would shorten timeouts.
@@ -106,26 +158,25 @@ class Node:
         with ExitStack() as undo:
             undo.callback(self._network.close)
             await self._network.bind(self._listen)
-            self._disk = Disk(
-                self._path, node, count, cluster=cluster, create=self._create, rejoin=self._rejoin
-            )
+            self._disk = self._open_disk()
             records = undo.enter_context(self._disk).records
             self._replica = ReplicaDriver(
                 self._owner,
                 records,
                 machine=self._machine,
+                founder_count=self._routes.founder_count,
                 may_pack=True,
                 may_send_early=True,
                 **self._settings,
             )
-            dialers = await self._network.start(self._replica.max_message_bytes)
+            await self._network.start(self._replica.max_message_bytes)
+            self._follow_members()
             undo.pop_all()
         self._report_vote(self._replica.why_no_vote())
         self._pid = os.getpid()
         refuse_calls_after_fork(self)
         self._runner = asyncio.create_task(self._run())
-        for task in (self._runner, *dialers):
-            task.add_done_callback(self._on_task_done)
+        self._runner.add_done_callback(self._on_task_done)
         self._has_input.set()
         return self
 
@@ -152,6 +203,34 @@ class Node:
         After a rejoin, this is false until the disk is admitted, and requests wait for that.
         """
         return bool(self._runner) and not self._has_stopped.is_set() and not self._why_no_vote
+
+    @property
+    def members(self) -> dict[int, str]:
+        """The address of each voter and invited node, according to the slots applied here."""
+        return current_members(self._replica.learner, self._routes) if self._runner else {}
+
+    @property
+    def voters(self) -> list[int]:
+        """The members that count for a majority, in order. Like those, they may be out of date."""
+        return sorted(self._replica.learner.membership.voters) if self.members else []
+
+    async def add(self, node: int, address: str, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
+        """Invite a node with an unused number. An ``ok`` reply's value is its ticket.
+
+        Start that node with :meth:`from_ticket`. It becomes a voter once it has caught up. Repeating
+        this call is harmless, and returns the same ticket.
+        """
+        parsed = parse_member_address(address, "address")
+        reply = await self._change(node, str(parsed), timeout_ms)
+        ticket = Ticket(self._owner.cluster, self._routes.founder_count, node, parsed)
+        return replace(reply, value=str(ticket)) if reply.status == "ok" else reply
+
+    async def remove(self, node: int, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
+        """Remove a node or its invitation for good. Repeating this call is harmless.
+
+        Switch that node off only after ``ok``, because the others may need it until then.
+        """
+        return await self._change(node, None, timeout_ms)
 
     async def submit(self, command: bytes, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
         """Have the machine apply a command, at most once. If cancelled, it may still be applied."""
@@ -188,6 +267,37 @@ class Node:
         self._check_running()
         self._has_input.set()
         return await self._reply(self._replica.request(self._now_ms(), command, timeout_ms))
+
+    async def _change(self, node: int, address: str | None, timeout_ms: float) -> Reply:
+        async def request(command: Command, remaining_ms: float) -> Reply:
+            if self._has_stopped.is_set() and not self._failure:
+                return Reply(0, "unknown", reason=_CLOSED)
+            return await self._request(command, remaining_ms)
+
+        async def pause(duration_ms: float) -> None:
+            self._has_input.set()
+            await asyncio.sleep(duration_ms / 1000)
+
+        check_node(node, NODE_NUMBERS)
+        check_time("timeout_ms", timeout_ms)
+        self._check_running()
+        deadline_ms = self._now_ms() + timeout_ms
+        change = Change(
+            node, address, deadline_ms, self._replica, self._routes, self._now_ms, request, pause
+        )
+        return await change.run()
+
+    def _follow_members(self) -> None:
+        """Tell the network about a change of members, and about the larger messages that follow."""
+        self._network.limit_bytes = self._replica.max_message_bytes
+        learner = self._replica.learner
+        if not learner.store.addresses or learner.store.epoch == self._followed_epoch:
+            return
+        self._followed_epoch = learner.store.epoch
+        members = current_members(learner, self._routes)
+        self._network.set_members({n: parse_address(at, "the log") for n, at in members.items()})
+        voters = ", ".join(f"n{voter}" for voter in sorted(learner.membership.voters))
+        _log.info("n%d: the voters are %s", self._owner.node_id, voters)
 
     async def _reply(self, number: int) -> Reply:
         """Wait for the reply to a queued request, and add what the node knows about a failure."""
@@ -250,6 +360,7 @@ class Node:
             while await self._has_input.wait():
                 self._has_input.clear()
                 replica.tick(self._now_ms())
+                self._follow_members()
                 self._send_messages(replica.take_early_messages())
                 write = replica.to_sync()
                 self._unsynced_bytes = 0
@@ -266,7 +377,7 @@ class Node:
             self._stop(error)
 
     def _on_task_done(self, task: asyncio.Task[None]) -> None:
-        """Stop the node if one of its tasks was cancelled or interrupted. None ends by itself."""
+        """Stop the node if one of its tasks was cancelled or interrupted."""
         failure = None
         if not task.cancelled():
             failure = interruption_error(self._owner.node_id, task.exception())
@@ -342,4 +453,4 @@ class Node:
                 call.set_exception(failure)
                 self._is_failure_reported = True
             else:
-                call.set_result(Reply(number, "unknown", reason="the node was closed"))
+                call.set_result(Reply(number, "unknown", reason=_CLOSED))

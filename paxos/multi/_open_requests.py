@@ -114,7 +114,7 @@ class OpenRequests:
             if request in self._open:
                 self._end(
                     machine_reply(request, result, place)
-                    if self._has_machine
+                    if self._has_machine and started.command.op in WRITES
                     else reply_to(request, started.command, result)
                 )
 

@@ -1,8 +1,8 @@
-"""How a disk that replaces a lost one gets its vote: it sends the core's ``admit`` for itself.
+"""How the disk of an added node, or one that replaces a lost disk, gets its vote.
 
-The core keeps that safe, because a disk votes only in the slots after its admission. But an
-``admit`` cannot be taken back, and it takes the vote from the node's previous disk. So this module
-decides when a disk may send one:
+It sends the core's ``admit`` for itself. The core keeps that safe, because a disk votes only in the
+slots after its admission. But an ``admit`` cannot be taken back, and it takes the vote from the
+node's previous disk. So this module decides when a disk may send one:
 
 1. At each start, a disk first sends a *probe*, a command that changes nothing. It sends ``admit``
    only after it has applied that probe, which shows that the other nodes had a majority without it.
@@ -12,6 +12,8 @@ decides when a disk may send one:
 3. Any other disk gives way to a disk that was formatted later. A disk that never reached its peers
    has left no trace in the log, so only the time in its name can show that. A wrong clock can make
    the wrong disk give way, but cannot affect safety.
+4. Only the disk of a member asks. A disk that a ticket formatted without ``rejoin=True`` asks only
+   while its node is invited, so an empty mount point never takes the vote from the node's real disk.
 
 docs/internals/storage.md has the argument for the first rule, and what it cannot prevent.
 """
@@ -23,9 +25,13 @@ from typing import Final
 from paxos._multi import effects
 from paxos._multi.commands import Command
 from paxos._multi.learner import Learner
+from paxos._multi.membership import INVITED
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import node_name
 from paxos.storage._version_tags import REJOIN_SESSION
+
+JOIN_PREFIX: Final = "join-"
+"""The start of the name of a disk that may only take up an invitation."""
 
 _TIME_IN_NAME: Final = re.compile(r"([0-9a-f]{16})-")
 _CLOCK_TOLERANCE_MS: Final = 60_000
@@ -84,13 +90,27 @@ class Rejoin:
         return inputs
 
     def _due_command(self, uptime_ms: float) -> Command | None:
-        if self._learner.votes or self._has_successor(uptime_ms):
+        if self._learner.votes or self._is_removed or self._has_successor(uptime_ms):
             return None
         if not self._is_probe_applied:
             return self._probe
+        if not (self._is_invited or (self._is_voter and not self._disk.startswith(JOIN_PREFIX))):
+            return None
         session = f"{self._node}/{self._disk}/{REJOIN_SESSION}"
         epoch = self._learner.store.epoch
         return Command(session, epoch, "admit", self._node, self._disk, expected=epoch)
+
+    @property
+    def _is_invited(self) -> bool:
+        return self._learner.store.voting_disk(self._node) == INVITED
+
+    @property
+    def _is_voter(self) -> bool:
+        return self._learner.context.node_id in self._learner.membership.voters
+
+    @property
+    def _is_removed(self) -> bool:
+        return self._learner.context.node_id in self._learner.membership.removed
 
     def _has_successor(self, uptime_ms: float) -> bool:
         voting_disk = self._learner.store.voting_disk(self._node)
@@ -104,6 +124,28 @@ class Rejoin:
         """Return why the disk does not vote and what to do, or an empty text if it votes."""
         if self._learner.votes:
             return ""
+        if self._is_removed:
+            return (
+                f"{self._node} does not vote, because it was removed from the cluster. Switch it off "
+                "once the call of remove has returned ok, and send requests to a member"
+            )
+        if self.is_waiting and self._disk.startswith(JOIN_PREFIX):
+            return (
+                f"{self._node} does not vote yet. It waits until the members connect to it, and it "
+                "has caught up. If that lasts, check that a majority of the voters runs and can "
+                "reach the address in its ticket, and that the ticket is from this cluster"
+            )
+        if not (self.is_waiting or self._is_voter or self._is_invited):
+            return (
+                f"{self._node} does not vote, because this cluster has not invited it. Call add at a "
+                "member, and start this node with that ticket on a new, empty directory"
+            )
+        if not self.is_waiting and self._disk.startswith(JOIN_PREFIX):
+            return (
+                f"{self._node} does not vote, because the cluster has admitted another disk for it. "
+                "Check the path, and that the node's volume is mounted. If that disk is lost for "
+                "good, start this node once on a new, empty directory with rejoin=True"
+            )
         if not self.is_waiting:
             return (
                 f"{self._node} does not vote, because another disk has replaced this one. Keep this "
@@ -111,11 +153,14 @@ class Rejoin:
                 "one's mount point. If that disk is lost and the other nodes serve requests, start "
                 "this node once on a new, empty directory with rejoin=True"
             )
-        context = self._learner.context
-        if len(context.peers) < context.quorum:
+        membership = self._learner.membership
+        if not self._is_voter:
+            # An added node knows the voters only once it has caught up.
+            problem = "waits until a majority of the voters admits it"
+        elif len(membership.voters) <= membership.quorum:
             problem = "a cluster of fewer than 3 nodes has no majority left that could admit it"
         else:
-            problem = f"waits until {context.quorum} other nodes with voting disks admit it"
+            problem = f"waits until {membership.quorum} other nodes with voting disks admit it"
         return (
             f"{self._node} does not vote, because its disk is new, and {problem}. If its old disk "
             "still exists, stop the node, and start it on that disk. Only if no node of this "

@@ -4,6 +4,10 @@ Each node sends on a connection of its own to each peer. Both ends start with a 
 the cluster and both nodes. It keeps out other programs and clusters, but is no secret: peers are
 not authenticated. The sender continues with messages, each after its length in four bytes.
 
+A node dials each member, and any other node while that one is connected to it. A node that has
+missed a change of members may not know the dialer. So unless both are founders, the dialer first
+*announces* its own address.
+
 TCP cannot tell that a proxy has stopped forwarding. So the receiver returns a *receipt* while data
 arrives. After each second without one, the sender sends a *keepalive*, an empty message, and after
 ten it replaces the conn. Part of a message gets a receipt too, so a snapshot may take any time.
@@ -15,11 +19,13 @@ import hashlib
 import logging
 import os
 import socket
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final, cast
 
 from paxos._multi.effects import LinkChanged
-from paxos.multi._addresses import Address, Listener, connect
+from paxos.multi._addresses import Address, Listener, connect, parse_address
+from paxos.multi._arguments import NODE_NUMBERS
+from paxos.multi._routes import Routes
 
 _log: Final = logging.getLogger("paxos.multi")
 
@@ -31,6 +37,9 @@ _RECONNECT_S: Final = 0.1
 _KEEPALIVE_S: Final = 1.0
 _SILENT_LIMIT_COUNT: Final = 10
 _RECEIPT: Final = b"."
+_ANNOUNCEMENT: Final = b"@"
+"""The start of an announcement. A message starts with a hexadecimal digit."""
+_MAX_ANNOUNCEMENT_BYTES: Final = 300
 _FRAMING: Final = "paxos.multi/2"
 _FRAMING_OF_0_7: Final = "paxos.multi"
 
@@ -42,25 +51,32 @@ class Network:
         receive: called with each message. It raises ``ValueError`` for one that it rejects.
         on_link_changed: called when a peer has accepted a new connection from this node, when that
             connection is lost, and when the first attempt has failed.
+        on_dialer_failed: called with a task that keeps connecting to a peer, if it was cancelled or
+            has raised an exception.
+
+    Attributes:
+        limit_bytes: the size of the largest message, and of the queue for each peer.
     """
 
     def __init__(
         self,
-        node: int,
-        addresses: Sequence[Address],
+        routes: Routes,
         cluster: str,
         receive: Callable[[bytes], None],
         on_link_changed: Callable[[LinkChanged], None],
+        on_dialer_failed: Callable[[asyncio.Task[None]], None],
     ) -> None:
+        node = routes.node
         self._node = node
+        self._routes = routes
         self._cluster = cluster
         self._on_link_changed = on_link_changed
-        self._addresses = dict(enumerate(addresses, start=1))
-        self._limit_bytes = 0
+        self._on_dialer_failed = on_dialer_failed
+        self.limit_bytes = 0
         self._receive = receive
-        self._peers = {self._greeting(peer, node): peer for peer in self._addresses if peer != node}
+        self._peers = {self._greeting(peer, node): peer for peer in NODE_NUMBERS if peer != node}
         self._server: asyncio.Server | None = None
-        self._dialers: list[asyncio.Task[None]] = []
+        self._dialers: dict[int, asyncio.Task[None]] = {}
         self._outgoing: dict[int, asyncio.WriteTransport] = {}
         # Each connection's peer, or None until it has sent its greeting.
         self._incoming: dict[asyncio.Transport, int | None] = {}
@@ -68,7 +84,8 @@ class Network:
 
     async def bind(self, listen: Address | None = None) -> None:
         """Take the given address or else this node's, or raise ``OSError``."""
-        address = listen or self._addresses[self._node]
+        own = self._routes.given[self._node]
+        address = listen or own
         try:
             self._server = await asyncio.get_running_loop().create_server(
                 lambda: _Incoming(self), *address, start_serving=False
@@ -83,77 +100,100 @@ class Network:
             text = f"n{self._node} cannot listen on {address}: {_reason(error)}. {advice}"
             raise type(error)(error.errno or errno.EADDRNOTAVAIL, text) from None
         bound = [Address(*sock.getsockname()[:2]) for sock in self._server.sockets]
-        self._listener = Listener(self._addresses[self._node], listen, bound)
+        self._listener = Listener(own, listen, bound)
 
-    async def start(self, limit_bytes: int) -> Sequence[asyncio.Task[None]]:
-        """Accept connections, and return the tasks that keep connecting to the peers.
-
-        Args:
-            limit_bytes: the size of the largest message, and of the queue for each peer.
-        """
+    async def start(self, limit_bytes: int) -> None:
+        """Accept connections, and keep connecting to the peers."""
         assert self._server is not None, "bind comes first"
-        self._limit_bytes = limit_bytes
-        loop = asyncio.get_running_loop()
+        self.limit_bytes = limit_bytes
         await self._server.start_serving()
-        self._dialers = [loop.create_task(self._dial(peer)) for peer in self._peers.values()]
-        return self._dialers
+        self._start_dialers()
+
+    def set_members(self, members: Mapping[int, Address]) -> None:
+        """Keep connecting to these nodes from now on."""
+        self._routes.members = members
+        self._start_dialers()
 
     def close(self) -> None:
         """Release the port, and end all connections."""
         if self._server is not None:
             self._server.close()
-        for dialer in self._dialers:
+        for dialer in self._dialers.values():
             dialer.cancel()
         for transport in [*self._incoming]:
             transport.abort()
         self._peers.clear()
 
     def missing_peers(self) -> list[str]:
-        """Return the name and address of each peer to which there is no connection."""
-        return [
-            f"n{peer} at {address}"
-            for peer, address in self._addresses.items()
-            if peer != self._node and peer not in self._outgoing
-        ]
+        """Return the name and address of each member to which there is no connection."""
+        missing = self._routes.members.keys() - {self._node, *self._outgoing}
+        return [self._describe(peer) for peer in sorted(missing)]
 
     def send(self, peer: int, messages: Sequence[bytes]) -> None:
         """Send messages, or drop them if the peer is not connected or its queue is full."""
         transport = self._outgoing.get(peer)
         if transport is None or transport.is_closing():
             return
-        if transport.get_write_buffer_size() < self._limit_bytes:
+        if transport.get_write_buffer_size() < self.limit_bytes:
             transport.write(b"".join([len(msg).to_bytes(_LENGTH_BYTES) + msg for msg in messages]))
 
     def _greeting(self, sender: int, to: int, framing: str = _FRAMING) -> bytes:
-        text = f"{framing} {self._cluster!a} {len(self._addresses)} {sender} {to}"
+        text = f"{framing} {self._cluster!a} {self._routes.founder_count} {sender} {to}"
         return hashlib.sha256(text.encode()).digest()
 
     # --- outgoing connections ---------------------------------------------------------
 
+    def _describe(self, peer: int) -> str:
+        return f"n{peer} at {self._routes.address_of(peer)}"
+
+    def _wanted_peers(self) -> set[int]:
+        """Return the members, and the other nodes that are connected here and have an address."""
+        nodes = {*self._routes.members, *filter(None, self._incoming.values())} - {self._node}
+        return {node for node in nodes if self._routes.address_of(node)}
+
+    def _start_dialers(self) -> None:
+        if not self._peers:
+            return  # The network is closed.
+        for peer in sorted(self._wanted_peers() - self._dialers.keys()):
+            self._dialers[peer] = asyncio.create_task(self._dial(peer))
+            self._dialers[peer].add_done_callback(self._on_dialer_done)
+
+    def _on_dialer_done(self, dialer: asyncio.Task[None]) -> None:
+        if dialer.cancelled() or dialer.exception():
+            self._on_dialer_failed(dialer)
+
     async def _dial(self, peer: int) -> None:
-        """Keep connecting to a peer, and report each outage once."""
-        name = f"n{peer} at {self._addresses[peer]}"
+        """Keep connecting to a peer while it is wanted, and report each outage once."""
         is_first = True
-        while True:
+        while peer in self._wanted_peers():
             try:
                 await self._use_new_connection(peer)
             except (OSError, EOFError) as error:
-                if peer in self._outgoing:
-                    _log.warning("n%d: lost %s: %s", self._node, name, _reason(error))
-                elif is_first:
-                    bound = ", ".join(map(str, self._listener.bound))
-                    text = "n%d: waiting for %s: %s (this node listens on %s)"
-                    _log.info(text, self._node, name, _reason(error), bound)
                 if peer in self._outgoing or is_first:
+                    self._log_outage(peer, error)
                     self._on_link_changed(LinkChanged(peer, is_up=False))
             finally:
                 self._outgoing.pop(peer, None)
             is_first = False
             await asyncio.sleep(_RECONNECT_S)
+        if is_first:
+            self._on_link_changed(LinkChanged(peer, is_up=False))
+        del self._dialers[peer]
+
+    def _log_outage(self, peer: int, error: OSError | EOFError) -> None:
+        facts = self._node, self._describe(peer), _reason(error)
+        if peer not in self._outgoing:
+            bound = ", ".join(map(str, self._listener.bound))
+            _log.info("n%d: waiting for %s: %s (this node listens on %s)", *facts, bound)
+        else:
+            level = logging.WARNING if peer in self._routes.members else logging.INFO
+            _log.log(level, "n%d: lost %s: %s", *facts)
 
     async def _use_new_connection(self, peer: int) -> None:
         """Connect to a peer, and send on that connection until it fails."""
-        reader, writer = await connect(self._addresses[peer], self._check_listener)
+        address = self._routes.address_of(peer)
+        assert address is not None, "only a peer with an address is dialed"
+        reader, writer = await connect(address, self._check_listener)
         try:
             _write(writer.transport, self._greeting(self._node, peer))
             async with asyncio.timeout(_SILENT_LIMIT_COUNT * _KEEPALIVE_S):
@@ -161,7 +201,9 @@ class Network:
             if greeting != self._greeting(peer, self._node):
                 raise ConnectionError("another program answered")
             self._outgoing[peer] = writer.transport
-            _log.info("n%d: connected to n%d at %s", self._node, peer, self._addresses[peer])
+            if self._routes.must_announce_to(peer):
+                self.send(peer, [_ANNOUNCEMENT + str(self._routes.given[self._node]).encode()])
+            _log.info("n%d: connected to n%d at %s", self._node, peer, address)
             self._on_link_changed(LinkChanged(peer, is_up=True))
             await self._read_receipts(peer, reader)
         finally:
@@ -205,7 +247,7 @@ class Network:
             return
         while len(data) >= _LENGTH_BYTES and not transport.is_closing():
             size_bytes = int.from_bytes(data[:_LENGTH_BYTES])
-            if size_bytes > self._limit_bytes:
+            if size_bytes > self.limit_bytes:
                 self._warn("a message is too large: give all nodes the same snapshot_limit_bytes")
                 self.drop(transport)
             if len(data) < (end := _LENGTH_BYTES + size_bytes):
@@ -213,10 +255,18 @@ class Network:
             message = bytes(data[_LENGTH_BYTES:end])
             del data[:end]
             try:
-                if message:  # A keepalive is empty.
+                if message.startswith(_ANNOUNCEMENT):
+                    self._on_announcement(transport, message)
+                elif message:  # A keepalive is empty.
                     self._receive(message)
             except ValueError as error:
                 self._warn(str(error))
+
+    def _on_announcement(self, transport: asyncio.Transport, message: bytes) -> None:
+        if peer := self._incoming.get(transport):
+            text = message[len(_ANNOUNCEMENT) : _MAX_ANNOUNCEMENT_BYTES].decode()
+            self._routes.on_announced(peer, parse_address(text, f"the announcement of n{peer}"))
+            self._start_dialers()
 
     def _is_greeted(self, transport: asyncio.Transport, data: bytearray) -> bool:
         if len(data) < _GREETING_BYTES:
@@ -231,6 +281,7 @@ class Network:
             self.drop(older)
         self._incoming[transport] = peer
         _write(transport, self._greeting(self._node, peer))
+        self._start_dialers()
         return True
 
     def _refusal(self, greeting: bytes, host: str) -> str:
@@ -239,7 +290,7 @@ class Network:
                 return f"refused n{peer}, which runs Paxos Lab 0.7: run one release on all nodes"
         return (
             f"refused a connection from {host}. If that is a node, give all nodes the same "
-            "cluster, and addresses in the same order"
+            "cluster, and addresses in the same order, or a ticket of this cluster"
         )
 
     def send_receipt(self, transport: asyncio.Transport) -> None:

@@ -1,4 +1,4 @@
-"""Which records of a Multi-Paxos disk need a format version from 4 to 8.
+"""Which records of a Multi-Paxos disk need a format version from 4 to 9.
 
 Release 0.3.0 has no transactions, leases or binary data. It would start from a disk that holds them
 and then fail to apply a slot, or silently drop a part of the store. So a vote or a checkpoint with
@@ -16,6 +16,9 @@ It also covers packs of submits, each of which 0.7.0 would apply as a single com
 Version 8 adds the chosen mark, which release 0.8.0 does not know. A record with a chosen mark
 needs no other tag.
 
+Version 9 makes release 1.0.0 refuse a change of members, after which it would count a majority of
+the wrong nodes. Only a checkpoint has this version, so a vote for a change is stored in one.
+
 A store can be megabytes long, so it is searched, not parsed. Keys and values cannot imitate the
 patterns: JSON escapes the quotes in a string, and a key is always followed by ``{"value":``.
 """
@@ -24,6 +27,7 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
+from paxos._multi.commands import has_change
 from paxos._multi.records import Checkpoint, MarkedRecord
 from paxos.protocol import AcceptorRecord, Record
 
@@ -51,6 +55,7 @@ PACK_SESSION: Final = "pack"
 """The part before the counter in the name of a session for packs."""
 _VERSION_7_COMMANDS: Final = re.compile(rf'/(?:{REJOIN_SESSION}|{PACK_SESSION}/[0-9]+)","number":')
 _VERSION_7_MACHINE_FIELDS: Final = re.compile(rf',"disks":\{{|/{PACK_SESSION}/[0-9]+":')
+_VERSION_9_FIELD: Final = re.compile(r',"addresses":\{"n[0-9]')
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,6 +98,10 @@ def versioned(record: Record) -> Record:
 
 def version_tag(checkpoint: Checkpoint) -> int | None:
     """Return the version that a checkpoint's store and votes need, if it is above 3."""
+    if _VERSION_9_FIELD.search(checkpoint.store):
+        return 9
+    if any(has_change(vote.value) for _, vote in checkpoint.accepted):
+        return 9
     if checkpoint.chosen.slot:
         return 8
     if any(_needs_version_7(vote.value) for _, vote in checkpoint.accepted):

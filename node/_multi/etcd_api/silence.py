@@ -56,11 +56,11 @@ class Silence:
         self._timer = asyncio.get_running_loop().call_later(CHECK_INTERVAL_S, self._check)
 
     def _is_connected_to_majority(self) -> bool:
-        return 1 + len(self._driver.reachable()) >= self._replica.context.quorum
+        return 1 + len(self._driver.reachable()) >= self._replica.learner.membership.quorum
 
     def _has_majority_answered(self) -> bool:
         voter_count = self._replica.learner.votes + len(self._driver.answering_voters)
-        return voter_count >= self._replica.context.quorum
+        return voter_count >= self._replica.learner.membership.quorum
 
     def _is_busy(self) -> bool:
         """Return whether this node's own work keeps it from asking, or delays the answers."""

@@ -29,7 +29,7 @@ class Elector(election.Elector):
             super().on_route(peer, reply)
             return
         other_count = len(self.replies) + 1
-        if peer not in self.replies and other_count + 1 == self.context.quorum:
+        if peer not in self.replies and other_count + 1 == self.learner.membership.quorum:
             self.restart_timer()
         self.replies[peer] = reply
         self._choose_next_hop(peer, reply)

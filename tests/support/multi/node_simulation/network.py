@@ -59,8 +59,8 @@ class Network:
 class Endpoint:
     """Replaces one node's ``paxos.multi._tcp.Network``."""
 
-    def __init__(self, network, node, _addresses, _cluster, receive, on_link_changed):
-        self._network, self.node, self.host = network, node, node
+    def __init__(self, network, routes, _cluster, receive, on_link_changed, _on_dialer_failed):
+        self._network, self.node, self.host = network, routes.node, routes.node
         self.receive, self.on_link_changed = receive, on_link_changed
 
     async def bind(self, _listen):
@@ -70,7 +70,6 @@ class Endpoint:
         self.limit_bytes = limit_bytes
         self._network.endpoints[self.host] = self
         self._network.update_links()
-        return []
 
     def close(self):
         self._network.endpoints.pop(self.host, None)

@@ -8,6 +8,7 @@ from node._multi import codec
 from paxos import multi
 from paxos._multi import commands, transactions
 from paxos._multi.messages import KINDS, MESSAGE_VERSION
+from paxos.multi._versions import RECONFIGURED_VERSION
 
 VOCABULARIES = {
     2: {
@@ -45,6 +46,8 @@ VOCABULARIES[4] = VOCABULARIES[3] | {
     "gRPC fields": "accepted ballot chosen hop_count is_cut_off lacks last more offered_bytes "
     "offset path promised relayed source votes",
 }
+# Only library nodes use version 5, and only for a change of members and after it.
+VOCABULARIES[5] = VOCABULARIES[4] | {"ops": f"{VOCABULARIES[4]['ops']} invite retire"}
 
 FIRST_MESSAGES = {
     1: b'0d8adc6c[1,"5296451d9379a821",2,1,{"type":"Have","slot":0,"lacks":true}]',
@@ -62,7 +65,9 @@ def test_messages_change_only_with_their_version():
         "operation": transactions.Operation._fields,
     }
     vocabulary = {name: " ".join(parts) for name, parts in words.items()}
-    assert vocabulary == VOCABULARIES[MESSAGE_VERSION], "raise MESSAGE_VERSION, and add a row"
+    assert vocabulary == VOCABULARIES[RECONFIGURED_VERSION], "raise the version, and add a row"
+    vocabulary["ops"] = " ".join(op for op in commands._ARGUMENTS if op not in commands.CHANGES)
+    assert vocabulary == VOCABULARIES[MESSAGE_VERSION]
 
 
 @pytest.mark.parametrize("version", FIRST_MESSAGES, ids=["0.6.0", "0.9.0"])

@@ -11,6 +11,7 @@ import uvloop
 from paxos import multi
 from paxos.multi._addresses import parse_addresses
 from paxos.multi._messages import decode_message
+from paxos.multi._routes import Routes
 from paxos.multi._tcp import Network
 from paxos.storage import StorageError, StorageFailed
 from tests.support.multi.library_nodes import Jobs, Proxy, reserved_addresses
@@ -335,13 +336,17 @@ def test_stray_connections_are_closed_and_do_no_harm(node, addresses, caplog):
     assert sum(text.startswith("n1: refused") for text in caplog.messages) == 1
 
 
+def network_of(node, addresses, on_link_changed):
+    return Network(Routes.of_founder(node, addresses), "test", print, on_link_changed, print)
+
+
 @pytest.mark.parametrize("message", [b"\0\0\0\5hello", b"\xff\xff\xff\xff"])
 def test_bad_message_from_a_peer_is_logged_and_does_no_harm(node, addresses, caplog, message):
     async def main():
         parsed = parse_addresses(addresses)
         async with node(1) as n1, node(2):
             reader, writer = await asyncio.open_connection(*parsed[0])
-            writer.write(Network(3, parsed, "test", print, print)._greeting(3, 1) + message * 2)
+            writer.write(network_of(3, parsed, print)._greeting(3, 1) + message * 2)
             writer.write_eof()
             await reader.read()
             writer.close()
@@ -374,7 +379,7 @@ def test_queue_for_a_peer_that_reads_nothing_is_bounded(addresses):
         with socket.create_server(parsed[1]) as listener:
             listener.setblocking(False)
             links = asyncio.Queue()
-            network = Network(1, parsed, "test", print, links.put_nowait)
+            network = network_of(1, parsed, links.put_nowait)
             await network.bind()
             await network.start(1 << 20)
             loop = asyncio.get_running_loop()

@@ -10,6 +10,7 @@ from contextlib import asynccontextmanager, closing
 import pytest
 
 from paxos.multi._addresses import Address, connect, parse_addresses
+from paxos.multi._routes import Routes
 from paxos.multi._tcp import Network
 from tests.support.multi.library_nodes import Proxy, reserved_addresses
 
@@ -36,7 +37,8 @@ def run(main, selector=None):
 class Peer(Network):
     def __init__(self, node, addresses):
         self.received, self.links, self.losses = (asyncio.Queue() for _ in range(3))
-        super().__init__(node, addresses, "test", self.received.put_nowait, self._on_change)
+        routes = Routes.of_founder(node, addresses)
+        super().__init__(routes, "test", self.received.put_nowait, self._on_change, print)
 
     def _on_change(self, change):
         (self.links if change.is_up else self.losses).put_nowait(change.peer)

@@ -1,0 +1,53 @@
+"""The roll call, which shows which nodes could vote after a change of members.
+
+A connection does not show that a peer runs, that its disk votes, or that its release can apply a
+change. So a node asks with a ``PreVote`` and gets a ``Route``, both in the message version that
+release 1.0.0 refuses. The roll call affects only progress: any change of members is safe.
+"""
+
+from typing import Final
+
+from paxos._multi.messages import Message, PreVote, Route, epoch_of
+from paxos._multi.replica import Replica
+
+_HOP_COUNT: Final = 1000
+"""It marks the question of a roll call, because no chain of real pre-votes is this long."""
+
+
+class RollCall:
+    """One node's part in its own roll calls and in those of its peers."""
+
+    def __init__(self, core: Replica) -> None:
+        self._core = core
+        # Each peer's latest answer, and when it arrived.
+        self._answers: dict[int, tuple[float, Route]] = {}
+
+    def question(self) -> PreVote:
+        """Return the message that asks a peer for an answer."""
+        return PreVote(self._core.learner.applied, _HOP_COUNT)
+
+    def answer_to(self, message: Message) -> Route | None:
+        """Return this node's answer, if the message is the question of a roll call."""
+        if isinstance(message, PreVote) and message.hop_count == _HOP_COUNT:
+            return self._core.elector.route()
+        return None
+
+    def on_answer(self, now_ms: float, peer: int, route: Route) -> None:
+        """Record a peer's answer."""
+        self._answers[peer] = now_ms, route
+
+    def answered_since(self, since_ms: float) -> set[int]:
+        """Return this node and the peers that have answered since a time."""
+        peers = {peer for peer, (at_ms, _) in self._answers.items() if at_ms >= since_ms}
+        return peers | {self._core.context.node_id}
+
+    def voting_since(self, since_ms: float) -> set[int]:
+        """Return those of them that vote in this node's epoch."""
+        routes = {peer: route for peer, (_, route) in self._answers.items()}
+        routes[self._core.context.node_id] = self._core.elector.route()
+        epoch = self._core.learner.store.epoch
+        return {
+            node
+            for node in self.answered_since(since_ms)
+            if routes[node].votes and epoch_of(routes[node].slot) == epoch
+        }
