@@ -289,13 +289,14 @@ class Node:
 
     def _follow_members(self) -> None:
         """Tell the network about a change of members, and about the larger messages that follow."""
-        self._network.limit_bytes = self._replica.max_message_bytes
+        network = self._network
+        network.limit_bytes = max(network.limit_bytes, self._replica.max_message_bytes)
         learner = self._replica.learner
         if not learner.store.addresses or learner.store.epoch == self._followed_epoch:
             return
         self._followed_epoch = learner.store.epoch
         members = current_members(learner, self._routes)
-        self._network.set_members({n: parse_address(at, "the log") for n, at in members.items()})
+        network.set_members({n: parse_address(at, "the log") for n, at in members.items()})
         voters = ", ".join(f"n{voter}" for voter in sorted(learner.membership.voters))
         _log.info("n%d: the voters are %s", self._owner.node_id, voters)
 
