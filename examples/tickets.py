@@ -1,6 +1,7 @@
 """A web service that gives each name its own ticket number, replicated with paxos.multi.
 
 docs/how-to/replicate-a-service.md shows how to create a cluster of three, and how to run it.
+docs/how-to/add-and-remove-nodes.md shows how to change its members.
 """
 
 import argparse
@@ -23,7 +24,7 @@ MAX_TICKET_COUNT = 20_000
 
 ACTIONS = """actions:
   create  format a node's directory for a new cluster, once
-  run     run the node; a missing or empty directory is an error
+  run     run the node; without --join-ticket, a missing or empty directory is an error
   rejoin  replace a disk that is known to be lost, and wait until the new one votes
   serve   rejoin if the directory is missing or empty, then run; not recommended
 """
@@ -60,6 +61,24 @@ def web_app(node):
             return PlainTextResponse(f"{reply.status}: {reply.reason}\n", 503)
         return PlainTextResponse(reply.result + b"\n", 200 if reply.result.isdigit() else 409)
 
+    async def change_member(request):
+        number = request.path_params["number"]
+        try:
+            if request.method == "PUT":
+                reply = await node.add(number, (await request.body()).decode())
+            else:
+                reply = await node.remove(number)
+        except ValueError as error:
+            return PlainTextResponse(f"{error}\n", 400)
+        if reply.status != "ok":
+            return PlainTextResponse(f"{reply.status}: {reply.reason}\n", 503)
+        # After `add`, the value is the new node's join ticket.
+        return PlainTextResponse(f"{reply.value or 'ok'}\n")
+
+    async def members(_request):
+        numbers = {"members": list(node.members), "voters": node.voters}
+        return PlainTextResponse(json.dumps(numbers) + "\n")
+
     async def status(_request):
         return PlainTextResponse(json.dumps({"votes": node.votes, "leader": node.leader}) + "\n")
 
@@ -72,6 +91,9 @@ def web_app(node):
     return Starlette(
         routes=[
             Route("/tickets/{name}", ticket, methods=["PUT"]),
+            # These have no authentication, so never forward them to the service's clients.
+            Route("/members/{number:int}", change_member, methods=["PUT", "DELETE"]),
+            Route("/members", members),
             Route("/status", status),
             Route("/health", health),
         ]
@@ -79,16 +101,15 @@ def web_app(node):
 
 
 def node_of(given):
-    return multi.Node(
-        given.node,
-        given.addresses,
-        given.data,
-        cluster=given.cluster,
-        machine=Tickets(),
+    options = {
+        "machine": Tickets(),
         # Never at an ordinary start: an empty directory may be a volume that is not mounted.
-        rejoin=given.action in {"rejoin", "serve"},
-        listen=given.listen,
-    )
+        "rejoin": given.action in {"rejoin", "serve"},
+        "listen": given.listen,
+    }
+    if given.join_ticket is not None:
+        return multi.Node.from_ticket(given.join_ticket, given.data, **options)
+    return multi.Node(given.node, given.addresses, given.data, cluster=given.cluster, **options)
 
 
 async def serve(given):
@@ -111,7 +132,7 @@ async def rejoin(given):
 
 
 def explained(error):
-    """Return a storage error's message, with the actions for the library options that it names."""
+    """Return an error's message, with the actions for the library options that it names."""
     text = f"error: {error}"
     for action in ("create", "rejoin"):
         text = text.replace(f"{action}=True", f"the action `{action}`")
@@ -125,19 +146,25 @@ def main():
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("action", choices=["create", "run", "rejoin", "serve"], help="see below")
-    parser.add_argument("node", type=int, help="this node's place in --addresses, from 1")
-    parser.add_argument("--cluster", required=True, help="a name that no earlier cluster had")
+    parser.add_argument("node", type=int, help="its place in --addresses, or its added number")
+    origin = parser.add_mutually_exclusive_group(required=True)
+    origin.add_argument("--cluster", help="a name that no earlier cluster had")
+    origin.add_argument("--join-ticket", help="for an added node: the reply to PUT /members/NODE")
     parser.add_argument("--data", required=True, help="this node's directory")
     parser.add_argument(
         "--addresses",
         nargs="+",
         default=["127.0.0.1:9001", "127.0.0.1:9002", "127.0.0.1:9003"],
         metavar="HOST:PORT",
-        help="where the nodes reach each other (default: 127.0.0.1:9001 to 9003)",
+        help="where the first nodes reach each other (default: 127.0.0.1:9001 to 9003)",
     )
     parser.add_argument("--listen", metavar="HOST:PORT", help="listen here for the other nodes")
     parser.add_argument("--http-port", type=int, help="on 127.0.0.1 (default: 8000 + node)")
     given = parser.parse_args()
+    if given.join_ticket is not None and given.action == "create":
+        parser.error("an added node needs no create: use the action run")
+    if given.join_ticket is not None and f"/n{given.node}-" not in given.join_ticket:
+        parser.error(f"--join-ticket is not the reply to PUT /members/{given.node}")
     given.http_port = given.http_port or 8000 + given.node
     logging.basicConfig(level=logging.INFO, format="%(levelname)s %(message)s")
     try:
@@ -149,7 +176,7 @@ def main():
         else:
             with suppress(KeyboardInterrupt):
                 asyncio.run(serve(given))
-    except StorageError as error:
+    except (StorageError, ValueError) as error:
         raise SystemExit(explained(error)) from None
 
 
