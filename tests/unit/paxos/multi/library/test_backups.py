@@ -1,6 +1,7 @@
 """The procedures of the guide to backups."""
 
 import asyncio
+import json
 import re
 import runpy
 import shutil
@@ -47,7 +48,28 @@ def test_new_cluster_continues_from_the_marked_slots_of_one_disk(tmp_path):
     shutil.copytree(tmp_path / "old/n1", tmp_path / "copy-of-n1")
     shutil.copy(ROOT / "examples/tickets.py", tmp_path)
     guide = (ROOT / "docs/how-to/back-up-a-service.md").read_text(encoding="utf-8")
-    (script,) = re.findall(r"(?s)```python\n(.*?)```", guide)
+    script, _for_added_node = re.findall(r"(?s)```python\n(.*?)```", guide)
     subprocess.run([sys.executable, "-c", script], cwd=tmp_path, check=True)
     snapshot = (tmp_path / "tickets.snapshot").read_bytes()
     assert tickets(tmp_path / "new", b"bob alice", "fresh", snapshot) == [2, 1]
+
+
+def test_directory_of_an_added_node_is_read_without_its_peers(tmp_path):
+    async def grow_and_write(first, second):
+        options = {"cluster": "tickets-a41f", "machine": Tickets(), "create": True}
+        async with multi.Node(1, [first], tmp_path / "n1", **options) as founder:
+            ticket = (await founder.add(4, second, timeout_ms=60_000)).value
+            (tmp_path / "n4.join").write_text(f"{ticket}\n", encoding="utf-8")
+            async with multi.Node.from_ticket(ticket, tmp_path / "n4", machine=Tickets()) as added:
+                for name in (b"alice", b"bob", b"alice"):
+                    assert (await added.submit(name, timeout_ms=60_000)).status == "ok"
+
+    shutil.copy(ROOT / "examples/tickets.py", tmp_path)
+    guide = (ROOT / "docs/how-to/back-up-a-service.md").read_text(encoding="utf-8")
+    _for_founder, script = re.findall(r"(?s)```python\n(.*?)```", guide)
+    with reserved_addresses(3) as (first, second, free):
+        asyncio.run(grow_and_write(first, second))
+        shutil.copytree(tmp_path / "n4", tmp_path / "copy-of-n4")
+        script = script.replace("127.0.0.1:9099", free)
+        subprocess.run([sys.executable, "-c", script], cwd=tmp_path, check=True)
+    assert json.loads((tmp_path / "tickets.snapshot").read_bytes()) == {"alice": 1, "bob": 2}
