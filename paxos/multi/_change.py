@@ -129,10 +129,13 @@ class Change:
         """Call the roll until enough voters have answered, or its time is over."""
         length_ms = _ROLL_CALL_TIMEOUT_COUNT * self._learner.context.settings.election_timeout_ms
         began_ms = self.now_ms()
+        epoch = self._epoch
         refusal = ""
         for _ in range(_QUESTION_COUNT):
             self.driver.call_roll()
             await self.pause(min(length_ms / _QUESTION_COUNT, self._remaining_ms))
+            if self._epoch != epoch:
+                break  # The change may make no sense for the new members, so `run` starts again.
             refusal = self._check_answers(began_ms)
             if not refusal or not self._remaining_ms:
                 break
