@@ -11,6 +11,8 @@ from typing import Final, NamedTuple
 _CONNECT_LIMIT_S: Final = 2.0
 _HOST_LABEL: Final = re.compile(r"[A-Za-z0-9_-]{1,63}")
 _MAX_HOST_LENGTH: Final = 253
+_HOST_CHARACTERS: Final = re.compile(r"[A-Za-z0-9_.:%-]+")
+"""``ipaddress`` accepts nearly any text as the zone of an IPv6 address, which follows its ``%``."""
 
 
 class Address(NamedTuple):
@@ -55,7 +57,8 @@ def parse_member_address(text: str, argument: str) -> Address:
     address = parse_address(text, argument)
     ip = _as_ip(address.host)
     is_valid = not ip.is_unspecified if ip else _is_host_name(address.host)
-    if not is_valid or len(address.host) > _MAX_HOST_LENGTH:
+    is_plain = len(address.host) <= _MAX_HOST_LENGTH and _HOST_CHARACTERS.fullmatch(address.host)
+    if not (is_valid and is_plain):
         raise ValueError(
             f"{argument}: {text!r:.80} does not name one machine: give a host name or an IP "
             "address that the other nodes can reach, and a port"

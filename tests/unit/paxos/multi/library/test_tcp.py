@@ -3,7 +3,6 @@
 import asyncio
 import hashlib
 import logging
-import selectors
 import socket
 from contextlib import asynccontextmanager, closing
 
@@ -13,25 +12,7 @@ from paxos.multi._addresses import Address, connect, parse_addresses
 from paxos.multi._routes import Routes
 from paxos.multi._tcp import Network
 from tests.support.multi.library_nodes import Proxy, reserved_addresses
-
-
-class SkippingSelector(selectors.DefaultSelector):
-    """Advances a clock to the next timer whenever no socket is ready."""
-
-    now_s = 0.0
-
-    def select(self, timeout=None):
-        ready = super().select(0 if timeout == 0 else 0.002)
-        if timeout and not ready:
-            self.now_s += timeout
-        return ready
-
-
-def run(main, selector=None):
-    selector = selector or SkippingSelector()
-    with asyncio.Runner(loop_factory=lambda: asyncio.SelectorEventLoop(selector)) as runner:
-        runner.get_loop().time = lambda: selector.now_s
-        runner.run(asyncio.wait_for(main(), 300))
+from tests.support.skipping_loop import SkippingSelector, run
 
 
 class Peer(Network):
