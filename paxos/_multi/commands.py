@@ -66,7 +66,6 @@ _MAX_OVERHEAD_BYTES: Final = 256
 _SESSION: Final = re.compile(r"[A-Za-z0-9._/-]{1,64}")
 _NODE_OR_DISK: Final = re.compile(r"[A-Za-z0-9._-]{1,32}")
 _MEMBER: Final = re.compile(r"n[1-9][0-9]?")
-_CHANGE: Final = re.compile(r',"op":"(?:invite|retire)"')
 
 
 class Command(NamedTuple):
@@ -285,11 +284,6 @@ def _validate_txn_and_lease(command: Command) -> None:
         type(command.ttl_s) is int and MIN_TTL_S <= command.ttl_s <= MAX_TTL_S
     ):
         raise InvalidCommand(f"a lease's TTL must be from {MIN_TTL_S} to {MAX_TTL_S:,} seconds")
-
-
-def has_change(batch: str) -> bool:
-    """Return whether a batch has an ``invite`` or a ``retire``. JSON escapes the quotes in values."""
-    return _CHANGE.search(batch) is not None
 
 
 def encode_batch(commands: Iterable[Command]) -> str:

@@ -1,5 +1,6 @@
 """What a Multi-Paxos node keeps on disk."""
 
+import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final

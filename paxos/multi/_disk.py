@@ -68,6 +68,8 @@ class Disk:
         paxos.storage.StorageError: the directory is missing, in use, damaged or another node's.
     """
 
+    records: tuple[bytes, ...]
+
     def __init__(
         self,
         path: str | PathLike[str],
@@ -111,9 +113,7 @@ class Disk:
         # `open_storage` has already recorded this start, and the replica will count it too.
         state = recover(recovered.checkpoint, recovered.instances, recovered.chosen)
         start_count = recovered.incarnation - 1
-        self.records: tuple[bytes, ...] = (
-            encode_record(recovered.record_count, state, owner, start_count),
-        )
+        self.records = (encode_record(recovered.record_count, state, owner, start_count),)
 
     def sync(self, write: Write) -> None:
         """Store a write, and return once it is durable.
