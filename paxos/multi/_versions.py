@@ -7,9 +7,9 @@ peer's messages, and its own disk. A cluster that never changes its members meet
 
 from typing import Final
 
-from paxos._multi.commands import CHANGES, has_change
+from paxos._multi.commands import CHANGES
 from paxos._multi.messages import Accept, Entries, Forward, Message, Promise
-from paxos._multi.records import MarkedRecord, Record
+from paxos._multi.records import MarkedRecord, Record, has_change
 from paxos.protocol import AcceptorRecord
 
 RECONFIGURED_VERSION: Final = 5

@@ -27,8 +27,7 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
-from paxos._multi.commands import has_change
-from paxos._multi.records import Checkpoint, MarkedRecord
+from paxos._multi.records import Checkpoint, MarkedRecord, has_change
 from paxos.protocol import AcceptorRecord, Record
 
 _NEW_COMMAND: Final = ',"key":""'

@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from paxos._multi.commands import has_change
 from paxos._multi.messages import Accept, Forward, Promise, Snapshot
+from paxos._multi.records import has_change
 from paxos.storage import ForeignDirectory
 from tests.support.multi.loopback_cluster import BRIEF, PATIENT, run_cluster
 

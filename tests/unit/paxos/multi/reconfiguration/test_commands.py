@@ -7,8 +7,9 @@ import pytest
 from node._multi.codec import Decoder, encode
 from node.codec import WireError
 from paxos._multi import messages
-from paxos._multi.commands import Command, Status, decode_batch, encode_batch, has_change
+from paxos._multi.commands import Command, Status, decode_batch, encode_batch
 from paxos._multi.data import InvalidCommand
+from paxos._multi.records import has_change
 from paxos._multi.store import Store
 from paxos.protocol import Ballot, Proposal
 
