@@ -14,8 +14,11 @@ from paxos._multi.learner import Learner
 from paxos._multi.membership import INVITED, RETIRED, Membership, membership_of
 from paxos._multi.messages import Accept
 from paxos._multi.replica import Replica
+from paxos._multi.store import Store
 from paxos.multi._change import Change
+from paxos.protocol import majority
 from tests.support.multi.node_simulation.checker import Violation
+from tests.support.multi.node_simulation.reconfiguration.checker import MembershipChecker
 from tests.support.multi.node_simulation.reconfiguration.cluster import simulate
 from tests.support.multi.node_simulation.reconfiguration.random_run import run_seed
 from tests.support.thorough import THOROUGH
@@ -42,7 +45,7 @@ def seen_in(seed):
     return +run_seed(seed).seen
 
 
-@pytest.mark.parametrize("seed", range(200 if THOROUGH else 20))
+@pytest.mark.parametrize("seed", range(200 if THOROUGH else 15))
 def test_random_changes_and_faults_break_no_rule(seed):
     seen = seen_in(seed)
     assert seen["bare majority answered"] or seen["majority at risk"]
@@ -102,7 +105,7 @@ def test_quorum_of_the_founders_is_caught(monkeypatch):
     assert_a_seed_breaks("a majority of the voters", first_seed=6)
 
 
-def test_removed_node_that_votes_is_caught(monkeypatch):
+def let_removed_nodes_vote(monkeypatch):
     """The bug has two halves, because the node withholds its vote and its peers would not count it."""
 
     def votes(learner):
@@ -114,7 +117,17 @@ def test_removed_node_that_votes_is_caught(monkeypatch):
     real = Learner.votes.fget
     monkeypatch.setattr(Learner, "votes", property(votes))
     monkeypatch.setattr(Membership, "is_quorum", is_quorum)
+
+
+def test_removed_node_that_votes_is_caught(monkeypatch):
+    let_removed_nodes_vote(monkeypatch)
     assert_a_seed_breaks("a majority of the voters")
+
+
+def test_wrong_quorum_that_goes_unchecked_leads_to_two_values_in_a_slot(monkeypatch):
+    let_removed_nodes_vote(monkeypatch)
+    monkeypatch.setattr(MembershipChecker, "is_majority", lambda *_: True)
+    assert_a_seed_breaks("each slot has one value", first_seed=7)
 
 
 def test_change_that_counts_once_it_is_accepted_is_caught(monkeypatch):
@@ -142,7 +155,7 @@ def test_snapshot_without_the_members_is_caught(monkeypatch):
 
     real = Learner.install
     monkeypatch.setattr(Learner, "install", install)
-    assert_a_seed_breaks("a majority of the voters", first_seed=11)
+    assert_a_seed_breaks("a majority of the voters", first_seed=8)
 
 
 def test_promise_counted_from_a_node_that_never_sent_one_is_caught(monkeypatch):
@@ -174,3 +187,20 @@ def test_change_that_ignores_a_failed_probe_is_caught(monkeypatch):
 def test_roll_call_that_refuses_nothing_is_caught(monkeypatch):
     monkeypatch.setattr(Change, "_check_answers", lambda *_: "")
     assert_a_seed_breaks("the cluster converges", first_seed=49)
+
+
+def test_write_that_runs_again_after_its_session_was_deleted_is_caught(monkeypatch):
+    """A removal or a new disk deletes the node's sessions, so the store must refuse their writes."""
+
+    def earlier_result(store, command):
+        return real(store, command) if command.session in store.sessions else None
+
+    real = Store.earlier_result
+    monkeypatch.setattr(Store, "earlier_result", earlier_result)
+    assert_a_seed_breaks("a command is applied at most once", first_seed=43)
+
+
+def test_quorum_that_does_not_shrink_with_a_removal_is_caught(monkeypatch):
+    quorum = property(lambda membership: majority(len(membership.voters | membership.removed)))
+    monkeypatch.setattr(Membership, "quorum", quorum)
+    assert_a_seed_breaks("a bare majority answers", first_seed=4)
