@@ -155,14 +155,16 @@ def run_pysyncobj(place, addresses, folder, load, seconds, results, *, timers, s
     threading.Event().wait()
 
 
-def measure(run, load, seconds):
-    """Start a cluster, and return the measurement of its leader."""
+def measure(run, load, seconds, node_count=3):
+    """Start a cluster, and return the measurement that one of its processes reports."""
     with ExitStack() as stack:
-        ports = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(3)]
+        ports = [
+            stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(node_count)
+        ]
         addresses = [f"127.0.0.1:{port.getsockname()[1]}" for port in ports]
     with tempfile.TemporaryDirectory() as folder, ExitStack() as stack:
         results = multiprocessing.Queue()
-        for place in range(3):
+        for place in range(node_count):
             arguments = place, addresses, folder, load, seconds, results
             process = multiprocessing.Process(target=run, args=arguments)
             process.start()
