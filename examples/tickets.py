@@ -24,7 +24,7 @@ MAX_TICKET_COUNT = 20_000
 
 ACTIONS = """actions:
   create  format a node's directory for a new cluster, once
-  run     run the node; without --join-ticket, a missing or empty directory is an error
+  run     run the node; with --cluster, a missing or empty directory is an error
   rejoin  replace a disk that is known to be lost, and wait until the new one votes
   serve   rejoin if the directory is missing or empty, then run; not recommended
 """
