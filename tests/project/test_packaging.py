@@ -209,6 +209,15 @@ class TestVirtualEnvironment:
         python.chmod(0o755)
         return tree
 
+    def test_hidden_flag_of_the_pth_file_is_cleared_at_every_call(self, tree: Path) -> None:
+        chflags = tree.parent / "bin" / "chflags"
+        chflags.write_text('#!/bin/sh\necho "chflags $*" >> "$RECORD"\n', encoding="utf-8")
+        chflags.chmod(0o755)
+        assert ".ci/patch_launcher.py .venv/bin/paxos-lab" in self.set_up(tree)[1]
+        code, calls, _ = self.set_up(tree)
+        path = ".venv/lib/python3/site-packages/_paxos_lab.pth"
+        assert (code, calls) == (0, f"chflags nohidden {path}\n")
+
     def set_up(self, tree: Path, level: str = "run", **environment: str) -> tuple[int, str, str]:
         """Run the set-up, and return its exit code, Python's arguments and the output."""
         record = tree.parent / "record"
