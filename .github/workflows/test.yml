@@ -1,3 +1,5 @@
+# The Linux jobs name Ubuntu's version, because .ci/packages and .ci/rehearse.py depend on
+# what that image has.
 name: Test
 
 on:
@@ -14,7 +16,7 @@ concurrency:
 
 jobs:
   static:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v6
@@ -30,7 +32,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, macos-latest]
+        os: [ubuntu-24.04, macos-latest]
         python: ["3.11", "3.13", "3.15"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
@@ -49,8 +51,7 @@ jobs:
       # GitHub sets CI=true, so a test that lacks its tool fails.
       - if: runner.os == 'Linux'
         run: |
-          sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends etcd-client etcd-server strace zsh
+          sudo bash .ci/packages --github
           make test
       # .ci/run runs these tests with the oldest Python.
       - if: runner.os == 'Linux' && matrix.python == '3.15'
@@ -61,7 +62,7 @@ jobs:
 
   # The public names and the stored data of every release.
   released:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
@@ -73,15 +74,13 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: "24"
-      - run: |
-          sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends etcd-client
+      - run: sudo bash .ci/packages --github
       - run: make setup-dev pyodide
       - run: make test PYTEST_ARGS="$(echo tests/*/test_released_*.py tests/browser/*/test_released_*.py tests/project/test_{moved_names,renamed_members}.py)"
 
   # The README's commands for containers, on the runner's own Docker Engine.
   containers:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v6
