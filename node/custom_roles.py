@@ -18,7 +18,13 @@ from typing import Any, Final
 
 from paxos._exercises.clashes import file_clashes
 from paxos._exercises.loops import EndlessLoop, compile_limited
-from paxos._exercises.source import cache_lines, decoded, rename_advice, take_future_flags
+from paxos._exercises.source import (
+    cache_lines,
+    decoded,
+    empty_module,
+    rename_advice,
+    take_future_flags,
+)
 from paxos._exercises.texts import EXERCISES, method_hint
 from paxos._handler_errors import CHANGED_IN_PLACE, attribute_hint
 from paxos._own_classes import classes_by_role, override_problem
@@ -128,10 +134,7 @@ def _run(path: Path, source: str) -> ModuleType:
     if _SERVER.search(source) and not _SUBCLASS.search(source):
         raise _no_class(path, source)
     cache_lines(path, source)
-    module = ModuleType(_MODULE)
-    sys.modules[_MODULE] = module
-    module.__file__ = str(path)
-    module.__package__ = ""
+    module = empty_module(_MODULE, str(path))
     # Append, so that the user's files cannot shadow Paxos Lab's modules.
     sys.path.append(str(path.parent))
     sys.dont_write_bytecode = True

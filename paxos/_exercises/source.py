@@ -7,8 +7,11 @@ import codecs
 import io
 import linecache
 import re
+import sys
 import tokenize
+from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
+from types import ModuleType
 from typing import Final
 
 _INDENT: Final = re.compile(r"(?m)^[ \t\xa0]+")
@@ -43,6 +46,18 @@ def cache_lines(path: Path, text: str) -> None:
     """Let ``inspect`` find a handler's line in any encoding, and after the file has been deleted."""
     lines = [f"{line}\n" for line in text.split("\n")]
     linecache.cache[str(path)] = len(text), None, lines, str(path)
+
+
+def empty_module(name: str, filename: str) -> ModuleType:
+    """Create and register a module in which a user's file can run."""
+    module = ModuleType(name)
+    module.__file__ = filename
+    module.__package__ = ""
+    # Python 3.15 warns if a traceback passes through a module whose spec has no loader.
+    module.__spec__ = ModuleSpec(name, SourceFileLoader(name, filename))
+    # ``dataclass`` looks up the module of the class that it decorates.
+    sys.modules[name] = module
+    return module
 
 
 def take_future_flags(tree: ast.Module) -> int:

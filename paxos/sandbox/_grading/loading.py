@@ -11,7 +11,7 @@ from types import ModuleType
 from typing import Any, Final
 
 from paxos._exercises.clashes import file_clashes
-from paxos._exercises.source import take_future_flags
+from paxos._exercises.source import empty_module, take_future_flags
 from paxos._exercises.statements import (
     SKIPPED_LIMIT_COUNT,
     Skipped,
@@ -39,13 +39,8 @@ class LoadedFile:
 
 def new_module(filename: str) -> ModuleType:
     """Return an empty module in which the file can run."""
-    # ``dataclass`` looks up the module of the class that it decorates.
-    module = ModuleType(_MODULE)
-    sys.modules[_MODULE] = module
     # A file that the code writes beside itself goes to the working directory.
-    module.__file__ = PurePath(filename).name
-    module.__package__ = ""
-    return module
+    return empty_module(_MODULE, PurePath(filename).name)
 
 
 def load(text: str, filename: str, known: Sequence[Failure] = ()) -> LoadedFile:
