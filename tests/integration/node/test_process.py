@@ -423,12 +423,12 @@ class TestStop:
 
     def test_node_exits_if_it_cannot_log(self, tmp_path: Path) -> None:
         """A node must not act without a record."""
-        with cluster(tmp_path) as made, Path("/dev/full").open("wb") as full:
+        with cluster(tmp_path) as made, Path(os.devnull).open("rb") as read_only:
             done = subprocess.run(
                 [sys.executable, "-m", "node", "serve"],
                 env={**os.environ, **made["n1"].environment},
                 stdin=subprocess.DEVNULL,
-                stdout=full,
+                stdout=read_only,
                 stderr=subprocess.PIPE,
                 timeout=PATIENCE_S,
                 check=False,

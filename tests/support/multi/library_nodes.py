@@ -2,24 +2,17 @@
 
 import asyncio
 import json
-import socket
-import sys
 from contextlib import ExitStack, closing, contextmanager, suppress
+from itertools import islice
 
-import pytest
+from orchestrator.backends.local.cluster import free_ports
 
 
 @contextmanager
 def reserved_addresses(count):
-    """Yield loopback addresses that Linux gives to no other test, even while a node is down."""
-    if sys.platform != "linux":
-        pytest.skip("only Linux lets a node listen on a port that another socket has reserved")
-    with ExitStack() as stack:
-        sockets = [stack.enter_context(socket.socket()) for _ in range(count)]
-        for sock in sockets:
-            sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            sock.bind(("127.0.0.1", 0))
-        yield [f"127.0.0.1:{bound.getsockname()[1]}" for bound in sockets]
+    """Yield loopback addresses that no other test gets, even while a node is down."""
+    with ExitStack() as claims:
+        yield [f"127.0.0.1:{port}" for port in islice(free_ports(claims), count)]
 
 
 class Proxy:

@@ -65,8 +65,7 @@ class TestLog:
         assert len(file.read_bytes().splitlines()) == 1
 
     def test_write_failure_raises_log_broken(self) -> None:
-        """The log's disk is full."""
-        descriptor = os.open("/dev/full", os.O_WRONLY)
+        descriptor = os.open(os.devnull, os.O_RDONLY)
         try:
             log = Log(1, 1, Output(descriptor))
             with pytest.raises(LogBroken, match="cannot write the log"):
@@ -95,12 +94,15 @@ asyncio.run(main())
 
 
 class TestEnding:
-    @pytest.mark.skipif(not Path("/dev/full").exists(), reason="only Linux has /dev/full")
     def test_disk_failure_exits_even_if_it_cannot_be_reported(self) -> None:
-        """The log and standard error are on the same full disk."""
-        with Path("/dev/full").open("wb") as full:
+        """The log and standard error both refuse every write, as on a full disk."""
+        with Path(os.devnull).open("rb") as read_only:
             done = subprocess.run(
-                [sys.executable, "-c", ENDING], stdout=full, stderr=full, timeout=120, check=False
+                [sys.executable, "-c", ENDING],
+                stdout=read_only,
+                stderr=read_only,
+                timeout=120,
+                check=False,
             )
         assert done.returncode == EXIT_DISK_FAILED
 

@@ -198,9 +198,18 @@ def test_cancelled_exit_leaves_the_loop_running_and_the_disk_locked(node, monkey
 
 def test_node_listens_only_on_its_own_address(node, addresses):
     async def main():
+        loop = asyncio.get_running_loop()
+        create_server = loop.create_server
+        listeners = []
+
+        async def record_listeners(*args, **kwargs):
+            server = await create_server(*args, **kwargs)
+            listeners.extend(sock.getsockname() for sock in server.sockets)
+            return server
+
+        loop.create_server = record_listeners
         async with node(1):
-            with socket.create_server(("127.0.0.2", parse_addresses(addresses)[0][1])):
-                pass
+            assert listeners == [parse_addresses(addresses)[0]]
 
     run(main)
 
