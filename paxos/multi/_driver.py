@@ -128,6 +128,7 @@ class ReplicaDriver:
         if self._machine and not state.has_machine:
             # This marks the records as a machine's, before they hold any vote.
             self._records = [Checkpoint(store=self._core.learner.store.dump())]
+        self._is_checkpoint_due = False
         self._messages: list[tuple[int, bytes]] = []
         self._may_send_early = may_send_early
         self._early_messages: list[tuple[int, bytes]] = []
@@ -322,9 +323,6 @@ class ReplicaDriver:
         inputs = deque([given])
         while inputs:
             caused = self._core.step(inputs.popleft())
-            if any(type(e) is effects.Persist and needs_checkpoint(e.record) for e in caused):
-                self._core.write_checkpoint()
-                caused += self._core.outbox.take_effects()
             if self._rejoin.is_waiting:
                 uptime_ms = self._now_ms - (self._first_input_ms or 0)
                 inputs.extend(self._rejoin.next_inputs(caused, uptime_ms))
@@ -337,6 +335,15 @@ class ReplicaDriver:
                     # The node may handle its own message before the sync, because nothing that
                     # follows from the message leaves the node until then.
                     inputs.append(effects.Received(effect.to, effect.message))
+            if self._is_checkpoint_due:
+                self._write_checkpoint()
+
+    def _write_checkpoint(self) -> None:
+        """Replace the unsynced records with a checkpoint, which holds all that they do."""
+        self._is_checkpoint_due = False
+        self._core.write_checkpoint()
+        for effect in self._core.outbox.take_effects():
+            self._collect(effect)
 
     def _collect(self, effect: effects.Effect) -> None:
         match effect:
@@ -346,6 +353,7 @@ class ReplicaDriver:
                 self._records = [checkpoint]
             case effects.Persist(record):
                 self._records.append(record)
+                self._is_checkpoint_due |= needs_checkpoint(record)
             case effects.Send(to, message):
                 # Flow control works best if messages keep their order, so none may overtake.
                 may_be_early = self._may_send_early and not self._messages

@@ -10,7 +10,7 @@ missed a change of members may not know the dialer. So unless both are founders,
 
 TCP cannot tell that a proxy has stopped forwarding. So the receiver returns a *receipt* while data
 arrives. After each second without one, the sender sends a *keepalive*, an empty message, and after
-ten it replaces the conn. Part of a message gets a receipt too, so a snapshot may take any time.
+ten it replaces the connection. Part of a message gets a receipt too, so a snapshot may take any time.
 """
 
 import asyncio
