@@ -4,7 +4,7 @@ import signal
 
 import pytest
 
-from tests.support.multi.node_processes import run_processes
+from tests.support.multi.real_nodes.node_processes import run_processes
 from tests.support.thorough import if_thorough
 
 

@@ -8,8 +8,8 @@ import pytest
 from orchestrator.admin._records.disks import files_in
 from paxos._multi.commands import Command
 from paxos._multi.messages import Accept, Accepted
-from tests.support.multi.loopback_cluster import BRIEF, run_cluster
-from tests.support.multi.node_processes import run_processes
+from tests.support.multi.real_nodes.loopback_cluster import BRIEF, run_cluster
+from tests.support.multi.real_nodes.node_processes import run_processes
 from tests.support.multi.released_library import unpack_release
 from tests.support.thorough import if_thorough
 

@@ -4,7 +4,7 @@ from functools import partial
 
 import pytest
 
-from tests.support.multi.loopback_cluster import run_cluster
+from tests.support.multi.real_nodes.loopback_cluster import run_cluster
 
 
 @pytest.fixture(params=["store", "machine"])

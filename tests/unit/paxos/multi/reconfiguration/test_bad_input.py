@@ -12,7 +12,7 @@ from paxos._multi.messages import Accept
 from paxos.multi._addresses import Address
 from paxos.multi._ticket import Ticket
 from paxos.storage import ForeignDirectory, NotFormatted
-from tests.support.multi.loopback_cluster import BRIEF, PATIENT
+from tests.support.multi.real_nodes.loopback_cluster import BRIEF, PATIENT
 
 TICKET = str(Ticket("shop", 3, 4, Address("10.0.0.4", 9000)))
 MALFORMED_ADDRESSES = [

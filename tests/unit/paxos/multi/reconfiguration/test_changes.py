@@ -7,7 +7,7 @@ import pytest
 from paxos._multi.messages import Accept, Forward, Promise, Snapshot
 from paxos._multi.records import has_change
 from paxos.storage import ForeignDirectory
-from tests.support.multi.loopback_cluster import BRIEF, PATIENT, run_cluster
+from tests.support.multi.real_nodes.loopback_cluster import BRIEF, PATIENT, run_cluster
 
 
 def test_majority_is_counted_among_the_new_voters(stage):

@@ -4,7 +4,7 @@ tests/integration/library/test_release_1_0.py has the same rules against that re
 """
 
 from paxos._multi.messages import Accept, Accepted, Forward, PreVote, Promise, Route
-from tests.support.multi.loopback_cluster import BRIEF
+from tests.support.multi.real_nodes.loopback_cluster import BRIEF
 
 
 def has_disk_version_9(path):
