@@ -33,7 +33,8 @@ import { page } from "./app/page.js";
 import { CHANGES, STEPS, makePlayer } from "./app/playing.js";
 import { makePanels } from "./app/panels.js";
 import { makeStore } from "./state/store.js";
-import { revealRow, announce } from "./app/announce.js";
+import { announceEvent, noteStep, revealRow } from "./app/announce.js";
+import { announceStory } from "./app/story.js";
 import { welcome } from "./app/welcome.js";
 import { touched, welcomed } from "./state/welcome.js";
 import { showTitle } from "./app/title.js";
@@ -61,6 +62,7 @@ const base = {
   ...opener,
   go: (/** @type {number} */ at) => {
     live.look();
+    noteStep();
     update((now) => change.moved({ ...touched(now), playing: false }, at));
   },
 };
@@ -167,11 +169,11 @@ function draw() {
     app.timeline.core.onLoaded = redraw;
     if (due) show.drawn(app);
     paintCanvases(app, (width) => update((now) => change.resized(now, width)));
-    if (due) {
-      revealRow(app);
-      // Announcing the background run would interrupt a screen reader that reads the welcome.
-      if (app.welcome !== "fresh") announce(app, get);
-    }
+    if (due) revealRow(app);
+  }
+  if (due) {
+    announceStory(app);
+    announceEvent(app, get);
   }
   learnDrawn(app, acts);
   recordPlace(app);
@@ -195,7 +197,10 @@ function obey(key) {
   if (command === "previousTurn") return show.turned(-1);
   if (change.isStaged(get()) && IN_DETAILS.has(command)) showDetails(true);
   if (command === "play") return player.toggle();
-  if (STEPS.has(command)) live.look();
+  if (STEPS.has(command)) {
+    live.look();
+    noteStep();
+  }
   const step = CHANGES[command];
   if (step === undefined) return commands.obey(command);
   update((now) => step({ ...now, playing: now.playing && !STEPS.has(command) }));

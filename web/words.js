@@ -45,6 +45,10 @@ export const words = {
     safe: "Safe",
     noViolationSeen: "No violation seen",
   },
+  /** @param {string} verdict */
+  spokenVerdict: (verdict) => `Verdict: ${verdict}.`,
+  /** @param {number} count */
+  captionsSkipped: (count) => `${counted(count, "key moment")} skipped.`,
   latestRun: "Your latest run:",
   /** @param {number} count */
   allRuns: (count) => `All ${counted(count, "run")}`,

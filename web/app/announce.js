@@ -1,11 +1,10 @@
-// Work after rendering: scrolls the event list to the cursor, and announces events to screen readers.
-// Announcements are throttled, but the last one is always made.
+// Work after rendering: scrolls the event list to the cursor, and announces the events that the user steps
+// through. Announcements are throttled, but the last one is always made. story.js announces the captions.
 
 /** @import {App} from "../state/app.js" */
 
 import { rowAt, rowsOf } from "../details/events.js";
-import { currentSentence, describedAt } from "../details/event_panel.js";
-import { sceneOf } from "../state/learn.js";
+import { currentSentence } from "../details/event_panel.js";
 
 /** The minimum time between two announcements. */
 const LIVE_MS = 900;
@@ -31,19 +30,24 @@ export function revealRow(app) {
 
 /** @type {number | undefined} */
 let announceTimer;
+/** Whether the user has stepped to an event that has not been announced yet. */
+let hasStepped = false;
 
-/** @param {App} app @param {() => App} get */
-export function announce(app, get) {
-  // A guide announces its own caption. The title of its story could give away an answer.
-  const scene = sceneOf(app);
-  if (scene !== null && (!app.details || app.learn.arrived !== scene.key)) return;
-  const at = describedAt(app);
-  if (announceTimer !== undefined || live.dataset.at === `${app.name} ${at}`) return;
-  live.dataset.at = `${app.name} ${at}`;
+/** Record that the user has moved the cursor, as opposed to playback, a guide or a live run. */
+export function noteStep() {
+  hasStepped = true;
+}
+
+/** Announce the event that the user has stepped to in the details. @param {App} app @param {() => App} get */
+export function announceEvent(app, get) {
+  if (!app.details || app.playing || app.timeline === null) hasStepped = false;
+  if (!hasStepped || announceTimer !== undefined) return;
+  // In a long run, the event may still be loading.
+  if (app.timeline?.line(Math.max(app.cursor, 0)).pending) return;
+  hasStepped = false;
   live.textContent = currentSentence(app);
   announceTimer = window.setTimeout(() => {
     announceTimer = undefined;
-    const now = get();
-    if (now.timeline !== null) announce(now, get);
+    announceEvent(get(), get);
   }, LIVE_MS);
 }

@@ -47,9 +47,10 @@ export function guide(app, acts) {
         <button class="guide-close" aria-label=${page === "tour" ? words.leaveTour : words.leaveLesson} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
       ${lacksStory(app) ? loadError(app, acts) : nothing}
-      <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite">${withDefinitions(headline, marked)}</h2>
+      <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite" aria-atomic="true">${withDefinitions(headline, marked)}</h2>
       <div class="guide-text" id="guide-text">
-        ${caption === "" ? nothing : html`<p class="caption" aria-live="polite">${body}</p>`} ${here.beat.figure === "durable" ? durable() : nothing}
+        <p class=${caption === "" ? "visually-hidden" : "caption"} aria-live="polite" aria-atomic="true">${body}</p>
+        ${here.beat.figure === "durable" ? durable() : nothing}
         ${operationsInGuide(app, acts)} ${hasClients ? nothing : gridInGuide(app, acts)}
         ${here.beat.question === undefined || asked === undefined ? nothing : question(app, acts, here, asked)}
         <div role="status">

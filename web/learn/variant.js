@@ -79,7 +79,7 @@ function explanation(app, variant) {
   const described = storyOf(app) === defaultStory(variant.stories) ? words.described[variant.name] : undefined;
   const spot = spotsOf(app)[aspect];
   const text = described?.[aspect] ?? spot?.text ?? (aspect === "harm" ? words.noHarmYet : variant.change);
-  return html`<p class="variant-aspect" aria-live="polite" data-at=${spot?.at ?? nothing}>${asSentence(text)}</p>`;
+  return html`<p class="variant-aspect" aria-live="polite" aria-atomic="true" data-at=${spot?.at ?? nothing}>${asSentence(text)}</p>`;
 }
 
 /** @param {Acts} acts @param {string} lesson its ID */

@@ -62,11 +62,13 @@ export function scenarioStatus(app, act) {
     state !== "running" || info?.run ? leave : nothing,
   ];
   return html`<div class="watched" data-scenario=${watched.scenario} data-state=${state} data-result=${result?.verdict ?? nothing}>
-    <p class="live-status" role="status">
+    <p class="live-status">
       ${isBehind ? html`<strong data-lag="behind">${texts.behind}</strong>` : nothing}
-      ${feed === "lost" ? liveTexts.cutOff : present}
-      ${watched.is_truncated ? texts.truncated : nothing}
-      ${hasNewCommand ? html`<strong data-new-command>${texts.newCommand}</strong>` : nothing}
+      <span role="status">
+        ${feed === "lost" ? liveTexts.cutOff : present}
+        ${watched.is_truncated ? texts.truncated : nothing}
+        ${hasNewCommand ? html`<strong data-new-command>${texts.newCommand}</strong>` : nothing}
+      </span>
     </p>
     <div class="row">${busy === null ? buttons : html`<span class="muted" role="status">${busy}</span>`}</div>
   </div>`;

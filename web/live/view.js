@@ -9,7 +9,8 @@ import { variantOptions } from "../sandbox/view.js";
 import { sandbox as forms } from "../sandbox/words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../utils/prose.js";
-import { isAtEnd } from "../state/app.js";
+import { turnsOf } from "../ring/key_moments.js";
+import { isAtEnd, slotExit } from "../state/app.js";
 import { timeOf } from "../spacetime/time.js";
 import { words } from "../words.js";
 import { describeCluster } from "./status.js";
@@ -64,7 +65,10 @@ function beginLabel(info) {
 /** Return why the picture shows an earlier state than the cluster's, or null if it does not. @param {App} app */
 function lagOf(app) {
   if (app.timeline === null || isAtEnd(app)) return null;
-  return app.live.following ? "catchingUp" : "rewound";
+  if (!app.live.following) return "rewound";
+  // Resent messages keep arriving while a node is paused, but they change nothing.
+  const hasNews = app.cursor < (turnsOf(app).at(-1)?.rest ?? 0) || slotExit(app) !== null;
+  return hasNews ? "catchingUp" : null;
 }
 
 /** @param {App} app @param {{goLive: () => void}} act */
@@ -139,8 +143,9 @@ export function statusLine(app) {
   });
   const pending = command.sent.find(({ state }) => state === "pending");
   const lag = app.details ? null : lagOf(app);
-  return html`<p class="live-status" role="status" data-majority=${hasMajority}>
+  // The lag is outside the live region, which would otherwise repeat the whole line whenever events arrive.
+  return html`<p class="live-status" data-majority=${hasMajority}>
     ${lag === null || pending !== undefined ? nothing : html`<strong data-lag=${lag}>${texts.status[lag]}</strong>`}
-    ${pending === undefined ? text : html`<progress aria-hidden="true"></progress> ${texts.status.pending(pending.text)}`}
+    <span role="status">${pending === undefined ? text : html`<progress aria-hidden="true"></progress> ${texts.status.pending(pending.text)}`}</span>
   </p>`;
 }

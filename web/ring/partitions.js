@@ -19,6 +19,7 @@ import { ring as texts } from "./ring_words.js";
  * @property {Point} anchor where the label should be
  * @property {Row[]} rows of the label
  * @property {string[]} cuts the links
+ * @property {string[][]} sides the groups of nodes that can still reach each other
  * @property {"cutting" | "healing" | undefined} change set unless the fault is in force
  */
 
@@ -53,9 +54,7 @@ function partitionOf(members, cuts, change, geo) {
   const curves = gaps.flatMap(({ point, side }, index) =>
     side === 0 ? [] : [curve(point, gaps[(index + 1) % gaps.length].point, geo)],
   );
-  const links = cuts
-    .map((cut) => cut.split(">"))
-    .filter(([from, to]) => nodes.includes(from) && nodes.includes(to) && sideOf(from) === sideOf(to));
+  const links = linksWithin(sides, cuts);
   const stubs = links.map(([from, to]) => stub(spotOf(from), spotOf(to), geo));
   const points = curves.flat();
   const title = curves.length === 0 ? texts.linksCut : texts.partition;
@@ -65,6 +64,7 @@ function partitionOf(members, cuts, change, geo) {
   return {
     cuts,
     change,
+    sides,
     line: curves.map((samples) => `M${samples.map(xy).join("L")}`).join(""),
     stubs: stubs.map(({ path }) => path).join(""),
     ends: stubs.map(({ end }) => end),
@@ -82,6 +82,23 @@ function partitionOf(members, cuts, change, geo) {
         .map((text, row) => ({ minor: true, text: row === MAX_ROWS - 1 && details.length > MAX_ROWS ? "…" : text })),
     ],
   };
+}
+
+/** Return the cut links whose ends are on the same side. @param {string[][]} sides @param {string[]} cuts */
+function linksWithin(sides, cuts) {
+  const links = cuts.map((cut) => cut.split(">"));
+  return links.filter((link) => sides.some((side) => link.every((node) => side.includes(node))));
+}
+
+/** Describe the sides of a partition in words, because a screen reader cannot see the line. @param {string[][]} sides */
+export function describeSides(sides) {
+  return sides.slice(0, -1).map((side, index) => texts.cannotReach(side, sides.slice(index + 1).flat(), true));
+}
+
+/** Describe a partition's sides and all other cut links. @param {string[]} members @param {string[]} cuts */
+export function describeCuts(members, cuts) {
+  const sides = sidesOf(members, cuts);
+  return [...describeSides(sides), ...linkTexts(linksWithin(sides, cuts))];
 }
 
 /**

@@ -10,14 +10,20 @@ import { html } from "../vendor/lit-html/lit-html.js";
 
 const MAX_VALUE_CHARS = 24;
 
+/** @param {Timeline} timeline */
+const maxCharsOf = (timeline) => (timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS);
+
 /** Render a caption, with its glossary terms marked. @param {Timeline} timeline @param {Part[]} parts */
 export function styledParts(timeline, parts) {
   const marked = skippedTerms(timeline.multi !== null, timeline.quorums !== null);
   return parts.map((part) =>
-    typeof part === "string"
-      ? withTerms(part, marked)
-      : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS),
+    typeof part === "string" ? withTerms(part, marked) : styledValue(timeline, part.value, maxCharsOf(timeline)),
   );
+}
+
+/** Return a caption as plain text. @param {Timeline} timeline @param {Part[]} parts */
+export function plainParts(timeline, parts) {
+  return parts.map((part) => (typeof part === "string" ? part : shortText(part.value, maxCharsOf(timeline)))).join("");
 }
 
 /**

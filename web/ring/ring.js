@@ -9,6 +9,7 @@ import { drawProgress } from "./badges.js";
 import { arrow, distance, gapTo, outline } from "./geometry.js";
 import { colourOf, drawLabel, drawLeader, drawPin } from "./labels.js";
 import { drawNode } from "./nodes.js";
+import { describeSides } from "./partitions.js";
 import { sceneOf } from "../state/learn.js";
 import { drawResults } from "./results.js";
 import { ring as texts } from "./ring_words.js";
@@ -70,10 +71,12 @@ function partitionLine({ geo: { font } }, partition, { heal }) {
 }
 
 /** @param {Scene} scene @param {Scene["partitions"][number]} partition @param {RingActs} act */
-function partitionLabel({ timeline }, { placed, change }, { heal }) {
+function partitionLabel({ timeline }, { placed, change, sides }, { heal }) {
   if (placed === null) return nothing;
-  if (heal === null || change !== undefined) return svg`<g class="wall-label">${drawLabel(timeline, placed)}</g>`;
-  const name = `${texts.heal}: ${placed.label.rows.map(({ text }) => text).join(" ")}`;
+  const visible = placed.label.rows.map(({ text }) => text).join(" ");
+  const description = [visible, ...(change === undefined ? describeSides(sides) : [])].join("; ");
+  if (heal === null || change !== undefined) return svg`<g class="wall-label" role="img" aria-label=${description}>${drawLabel(timeline, placed)}</g>`;
+  const name = `${texts.heal}: ${description}`;
   return svg`<g class="wall-label" role="button" tabindex="0" aria-label=${name} @click=${heal}><title>${texts.heal}</title> ${drawLabel(timeline, placed)}</g>`;
 }
 

@@ -61,7 +61,12 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const bright = proving || expanded ? null : attention.nodes(mentioned);
 
   const hidesTimeouts = beat?.timeouts === false;
-  const badges = badgesOf(timeline, app.cursor, state, instance, geo).map((badge) => (hidesTimeouts && badge.timer?.timer === "patience" ? { ...badge, timer: null } : badge));
+  const badges = badgesOf(timeline, app.cursor, state, instance, geo).map((badge) => ({
+    ...badge,
+    timer: hidesTimeouts && badge.timer?.timer === "patience" ? null : badge.timer,
+    // The run behind a scene with a single decider uses majorities, so its count of replies does not apply.
+    replies: beat?.decider === undefined ? badge.replies : null,
+  }));
   const shared = majorities.length === 2 ? majorities[0].nodes.filter((node) => majorities[1].nodes.includes(node)) : [];
   const nodes = nodesOf(withRecovered(app, state, instance), instance, geo, badges, shared, (node) => timeline.multi?.roleOf(node, app.cursor), (node) => diskCondition(timeline, node, app.cursor));
   const cuts = partitionsOf(state, geo);

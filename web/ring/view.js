@@ -8,10 +8,12 @@
 
 import { narrate } from "../log/narration.js";
 import { overlapWarning, sizesText } from "../log/quorum_wording.js";
+import { stateAt } from "../log/timeline.js";
 import { isPlaying, slotExit } from "../state/app.js";
 import { isSimplified } from "../state/challenges.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
+import { describeCuts } from "./partitions.js";
 import { styledParts } from "./parts.js";
 import { violationAt, provedBy } from "./proofs.js";
 import { speedControl } from "./speed.js";
@@ -46,7 +48,7 @@ export function stage(app, act, { picker, grid, gridPlace, clients, headline, as
     isLoading: false,
     ring: html`
       <div class="ring">
-        <svg id="ring" role="group" aria-label=${words.ringLabel} @pointerdown=${act.down} @keydown=${entered}></svg>
+        <svg id="ring" role="group" aria-label=${ringName(app)} @pointerdown=${act.down} @keydown=${entered}></svg>
         ${unlessSimplified(picker)}
         ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${texts.commands} tabindex="-1">${menu}</div>`}
         ${unlessSimplified(controls)}
@@ -58,6 +60,12 @@ export function stage(app, act, { picker, grid, gridPlace, clients, headline, as
     belowCaption: html`${gridPlace === "beside" && disk === nothing ? grid : nothing} ${disk} ${act.algorithm(app, disk === nothing)} <div class="beside">${unlessSimplified([guessed(app.timeline), quorumSizes(app.timeline), beside])}</div>`,
     foot: unlessSimplified(html`<div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>`),
   });
+}
+
+/** Return the ring's accessible name, which says which nodes cannot reach each other. @param {App} app */
+function ringName({ timeline, cursor }) {
+  const { members, cuts } = stateAt(/** @type {Timeline} */ (timeline), cursor);
+  return [words.ringLabel, ...describeCuts(members, cuts).map((text) => `${text}.`)].join(" ");
 }
 
 /** Render the stage of a run that is still loading. @param {unknown} caption any text that does not depend on the run */
@@ -115,7 +123,7 @@ function sentence(app, act, hint, clients, headline) {
   // A sandbox or a live cluster has nothing to play until the user gives a command.
   const own = app.mode === "live" || app.mode === "sandbox";
   const asks = place === 0 && predict && !own && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
-  const say = html`<p class="say" id="say" aria-live="polite" data-kind=${turns[place].kind}><span>${partitionPreview(app, timeline.members) ?? headline ?? styledParts(timeline, caption.parts)}</span></p>`;
+  const say = html`<p class="say" id="say" data-kind=${turns[place].kind}><span>${partitionPreview(app, timeline.members) ?? headline ?? styledParts(timeline, caption.parts)}</span></p>`;
   if (isSimplified(app)) return say;
   return html`
     ${say}
@@ -139,7 +147,7 @@ function sentence(app, act, hint, clients, headline) {
 }
 
 /** Describe the partition that the user is drawing or marking, or return null. @param {App} app @param {string[]} members */
-function partitionPreview({ command: { line }, picked }, members) {
+export function partitionPreview({ command: { line }, picked }, members) {
   const side = line?.side ?? picked;
   if (line === null && side.length === 0) return null;
   const other = members.filter((node) => !side.includes(node));

@@ -59,7 +59,7 @@ export function challengeCard(app, act, controls) {
   const close = html`<button class="quiet" data-action="close" aria-label=${texts.close} @click=${() => act.close(challenge)}>✕</button>`;
   return html`
     <section class="challenge-card" data-challenge=${id} ?data-solved=${isSolved} ?data-simplified=${isSimple} aria-labelledby="challenge-title">
-      <div role="status">
+      <div data-announced>
         <h2 id="challenge-title" class=${isOwn ? "success" : ""}>${isOwn ? texts.solved : isSolved ? texts.shown : words.challenge} <span>${title}</span></h2>
         ${isOwn && VIOLATIONS.has(challenge.goal) ? html`<p><strong>${texts.violated}</strong></p>` : nothing}
         ${isSolved || isFormer ? html`<p>${isSolved ? solved : texts.formerRun}</p>` : goalText(goal)}
@@ -74,7 +74,7 @@ export function challengeCard(app, act, controls) {
         ${isSimple && !isSolved && !app.playing && !isBusy && !isIdle ? button("resume", texts.resume) : nothing}
         ${isSimple && isBusy ? html`<span class="chip busy-chip" role="status">${app.sandbox.busy}</span>` : nothing}
       </div>
-      <div role="status">
+      <div data-announced>
         ${wrong && html`<p data-wrong=${wrong.kind}>${isDeadEnd ? html`<b>${texts.deadEnd}</b>` : nothing} ${wrong.why}</p>`}
         ${stall ? html`<p data-stall>${stall}</p>` : nothing} ${isHintOpen ? hint(app, challenge) : nothing}
       </div>
