@@ -117,9 +117,13 @@ class Change:
             if membership.voters == {self.node}:
                 return f"n{self.node} is the last voter; add another node, and wait until it votes"
             return ""
-        used = {*members, *membership.removed}
-        if self.node in used:
-            return f"the number {self.node} has been used; choose none of {_names(used)}"
+        if self.node in members:
+            address = members[self.node]
+            return (
+                f"the number {self.node} has been used for the member at {address}; choose another"
+            )
+        if self.node in membership.removed:
+            return f"the number {self.node} has been used for a removed node; choose another"
         for node, address in members.items():
             if address.lower() == self.address.lower():
                 return f"n{node} has the address {address}; choose another, or remove n{node} first"
@@ -158,7 +162,7 @@ class Change:
                 return (
                     f"the change needs {membership.quorum} of {_names(membership.voters)}, but only "
                     f"{len(membership.voters & voting)} answered with a vote. Start or repair "
-                    f"{_names(membership.voters - voting)} first, or remove those instead"
+                    f"{_names(membership.voters - voting)} first, or remove a dead node"
                 )
         return ""
 

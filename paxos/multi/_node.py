@@ -40,6 +40,10 @@ from paxos.storage.records import FormatRecord
 _log: Final = logging.getLogger("paxos.multi")
 
 _CLOSED: Final = "the node was closed"
+_MOVED: Final = (
+    "n%d runs at %s, but the members have recorded %s. Two nodes that have moved cannot find each "
+    "other, so add a new node in this one's place, and remove this one"
+)
 
 
 class Node:
@@ -297,8 +301,13 @@ class Node:
         self._followed_epoch = learner.store.epoch
         members = current_members(learner, self._routes)
         network.set_members({n: parse_address(at, "the log") for n, at in members.items()})
-        voters = ", ".join(f"n{voter}" for voter in sorted(learner.membership.voters))
-        _log.info("n%d: the voters are %s", self._owner.node_id, voters)
+        node = self._owner.node_id
+        voters = sorted(learner.membership.voters)
+        _log.info("n%d: the members are %s, and the voters %s", node, list(members), voters)
+        if not self._routes.is_founder and node in members:
+            own = str(self._routes.given[node])
+            if own != members[node]:
+                _log.warning(_MOVED, node, own, members[node])
 
     async def _reply(self, number: int) -> Reply:
         """Wait for the reply to a queued request, and add what the node knows about a failure."""

@@ -133,7 +133,8 @@ class Rejoin:
             return (
                 f"{self._node} does not vote yet. It waits until the members connect to it, and it "
                 "has caught up. If that lasts, check that a majority of the voters runs and can "
-                "reach the address in its ticket, and that the ticket is from this cluster"
+                "reach the address in its ticket, and that they list it as a member. Keep this "
+                "directory, because the others may already count on its vote"
             )
         if not (self.is_waiting or self._is_voter or self._is_invited):
             return (
@@ -156,8 +157,12 @@ class Rejoin:
         membership = self._learner.membership
         if not self._is_voter:
             # An added node knows the voters only once it has caught up.
-            problem = "waits until a majority of the voters admits it"
-        elif len(membership.voters) <= membership.quorum:
+            return (
+                f"{self._node} does not vote, because its disk is new, and waits until a majority of "
+                "the voters admits it. If its old disk still exists, stop the node, and start it on "
+                "that disk"
+            )
+        if len(membership.voters) <= membership.quorum:
             problem = "a cluster of fewer than 3 nodes has no majority left that could admit it"
         else:
             problem = f"waits until {membership.quorum} other nodes with voting disks admit it"

@@ -428,7 +428,7 @@ def test_added_node_that_restarts_while_it_catches_up_still_gets_its_vote(stage)
     stage(scenario)
 
 
-def test_added_node_moves_to_the_address_in_its_edited_ticket(stage):
+def test_added_node_moves_to_the_address_in_its_edited_ticket(stage, caplog):
     async def scenario(cluster):
         await cluster.found()
         await cluster.join(4)
@@ -436,6 +436,8 @@ def test_added_node_moves_to_the_address_in_its_edited_ticket(stage):
         cluster.tickets[4] = cluster.tickets[4].replace(cluster.addresses[4], cluster.addresses[9])
         await cluster.start(4)
         await cluster.check(1, 2, 4, voters=[1, 2, 3, 4])
+        warned = [record.args for record in caplog.records if record.levelname == "WARNING"]
+        assert (4, cluster.addresses[9], cluster.addresses[4]) in warned
 
     stage(scenario)
 
