@@ -26,6 +26,7 @@ import { makeSandbox } from "./sandbox/controller.js";
 import { plainActs, sentenceOf } from "./state/actions.js";
 import { canvasActs, paintCanvases } from "./app/canvas.js";
 import { makeCommands } from "./app/commands.js";
+import { focusedControl, makeFocus } from "./app/focus.js";
 import { listenToKeys, listenToFiles } from "./app/input.js";
 import { makeAddress } from "./app/address.js";
 import { makeOpener } from "./open/run.js";
@@ -47,7 +48,8 @@ import { words } from "./words.js";
 const root = /** @type {HTMLElement} */ (document.getElementById("page"));
 
 takeToken();
-const store = makeStore({ ...change.FIRST, theme: firstTheme(), details: kept("localStorage", "details") === "open" }, draw);
+const preferences = { theme: firstTheme(), details: kept("localStorage", "details") === "open", shortcuts: kept("localStorage", "shortcuts") !== "off" };
+const store = makeStore({ ...change.FIRST, ...preferences }, draw);
 const { get, update } = store;
 /** @type {Catalogue} */
 let catalogue;
@@ -67,6 +69,7 @@ const base = {
   },
 };
 const player = makePlayer(store);
+const focus = makeFocus(store);
 const live = makeLive(base, () => catalogue, player.toggle);
 const sandbox = makeSandbox({ ...base, playOn: player.on }, () => catalogue, (step, cursor) => void commands.give(step, cursor));
 /** @type {import("./state/actions.js").Acts} */
@@ -90,6 +93,7 @@ const pageActs = {
     files: (files) => void elsewhere(() => opener.openPicked(files)).then(sandbox.judgeIfReady),
   },
   obey,
+  setShortcuts,
   node: (/** @type {string} */ node) => update((now) => change.nodePicked(now, node)),
   show: show.acts,
   disk: makeDiskPanel(acts, (request) => post("disk", request)),
@@ -163,6 +167,7 @@ new ResizeObserver(([{ contentRect }]) => {
 function draw() {
   const app = get();
   const due = panels.due(app);
+  const focused = focusedControl();
   if (due) render(page(app, pageActs), root);
   if (app.timeline !== null) {
     // Events of a long run are loaded on demand; redraw when they arrive.
@@ -180,6 +185,7 @@ function draw() {
   compareDrawn(app, acts);
   sandbox.drawn(app);
   if (!due) return;
+  focus.drawn(app, focused);
   // In this order, because the title belongs to the newest entry of the history.
   address.keep(app);
   showTitle(app);
@@ -213,6 +219,12 @@ function obey(key) {
 function showDetails(details) {
   keep("localStorage", "details", details ? "open" : "closed");
   update((now) => ({ ...now, details, menu: false }));
+}
+
+/** Turn single-key shortcuts on or off, and remember the choice for the next visit. @param {boolean} shortcuts */
+function setShortcuts(shortcuts) {
+  keep("localStorage", "shortcuts", shortcuts ? "on" : "off");
+  update((now) => ({ ...now, shortcuts }));
 }
 
 /** @param {"replay" | "live" | "sandbox"} tab */

@@ -468,6 +468,8 @@ export const words = {
   bundle: (count) => `${count} events`,
 
   // Help
+  singleKeys: "Single-key shortcuts",
+  singleKeysHint: "Letters, digits, punctuation and Space. They do not act while the focus is in the header.",
   keys: /** @type {[string, string][]} */ ([
     ["d", "show or hide the details"],
     ["Space", "play or pause"],

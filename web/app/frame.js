@@ -196,10 +196,17 @@ function verdictText(verdict) {
   return html`<span class="chip verdict-${verdict}">${words.ruleMarks[verdict] ?? "?"} ${words.verdicts[verdict] ?? verdict}</span>`;
 }
 
-/** The shortcuts and the legend. @param {App} app */
-export function help({ timeline }) {
+/** The shortcuts and the legend. @param {App} app @param {(areOn: boolean) => void} setShortcuts */
+export function help({ timeline, shortcuts }, setShortcuts) {
   return html`
     <div class="help stack">
+      <p class="row">
+        <label class="field">
+          <input id="shortcuts" type="checkbox" aria-describedby="shortcuts-hint" .checked=${shortcuts} @change=${() => setShortcuts(!shortcuts)} />
+          <strong>${words.singleKeys}</strong>
+        </label>
+        <span id="shortcuts-hint" class="small muted">${words.singleKeysHint}</span>
+      </p>
       <dl class="columns small">
         ${words.keys.map(([key, what]) => html`<div><dt><kbd>${key}</kbd></dt><dd>${what}</dd></div>`)}
       </dl>

@@ -41,11 +41,12 @@ export function header(app, act, headline) {
   const latest = latestRun(app);
   const sheet = (/** @type {Sheet} */ name, /** @type {unknown} */ label) =>
     html`<button class="wide" aria-expanded=${app.sheet === name} @click=${() => act.sheet(name)}>${label}</button>`;
+  const key = (/** @type {string} */ name) => (app.shortcuts ? html`<kbd>${name}</kbd>` : nothing);
   const runTools = html`
     ${headline !== undefined && guideTitle(app) === null && marksAt(app).mark === "violated" ? headline : nothing}
     ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
     ${describesRun ? verdict(app, act) : nothing}
-    <button aria-pressed=${app.details} @click=${act.details}>${texts.details} <kbd>d</kbd></button>
+    <button aria-pressed=${app.details} @click=${act.details}>${texts.details} ${key("d")}</button>
     ${hasLatency(app) ? sheet("latency", texts.latency) : nothing} ${hasTools(app) ? [sheet("share", texts.export), sheet("compare", texts.compare)] : nothing}
   `;
   return html`
@@ -56,8 +57,8 @@ export function header(app, act, headline) {
         <span class="spacer wide"></span>
         ${latest === null ? nothing : html`<button class="wide latest" @click=${act.latest}>${texts.latest}</button>`}
         ${manualLink("wide")}
-        ${sheet("help", html`${texts.shortcuts} <kbd>?</kbd>`)}
-        <button class="wide" @click=${act.fullScreen}>${texts.fullScreen} <kbd>f</kbd></button>
+        ${sheet("help", html`${texts.shortcuts} ${key("?")}`)}
+        <button class="wide" @click=${act.fullScreen}>${texts.fullScreen} ${key("f")}</button>
         <button class="wide" aria-label=${theme} title=${theme} @click=${act.theme}>◐</button>
       </div>
       <div class="run-row">
@@ -107,8 +108,9 @@ function navigation(app, act) {
   const isStatic = document.documentElement.hasAttribute("data-static");
   const all = /** @type {[Section, string][]} */ (Object.entries(words.sections));
   const sections = all.filter(([name]) => name !== "live" || !isStatic);
+  const expanded = (/** @type {Section} */ name) => (name === "runs" ? app.sheet === "runs" : nothing);
   return html`<nav aria-label=${texts.navigation}>
-    ${sections.map(([name, label]) => html`<button aria-current=${name === current ? "page" : nothing} @click=${act.sections[name]}>${sectionLabel(name, label)}</button>`)}
+    ${sections.map(([name, label]) => html`<button aria-current=${name === current ? "page" : nothing} aria-expanded=${expanded(name)} @click=${act.sections[name]}>${sectionLabel(name, label)}</button>`)}
   </nav>`;
 }
 

@@ -3,7 +3,7 @@
 /** @import {Acts} from "../state/actions.js" */
 /** @import {Command} from "../utils/keys.js" */
 
-import { commandOf } from "../utils/keys.js";
+import { commandOf, isSuppressed } from "../utils/keys.js";
 import { learnKey } from "../learn/index.js";
 import { nodeMarked } from "../state/app.js";
 
@@ -14,6 +14,7 @@ const ALWAYS = new Set(["help", "close", "now", "fullScreen"]);
 export function listenToKeys(acts, { obey, node }) {
   document.addEventListener("keydown", (event) => {
     const app = acts.get();
+    if (isSuppressed(event, app.shortcuts)) return;
     if (learnKey(app, acts, event)) return event.preventDefault();
     const command = commandOf(event);
     if (command === null) return;

@@ -88,7 +88,7 @@ const SHEETS = {
   latency: (app, { acts }) => latencySheet(app, acts),
   learn: (app, { acts }) => learnPanel(app, acts),
   reach: (app, { acts }) => reachSheet(app, acts),
-  help,
+  help: (app, { setShortcuts }) => help(app, setShortcuts),
 };
 
 /** A placeholder for a run that is loading, with any text that does not depend on it. @param {App} app @param {unknown} aside */

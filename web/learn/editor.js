@@ -25,7 +25,7 @@ const THEME = {
   ".cm-scroller": { font: "var(--code-font)", background: "var(--card)" },
   ".cm-content": { caretColor: "var(--ink)" },
   ".cm-gutters": { background: "var(--well)", color: "var(--muted)", border: "none" },
-  ".error-line": { background: "var(--code-error)", boxShadow: "inset 3px 0 var(--bad)" },
+  ".error-line": { background: "var(--code-error)", boxShadow: "inset 3px 0 var(--bad)", forcedColorAdjust: "none" },
 };
 
 /** @type {HTMLElement | undefined} */
@@ -47,7 +47,13 @@ export function editor(wanted, mayLoad) {
     host = Object.assign(document.createElement("div"), { className: "editor" });
     // The page's shortcuts and its handler for dropped logs must not see what happens in the editor.
     for (const type of ["keydown", "dragover", "drop"]) host.addEventListener(type, (event) => event.stopPropagation());
-    host.attachShadow({ mode: "open" });
+    // aria-describedby cannot refer to the visible hint, which is outside the shadow root.
+    const hint = Object.assign(document.createElement("p"), {
+      id: "keys",
+      hidden: true,
+      textContent: words.editorHelp,
+    });
+    host.attachShadow({ mode: "open" }).append(hint);
   }
   if (!isRequested && mayLoad) load(/** @type {ShadowRoot} */ (host.shadowRoot));
   refresh();
@@ -118,7 +124,7 @@ function newState(cm, errorMark) {
       // A mistake may be at the end of a long line.
       cm.EditorView.lineWrapping,
       cm.EditorView.theme(THEME),
-      cm.EditorView.contentAttributes.of({ "aria-label": content.label, tabindex: "0" }),
+      cm.EditorView.contentAttributes.of({ "aria-label": content.label, "aria-describedby": "keys", tabindex: "0" }),
       cm.EditorView.updateListener.of(({ docChanged, state }) => {
         if (docChanged && state.doc.toString() !== content.source)
           content.edit((content.source = state.doc.toString()));

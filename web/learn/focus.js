@@ -1,6 +1,8 @@
 // Moves the keyboard focus through a guide: to its headline when it opens, and to the next thing
 // to do when the focused control has done its job.
 
+import { isFocusFree } from "../utils/focus.js";
+
 /** Where the focus goes, in order of preference: an open question, the challenge, the way on. */
 const TASKS = ['.question:has([aria-disabled="false"])', '[data-learn="sandbox"]', ".next"];
 
@@ -16,7 +18,7 @@ export function moveFocus() {
   const before = last;
   last = { name: guide?.hasAttribute("data-tour") ? page : id, screen: `${place} ${task?.tagName}` };
   if (guide === null || last.screen === before.screen) return;
-  const isDone = document.activeElement?.matches("body, :disabled, .question, .guess");
+  const isDone = isFocusFree() || document.activeElement?.matches(":disabled, .question, .guess");
   const target = last.name !== before.name ? guide.querySelector("#guide-title") : isDone ? task : null;
   if (target instanceof HTMLElement) target.focus({ preventScroll: true });
 }

@@ -75,9 +75,9 @@ export function learnKey(app, acts, event) {
   if (page === null || event.ctrlKey || event.metaKey || event.altKey) return false;
   const target = /** @type {HTMLElement} */ (event.target);
   if (belongsTo(target, event)) return false;
-  if (event.key === " " && target.closest("button, a, summary") !== null) return false;
-  // Escape closes an open menu before it closes the guide.
-  if (event.key === "Escape" && document.querySelector("#at, .line .menu") !== null) return false;
+  if (event.key === " " && target.closest("button, a, summary, input[type=checkbox]") !== null) return false;
+  // Escape closes an open menu or sheet before it closes the guide.
+  if (event.key === "Escape" && document.querySelector("#at, .line .menu, .sheet") !== null) return false;
   const step = keyOf(event.key, page === "tour" || page === "exhibit", isStaged(app));
   if (step === null) return false;
   event.preventDefault();

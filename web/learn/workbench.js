@@ -77,6 +77,7 @@ export function workbench(app, acts, task, { buttons, help, result }) {
     <div class="repair">
       <div class="repair-help">${help}</div>
       <div class="repair-code">
+        <p class="small muted editor-keys">${words.editorHelp}</p>
         ${editor({ key: task.key, source: sourceOf(task), label: task.label, errorLine, edit, run: start, fail }, app.learn.trouble === null)}
         <p class="guide-ways">
           <button class="primary" ?disabled=${!canRun} aria-disabled=${running || !canRun} @click=${start}>
@@ -85,7 +86,6 @@ export function workbench(app, acts, task, { buttons, help, result }) {
           ${stopButton(app)}
           <button @click=${() => edit(task.starter)}>${words.reset}</button>
           ${buttons}
-          <span class="small muted editor-keys">${words.editorHelp}</span>
         </p>
         ${canRun ? nothing : html`<p class="reveal warn needs-pyodide">${prose(task.unavailable)}</p>`}
         ${checkStatus(app, result)}

@@ -80,7 +80,7 @@ function now(app, act) {
   if (live.following) return html`<span class="chip now"><span class="dot" aria-hidden="true"></span>${texts.live}</span>`;
   return html`
     <span class="chip" data-feed="behind">${texts.behind(timeline === null ? words.ms(0) : timeOf(timeline, Math.max(app.cursor, 0)))}</span>
-    <button class="primary go-live" aria-keyshortcuts="g" @click=${act.goLive}>${texts.goLive} <kbd>g</kbd></button>
+    <button class="primary go-live" aria-keyshortcuts=${app.shortcuts ? "g" : nothing} @click=${act.goLive}>${texts.goLive} ${app.shortcuts ? html`<kbd>g</kbd>` : nothing}</button>
   `;
 }
 

@@ -101,8 +101,18 @@ function isControlK(event) {
   return (event.ctrlKey || event.metaKey) && event.key === "k";
 }
 
+/** The web UI has the switch for single-key shortcuts. */
+function areShortcutsOn() {
+  try {
+    return localStorage.getItem("shortcuts") !== "off";
+  } catch {
+    // The browser blocks site data.
+    return true;
+  }
+}
+
 document.addEventListener("keydown", (event) => {
-  if (isControlK(event) || (event.key === "/" && !event.ctrlKey && !event.metaKey)) {
+  if (isControlK(event) || (event.key === "/" && !event.ctrlKey && !event.metaKey && areShortcutsOn())) {
     event.preventDefault();
     openDialog();
   }

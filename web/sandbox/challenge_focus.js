@@ -3,6 +3,7 @@
 /** @import {App} from "../state/app.js" */
 
 import { shownChallenge } from "../state/challenges.js";
+import { isFocusFree } from "../utils/focus.js";
 
 const TITLE = "#challenge-title";
 /** The first of these that the card contains gets the focus when it appears. */
@@ -17,7 +18,7 @@ export function moveFocus(app) {
   const card = isOpen ? document.querySelector(".says > .challenge-card") : null;
   const [last, target] = [previous, TARGETS.find((one) => card?.querySelector(one)) ?? ""];
   previous = target;
-  const isLost = document.activeElement === document.body;
+  const isLost = isFocusFree();
   if (target === last) return;
   if (card === null) return isLost && app.learn.page !== null ? focus(document.querySelector("main h2")) : undefined;
   // Leave the focus where it is if the user is stepping through the run or reading elsewhere.

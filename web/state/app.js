@@ -48,6 +48,7 @@ export const FIRST = {
   /** @type {Record<string, any>} */ parked: {}, // the saved state of the other modes
   /** @type {Panel} */ panel: "verdict", // which side panel is open
   /** @type {Sheet | null} */ sheet: null, // which sheet under the header is open
+  shortcuts: true, // whether single-key shortcuts are on
   // Progress of the first screen: "fresh" until the user steps through the run, then "touched", and
   // "closed" once the welcome card is closed. Null for a run that was opened any other way.
   /** @type {"fresh" | "touched" | "closed" | null} */ welcome: null,

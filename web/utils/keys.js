@@ -52,6 +52,16 @@ export function inView(command, staged) {
 /** Commands whose effect is visible only in the details, so they open the details. @type {Set<Command>} */
 export const IN_DETAILS = new Set(["find", "causes", "axis", "in", "out", "future", "fit", "panLeft", "panRight"]);
 
+/**
+ * Return whether a key must not act as a shortcut. A key that types a character is easily pressed by accident, for example
+ * by speech input, so it acts only while such shortcuts are on, and never from the header (WCAG 2.1.4).
+ * @param {KeyboardEvent} event @param {boolean} areOn whether single-key shortcuts are on
+ */
+export function isSuppressed({ key, code, target }, areOn) {
+  const typesCharacter = key.length === 1 || DIGIT.test(code);
+  return typesCharacter && (!areOn || /** @type {HTMLElement} */ (target).closest("header.line") !== null);
+}
+
 /** Digits are matched by physical key, because some layouts need Shift to type them. */
 const DIGIT = /^Digit([1-9])$/;
 
