@@ -9,7 +9,7 @@
 import { quorum } from "../log/quorums.js";
 import { instanceOf } from "../log/reducer.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
-import { distance, gapTo, towards } from "./geometry.js";
+import { distance, gapTo, MIN_TEXT_PX, towards } from "./geometry.js";
 import { drawLeader, valueIn } from "./labels.js";
 import { proposersOf } from "./proposers.js";
 import { ring as texts } from "./ring_words.js";
@@ -99,7 +99,7 @@ export function badgeTexts({ text, replies, timer }) {
 export function placeProgress(badge, space, outside) {
   const { spot, replies, timer } = badge;
   const { geo } = space;
-  const font = Math.max(geo.font * 0.8, 9.5);
+  const font = Math.max(geo.font * 0.8, MIN_TEXT_PX);
   const widths = [
     ...(replies === null ? [] : [widthOf(replies.text, font) + font * (0.4 + replies.need * DOT_STEP)]),
     // Measured for the widest time, so that the box does not move while the timer runs.

@@ -27,6 +27,10 @@ const NODE_FRACTIONS = [[4, 0.125], [5, 0.112], [7, 0.095], [9, 0.083], [Infinit
 const SMALL_EXTRA = 0.02;
 const SMALL_PX = 480;
 const MIN_FONT_PX = 11;
+/** No text on the ring is smaller. */
+export const MIN_TEXT_PX = 10;
+/** The width that a tag's usual texts need in the smallest font. */
+const TAG_PX = 112;
 /** An external client has no acceptor state, so its circle is smaller. */
 const GUEST_SCALE = 0.62;
 /** The ring may become an ellipse with up to this ratio, to use a space that is not square. */
@@ -57,12 +61,12 @@ export function geometry(width, height, lanes, picker = null) {
     const isClear = [...seats.spots.values()].every((spot) =>
       corners.every((box) => gapTo(box, spot) > margin / 2 && !overlap(box, { x: spot.x, y: spot.y - spot.r, width: tagWidth(spot), height: margin * 2 })),
     );
-    if (isClear || top > Math.max(corner.height, right.height) + margin) return { width, height, r, font, tagFont: Math.min(font * 0.88, r * 0.25), margin, small, corners, ...seats };
+    if (isClear || top > Math.max(corner.height, right.height) + margin) return { width, height, r, font, tagFont: Math.max(Math.min(font * 0.88, r * 0.25), MIN_TEXT_PX), margin, small, corners, ...seats };
   }
 }
 
-/** The maximum width of a tag on a node's edge. @param {Circle} spot */
-export const tagWidth = ({ r }) => r * 2.1;
+/** The maximum width of a tag on a node's edge. On a small node, it extends into the margin. @param {Circle} spot */
+export const tagWidth = ({ r }) => Math.max(r * 2.1, Math.min(2 * (r + MIN_FONT_PX), TAG_PX));
 
 /** Spread the nodes over an ellipse that fills `area`. @param {string[]} lanes @param {number} r @param {Box} area */
 function seated(lanes, r, area) {

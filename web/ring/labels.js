@@ -7,6 +7,7 @@
 import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { xy } from "./geometry.js";
+import { MIN_TEXT_PX } from "./geometry.js";
 import { ring as texts } from "./ring_words.js";
 import { widthOf } from "./text.js";
 
@@ -23,7 +24,7 @@ const PADDING = 0.22;
 const PIN_WIDTH = 1.5;
 
 /** @param {Row} row @param {number} font */
-const sizeOf = ({ minor }, font) => (minor ? Math.max(font * 0.84, 10) : font);
+const sizeOf = ({ minor }, font) => (minor ? Math.max(font * 0.84, MIN_TEXT_PX) : font);
 
 /** @param {Row[]} rows @param {number} font @param {number} [pin] @returns {Label} */
 export function measured(rows, font, pin = 0) {
@@ -114,7 +115,7 @@ export function drawLeader({ box, leader }) {
 /** The number of an event in a proof. @param {Point} point @param {number} number @param {number} r */
 export function drawPin({ x, y }, number, r) {
   return svg`<g class="pin"><circle cx=${x} cy=${y} r=${r} /><text x=${x} y=${y}
-    font-size=${r * 1.25}>${number}</text></g>`;
+    font-size=${Math.max(r * 1.25, MIN_TEXT_PX)}>${number}</text></g>`;
 }
 
 /**

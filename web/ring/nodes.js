@@ -14,13 +14,13 @@ import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 import { badgeTexts } from "./badges.js";
-import { segment, tagWidth } from "./geometry.js";
+import { MIN_TEXT_PX, segment, tagWidth } from "./geometry.js";
 import { colourOf, valueIn } from "./labels.js";
 import { ring as texts } from "./ring_words.js";
-import { fitting, widthOf } from "./text.js";
+import { fitted, widthOf } from "./text.js";
 
 /** @typedef {{leader: string | null, disk: string | null}} Role the tags of a Multi-Paxos node */
-/** @typedef {{kind: string, text: string, font: number, box: Box}} Tag */
+/** @typedef {{kind: string, text: string, shown: string, font: number, box: Box}} Tag `shown` may be shorter than `text` */
 /**
  * @typedef {object} NodeShape
  * @property {string} name
@@ -62,19 +62,16 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = (
     // A batch's name is too long for a tag, so it is not repeated if the node shows it already.
     const isRepeated = geo.batches && learned === disk.accepted?.value;
     const hasNewVote = memory.accepted?.ballot !== disk.accepted?.ballot;
-    const below = /** @type {[boolean, string, string][]} */ ([
+    const record = disk.accepted === null ? null : hasNewVote ? "vote" : "promise";
+    const below = /** @type {[boolean, string, ...string[]][]} */ ([
       [condition !== null, change === undefined ? "halted" : "changing", condition],
       [shared.includes(name), "shared", texts.inBoth],
-      [
-        memory.promised !== disk.promised || hasNewVote,
-        "volatile",
-        texts.notOnDisk(disk.accepted === null ? null : hasNewVote ? "vote" : "promise"),
-      ],
+      [memory.promised !== disk.promised || hasNewVote, "volatile", texts.notOnDisk(record), texts.unsynced(record)],
       [learned !== null, "learned", texts.learned(isRepeated ? "" : valueIn(learned ?? "", geo)).trim()],
     ]).find(([applies]) => applies);
     const tags = [
-      ...(above === null ? [] : [tag(above === role?.disk ? "halted" : "proposer", above, spot, -1, geo)]),
-      ...(below === undefined ? [] : [tag(below[1], below[2], spot, 1, geo)]),
+      ...(above === null ? [] : [tag(above === role?.disk ? "halted" : "proposer", [above], spot, -1, geo)]),
+      ...(below === undefined ? [] : [tag(below[1], /** @type {string[]} */ (below.slice(2)), spot, 1, geo)]),
     ];
     return {
       name,
@@ -96,22 +93,23 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = (
 
 /**
  * @param {string} kind
- * @param {string} text
+ * @param {string[]} wordings from the longest to the shortest
  * @param {Circle} spot
  * @param {1 | -1} side bottom or top edge
  * @param {Geometry} geo
  * @returns {Tag}
  */
-function tag(kind, text, spot, side, { tagFont }) {
-  const font = fitting(text, tagFont, tagWidth(spot) - tagFont);
+function tag(kind, wordings, spot, side, { tagFont }) {
+  const { text: shown, font } = fitted(wordings, tagFont, tagWidth(spot) - tagFont);
   return {
     kind,
-    text,
+    text: wordings[0],
+    shown,
     font,
     box: {
       x: spot.x,
       y: spot.y + side * (spot.r + tagFont * 0.1),
-      width: widthOf(text, font) + tagFont,
+      width: widthOf(shown, font) + tagFont,
       height: tagFont * 1.55,
     },
   };
@@ -133,9 +131,9 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
       ? nothing
       : svg`<path class="knows v${styleOf(timeline.values, learned).index}" d=${segment(spot, r * CHORD, "above")} />`;
   const contents = isGuest
-    ? svg`<text class="minor" x=${x} y=${y + r * 0.32} font-size=${r * 0.32}>${texts.guest}</text>`
+    ? textRow("minor", x, y + r * 0.32, fitted([texts.guest], r * 0.32, r * 2))
     : gone !== null
-      ? svg`<text class="value" x=${x} y=${y + r * 0.12} font-size=${fitting(gone, r * 0.29, r * 1.7)}>${gone}</text>`
+      ? textRow("value", x, y + r * 0.12, fitted([gone], r * 0.29, r * 1.9))
       : [promised(node), accepted(timeline, node)];
   const edgeWidth = Math.max(r * (badge === undefined && !role?.leader ? 0.022 : 0.04), 1.2);
   return svg`
@@ -147,7 +145,7 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
       <circle class="body" cx=${x} cy=${y} r=${r} />
       ${learnedFill}
       <text class="name" x=${x} y=${y - r * (isGuest ? 0.2 : 0.52)}
-        font-size=${r * (isGuest ? 0.5 : 0.35)}>${name}</text>
+        font-size=${Math.max(r * (isGuest ? 0.5 : 0.35), MIN_TEXT_PX)}>${name}</text>
       ${contents}
       <circle class="edge" cx=${x} cy=${y} r=${r} stroke-width=${edgeWidth} />
       ${badge?.timer ? timerArc(spot, badge.timer) : nothing}
@@ -186,14 +184,31 @@ function nodeLabel(timeline, node, notice) {
 /** The font size of `promised` and `accepted`. @param {number} r */
 const wordSize = (r) => Math.min(Math.max(r * 0.195, 11), r * 0.235);
 
+/** @param {string} look CSS classes @param {number} x @param {number} y @param {{text: string, font: number}} row */
+function textRow(look, x, y, { text, font }) {
+  return svg`<text class=${look} x=${x} y=${y} font-size=${font}>${text}</text>`;
+}
+
+/**
+ * Fit a word and a ballot into one row. Only the word is shortened.
+ * @param {"promised" | "accepted"} name @param {string} ballot @param {number} r @param {number} width
+ */
+function wordBefore(name, ballot, r, width) {
+  const choices = [texts[name], texts.short[name], ""];
+  const wordings = choices.map((word) => `${word} ${ballot}`);
+  const { text, font } = fitted(wordings, wordSize(r), width);
+  return { word: choices[wordings.indexOf(text)] ?? "", font };
+}
+
 /** @param {NodeShape} node */
 function promised({ spot: { x, y, r }, memory, disk, showsBallots }) {
   const top = y - r * 0.14;
   if (memory.promised === NO_BALLOT)
-    return svg`<text class="promised minor" x=${x} y=${top} font-size=${wordSize(r)}>${texts.nothingPromised}</text>`;
-  const size = fitting(`${texts.promised} ${memory.promised}`, wordSize(r), r * 1.8);
+    return textRow("promised minor", x, top, fitted([texts.nothingPromised], wordSize(r), r * 1.9));
+  const ballot = showsBallots ? memory.promised : "";
+  const { word, font } = wordBefore("promised", ballot, r, r * 1.8);
   return svg`<text class="promised state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top}
-    font-size=${size}>${texts.promised} <tspan class="ballot">${showsBallots ? memory.promised : nothing}</tspan></text>`;
+    font-size=${font}>${word} <tspan class="ballot">${ballot}</tspan></text>`;
 }
 
 /**
@@ -204,14 +219,19 @@ function accepted(timeline, { spot, memory, disk, showsBallots }) {
   const { x, y, r } = spot;
   const shown = disk.accepted ?? memory.accepted;
   if (shown === null) {
+    const noVote = fitted([texts.nothingAccepted, texts.short.nothingAccepted], wordSize(r), r * 1.75);
     return svg`<path class="chord" d="M${x - r} ${y + r * CHORD}h${2 * r}" />
-      <text class="minor" x=${x} y=${y + r * 0.34}
-        font-size=${fitting(texts.nothingAccepted, wordSize(r), r * 1.75)}>${texts.nothingAccepted}</text>`;
+      ${textRow("minor", x, y + r * 0.34, noVote)}`;
   }
   const text = valueText(timeline, shown.value);
-  const size = fitting(text, r * 0.29, r * 1.36);
-  const rows = timeline.multi && size < r * 0.19 ? halves(text) : [text];
-  const small = Math.min(...rows.map((row, index) => fitting(row, r * 0.19, r * (index === 0 ? 1.6 : 1.3))));
+  const single = fitted([text], r * 0.29, r * 1.45);
+  const isTooLong = single.text !== text || single.font < r * 0.19;
+  const hasRoomForTwo = r * 0.21 >= MIN_TEXT_PX;
+  const rows =
+    timeline.multi && isTooLong && hasRoomForTwo
+      ? halves(text).map((half, index) => fitted([half], r * 0.19, r * (index === 0 ? 1.6 : 1.3)))
+      : [single];
+  const size = Math.min(...rows.map(({ font }) => font));
   const unsaved = memory.accepted?.ballot === disk.accepted?.ballot ? null : memory.accepted;
   const tone = disk.accepted === null ? "volatile" : "on-value";
   const savedFill =
@@ -224,17 +244,18 @@ function accepted(timeline, { spot, memory, disk, showsBallots }) {
       ? nothing
       : svg`<path class="unsaved ${colourOf(timeline, unsaved.value)}" stroke-width=${r * 0.06}
         stroke-dasharray="${r * 0.1} ${r * 0.07}" d=${segment({ ...spot, r: r * 0.95 }, r * CHORD, "below")} />`;
-  const ballotSize = fitting(`${texts.accepted} ${shown.ballot}`, wordSize(r), r * 1.72);
+  const ballot = showsBallots ? shown.ballot : "";
+  const { word, font } = wordBefore("accepted", ballot, r, r * 1.72);
   const valueRows = rows.map(
-    (row, index) =>
+    ({ text: row }, index) =>
       svg`<text class="value ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.44 + index * 0.21 : 0.56)}
-        font-size=${rows.length > 1 ? small : size}>${row}</text>${row.endsWith(" ") ? " " : nothing}`,
+        font-size=${size}>${row}</text>${row.endsWith(" ") ? " " : nothing}`,
   );
   return svg`
     ${savedFill}
     ${unsavedOutline}
     <text class="state ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.21 : 0.26)}
-      font-size=${ballotSize}>${texts.accepted} <tspan>${showsBallots ? shown.ballot : nothing}</tspan></text>
+      font-size=${font}>${word} <tspan>${ballot}</tspan></text>
     ${valueRows}`;
 }
 
@@ -264,7 +285,7 @@ function timerArc({ x, y, r }, { timer, leftMs, totalMs }) {
 }
 
 /** @param {Tag} tag */
-function drawTag({ kind, text, font, box: { x, y, width, height } }) {
+function drawTag({ kind, shown, font, box: { x, y, width, height } }) {
   return svg` <g class="tag ${kind}"><rect x=${x - width / 2} y=${y - height / 2} width=${width} height=${height}
-    rx=${height / 2} /><text x=${x} y=${y} font-size=${font}>${text}</text></g>`;
+    rx=${height / 2} /><text x=${x} y=${y} font-size=${font}>${shown}</text></g>`;
 }

@@ -8,9 +8,10 @@
 import { compareNodes, sameValue } from "../log/lines.js";
 import { pointsUpTo } from "../log/timeline.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
+import { MIN_TEXT_PX } from "./geometry.js";
 import { colourOf, valueIn } from "./labels.js";
 import { ring as texts } from "./ring_words.js";
-import { fitting, widthOf } from "./text.js";
+import { fitted, widthOf } from "./text.js";
 
 const OTHERS_SHOWN = 2;
 /** The space above the first row, in font sizes. */
@@ -35,13 +36,15 @@ export function drawResults(timeline, cursor, instance, view, geo, decider) {
     /** @type {string} */ text,
     /** @type {number} */ y,
     /** @type {number} */ size,
-  ) =>
-    svg`<text class=${name} x=${x} y=${font * (TOP + y)} font-size=${fitting(text, size, left.width)}>${text}</text>`;
+  ) => {
+    const shown = fitted([text], size, left.width);
+    return svg`<text class=${name} x=${x} y=${font * (TOP + y)} font-size=${shown.font}>${shown.text}</text>`;
+  };
   const [first] = view.chosen;
   const second = view.chosen.find(({ value }) => !sameValue(value, first.value));
   const chosen = (/** @type {(string | {value: Value})[]} */ ...parts) =>
     phrase(timeline, geo, [texts.chosen, ...parts], x, font * (TOP + 2.2), font, "start");
-  const minor = Math.max(font * 0.84, 10);
+  const minor = Math.max(font * 0.84, MIN_TEXT_PX);
   const { shown, more } = otherResults(timeline, cursor, instance);
   const end = right.x + right.width / 2;
   const noChoice = line("minor", decider === undefined ? texts.nothingChosen : texts.decidesAlone(decider), 2.2, font);
@@ -105,13 +108,18 @@ function otherResults({ chosen }, cursor, instance) {
  * @param {number} x @param {number} y @param {number} font @param {"start" | "end"} anchor
  */
 function phrase(timeline, geo, parts, x, y, font, anchor) {
-  const pieces = parts.map((part) => {
-    const [text, value] = typeof part === "string" ? [part, null] : [valueIn(part.value, geo), part.value];
-    return { text, value, ems: widthOf(text, font) / font + (value === null ? 0 : 0.7) };
-  });
   const space = 0.25;
+  const padding = 0.7;
+  const words = parts.filter((part) => typeof part === "string");
+  const wordsWidth = widthOf(words.join(""), MIN_TEXT_PX) + (parts.length - 1) * space * MIN_TEXT_PX;
+  const valueWidth = (geo.corners[0].width - wordsWidth) / (parts.length - words.length) - padding * MIN_TEXT_PX;
+  const pieces = parts.map((part) => {
+    const value = typeof part === "string" ? null : part.value;
+    const text = typeof part === "string" ? part : fitted([valueIn(part.value, geo)], font, valueWidth).text;
+    return { text, value, ems: widthOf(text, font) / font + (value === null ? 0 : padding) };
+  });
   const ems = pieces.reduce((sum, piece) => sum + piece.ems + space, -space);
-  const size = Math.min(font, geo.corners[0].width / ems);
+  const size = Math.max(Math.min(font, geo.corners[0].width / ems), MIN_TEXT_PX);
   let left = anchor === "start" ? x : x - ems * size;
   return pieces.map(({ text, value, ems: wide }) => {
     const [from, width] = [left, wide * size];

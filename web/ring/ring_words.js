@@ -34,6 +34,8 @@ export const ring = {
   accepted: "accepted",
   nothingPromised: "no promise",
   nothingAccepted: "nothing accepted",
+  /** For a node that is too small for the words above. */
+  short: { promised: "prom.", accepted: "acc.", nothingAccepted: "no vote" },
   guest: "external",
   /** Describe a node's fault, or return null if it has none. @param {Partial<NodeView>} [node] */
   condition({ status, ended_by, change } = {}) {
@@ -43,6 +45,8 @@ export const ring = {
   },
   /** Below a durable vote, the tag must name the record that it means. @param {"vote" | "promise" | null} record */
   notOnDisk: (record) => (record === null ? "not on disk yet" : `new ${record} not on disk`),
+  /** The same, for a small node. @param {"vote" | "promise" | null} record */
+  unsynced: (record) => (record === null ? "unsynced" : `unsynced ${record}`),
   /** @param {string} value */
   learned: (value) => `learned ${value}`,
 
