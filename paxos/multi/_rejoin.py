@@ -133,8 +133,9 @@ class Rejoin:
             return (
                 f"{self._node} does not vote yet. It waits until the members connect to it, and it "
                 "has caught up. If that lasts, check that a majority of the voters runs and can "
-                "reach the address in its ticket, and that they list it as a member. Keep this "
-                "directory, because the others may already count on its vote"
+                "reach the address in its ticket, that the ticket is from this cluster, and that the "
+                "node is still a member. Keep this directory, because the others may already count "
+                "on its vote"
             )
         if not (self.is_waiting or self._is_voter or self._is_invited):
             return (
