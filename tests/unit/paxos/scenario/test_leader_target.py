@@ -69,10 +69,10 @@ def test_step_without_a_running_leader_fails_at_its_time_limit(verb, state):
 
 
 @pytest.mark.parametrize(("fault", "repair"), [("kill", "start"), ("pause", "resume")])
-def test_repair_of_all_skips_the_other_nodes_but_needs_one(fault, repair):
+def test_repair_of_all_skips_the_nodes_that_need_no_repair(fault, repair):
     run = run_steps(put("n2"), {fault: "leader"}, {repair: "all"}, {repair: "all"})
     assert faults_of(run, "fault_undone") == [(fault, "n2")]
-    assert run.failure.startswith("step 4:")
+    assert run.failure is None
 
 
 @pytest.mark.parametrize("earlier", ["kill", "pause"])
@@ -84,8 +84,9 @@ def test_fault_on_all_skips_the_nodes_that_it_does_not_apply_to(earlier, verb):
     assert (run.failure, faults_of(run)[1:]) == (None, [(verb, node) for node in nodes])
 
 
-def test_fault_on_all_needs_one_node():
-    assert run_steps({"kill": "all"}, {"kill": "all"}).failure == "step 2: n1 is down"
+def test_fault_on_all_has_no_effect_if_it_applies_to_no_node():
+    run = run_steps({"kill": "all"}, {"kill": "all"})
+    assert (run.failure, faults_of(run)) == (None, [("kill", "n1"), ("kill", "n2"), ("kill", "n3")])
 
 
 @pytest.mark.parametrize(
