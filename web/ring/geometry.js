@@ -27,8 +27,10 @@ const NODE_FRACTIONS = [[4, 0.125], [5, 0.112], [7, 0.095], [9, 0.083], [Infinit
 const SMALL_EXTRA = 0.02;
 const SMALL_PX = 480;
 const MIN_FONT_PX = 11;
-/** No text on the ring is smaller. */
+/** A text on the ring is shortened rather than set smaller than this. */
 export const MIN_TEXT_PX = 10;
+/** The same for a node, whose four rows would overlap if it is tiny. @param {number} r */
+export const minNodeText = (r) => Math.min(MIN_TEXT_PX, r / 3);
 /** The width that a tag's usual texts need in the smallest font. */
 const TAG_PX = 112;
 /** An external client has no acceptor state, so its circle is smaller. */
@@ -61,7 +63,7 @@ export function geometry(width, height, lanes, picker = null) {
     const isClear = [...seats.spots.values()].every((spot) =>
       corners.every((box) => gapTo(box, spot) > margin / 2 && !overlap(box, { x: spot.x, y: spot.y - spot.r, width: tagWidth(spot), height: margin * 2 })),
     );
-    if (isClear || top > Math.max(corner.height, right.height) + margin) return { width, height, r, font, tagFont: Math.max(Math.min(font * 0.88, r * 0.25), MIN_TEXT_PX), margin, small, corners, ...seats };
+    if (isClear || top > Math.max(corner.height, right.height) + margin) return { width, height, r, font, tagFont: Math.max(Math.min(font * 0.88, r * 0.25), minNodeText(r)), margin, small, corners, ...seats };
   }
 }
 

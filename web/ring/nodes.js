@@ -14,10 +14,10 @@ import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 import { badgeTexts } from "./badges.js";
-import { MIN_TEXT_PX, segment, tagWidth } from "./geometry.js";
+import { MIN_TEXT_PX, minNodeText, segment, tagWidth } from "./geometry.js";
 import { colourOf, valueIn } from "./labels.js";
 import { ring as texts } from "./ring_words.js";
-import { fitted, widthOf } from "./text.js";
+import { fitted, startWithin, widthOf } from "./text.js";
 
 /** @typedef {{leader: string | null, disk: string | null}} Role the tags of a Multi-Paxos node */
 /** @typedef {{kind: string, text: string, shown: string, font: number, box: Box}} Tag `shown` may be shorter than `text` */
@@ -40,6 +40,10 @@ import { fitted, widthOf } from "./text.js";
 
 /** Where the line between `promised` and `accepted` runs, as a fraction of the radius below the centre. */
 const CHORD = 0.06;
+/** The height of each of the two rows of a long batch name, as a fraction of the radius. */
+const BATCH_ROW = 0.21;
+/** To stay complete, such a name may be smaller than other texts. */
+const MIN_BATCH_PX = 8;
 
 /**
  * @param {State} state @param {number} instance @param {Geometry} geo @param {Badge[]} badges @param {string[]} shared the nodes that are in both majorities
@@ -100,7 +104,7 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = (
  * @returns {Tag}
  */
 function tag(kind, wordings, spot, side, { tagFont }) {
-  const { text: shown, font } = fitted(wordings, tagFont, tagWidth(spot) - tagFont);
+  const { text: shown, font } = fitted(wordings, tagFont, tagWidth(spot) - tagFont, Math.min(tagFont, MIN_TEXT_PX));
   return {
     kind,
     text: wordings[0],
@@ -133,7 +137,7 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
   const contents = isGuest
     ? textRow("minor", x, y + r * 0.32, fitted([texts.guest], r * 0.32, r * 2))
     : gone !== null
-      ? textRow("value", x, y + r * 0.12, fitted([gone], r * 0.29, r * 1.9))
+      ? diskNotice(spot, gone)
       : [promised(node), accepted(timeline, node)];
   const edgeWidth = Math.max(r * (badge === undefined && !role?.leader ? 0.022 : 0.04), 1.2);
   return svg`
@@ -145,7 +149,7 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
       <circle class="body" cx=${x} cy=${y} r=${r} />
       ${learnedFill}
       <text class="name" x=${x} y=${y - r * (isGuest ? 0.2 : 0.52)}
-        font-size=${Math.max(r * (isGuest ? 0.5 : 0.35), MIN_TEXT_PX)}>${name}</text>
+        font-size=${Math.max(r * (isGuest ? 0.5 : 0.35), minNodeText(r))}>${name}</text>
       ${contents}
       <circle class="edge" cx=${x} cy=${y} r=${r} stroke-width=${edgeWidth} />
       ${badge?.timer ? timerArc(spot, badge.timer) : nothing}
@@ -189,6 +193,15 @@ function textRow(look, x, y, { text, font }) {
   return svg`<text class=${look} x=${x} y=${y} font-size=${font}>${text}</text>`;
 }
 
+/** Say that a node's disk is gone, in two rows if the node is small. @param {Circle} spot @param {string} text */
+function diskNotice({ x, y, r }, text) {
+  const rows = widthOf(text, minNodeText(r)) <= r * 1.7 ? [text] : text.split(/(?<= )/);
+  const fit = (/** @type {string} */ row) => fitted([row], r * 0.29, r * 1.7, minNodeText(r));
+  return rows.map((row, index) =>
+    textRow("value", x, y + r * (0.12 + (index - (rows.length - 1) / 2) * 0.36), fit(row)),
+  );
+}
+
 /**
  * Fit a word and a ballot into one row. Only the word is shortened.
  * @param {"promised" | "accepted"} name @param {string} ballot @param {number} r @param {number} width
@@ -196,7 +209,7 @@ function textRow(look, x, y, { text, font }) {
 function wordBefore(name, ballot, r, width) {
   const choices = [texts[name], texts.short[name], ""];
   const wordings = choices.map((word) => `${word} ${ballot}`);
-  const { text, font } = fitted(wordings, wordSize(r), width);
+  const { text, font } = fitted(wordings, wordSize(r), width, minNodeText(r));
   return { word: choices[wordings.indexOf(text)] ?? "", font };
 }
 
@@ -204,7 +217,7 @@ function wordBefore(name, ballot, r, width) {
 function promised({ spot: { x, y, r }, memory, disk, showsBallots }) {
   const top = y - r * 0.14;
   if (memory.promised === NO_BALLOT)
-    return textRow("promised minor", x, top, fitted([texts.nothingPromised], wordSize(r), r * 1.9));
+    return textRow("promised minor", x, top, fitted([texts.nothingPromised], wordSize(r), r * 1.9, minNodeText(r)));
   const ballot = showsBallots ? memory.promised : "";
   const { word, font } = wordBefore("promised", ballot, r, r * 1.8);
   return svg`<text class="promised state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top}
@@ -219,18 +232,15 @@ function accepted(timeline, { spot, memory, disk, showsBallots }) {
   const { x, y, r } = spot;
   const shown = disk.accepted ?? memory.accepted;
   if (shown === null) {
-    const noVote = fitted([texts.nothingAccepted, texts.short.nothingAccepted], wordSize(r), r * 1.75);
+    const noVote = fitted([texts.nothingAccepted, texts.short.nothingAccepted], wordSize(r), r * 1.75, minNodeText(r));
     return svg`<path class="chord" d="M${x - r} ${y + r * CHORD}h${2 * r}" />
       ${textRow("minor", x, y + r * 0.34, noVote)}`;
   }
   const text = valueText(timeline, shown.value);
-  const single = fitted([text], r * 0.29, r * 1.45);
+  const single = fitted([text], r * 0.29, r * 1.45, minNodeText(r));
   const isTooLong = single.text !== text || single.font < r * 0.19;
-  const hasRoomForTwo = r * 0.21 >= MIN_TEXT_PX;
-  const rows =
-    timeline.multi && isTooLong && hasRoomForTwo
-      ? halves(text).map((half, index) => fitted([half], r * 0.19, r * (index === 0 ? 1.6 : 1.3)))
-      : [single];
+  const hasRoomForTwo = r * BATCH_ROW >= MIN_BATCH_PX;
+  const rows = timeline.multi && isTooLong && hasRoomForTwo ? twoRows(text, r) : [single];
   const size = Math.min(...rows.map(({ font }) => font));
   const unsaved = memory.accepted?.ballot === disk.accepted?.ballot ? null : memory.accepted;
   const tone = disk.accepted === null ? "volatile" : "on-value";
@@ -248,7 +258,7 @@ function accepted(timeline, { spot, memory, disk, showsBallots }) {
   const { word, font } = wordBefore("accepted", ballot, r, r * 1.72);
   const valueRows = rows.map(
     ({ text: row }, index) =>
-      svg`<text class="value ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.44 + index * 0.21 : 0.56)}
+      svg`<text class="value ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.44 + index * BATCH_ROW : 0.56)}
         font-size=${size}>${row}</text>${row.endsWith(" ") ? " " : nothing}`,
   );
   return svg`
@@ -257,6 +267,17 @@ function accepted(timeline, { spot, memory, disk, showsBallots }) {
     <text class="state ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.21 : 0.26)}
       font-size=${font}>${word} <tspan>${ballot}</tspan></text>
     ${valueRows}`;
+}
+
+/** Fit a batch's name into two rows. If its halves do not fit, fill the first row. @param {string} text @param {number} r */
+function twoRows(text, r) {
+  const widths = [r * 1.6, r * 1.3];
+  const even = halves(text);
+  const minSize = Math.min(MIN_TEXT_PX, r * BATCH_ROW);
+  const start = startWithin(text, minSize, widths[0]);
+  const fits = even.every((half, index) => widthOf(half, minSize) <= widths[index]);
+  const rows = fits ? even : [start, text.slice(start.length)];
+  return rows.map((row, index) => fitted([row], r * 0.19, widths[index], minSize));
 }
 
 /**

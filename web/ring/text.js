@@ -15,19 +15,21 @@ export function widthOf(text, size) {
 }
 
 /**
- * Fit a text into `width`, in the largest font up to `size` that is still legible. If that is not enough, use a shorter
+ * Fit a text into `width`, in the largest font between `minSize` and `size`. If that is not enough, use a shorter
  * wording, and finally cut that off.
  * @param {string[]} wordings from the longest to the shortest @param {number} size @param {number} width
  */
-export function fitted(wordings, size, width) {
-  const text = wordings.find((one) => widthOf(one, MIN_TEXT_PX) <= width);
-  if (text === undefined) return { text: cutOff(wordings[wordings.length - 1], width), font: MIN_TEXT_PX };
-  return { text, font: Math.max(size * Math.min(1, width / Math.max(widthOf(text, size), 1)), MIN_TEXT_PX) };
+export function fitted(wordings, size, width, minSize = MIN_TEXT_PX) {
+  const text = wordings.find((one) => widthOf(one, minSize) <= width);
+  if (text !== undefined)
+    return { text, font: Math.max(size * Math.min(1, width / Math.max(widthOf(text, size), 1)), minSize) };
+  const start = startWithin(wordings[wordings.length - 1], minSize, width - widthOf("…", minSize));
+  return { text: `${start.trimEnd()}…`, font: minSize };
 }
 
-/** @param {string} text @param {number} width */
-function cutOff(text, width) {
+/** Return as much of a text as fits into `width`. @param {string} text @param {number} size @param {number} width */
+export function startWithin(text, size, width) {
   const letters = [...text];
-  while (letters.length > 1 && widthOf(`${letters.join("")}…`, MIN_TEXT_PX) > width) letters.pop();
-  return `${letters.join("").trimEnd()}…`;
+  while (letters.length > 1 && widthOf(letters.join(""), size) > width) letters.pop();
+  return letters.join("");
 }
