@@ -7,7 +7,7 @@ import { isList } from "../learn/list.js";
 import { holdFocus, isFocusFree } from "../utils/focus.js";
 
 /** The first of these that the page has is the start of its view. */
-const STARTS = ["#sheet-title", "#guide-title", "#challenge-title", "main > .start", "main > .show", "main"];
+const STARTS = ["#sheet-title", "#guide-title", "#challenge-title", "section.start", "section.show", "main"];
 
 /** Return a text that changes with every navigation. @param {App} app */
 function viewOf(app) {
@@ -66,6 +66,8 @@ export function makeFocus({ get, update }) {
   }
 
   document.addEventListener("focusin", uncover);
+  // Until the focus has been used, Tab must start at the top of the page.
+  document.addEventListener("focusin", () => window.addEventListener("hashchange", restoreAfterLink), { once: true });
   document.addEventListener("click", clicked);
   return { drawn };
 }
@@ -75,6 +77,11 @@ export function focusedControl() {
   const focused = document.activeElement;
   if (focused === document.body) return null;
   return focused?.closest(".menu-place")?.querySelector("button") ?? focused;
+}
+
+/** The browser clears the focus when it follows a link or the history to another fragment. */
+function restoreAfterLink() {
+  if (document.activeElement === document.body) focusStart();
 }
 
 function focusStart() {
