@@ -24,6 +24,8 @@ export function makeFocus({ get, update }) {
   let opener = null;
   /** Whether the focus must leave the header with the next render. */
   let leavesHeader = false;
+  /** Whether a pointer opened the menu, so that the focus must leave the header when the menu closes. */
+  let isMenuByPointer = false;
 
   /** Close the menu or the sheet if it covers the focused element. */
   function uncover() {
@@ -34,10 +36,14 @@ export function makeFocus({ get, update }) {
 
   /** Shortcuts do not fire from the header, so the focus stays there only for a tool that was used by keyboard. @param {MouseEvent} event */
   function clicked({ target, detail }) {
-    const button = /** @type {Element} */ (target).closest(".line button:not([aria-haspopup])");
-    if (button === null) return;
+    const control = /** @type {Element} */ (target).closest(".line :is(button, a)");
+    if (control === null) return;
     const isByPointer = detail > 0;
-    leavesHeader = isByPointer || button.matches("nav button:not([aria-expanded])");
+    if (control.matches("[aria-haspopup]")) isMenuByPointer = isByPointer;
+    else if (control.matches("button"))
+      leavesHeader = isByPointer || control.matches("nav button:not([aria-expanded])");
+    // A link opens another tab, so no render follows.
+    else if (isByPointer) focusStart();
   }
 
   /**
@@ -50,6 +56,7 @@ export function makeFocus({ get, update }) {
     const hasOpened = app.sheet !== null && app.sheet !== last.sheet;
     const hasClosed = app.sheet === null && (last.sheet !== null || (last.menu && !app.menu));
     const hasNavigated = shown.view !== last.view;
+    if (isMenuByPointer && last.menu && !app.menu) leavesHeader = true;
     if (hasOpened || (app.menu && !last.menu)) opener = before;
     if (leavesHeader || (hasNavigated && !hasOpened)) opener = null;
 

@@ -59,6 +59,37 @@ def test_shortcuts_do_not_fire_from_the_header_but_work_after_a_click_in_it(visi
     expect(node(page, "n1")).to_have_attribute("aria-pressed", "true")
 
 
+def test_a_dismissed_menu_returns_the_focus_only_if_it_was_opened_by_keyboard(visit):
+    page = visit("#story=tour", viewport=SIZES["phone"])
+    ready(page)
+    more = header_button(page, "More")
+    more.press("Enter")
+    expect(page.locator(".line .menu")).to_be_visible()
+    page.keyboard.press("Escape")
+    expect(page.locator(".line .menu")).to_have_count(0)
+    expect(more).to_be_focused()
+
+    more.click()
+    expect(page.locator(".line .menu")).to_be_visible()
+    page.keyboard.press("Escape")
+    expect(page.locator(".line .menu")).to_have_count(0)
+    page.keyboard.press("d")
+    expect(page.locator(".deep")).to_be_visible()
+
+
+def test_shortcuts_work_after_a_click_on_the_link_to_the_manual(visit):
+    page = visit("#story=tour")
+    ready(page)
+    # Only a static site has this attribute. The link appears with the next render.
+    page.evaluate("document.documentElement.dataset.manual = './'")
+    page.keyboard.press("ArrowRight")
+    with page.expect_popup() as popup:
+        page.locator(".line").get_by_role("link").click()
+    popup.value.close()
+    page.keyboard.press("d")
+    expect(page.locator(".deep")).to_be_visible()
+
+
 def test_a_sheet_takes_the_focus_returns_it_and_never_covers_it(visit):
     page = visit("#story=tour")
     ready(page)
