@@ -33,6 +33,8 @@ export const MIN_TEXT_PX = 10;
 export const minNodeText = (r) => Math.min(MIN_TEXT_PX, r / 3);
 /** The width that a tag's usual texts need in the smallest font. */
 const TAG_PX = 112;
+/** The width, in radii, that the layout keeps free for a tag. Reserving `TAG_PX` would shrink the nodes on a short phone. */
+const TAG_RADII = 2.1;
 /** An external client has no acceptor state, so its circle is smaller. */
 const GUEST_SCALE = 0.62;
 /** The ring may become an ellipse with up to this ratio, to use a space that is not square. */
@@ -61,14 +63,14 @@ export function geometry(width, height, lanes, picker = null) {
     const r = Math.min(width, height - top) * fraction;
     const seats = seated(lanes, r, { x: width / 2, y: (height + top) / 2, width: width - 2 * margin, height: height - top - 2 * margin });
     const isClear = [...seats.spots.values()].every((spot) =>
-      corners.every((box) => gapTo(box, spot) > margin / 2 && !overlap(box, { x: spot.x, y: spot.y - spot.r, width: tagWidth(spot), height: margin * 2 })),
+      corners.every((box) => gapTo(box, spot) > margin / 2 && !overlap(box, { x: spot.x, y: spot.y - spot.r, width: spot.r * TAG_RADII, height: margin * 2 })),
     );
     if (isClear || top > Math.max(corner.height, right.height) + margin) return { width, height, r, font, tagFont: Math.max(Math.min(font * 0.88, r * 0.25), minNodeText(r)), margin, small, corners, ...seats };
   }
 }
 
 /** The maximum width of a tag on a node's edge. On a small node, it extends into the margin. @param {Circle} spot */
-export const tagWidth = ({ r }) => Math.max(r * 2.1, Math.min(2 * (r + MIN_FONT_PX), TAG_PX));
+export const tagWidth = ({ r }) => Math.max(r * TAG_RADII, Math.min(2 * (r + MIN_FONT_PX), TAG_PX));
 
 /** Spread the nodes over an ellipse that fills `area`. @param {string[]} lanes @param {number} r @param {Box} area */
 function seated(lanes, r, area) {
