@@ -5,12 +5,12 @@ from typing import Any
 
 from orchestrator.utils._permissions import read_problem
 from orchestrator.utils.paths import Places
-from orchestrator.web.files import list_runs
+from orchestrator.web import files
 
 
 def run_list(logs: Path) -> dict[str, Any]:
     """Return the runs in a directory, with ``read_problem`` if some of them cannot be read."""
-    content: dict[str, Any] = {"runs": list_runs(logs)}
+    content: dict[str, Any] = {"runs": files.list_runs(logs)}
     # The list includes runs that were renamed, so a name need not start with a date.
     if problem := read_problem(Places(logs.parent), logs, "[!.]*/", "[!.]*/verdict.json"):
         # A path may contain a lone surrogate, which cannot be encoded as UTF-8.
