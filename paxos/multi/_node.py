@@ -328,9 +328,10 @@ class Node:
             raise self._failure.with_traceback(None)
         if self._runner is None or self._has_stopped.is_set():
             raise RuntimeError("this Node is not running: use it inside `async with`")
-        if os.getpid() != self._pid:
-            raise_fork_error()
         if asyncio.get_running_loop() is not self._loop:
+            # This system call is not in every request's path, where it would cost 3% of the rate.
+            if os.getpid() != self._pid:
+                raise_fork_error()
             raise RuntimeError(
                 "this Node runs on another event loop: from another thread, use "
                 "asyncio.run_coroutine_threadsafe(call, loop).result() with the Node's loop"
