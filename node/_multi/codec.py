@@ -9,10 +9,12 @@ so they need no escaping::
 
 Incoming bytes either become a message that the core can handle, or raise ``WireError``. A member
 that sends a well-formed lie is not detected, because Paxos assumes that members do not lie.
+
+To add a field, follow the recipe "A message field" in ``docs/internals/extending.md``.
 """
 
 import json
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from typing import Any, Final
 
 from node._multi.snapshots import check_store, snapshot_limit_bytes
@@ -43,22 +45,27 @@ therefore exhaust the leader's memory. A node that really is this far behind cat
 gets a Commit.
 """
 
-_FIELDS: Final = {
-    "prepare": {"ballot"},
-    "promise": {"ballot", "accepted", "last"},
-    "accept": {"ballot", "chosen"},
-    "accepted": {"ballot"},
-    "nack": {"ballot", "promised"},
-    "commit": {"ballot"},
-    "have": {"lacks"},
-    "entries": {"more"},
-    "snapshot": set(),
-    "forward": {"relayed", "hop_count"},
-    "prevote": {"hop_count"},
-    "route": {"ballot", "path", "is_cut_off", "votes"},
-    "ping": {"offset", "offered_bytes"},
-    "pong": {"offset", "source"},
+_FIELD_AFTER_HEADER: Final = {
+    "accept": "value",
+    "entries": "values",
+    "snapshot": "store",
+    "forward": "commands",
 }
+
+
+def _header_fields(message_class: type[Message]) -> set[str]:
+    kind = KINDS[message_class]
+    names = {field.name for field in fields(message_class)}
+    names -= {"slot", _FIELD_AFTER_HEADER.get(kind)}
+    return names | {"relayed"} if message_class is messages.Forward else names
+
+
+_FIELDS: Final = {kind: _header_fields(message_class) for message_class, kind in KINDS.items()}
+"""The fields that each kind's header must have, besides ``kind`` and ``slot``.
+
+They come from the classes, so if ``encode`` omits a new field, the receiver rejects the message
+instead of using the field's default.
+"""
 _KINDS_WITH_APPLIED_SLOT: Final = ("have", "forward", "ping", "pong", "prevote", "route")
 _LINE_COUNTS: Final = {"accept": 1, "snapshot": 1, "forward": 1}
 _decode_json: Final = json.JSONDecoder().decode
@@ -254,8 +261,8 @@ def _header(data: bytes) -> dict[str, Any]:
     wanted = {"kind", "slot", *_FIELDS[kind]}
     if header.keys() != wanted:
         raise WireError("bad message", f"{kind} must have the fields {', '.join(sorted(wanted))}")
-    fields: dict[str, Any] = header
-    return fields
+    checked: dict[str, Any] = header
+    return checked
 
 
 def _pair(ballot: Ballot) -> tuple[int, int]:
