@@ -47,6 +47,7 @@ _NOTHING_TO: Final = {
 }
 _IN_ONE_INSTANCE: Final = frozenset({"propose", "failpoint", "deliver", "fire", "next_round"})
 _DISK_FAULTS: Final = frozenset({"disk_fault", "new_disk"})
+_CUT_STATES: Final = {"isolate": "isolated", "cut": "cut"}
 _DOING: Final = {
     "restore_disk": "restore the disk of",
     "failpoint": "arm a failpoint at",
@@ -429,25 +430,39 @@ def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
         # A new partition replaces the old one.
         healed = Step(do.Heal((cut.name,)))
         return [_heal(Order(healed, ()), do.Heal((cut.name,)), situation), order]
-    ends = cut.groups[0] if cut.fault == "isolate" else cut.pairs(situation.members)[0]
-    name = f"{cut.fault} {'-'.join(ends)}"
+    # A link has the same name whichever end the command gives first.
+    nodes = cut.pairs(situation.members)[0] if cut.fault == "cut" else order.file[0][cut.fault]
+    target = nodes if isinstance(nodes, str) else "-".join(nodes)
+    name = f"{cut.fault} {target}"
     if name in situation.in_force:
-        state = "isolated" if cut.fault == "isolate" else "cut"
-        raise Refusal(409, f"{'-'.join(ends)} is already {state}.")
-    step = replace(order.step, action=replace(cut, name=name))
-    # A scenario allows only one ``cut`` and one ``isolate`` at a time, so a second fault of the
-    # same kind is exported as message filter rules.
+        if state := _CUT_STATES.get(cut.fault):
+            raise Refusal(409, f"{target} is already {state}.")
+        raise Refusal(409, f"A fault named {name!r} is already active.")
+    named = replace(cut, name=name)
+    step = replace(order.step, action=named)
+    # A scenario allows only one cut of each kind at a time, so a second cut of the same kind is
+    # exported as message filter rules.
     alone = all(cut.fault not in fault.file_names for fault in situation.in_force.values())
-    return [Order(step, order.file if alone else _as_rules(name, ends))]
+    return [Order(step, order.file if alone else _as_rules(named, situation.members))]
 
 
-def _as_rules(name: str, ends: Sequence[str]) -> tuple[Mapping[str, Any], ...]:
-    out: dict[str, Any] = {"name": name, "from": ends[0]}
-    back: dict[str, Any] = {"name": f"{name} back", "to": ends[0]}
-    if len(ends) == 2:
-        out["to"] = ends[1]
-        back["from"] = ends[1]
-    return ({"cut_one_way": out}, {"cut_one_way": back})
+def _as_rules(cut: do.Cut, members: tuple[str, ...]) -> tuple[Mapping[str, Any], ...]:
+    """Return ``cut_one_way`` steps that block both directions of exactly the cut's links."""
+    pairs = set(map(frozenset, cut.pairs(members)))
+    rules: list[dict[str, Any]] = []
+    # A node that is alone in the first group goes first, so that an isolation needs only two rules.
+    for node in sorted(members, key=lambda member: (member,) not in cut.groups[:1]):
+        peers = [peer for peer in members if {node, peer} in pairs]
+        if not peers:
+            continue
+        pairs -= {frozenset((node, peer)) for peer in peers}
+        name = f"{cut.name} at {node}" if rules else cut.name
+        out: dict[str, Any] = {"name": name, "from": node}
+        back: dict[str, Any] = {"name": f"{name} back", "to": node}
+        if len(peers) < len(members) - 1:
+            out["to"] = back["from"] = peers[0] if len(peers) == 1 else peers
+        rules += out, back
+    return tuple({"cut_one_way": rule} for rule in rules)
 
 
 def _heal(order: Order, heal: do.Heal, situation: Situation) -> Order:

@@ -8,9 +8,10 @@ from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
 from orchestrator.backends.base import Condition
+from orchestrator.live import commands
 from orchestrator.live.scenario_export import Notes, as_yaml
 from orchestrator.live.wait_conditions import Seen, Sight, Waits, cut_off
-from paxos.scenario import Lines, learners
+from paxos.scenario import Lines, Names, Step, learners, read_step
 from paxos.scenario import model as do
 from tests.support.web.server import recorded
 
@@ -156,3 +157,48 @@ class TestYaml:
         """A value may contain characters that YAML treats as line breaks."""
         data = {"title": f"Live: propose {text} at n1", "steps": [{"propose": {"value": text}}]}
         assert YAML(typ=kind, pure=True).load(as_yaml(data)) == data
+
+
+def second_cut(cut: do.Cut, argument: Any, members: tuple[str, ...] = FIVE) -> commands.Order:
+    """Return the order for a cut while another cut of the same kind is active."""
+    first = commands.InForce(cut, (cut.fault,))
+    situation = commands.Situation(members, {}, hurts_disks=False, in_force={"first": first})
+    (order,) = commands._cut(commands.Order(Step(cut), ({cut.fault: argument},)), cut, situation)
+    return order
+
+
+class TestSecondCut:
+    @given(st.lists(st.lists(st.sampled_from(FIVE), min_size=1, unique=True).map(tuple)))
+    @example([("n1", "n2", "n3"), ("n3", "n4", "n5")])
+    def test_any_kind_is_exported_as_rules_for_exactly_its_links(
+        self, groups: list[tuple[str, ...]]
+    ) -> None:
+        cut = do.Cut("bridge", "bridge", tuple(groups))
+        names = Names(FIVE, ("live-1",), False)
+        rules = [read_step(step, names).action for step in second_cut(cut, "n3").file]
+        blocked = [way for rule in rules for way in rule.ways(FIVE)]
+        assert sorted(blocked) == sorted(
+            way for a, b in cut.pairs(FIVE) for way in [(a, b), (b, a)]
+        )
+        assert all(rule.loses_all for rule in rules)
+        assert len({rule.name for rule in rules}) == len(rules)
+
+    @pytest.mark.parametrize(
+        ("argument", "name"), [("n3", "bridge n3"), (["n4", "n2"], "bridge n4-n2")]
+    )
+    def test_any_kind_is_named_after_its_argument(self, argument: Any, name: str) -> None:
+        cut = do.Cut("bridge", "bridge", (FIVE[:3], FIVE[2:]))
+        assert second_cut(cut, argument).step.action.name == name
+
+    @pytest.mark.parametrize("members", [FIVE, FIVE[:2]])
+    def test_isolation_is_exported_as_two_rules(self, members: tuple[str, ...]) -> None:
+        assert second_cut(do.Cut.isolation("isolate", "n2", members), "n2", members).file == (
+            {"cut_one_way": {"name": "isolate n2", "from": "n2"}},
+            {"cut_one_way": {"name": "isolate n2 back", "to": "n2"}},
+        )
+
+    def test_link_is_exported_as_two_rules(self) -> None:
+        assert second_cut(do.Cut.link("cut", "n4", "n2", FIVE), ["n4", "n2"]).file == (
+            {"cut_one_way": {"name": "cut n2-n4", "from": "n2", "to": "n4"}},
+            {"cut_one_way": {"name": "cut n2-n4 back", "to": "n2", "from": "n4"}},
+        )
