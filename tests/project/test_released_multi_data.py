@@ -18,7 +18,7 @@ from orchestrator.web.assets.stories import story_files
 from paxos.events import encode
 from paxos.events._multi.slots import parse_slot
 from paxos.judging import judge_path
-from tests.released import library, library_nodes
+from tests.released import library, library_members, library_nodes
 from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import as_released, lines_of, play_scenario, recorded
 from tests.released.played_multi import recipe_outcome, replies, scenario_outcome, served_store
@@ -35,6 +35,7 @@ since_0_7 = pytest.mark.parametrize("release", FOLDERS[4:], ids=lambda path: pat
 since_0_8 = pytest.mark.parametrize("release", FOLDERS[5:], ids=lambda path: path.parent.name)
 since_0_9 = pytest.mark.parametrize("release", FOLDERS[6:], ids=lambda path: path.parent.name)
 since_0_10 = pytest.mark.parametrize("release", FOLDERS[7:], ids=lambda path: path.parent.name)
+since_1_1 = pytest.mark.parametrize("release", FOLDERS[11:], ids=lambda path: path.parent.name)
 COMPLETE_LIVE_RUNS = ("live-new", "live-leases", "live-revisions", "live-outside-docker")
 
 
@@ -256,6 +257,95 @@ def test_library_nodes_continue_from_a_chosen_mark_with_learned_values(release, 
                 assert reply.result == sha256(commands).hexdigest().encode()
 
     asyncio.run(main())
+
+
+def run_changed_cluster(release, name, root, scenario):
+    """Run a coroutine function on a stored cluster whose members have changed, or are changing."""
+    unpack_disks(release, name, root)
+    assert all(b'"version":9' in library_members.stored_bytes(path) for path in root.iterdir())
+
+    async def main():
+        async with library_members.open_cluster(root, recorded(release, "members")[name]) as made:
+            await scenario(made)
+
+    asyncio.run(main())
+
+
+def addresses_of(*numbers):
+    return {number: library_members.ADDRESSES[number] for number in numbers}
+
+
+@since_1_1
+@pytest.mark.parametrize("name", ["members-store", "members-machine"])
+def test_changed_cluster_keeps_its_data_and_members(release, name, tmp_path):
+    """Only one founder runs, so each request needs the added n4, and n5's replacement disk."""
+
+    async def scenario(cluster):
+        for word in ("quince", "fig"):
+            await cluster.start(2, 4, 5)
+            await cluster.write(word, at=4)
+            for number, node in cluster.nodes.items():
+                await cluster.assert_has_all_words(at=number)
+                assert node.members == addresses_of(2, 3, 4, 5, 6)
+                assert (node.voters, node.votes) == ([2, 3, 4, 5], True)
+            await cluster.stop(2, 4, 5)
+
+    run_changed_cluster(release, name, tmp_path, scenario)
+
+
+@since_1_1
+@pytest.mark.parametrize("name", ["members-store", "members-machine"])
+def test_stored_ticket_takes_up_an_open_invitation(release, name, tmp_path):
+    async def scenario(cluster):
+        stored_tickets = dict(cluster.tickets)
+        await cluster.start(3, 4, 5, 6)
+        await cluster.write("quince", at=6)
+        await cluster.assert_has_all_words(at=6)
+        assert (cluster.nodes[6].voters, cluster.nodes[6].votes) == ([2, 3, 4, 5, 6], True)
+        await cluster.invite(6, at=3)
+        assert cluster.tickets == stored_tickets
+
+    run_changed_cluster(release, name, tmp_path, scenario)
+
+
+@since_1_1
+@pytest.mark.parametrize("name", ["members-store", "members-machine"])
+def test_removed_nodes_stay_removed(release, name, tmp_path):
+    """n1 was a founder, and n7 was only invited."""
+
+    async def scenario(cluster):
+        await cluster.start(1)
+        assert (cluster.nodes[1].votes, cluster.nodes[1].voters) == (False, [2, 3, 4, 5])
+        await cluster.start(2, 3, 4)
+        for number, address in addresses_of(1, 7).items():
+            reply = await cluster.nodes[2].add(number, address, timeout_ms=library_nodes.TIMEOUT_MS)
+            assert (reply.status, "removed" in reply.reason) == ("failed", True)
+
+    run_changed_cluster(release, name, tmp_path, scenario)
+
+
+@since_1_1
+@pytest.mark.parametrize(
+    ("command", "members", "voters"),
+    [("invite", (1, 2, 3, 4), [1, 2, 3]), ("retire", (1, 2), [1, 2])],
+    ids=["invite", "retire"],
+)
+def test_stored_votes_for_a_change_take_effect(release, command, members, voters, tmp_path):
+    """A majority has accepted the change, so it is chosen, but no node has applied it."""
+    name = f"members-vote-{command}"
+    for node in ("n1", "n2"):
+        assert (
+            "addresses" not in recorded(release, "disks")[f"{name}/{node}"]["checkpoint"]["store"]
+        )
+
+    async def scenario(cluster):
+        await cluster.start(1, 2)
+        await cluster.write("quince", at=2)
+        await cluster.assert_has_all_words(at=2)
+        node = cluster.nodes[2]
+        assert (node.members, node.voters) == (addresses_of(*members), voters)
+
+    run_changed_cluster(release, name, tmp_path, scenario)
 
 
 # --- runs ----------------------------------------------------------------------------------

@@ -12,6 +12,8 @@ const catalogue = JSON.parse(readFileSync(new URL("../../paxos/events/catalogue.
 const written = moments.map(async ({ recipe, source = null, at, instance, slot }) => {
   const multi = slot === undefined ? null : { name: slot, linkedAt: () => at };
   const app = { source, instance, cursor: 1, timeline: { nameOf: () => at, multi } };
+  // web/app/address.js builds this link in the same way, but needs a browser.
+  if (source?.kind === "live") return momentHash(app, `live&run=${encodeURIComponent(source.name)}`);
   return recipe ? momentHash(app, `sandbox=${await packRecipe(recipe)}`) : hashOf(app);
 });
 const read = links.map(async (link) => {

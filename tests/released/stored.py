@@ -263,6 +263,34 @@ STAGED: Final[Scenario] = {
     "notice": "A proposer may skip rounds.",
 }
 
+STEPS_BY_NODE_STATE: Final[list[dict[str, Any]]] = [
+    {"start": "n3"},
+    {"resume": "n3"},
+    {"pause": "n3"},
+    {"pause": "n3"},
+    {"stop": "n3"},
+    {"stop": "n3"},
+    {"kill": "n3"},
+    {"power_loss": "n3"},
+    {"start": "n3"},
+    {"start": "all"},
+]
+"""Each step in a state in which it has no effect, and ``stop`` for a paused node."""
+
+NODE_STATES: Final[Scenario] = {
+    "version": 1,
+    "title": "Steps without effect, and a paused node that is stopped",
+    "nodes": 3,
+    "steps": [
+        *STEPS_BY_NODE_STATE,
+        {"propose": {"at": "n3", "value": "apple"}},
+        {"learned": {"by": "all", "value": "apple"}},
+    ],
+    "expectations": [{"answer": {"of": "apple", "outcome": "ok"}}],
+    "must_happen": [{"fact": "n3 exited", "lines": {"event": "node_exited", "of": "n3"}}],
+    "notice": "A step without effect passes.",
+}
+
 SCENARIOS: Final = {
     "every-verb": EVERY_VERB,
     "by-hand": BY_HAND,
@@ -272,6 +300,7 @@ SCENARIOS: Final = {
     "quorums": QUORUMS,
     "stops": STOPS,
     "staged": STAGED,
+    "node-states": NODE_STATES,
 }
 """The scenarios, by file name."""
 

@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from paxos.events import line_id
 from paxos.sandbox.recipe import MOST_LINES
-from tests.released.stored import Recipe, Scenario, in_full
+from tests.released.stored import STEPS_BY_NODE_STATE, Recipe, Scenario, in_full
 from tests.support.core.sandbox_recipes import fork, lines_of, played, recipe
 
 VARIANT: Final = "no-sessions"
@@ -293,6 +293,26 @@ LEADER_AS_TARGET: Final[Scenario] = {
     "notice": "The cluster accepts writes after all its nodes have restarted.",
 }
 
+NODE_STATES: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "Steps without effect, and a wait for a new leader",
+    "nodes": 3,
+    "pre_vote": True,
+    "steps": [
+        *STEPS_BY_NODE_STATE,
+        _put("fruit", "apple"),
+        {"applied": {}},
+        {"kill": "n1"},
+        _put("fruit", "pear", "n2", name="later", background=True, timeout_ms=60_000),
+        {"wait": {"event": "leader_elected"}, "new": True},
+        {"await": ["later"]},
+    ],
+    "expectations": [{"answer": {"of": "later", "outcome": ["ok"]}}],
+    "must_happen": [{"fact": "n3 exited", "lines": {"event": "node_exited", "of": "n3"}}],
+    "notice": "A step without effect passes, and another node takes over from n1.",
+}
+
 SCENARIOS: Final = {
     "store": STORE,
     "faults": FAULTS,
@@ -304,6 +324,7 @@ SCENARIOS: Final = {
     "without-pre-vote": WITHOUT_PRE_VOTE,
     "forced-election": FORCED_ELECTION,
     "leader-as-target": LEADER_AS_TARGET,
+    "node-states": NODE_STATES,
 }
 """The scenarios, by file name."""
 

@@ -19,6 +19,7 @@ from paxos.scenario.verb import Place
 from tests.released import stored_multi
 from tests.released.lab_home import install_runs, lab
 from tests.released.library import write_library_data
+from tests.released.library_members import write_member_data
 from tests.released.library_nodes import write_node_data
 from tests.released.played import lines_of
 from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
@@ -59,6 +60,7 @@ def write_multi_data(made: Path, home: Path, containers: Path) -> None:
     write_rows(made / "served.json", served)
     write_library_data(made)
     write_node_data(made)
+    write_member_data(made)
     copy_container_runs(containers, made)
     _write_histories(made, home / "histories")
     write_parts(made, home / "parts", stored_multi.LIVE_PARTS, *MULTI)
@@ -185,15 +187,17 @@ def _write_histories(made: Path, home: Path) -> None:
 
 
 def _write_recipes_and_links(made: Path, logs: Path) -> None:
-    """Record the outcome of each recipe, and links into the recipes, a story and a stored run."""
+    """Record the outcome of each recipe, and links into the recipes, a story and a live run."""
     outcomes, moments = {}, {}
     for name, recipe in stored_multi.recipes().items():
         lines, outcomes[name] = recipe_outcome(recipe)
         moments[name] = {"recipe": recipe, **_moment(lines)}
     stored = install_runs(made, logs)["live-replaced"]
+    stored_log = (logs / stored / "events.jsonl").read_bytes()
     for kind, name, log in (
         ("story", STORY, story_files(STORY)["events.jsonl"]),
-        ("run", stored, (logs / stored / "events.jsonl").read_bytes()),
+        ("run", stored, stored_log),
+        ("live", stored, stored_log),
     ):
         moments[kind] = {"source": {"kind": kind, "name": name}, **_moment(lines_of(log))}
     write_rows(made / "recipes.json", outcomes)
