@@ -9,6 +9,7 @@ user.
 import itertools
 import re
 from collections.abc import Mapping, Sequence
+from copy import copy
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
@@ -460,7 +461,9 @@ def _as_rules(cut: do.Cut, members: tuple[str, ...]) -> tuple[Mapping[str, Any],
         out: dict[str, Any] = {"name": name, "from": node}
         back: dict[str, Any] = {"name": f"{name} back", "to": node}
         if len(peers) < len(members) - 1:
-            out["to"] = back["from"] = peers[0] if len(peers) == 1 else peers
+            out["to"] = peers[0] if len(peers) == 1 else peers
+            # A shared list would be written as a YAML alias.
+            back["from"] = copy(out["to"])
         rules += out, back
     return tuple({"cut_one_way": rule} for rule in rules)
 

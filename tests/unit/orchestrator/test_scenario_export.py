@@ -175,7 +175,9 @@ class TestSecondCut:
     ) -> None:
         cut = do.Cut("bridge", "bridge", tuple(groups))
         names = Names(FIVE, ("live-1",), False)
-        rules = [read_step(step, names).action for step in second_cut(cut, "n3").file]
+        steps = list(second_cut(cut, "n3").file)
+        assert "&" not in as_yaml({"steps": steps}), "a reader should not meet YAML aliases"
+        rules = [read_step(step, names).action for step in steps]
         blocked = [way for rule in rules for way in rule.ways(FIVE)]
         assert sorted(blocked) == sorted(
             way for a, b in cut.pairs(FIVE) for way in [(a, b), (b, a)]
