@@ -23,9 +23,10 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``replica``: one node with all of these roles; the driver's entry point.
 - ``without_pre_vote``: the simpler election of manual delivery, the model checker and the broken
   variants.
-- ``outbox``, ``link``, ``admission``: flow control, which bounds what is on its way to each peer
-  and to the leader. It surrounds the roles, and none of them calls it.
-- ``transfer``, ``source``, ``poll``: flow control for a node that is far behind.
+- ``outbox``, ``admission``: flow control, which bounds what is on its way to each peer and to the
+  leader. It surrounds the roles, and none of them calls it.
+- ``peer_progress``, ``link``, ``back_off``: the outbox's state for one peer.
+- ``source``, ``poll``: flow control at a node that is far behind.
 - ``messages``, ``effects``, ``records``, ``commands``: data types.
 - ``context``, ``limits``: settings and limits.
 - ``long_json``: fast encoding of long values.

@@ -1,12 +1,15 @@
-"""The accounts of flow control for one peer: what is in flight, and what must wait.
+"""The bytes in flight to one peer, the items that must wait, and when to send the peer a Ping.
 
-A node numbers the bytes that it sends to a peer. A ``Ping`` carries that count, and the peer's
-``Pong`` confirms it: on a link that keeps the order, everything before the Ping has arrived or is
-lost. On a network that reorders messages, this merely allows some needless copies.
+A node numbers the bytes that it sends to a peer. A ``Ping`` carries that count, its *offset*, and
+the peer's ``Pong`` confirms it: on a link that keeps the order, everything before the Ping has
+arrived or is lost. On a network that reorders messages, this merely allows some needless copies.
 
-An *item* names what a message carries: a slot's number, a command's name, or a word.
+An *item* names what a message carries: a slot's number, a command's name, or a word such as
+``"snapshot"``. An item is in one of these states, or in the last two at once if a copy must wait:
 
-**Invariant:** once a peer has confirmed everything that was sent, nothing counts as in flight.
+- *idle*: it was never sent, or its bytes are confirmed. It may be sent unless the link is full.
+- *in flight*: it was sent, and its bytes are not confirmed yet. Only a small copy may be sent.
+- *withheld*: it could not be sent. After the next Pong, the outbox sends it if it is still needed.
 """
 
 from collections.abc import Hashable
@@ -14,14 +17,10 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from paxos._multi.limits import Limits
-from paxos._multi.messages import Entries, Message, Promise, payload_bytes
-from paxos.protocol import Ballot
+from paxos._multi.messages import Entries, Message, payload_bytes
 
 _HEADER_BYTES: Final = 100
 """The estimated size of a message without its commands."""
-_SILENT_RESEND_COUNT: Final = 8
-_SILENT_INTERVAL_COUNT: Final = 16
-_MAX_SNAPSHOT_DOUBLING_COUNT: Final = 6
 
 
 def message_bytes(message: Message) -> int:
@@ -31,47 +30,60 @@ def message_bytes(message: Message) -> int:
 
 @dataclass(slots=True)
 class Link:
-    """The traffic to one peer. Each offset counts bytes since this node started.
+    """The traffic to one peer. Other classes read these fields, and only this class changes them.
 
     Attributes:
-        end_offsets: the offset at which each item in flight ends.
-        withheld: the items to send after the next Pong if the peer still needs them, oldest first.
-        is_blocked: whether something was withheld in the current step.
-        repeated_bytes: the size of the items in flight that the current step has sent again.
-        may_repeat_ping: whether a timer has fired or the peer was heard since the last Ping.
-        resend_count: how often the leader has repeated messages since it last heard the peer.
-        waited_ms: the time since it last did so.
-        reported: the ballot and the first slot of the furthest Promise that the peer has asked for.
-        snapshot_slot: the slot of the last snapshot that was sent.
-        snapshot_count: how many snapshots were sent since the peer last reported that slot.
-        snapshot_delay_ms: the time until the next snapshot may be sent.
+        sent_offset: the bytes sent since this node started. It never falls.
+        confirmed_offset: the bytes that have left the link. It never falls, and is at most
+            ``sent_offset``.
+        pinged_offset: the bytes that need no further Ping, unless the last one was lost. It is at
+            most ``sent_offset``.
+        end_offsets: the offset at which each item in flight ends. Each is above
+            ``confirmed_offset`` and at most ``sent_offset``, so the table is empty once the peer
+            has confirmed everything.
+        withheld: the withheld items, oldest first. There are at most as many as a leader queues.
+        repeated_bytes: the size of the copies that the current step has sent. It is at most
+            ``limits.small_bytes``, and 0 between steps.
+        wants_ping: whether this node has begun to wait for a Pong since ``end_step`` last ran.
+        may_repeat_ping: whether a Ping may leave although no bytes were sent since the last one.
+            ``end_step`` uses this up with each Ping, which bounds the Pings to a silent peer.
     """
 
     limits: Limits
     sent_offset: int = 0
-    pinged_offset: int = 0
     confirmed_offset: int = 0
+    pinged_offset: int = 0
     end_offsets: dict[Hashable, int] = field(default_factory=dict)
     withheld: dict[Hashable, None] = field(default_factory=dict)
-    is_blocked: bool = False
     repeated_bytes: int = 0
+    wants_ping: bool = False
     may_repeat_ping: bool = False
-    resend_count: int = 0
-    waited_ms: int = 0
-    reported: tuple[Ballot, int] = (Ballot.ZERO, 0)
-    snapshot_slot: int = 0
-    snapshot_count: int = 0
-    snapshot_delay_ms: int = 0
 
-    # --- bytes in flight --------------------------------------------------------------
+    def reconnected(self) -> "Link":
+        """Return the link of a new connection, on which nothing is in flight or withheld.
+
+        The offsets continue, so that a late Pong from the old connection confirms nothing.
+        """
+        offset = self.sent_offset
+        return Link(self.limits, sent_offset=offset, confirmed_offset=offset, pinged_offset=offset)
 
     @property
     def in_flight_bytes(self) -> int:
         """The bytes that were sent and are not confirmed yet."""
         return self.sent_offset - self.confirmed_offset
 
+    def is_in_flight(self, item: Hashable) -> bool:
+        """Return whether an item was sent and is not confirmed yet."""
+        return item in self.end_offsets
+
+    # --- sending ----------------------------------------------------------------------
+
     def try_send(self, item: Hashable, size_bytes: int, *, withheld_as: Hashable) -> bool:
-        """Return whether an item may be sent now. Count it as in flight, or else as withheld."""
+        """Return whether an item may be sent now. Count it as in flight, or else as withheld.
+
+        ``withheld_as`` is the item to remember in that case. Several messages can share one, if
+        the outbox would look up the same thing for each of them.
+        """
         limits = self.limits
         is_copy = item in self.end_offsets
         # Twice the leader's window, so that only a peer that lags behind a majority reaches it.
@@ -88,23 +100,31 @@ class Link:
             self.end_offsets[item] = self.sent_offset
         return True
 
-    def withhold(self, item: Hashable) -> None:
-        """Remember an item until the next Pong."""
-        self.is_blocked = True
-        self.withheld[item] = None
-        if len(self.withheld) > self.limits.queued_command_count:
-            del self.withheld[next(iter(self.withheld))]
-
     def on_entries_sent(self, entries: Entries) -> None:
         """Count each slot of the message that was just sent as in flight."""
         slots = range(entries.slot, entries.slot + len(entries.values))
         self.end_offsets |= dict.fromkeys(slots, self.sent_offset)
 
-    def continues_report(self, promise: Promise) -> bool:
-        """Note a Promise for the peer. Return whether it is a new part, and not its ballot's first."""
-        ballot, slot = self.reported
-        self.reported = max(self.reported, (promise.ballot, promise.slot))
-        return promise.ballot == ballot and promise.slot > slot
+    def on_entries_sent_with_ping(self, entries: Entries, size_bytes: int) -> None:
+        """Count a message of a transfer, which has its own limit and sends its own Pings."""
+        self.sent_offset += size_bytes
+        self.pinged_offset = self.sent_offset
+        self.on_entries_sent(entries)
+
+    def withhold(self, item: Hashable) -> None:
+        """Remember an item until the next Pong, and ask for that Pong."""
+        self.request_ping()
+        self.withheld[item] = None
+        if len(self.withheld) > self.limits.queued_command_count:
+            # Forgetting an item is like losing its message, which the roles repeat.
+            del self.withheld[next(iter(self.withheld))]
+
+    def take_withheld(self) -> dict[Hashable, None]:
+        """Return the withheld items, and forget them."""
+        withheld, self.withheld = self.withheld, {}
+        return withheld
+
+    # --- confirming -------------------------------------------------------------------
 
     def confirm(self, offset: int) -> int:
         """Record that the bytes up to an offset have left the link. Return how many are new."""
@@ -120,52 +140,33 @@ class Link:
             self.end_offsets = {item: end for item, end in self.end_offsets.items() if end > offset}
         return new_bytes
 
+    def on_accepted(self, slot: int) -> int:
+        """Confirm the bytes up to a slot's Accept, as a Pong would. Return how many are new."""
+        self.withheld.pop(slot, None)
+        return self.confirm(self.end_offsets[slot]) if slot in self.end_offsets else 0
+
+    # --- Pings ------------------------------------------------------------------------
+
+    def request_ping(self) -> None:
+        """Ask for a Pong. ``end_step`` decides whether that needs another Ping."""
+        self.wants_ping = True
+
+    def allow_repeated_ping(self) -> None:
+        """Allow one Ping behind the same bytes as the last one, which may be lost or outdated."""
+        self.may_repeat_ping = True
+
     def end_step(self) -> bool:
-        """Return whether a Ping is due: if something was withheld, or after a quarter of a window."""
+        """End a step that had a message for the peer. Return whether a Ping must follow it.
+
+        A Ping is due if it was requested, unless it would only repeat the last one and that is not
+        allowed. It is also due after a quarter of a window, so that a busy link does not fill up.
+        """
         new_bytes = self.sent_offset - max(self.pinged_offset, self.confirmed_offset)
-        is_awaited = self.is_blocked and (new_bytes > 0 or self.may_repeat_ping)
-        self.is_blocked = False
+        is_requested = self.wants_ping and (new_bytes > 0 or self.may_repeat_ping)
+        self.wants_ping = False
         self.repeated_bytes = 0
-        if is_awaited or 4 * new_bytes > self.limits.window_bytes:
+        if is_requested or 4 * new_bytes > self.limits.window_bytes:
             self.pinged_offset = self.sent_offset
             self.may_repeat_ping = False
             return True
         return False
-
-    # --- back-off ---------------------------------------------------------------------
-
-    def pass_time(self, elapsed_ms: int) -> None:
-        """Count the time that the resend timer has run."""
-        self.waited_ms += elapsed_ms
-        self.snapshot_delay_ms = max(0, self.snapshot_delay_ms - elapsed_ms)
-
-    def try_resend(self, interval_ms: int) -> bool:
-        """Return whether the leader may repeat its messages now. If so, count that.
-
-        Each new slot resets the leader's resend timer to its shortest interval, so the timer's own
-        back-off does not protect a peer that has stopped answering.
-        """
-        is_silent = self.resend_count >= _SILENT_RESEND_COUNT
-        if is_silent and self.waited_ms < _SILENT_INTERVAL_COUNT * interval_ms:
-            return False
-        self.resend_count += 1
-        self.waited_ms = 0
-        self.may_repeat_ping = True
-        return True
-
-    def on_snapshot_sent(self, slot: int, interval_ms: int) -> None:
-        """Delay the next snapshot if an earlier one was lost, twice as long each time.
-
-        A transport that drops large messages would otherwise get a copy for every Pong.
-        """
-        if self.snapshot_count:
-            doubling_count = min(self.snapshot_count - 1, _MAX_SNAPSHOT_DOUBLING_COUNT)
-            self.snapshot_delay_ms = interval_ms << doubling_count
-        self.snapshot_slot = slot
-        self.snapshot_count = self.snapshot_count + 1
-
-    def on_peer_applied(self, slot: int) -> None:
-        """End the delay of snapshots if the peer has got as far as the last one."""
-        if slot >= self.snapshot_slot:
-            self.snapshot_count = 0
-            self.snapshot_delay_ms = 0

@@ -6,8 +6,8 @@ connections, it also polls all peers after a restart, because they do not notice
 
 from paxos._multi.context import Context
 from paxos._multi.learner import Learner
-from paxos._multi.link import Link
 from paxos._multi.messages import Have, Ping
+from paxos._multi.peer_progress import PeerProgress
 from paxos.protocol import NodeId
 
 
@@ -43,7 +43,7 @@ class CatchUpPoll:
             target = self.targets[peer]
             self.targets[peer] = peer_applied if target is None else min(target, peer_applied)
 
-    def on_resend_timer(self, links: dict[NodeId, Link], source: NodeId | None) -> None:
+    def on_resend_timer(self, peers: dict[NodeId, PeerProgress], source: NodeId | None) -> None:
         """Ping the remaining peers. If the log has not grown, ask those that are ahead for values.
 
         If a source is given, poll only that peer, and only if the log has not grown.
@@ -53,7 +53,7 @@ class CatchUpPoll:
             if target is not None and target <= applied:
                 del self.targets[peer]
             elif source is None or (peer == source and not self.has_log_grown):
-                self.context.send(peer, Ping(applied, links[peer].sent_offset))
+                self.context.send(peer, Ping(applied, peers[peer].link.sent_offset))
                 if target is not None and not self.has_log_grown:
                     self.context.send(peer, Have(applied, lacks=True))
         self._applied_before = applied

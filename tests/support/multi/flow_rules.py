@@ -10,14 +10,15 @@ from collections import Counter
 from typing import NamedTuple
 
 from paxos._multi.admission import Admission
+from paxos._multi.back_off import ResendBackOff
 from paxos._multi.clients import Clients
 from paxos._multi.election import Elector
 from paxos._multi.learner import Learner
 from paxos._multi.link import Link
 from paxos._multi.outbox import Outbox
+from paxos._multi.peer_progress import PeerProgress
 from paxos._multi.source import CatchUpSource
 from paxos._multi.timeout import ElectionTimeout
-from paxos._multi.transfer import Transfer
 
 
 class Rule(NamedTuple):
@@ -38,12 +39,12 @@ RULES = {
     ),
     "full link": Rule(Link, "try_send", "self.in_flight_bytes >= 2 * limits.window_bytes", "False"),
     "silent peer": Rule(
-        Link,
+        ResendBackOff,
         "try_resend",
         "is_silent and self.waited_ms < _SILENT_INTERVAL_COUNT * interval_ms",
         "False",
     ),
-    "snapshot delay": Rule(Transfer, "try_snapshot", "link.snapshot_delay_ms", "0"),
+    "snapshot delay": Rule(PeerProgress, "try_snapshot", "self.snapshot_back_off.delay_ms", "0"),
     "admission window": Rule(
         Admission, "_take_fitting", "self.admitted_bytes < self.window_bytes", "True"
     ),
@@ -61,12 +62,21 @@ RULES = {
     ),
     "passed command": Rule(ElectionTimeout, "on_timer", "admission.is_oldest_passed", "False"),
     "later source": Rule(CatchUpSource, "_timeout_ms", "self._has_replaced_source", "False"),
-    "offer of values": Rule(Transfer, "_needs_offer", "not is_source", "False"),
-    "offer of a snapshot": Rule(Transfer, "try_snapshot", "is_large and not is_source", "False"),
-    "gap only": Rule(Transfer, "allowed_entries", "slot in link.end_offsets", "False"),
-    "no Accepts in a transfer": Rule(Outbox, "_allowed_part", "transfer.replaces_accepts", "False"),
+    "offer of values": Rule(PeerProgress, "_needs_offer", "not is_source", "False"),
+    "offer of a snapshot": Rule(
+        PeerProgress, "try_snapshot", "is_large and not is_source", "False"
+    ),
+    "gap only": Rule(
+        PeerProgress, "_gap_only", "self.link.is_in_flight(entries.slot + count)", "False"
+    ),
+    "no Accepts in a transfer": Rule(
+        Outbox, "_allowed_part", "not progress.takes_accepts", "False"
+    ),
     "slow start": Rule(
-        Transfer, "_fill_window", "self._window_bytes", "2 * link.limits.window_bytes"
+        PeerProgress,
+        "_continue_transfer",
+        "self.transfer_window_bytes",
+        "2 * link.limits.window_bytes",
     ),
     "kept log": Rule(
         Learner,

@@ -1,6 +1,6 @@
 """The differences between the nodes of 0.8.0 and those of 0.9.0, also used for older releases."""
 
-from paxos._multi import outbox, transfer
+from paxos._multi import outbox, peer_progress
 from paxos._multi.effects import Effect, Timer
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
@@ -50,8 +50,8 @@ class Clients(clients.Clients):
             self._begin_timeout()
 
 
-class Transfer(transfer.Transfer):
-    """A transfer in which the leader sends up to a batch of missing values without an offer."""
+class PeerProgress(peer_progress.PeerProgress):
+    """A peer to which the leader sends up to a batch of missing values without an offer."""
 
     def __init__(self, learner: Learner, link: Link, leader: Leader) -> None:
         super().__init__(learner, link)
@@ -59,15 +59,15 @@ class Transfer(transfer.Transfer):
 
     def _needs_offer(self, entries: Entries, *, is_source: bool) -> bool:
         is_short = not entries.more and message_bytes(entries) <= self.link.limits.batch_bytes
-        is_repair = self._leader.leads and is_short and not self._has_other_source
+        is_repair = self._leader.leads and is_short and not self.has_other_source
         return not is_source and not is_repair
 
 
 class Outbox(outbox.Outbox):
     """An outbox with the transfers of 0.8.0."""
 
-    def _new_transfer(self, link: Link) -> Transfer:
-        return Transfer(self.learner, link, self.leader)
+    def _new_progress(self, link: Link) -> PeerProgress:
+        return PeerProgress(self.learner, link, self.leader)
 
 
 class Replica(replica.Replica):

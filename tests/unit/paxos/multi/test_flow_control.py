@@ -18,6 +18,7 @@ from paxos._multi.messages import (
     Snapshot,
     payload_bytes,
 )
+from paxos._multi.peer_progress import State
 from paxos.protocol import Ballot
 from tests.support.multi.cluster import Cluster
 from tests.support.multi.schedules import among, campaign, events, led_by_n1
@@ -77,7 +78,7 @@ def test_snapshot_is_repeated_only_after_a_pong_or_on_a_new_link():
     request, counts = Received(3, Have(0, lacks=True)), []
     for given in (request, request, request, LinkChanged(3, is_up=True), request, request):
         cluster.step(1, given)
-        if given is request and not cluster[1].outbox.transfers[3].is_active:
+        if given is request and cluster[1].outbox.peers[3].state is not State.TRANSFER:
             assert cluster.take(Snapshot) == [], "n3 must accept the offer first"
             exchange_ping(cluster, 1, 3)
         counts.append(len(cluster.take(Snapshot)))
@@ -405,10 +406,10 @@ def test_source_that_is_ahead_excuses_election_timeouts_until_it_times_out():
 
 @pytest.mark.parametrize(("size_bytes", "is_sent"), [(3000, True), (5000, False)])
 def test_only_few_values_are_sent_without_an_offer(size_bytes, is_sent):
-    transfer = Cluster(3)[1].outbox.transfers[3]
+    progress = Cluster(3)[1].outbox.peers[3]
     entries = Entries(1, ("x" * size_bytes,))
-    assert transfer.allowed_entries(entries, is_source=False) == (entries if is_sent else None)
-    assert (transfer.ping().offered_bytes == 0) == is_sent
+    assert progress.allowed_entries(entries, is_source=False) == (entries if is_sent else None)
+    assert (progress.ping().offered_bytes == 0) == is_sent
 
 
 @pytest.mark.parametrize(("has_source", "peers"), [(False, [1, 2]), (True, [1])])

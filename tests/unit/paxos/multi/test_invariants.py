@@ -7,6 +7,7 @@ from paxos._multi.commands import NO_OP
 from paxos._multi.invariants import broken_invariants
 from paxos._multi.limits import MAX_STORE_BYTES
 from paxos._multi.messages import EPOCH_SLOT_COUNT
+from paxos._multi.peer_progress import State
 from paxos.protocol import Ballot, Proposal
 from tests.support.multi.schedules import campaign, led_by_n1
 
@@ -25,8 +26,14 @@ DAMAGE = [
     ("a candidate has not", CANDIDATE, "leader.election.first", 1),
     ("a leader's open slots", LEADER, "leader.open", {}),
     ("the leader's queue", LEADER, "leader.queue", dict.fromkeys(range(4097))),
-    ("once a peer has confirmed", LEADER, "outbox.links.2.end_offsets", {"empty": 0}),
-    ("once a peer has confirmed", LEADER, "outbox.links.2.end_offsets", {"unsent": 10**6}),
+    ("once a peer has confirmed", LEADER, "outbox.peers.2.link.end_offsets", {"empty": 0}),
+    ("once a peer has confirmed", LEADER, "outbox.peers.2.link.end_offsets", {"unsent": 10**6}),
+    ("no bytes are confirmed", FOLLOWER, "outbox.peers.2.link.confirmed_offset", 10**6),
+    ("no bytes are confirmed", LEADER, "outbox.peers.2.link.pinged_offset", 10**6),
+    ("each step starts", LEADER, "outbox.peers.2.link.repeated_bytes", 1),
+    ("outside a transfer", LEADER, "outbox.peers.2.sent_slot", 1),
+    ("outside a transfer", LEADER, "outbox.peers.2.state", State.DRAIN),
+    ("a node stands by", LEADER, "outbox.peers.2.state", State.STAND_BY),
     ("only a leader proposes", LEADER, "leader.ballot", None),
     ("the leader applies", LEADER, "leader.open.2.acceptors", {1, 2}),
     ("the log has every slot", FOLLOWER, "learner.log", {}),

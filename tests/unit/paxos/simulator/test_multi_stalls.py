@@ -2,11 +2,12 @@
 
 import pytest
 
-from paxos._multi import outbox, transfer
+from paxos._multi import outbox, peer_progress
+from paxos._multi.back_off import SnapshotBackOff
 from paxos._multi.limits import LIMITS
 from paxos._multi.link import Link
 from paxos._multi.messages import payload_bytes
-from paxos._multi.transfer import Transfer
+from paxos._multi.peer_progress import PeerProgress
 from paxos.simulator._multi import liveness, node
 from paxos.simulator._multi.fuzz import run_plan, run_seed
 from paxos.simulator._multi.plan import make_plan
@@ -17,7 +18,7 @@ from tests.support.thorough import THOROUGH
 
 def count_no_header(patch):
     """An empty Promise then ends at an offset that is already confirmed."""
-    for module in (outbox, transfer):
+    for module in (outbox, peer_progress):
         patch.setattr(module, "message_bytes", payload_bytes)
 
 
@@ -40,14 +41,11 @@ def never_repeat_a_ping(patch):
 
 
 def never_end_a_snapshot_delay(patch):
-    def pass_time(link, elapsed_ms):
-        link.waited_ms += elapsed_ms
-
-    patch.setattr(Link, "pass_time", pass_time)
+    patch.setattr(SnapshotBackOff, "pass_time", lambda *_: None)
 
 
 def give_up_on_a_silent_peer(patch):
-    patch.setattr("paxos._multi.link._SILENT_INTERVAL_COUNT", 10**9)
+    patch.setattr("paxos._multi.back_off._SILENT_INTERVAL_COUNT", 10**9)
 
 
 FIRST_SEEDS = {
@@ -95,14 +93,37 @@ def test_backstop_turns_a_mistake_in_the_accounts_into_a_delay(patch):
     assert run_seed(seed, parts).rule is None
 
 
+USUAL_TRANSITIONS = {
+    ("REPLICATE", "TRANSFER"),
+    ("TRANSFER", "DRAIN"),
+    ("DRAIN", "REPLICATE"),
+    ("REPLICATE", "STAND_BY"),
+    ("STAND_BY", "REPLICATE"),
+}
+RARE_TRANSITIONS = {
+    ("TRANSFER", "TRANSFER"),
+    ("TRANSFER", "REPLICATE"),
+    ("DRAIN", "TRANSFER"),
+    ("REPLICATE", "REPLICATE"),
+    ("STAND_BY", "STAND_BY"),
+}
+
+
 def test_transfers_are_safe_and_live_under_faults(monkeypatch):
     """The fuzzer's stores are small, so here every catch-up counts as large."""
-    start, starts = Transfer.start, []
-    monkeypatch.setattr(transfer, "_LARGE_CATCH_UP_BYTES", 0)
-    monkeypatch.setattr(Transfer, "start", lambda *given: starts.append(start(*given)))
+    transitions = set()
+
+    def record_transition(progress, name, value):
+        if name == "state" and hasattr(progress, "state"):
+            transitions.add((progress.state.name, value.name))
+        object.__setattr__(progress, name, value)
+
+    monkeypatch.setattr(peer_progress, "_LARGE_CATCH_UP_BYTES", 0)
+    monkeypatch.setattr(PeerProgress, "__setattr__", record_transition)
     for seed in range(1, 101 if THOROUGH else 6):
         assert run_seed(seed).rule is None, seed
-    assert starts
+    assert transitions >= USUAL_TRANSITIONS
+    assert transitions <= USUAL_TRANSITIONS | RARE_TRANSITIONS
 
 
 def test_plans_are_short_or_long_with_or_without_reports_of_links():
