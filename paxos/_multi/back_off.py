@@ -1,6 +1,6 @@
 """How long a node waits before it repeats messages that seem not to reach a peer.
 
-The core has no clock, so both classes count the time for which the resend timer has run.
+The core has no clock, so both classes add the resend timer's delay whenever that timer fires.
 """
 
 from dataclasses import dataclass
@@ -13,14 +13,14 @@ _MAX_SNAPSHOT_DOUBLING_COUNT: Final = 6
 
 @dataclass(slots=True)
 class ResendBackOff:
-    """Slows down the resends to a *silent* peer: one that has sent nothing during eight of them.
+    """Allows one resend in 16 intervals to a *silent* peer, which sent nothing during eight resends.
 
     Each new slot resets the leader's resend timer to its shortest interval, so the timer's own
     back-off does not protect a peer that has stopped answering.
 
     Attributes:
         resend_count: the resends since the last message from the peer.
-        waited_ms: the time since the last resend.
+        waited_ms: the time counted since the last resend.
     """
 
     resend_count: int = 0
@@ -46,9 +46,10 @@ class ResendBackOff:
 
 @dataclass(slots=True)
 class SnapshotBackOff:
-    """Delays the next snapshot if earlier ones were lost, twice as long each time.
+    """Delays the next snapshot if earlier ones were lost, twice as long each time, up to 64 intervals.
 
-    A transport that drops large messages would otherwise get a copy for every Pong.
+    A transport that drops large messages would otherwise get a copy for every Pong. Snapshots of
+    up to ``limits.small_bytes`` are not counted.
 
     Attributes:
         slot: the slot of the last snapshot that was sent.

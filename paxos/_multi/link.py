@@ -7,9 +7,9 @@ arrived or is lost. On a network that reorders messages, this merely allows some
 An *item* names what a message carries: a slot's number, a command's name, or a word such as
 ``"snapshot"``. An item is in one of these states, or in the last two at once if a copy must wait:
 
-- *idle*: it was never sent, or its bytes are confirmed. It may be sent unless the link is full.
-- *in flight*: it was sent, and its bytes are not confirmed yet. Only a small copy may be sent.
-- *withheld*: it could not be sent. After the next Pong, the outbox sends it if it is still needed.
+- *idle*: it is neither of the others. It may be sent unless the link is full.
+- *in flight*: its first copy is not confirmed yet. ``try_send`` allows only small further copies.
+- *withheld*: it could not be sent. After the next Pong, the outbox decides whether to try again.
 """
 
 from collections.abc import Hashable
@@ -33,18 +33,18 @@ class Link:
     """The traffic to one peer. Other classes read these fields, and only this class changes them.
 
     Attributes:
-        sent_offset: the bytes sent since this node started. It never falls.
-        confirmed_offset: the bytes that have left the link. It never falls, and is at most
-            ``sent_offset``.
-        pinged_offset: the bytes that need no further Ping, unless the last one was lost. It is at
+        sent_offset: the estimated size of all items sent since this node started. It never falls.
+        confirmed_offset: the bytes up to here have arrived or are lost. It never falls, and is at
             most ``sent_offset``.
+        pinged_offset: the ``sent_offset`` at the last Ping that followed items, or at the start of
+            the connection.
         end_offsets: the offset at which each item in flight ends. Each is above
             ``confirmed_offset`` and at most ``sent_offset``, so the table is empty once the peer
             has confirmed everything.
         withheld: the withheld items, oldest first. There are at most as many as a leader queues.
         repeated_bytes: the size of the copies that the current step has sent. It is at most
             ``limits.small_bytes``, and 0 between steps.
-        wants_ping: whether this node has begun to wait for a Pong since ``end_step`` last ran.
+        wants_ping: whether a Ping was requested since ``end_step`` last ran.
         may_repeat_ping: whether a Ping may leave although no bytes were sent since the last one.
             ``end_step`` uses this up with each Ping, which bounds the Pings to a silent peer.
     """
@@ -73,7 +73,7 @@ class Link:
         return self.sent_offset - self.confirmed_offset
 
     def is_in_flight(self, item: Hashable) -> bool:
-        """Return whether an item was sent and is not confirmed yet."""
+        """Return whether an item was sent, and its first copy is not confirmed yet."""
         return item in self.end_offsets
 
     # --- sending ----------------------------------------------------------------------
@@ -127,14 +127,14 @@ class Link:
     # --- confirming -------------------------------------------------------------------
 
     def confirm(self, offset: int) -> int:
-        """Record that the bytes up to an offset have left the link. Return how many are new."""
+        """Record that the bytes up to an offset have arrived or are lost. Return how many are new."""
         # An offset that was never sent answers a Ping from before this node restarted.
         if not self.confirmed_offset <= offset <= self.sent_offset:
             return 0
         new_bytes = offset - self.confirmed_offset
         self.confirmed_offset = offset
         if offset == self.sent_offset:
-            # A backstop: if an item has a wrong offset, that costs one Ping and not the service.
+            # Empty the table, so that not even a wrong offset could block an item forever.
             self.end_offsets = {}
         elif new_bytes:
             self.end_offsets = {item: end for item, end in self.end_offsets.items() if end > offset}

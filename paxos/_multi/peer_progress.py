@@ -8,23 +8,28 @@ the peer no Accepts meanwhile. A ``Ping`` follows each message, and its ``Pong``
 or shows that something was lost.
 
 Several nodes could send the peer the same values. So a node first makes an *offer* in a Ping, and
-sends a large message only if the Pong names it as the peer's *source* (see ``source``). That Pong
+begins a large catch-up only if the Pong names it as the peer's *source* (see ``source``). That Pong
 also shows how far the peer really is, which a delayed Accept, Prepare or Forward does not.
 
-The states change as follows. A new connection starts in ``REPLICATE``.
+The states change as follows. A new connection starts in ``REPLICATE``. A *window* is
+``limits.window_bytes``. The rows with a star are checked at each Pong, except one that is outdated,
+or that confirms nothing new while bytes are in flight.
 
 =========================  =============  =======================================================
 From                       To             When
 =========================  =============  =======================================================
-``REPLICATE``, ``DRAIN``   ``TRANSFER``   A large snapshot leaves, or a large first part of the
-                                          values that the peer lacks.
+``REPLICATE``, ``DRAIN``   ``TRANSFER``   A large catch-up begins with a snapshot, or with an
+                                          ``Entries`` that says that more values follow.
 ``TRANSFER``               ``DRAIN``      All applied values are sent, and at most one window is
-                                          in flight.
-``TRANSFER``, ``DRAIN``    ``TRANSFER``   A Pong shows a loss. The transfer resumes from there.
-``DRAIN``                  ``REPLICATE``  The peer has applied the last value of the transfer.
-``TRANSFER``               ``REPLICATE``  The next value was discarded, and nothing is in flight.
+                                          in flight. (*)
+``TRANSFER``, ``DRAIN``    ``TRANSFER``   A message was lost. The transfer resumes there. (*)
+``TRANSFER``               ``REPLICATE``  The next value was discarded, and nothing is in
+                                          flight. (*)
+``DRAIN``                  ``REPLICATE``  A Pong or a Have shows that the peer has applied the
+                                          last value of the transfer.
 any                        ``REPLICATE``  A Pong names another source.
-``REPLICATE``              ``STAND_BY``   This node makes an offer after such a Pong.
+``REPLICATE``              ``STAND_BY``   This node makes an offer, and the last Pong named
+                                          another source.
 ``STAND_BY``               ``REPLICATE``  Any Pong arrives. The offer is renewed if necessary.
 =========================  =============  =======================================================
 """
@@ -44,7 +49,10 @@ CATCH_UP: Final = "catch-up"
 _SNAPSHOT: Final = "snapshot"
 """The item that stands for a snapshot in flight."""
 _LARGE_CATCH_UP_BYTES: Final = 4096
-"""A peer that lacks at most this much simply gets a reply to each request, without an offer."""
+"""A peer that lacks at most this much simply gets a reply to each request, without an offer.
+
+It is at least ``limits.small_bytes``, so a large message is never sent as a copy of one in flight.
+"""
 
 
 class State(Enum):
@@ -57,7 +65,7 @@ class State(Enum):
     DRAIN = auto()
     """Accepts again, but the peer has yet to report the last value of the transfer."""
     STAND_BY = auto()
-    """Only an offer and no Accepts, because the peer is catching up from another node."""
+    """No Accepts and no large catch-up, because the peer is catching up from another node."""
 
 
 class PeerProgress:
@@ -68,8 +76,9 @@ class PeerProgress:
             message is lost. It is 0 in ``REPLICATE`` and ``STAND_BY``, and above 0 in ``DRAIN``.
         transfer_window_bytes: the transfer sends another message while at most this much is in
             flight. It is 0 whenever a transfer starts or resumes, and at most two windows.
-        offered_bytes: the size of the large message that was last offered or sent, which each Ping
-            carries. It is above 0 in ``STAND_BY``. A Pong sets it to 0, except in ``TRANSFER``.
+        offered_bytes: the size of the last message of a large catch-up that was offered or sent.
+            Each Ping carries it. It is above 0 in ``STAND_BY``. A Pong sets it to 0, unless the
+            state is ``TRANSFER`` and the Pong names no other source.
         has_other_source: whether the last Pong named another node as the source. It is true in
             ``STAND_BY``.
         kept_after: the slot after which the log should be kept for the peer, or ``None``. It
@@ -92,7 +101,7 @@ class PeerProgress:
 
     @property
     def takes_accepts(self) -> bool:
-        """Whether the peer gets Accepts, and not chosen values from this node or another one."""
+        """Whether Accepts may be sent to the peer."""
         return self.state is State.REPLICATE or self.state is State.DRAIN
 
     def ping(self) -> Ping:
@@ -163,10 +172,11 @@ class PeerProgress:
         link = self.link
         has_all = peer_applied >= self.sent_slot
         is_next_in_flight = link.is_in_flight(_SNAPSHOT) or link.is_in_flight(peer_applied + 1)
+        has_first_message_arrived = has_all or self.transfer_window_bytes > 0
         if not has_all and not is_next_in_flight:
             # A message was lost, so the peer cannot use the later ones either.
             self._become_transfer(kept_after=peer_applied, sent_slot=peer_applied)
-        elif has_all or self.transfer_window_bytes:
+        elif has_first_message_arrived:
             # The window starts small and grows, because a transport may drop most of a burst.
             grown_bytes = self.transfer_window_bytes + 2 * confirmed_bytes
             self.transfer_window_bytes = min(grown_bytes, 2 * link.limits.window_bytes)
@@ -221,7 +231,7 @@ class PeerProgress:
         if is_large and entries.more:
             self._become_transfer(kept_after=first - 1, sent_slot=first + len(entries.values) - 1)
         if is_large and is_source:
-            self._on_offer_sent(size_bytes)
+            self._on_offered_message_sent(size_bytes)
         return entries
 
     def _gap_only(self, entries: Entries) -> Entries:
@@ -232,7 +242,10 @@ class PeerProgress:
         return entries
 
     def _needs_offer(self, _entries: Entries, *, is_source: bool) -> bool:
-        """Return whether large values must be offered first. The replay of 0.8.0 overrides this."""
+        """Return whether large values must be offered first.
+
+        The simulator overrides this in ``releases/v0_8.py``, to replay the recipes of that release.
+        """
         return not is_source
 
     def try_snapshot(self, snapshot: Snapshot, *, is_source: bool) -> bool:
@@ -255,7 +268,7 @@ class PeerProgress:
             self.snapshot_back_off.on_snapshot_sent(snapshot.slot, interval_ms)
         if is_large:
             self._become_transfer(kept_after=snapshot.slot, sent_slot=snapshot.slot)
-            self._on_offer_sent(size_bytes)
+            self._on_offered_message_sent(size_bytes)
         return True
 
     def _offer(self, size_bytes: int) -> None:
@@ -271,7 +284,7 @@ class PeerProgress:
             # This node can then take over from another source without a further snapshot.
             self.kept_after = min(self.learner.log, default=self.learner.applied + 1) - 1
 
-    def _on_offer_sent(self, size_bytes: int) -> None:
+    def _on_offered_message_sent(self, size_bytes: int) -> None:
         """Follow the offered message with a Ping, whose Pong shows whether it has arrived."""
         self.link.request_ping()
         self.offered_bytes = size_bytes

@@ -16,7 +16,7 @@ import { shownBranch } from "../state/sandbox.js";
 
 /** @param {SandboxStore} store */
 export function makeAttempts({ get, set }) {
-  /** The recipes that count as the student's own work. @type {WeakSet<Recipe>} */
+  /** The student's own recipes, until they are recorded as solved. @type {WeakSet<Recipe>} */
   const ownRecipes = new WeakSet();
   /** The recipes of "Show me". @type {WeakSet<Recipe>} */
   const solutionRecipes = new WeakSet();
@@ -41,8 +41,8 @@ export function makeAttempts({ get, set }) {
     const challenge = challengeOf(get().learn.challenge);
     const moves = challenge?.guide && challenge.recipe === recipe ? movesOf(challenge.guide.id) : { commands: [] };
     // The moves must run under the release that they were stored with.
-    const { release: _current, ...beginning } = recipe;
-    const resumed = { ...beginning, ...moves };
+    const { release: _current, ...withoutRelease } = recipe;
+    const resumed = { ...withoutRelease, ...moves };
     return resumed.commands.length > 0 && beginsLike(resumed, recipe) ? resumed : null;
   }
 
@@ -57,7 +57,8 @@ export function makeAttempts({ get, set }) {
    */
   function recordCommand(parent, recipe) {
     const replacesCommand = recipe.commands.length <= parent.recipe.commands.length;
-    if (ownRecipes.has(parent.recipe) || replacesCommand || solvedAt(get(), parent) === Infinity) {
+    const isParentUnsolved = solvedAt(get(), parent) === Infinity;
+    if (ownRecipes.has(parent.recipe) || replacesCommand || isParentUnsolved) {
       ownRecipes.add(recipe);
       storeMoves(recipe);
       hideSolution();

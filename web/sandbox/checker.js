@@ -1,4 +1,4 @@
-// Has the sandbox's engine run the checker on a log that was opened without a verdict.
+// Runs the checker, in the sandbox's engine, on a log that was opened without a verdict.
 
 /** @import {Acts} from "../state/actions.js" */
 /** @import {SandboxStore} from "./store.js" */
@@ -41,7 +41,7 @@ export function makeChecker({ store, engine, showError }) {
     }
   }
 
-  /** Check a newly opened log that has no verdict, but only if the sandbox has been used. It may start Pyodide. */
+  /** Check a newly opened log that has no verdict. That may start Pyodide, so do it only after use of the sandbox. */
   function checkIfReady() {
     const { sandbox, timeline } = get();
     if (sandbox.engine === "ready" && timeline !== null && timeline.verdict === null) void check();

@@ -51,7 +51,8 @@ export function makeApplyCommand({ store, runner, display, attempts }) {
     const { parent, after, forks } = target;
     if (forks && !store.canAddBranch()) return { ok: false, sentence: texts.tooManyBranches };
 
-    // The branch may have been recomputed meanwhile. Fork the version that the user saw.
+    // A command that was queued earlier may have changed the events before `after`, so that the two versions of the
+    // branch share fewer events than that. In that case, fork the version that the user saw.
     const sharedCount = forks ? sharedLines(parent.text, request.branch.text, after) : after;
     const recipe = forked(sharedCount < after ? request.branch : parent, after, request.step);
     const origin = forks

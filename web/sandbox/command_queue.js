@@ -53,7 +53,8 @@ export function makeCommandQueue({ store, display, applyCommand }) {
     const isAtEnd = moment === undefined ? atEnd(app) : afterOf(branch, cursor) >= lengthOf(branch);
     // Stop playback, which would move away from the event that the command applies to.
     if (!isAtEnd) update((current) => ({ ...current, playing: false }));
-    const joinsBranch = (cursor === positionOf(app) && inTurn(app)) || canReplaceRest(app, branch, cursor);
+    const isAtLatestFork = cursor === positionOf(app) && inTurn(app);
+    const joinsBranch = isAtLatestFork || canReplaceLaterEvents(app, branch, cursor);
     const request = { step, branch, cursor, isAtEnd, joinsBranch, wasPlayingToEnd: goesOn(app) };
 
     return enqueue(async () => {
@@ -67,11 +68,11 @@ export function makeCommandQueue({ store, display, applyCommand }) {
   }
 
   /**
-   * Whether a command on the stage can replace the rest of a branch instead of forking it.
-   * It can if the user has seen none of the later events, and no earlier command would be lost.
+   * Whether a command on the stage can replace a branch's later events instead of forking it.
+   * It can if the user has seen none of them, and no earlier command would be lost.
    * @param {App} app @param {Branch} branch @param {number} cursor
    */
-  function canReplaceRest(app, branch, cursor) {
+  function canReplaceLaterEvents(app, branch, cursor) {
     const keepsAllCommands = kept(branch, afterOf(branch, cursor)).length === branch.recipe.commands.length;
     return isStaged(app) && display.isUnseenAfter(branch, cursor) && keepsAllCommands;
   }

@@ -32,7 +32,8 @@ export function makeUndoCommand({ store, runner, display, attempts }) {
 
     // Without the command that forked it, a branch would only repeat its parent.
     const parent = store.findBranch(oldBranch.parent);
-    if (parent !== undefined && after <= oldBranch.at + 1 && beginsLike(parent.recipe, recipe)) {
+    const isForkingCommand = after <= oldBranch.at + 1;
+    if (parent !== undefined && isForkingCommand && beginsLike(parent.recipe, recipe)) {
       set(dropped(get().sandbox, oldBranch.id));
       if (attempts.isSolution(parent.recipe)) set({ help: "solution" });
       display.switchTo(parent, cursorBeforeCommand(parent, after));

@@ -3,7 +3,8 @@
 // A *recipe* is a seed, settings and a list of commands, from which the *engine* computes a run deterministically.
 // A command at an earlier event makes a new recipe, whose run becomes a new *branch*. A run is shown either on the
 // *stage*, which is the ring with its caption, or in the *details view*. In the sandbox's files, a *cursor* is a
-// position in the whole log; see recipe/positions.js.
+// position in the whole log; see recipe/positions.js. A *challenge* is a run with a goal, which a student must reach
+// with commands of their own, the *moves*.
 
 /** @import {Catalogue} from "../log/types.d.ts" */
 /** @import {Acts} from "../state/actions.js" */
@@ -50,7 +51,7 @@ import { sandbox as texts } from "./words.js";
  */
 export function makeSandbox(acts, catalogue, give) {
   const { get, announce, trouble: showError } = acts;
-  // The functions of other features declare all actions. Those called here need none that `acts` lacks.
+  // The functions that get `allActs` are typed as needing every action, but use only those in `acts`.
   const allActs = /** @type {any} */ (acts);
   const loadVariants = () => void readVariants(allActs);
 

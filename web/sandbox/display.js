@@ -1,4 +1,7 @@
 // Shows a branch at a cursor, plays it from there, and remembers how much of it the user has seen.
+//
+// Two fields of the sandbox's state belong to one cursor. `rest` marks a cursor that counts as the end of the run,
+// although events follow it. `turn` marks the cursor at which further commands join the latest fork.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Branch} from "../state/sandbox.js" */

@@ -98,6 +98,7 @@ export function makeOpener({ store, runner, display, attempts, showError }) {
     const violationSlot = position === undefined ? branch.timeline.multi?.run.opening()?.slot : undefined;
     const slot = runner.multiModule()?.parseSlot(slotName ?? "") || violationSlot;
     if (mode !== "sandbox") {
+      // The user has left meanwhile. The branch is the current one by now, so this stores it for their return.
       display.showResult(branch, cursor, { requestedFrom: branch.id, slot });
       return;
     }
@@ -117,7 +118,8 @@ export function makeOpener({ store, runner, display, attempts, showError }) {
       // Moves that the engine rejects must not lock the student out of the challenge. But after a failed download
       // they are still valid, and a new attempt would overwrite them.
       const { trouble, retry } = get();
-      if (trouble === null || trouble === retry?.trouble) return;
+      const isDownloadFailure = trouble === retry?.trouble;
+      if (trouble === null || isDownloadFailure) return;
     }
     await open(recipe, at, slotName);
   }

@@ -69,7 +69,7 @@ def show_plan(session: Session, plan: Plan, seed: int | None) -> None:
 
 
 def show_outdated_warning(session: Session, warning: str) -> None:
-    """Repeat that the classes' file has changed, because the verdict is about its earlier text."""
+    """Repeat that the classes' file has changed, because the nodes ran the earlier version."""
     paragraph(session.console, warning, "yellow")
 
 
@@ -145,7 +145,10 @@ def repeat_command(
     seed: int,
     classes: ClassesFile | None,
 ) -> str:
-    """Return the command that repeats a simulated run exactly."""
+    """Return the command that repeats a simulated run with its seed.
+
+    It uses the first of ``counts``. Several ``names`` stand for all scenarios of a protocol.
+    """
     options = {
         "world": "sim",
         "nodes": next(iter(counts), None),

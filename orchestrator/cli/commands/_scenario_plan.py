@@ -37,7 +37,7 @@ def plan_runs(
     """Choose the world and sizes of each scenario, and skip the scenarios that cannot run.
 
     Raises:
-        LabError: none of them can run.
+        LabError: none of them can run, or one needs a user's classes that were not given.
     """
     plan = Plan()
     classes = placement.classes
@@ -108,6 +108,7 @@ def with_variant(scenario: Scenario, variant: str) -> Scenario:
         LabError: the variant is unknown or belongs to the other protocol, or the scenario has its
             own quorum sizes.
     """
+    # ``breaks`` marks a violation as expected. If the scenario names no rule, any rule will do.
     changed = replace(scenario, variant=variant, breaks=scenario.breaks or "a rule")
     # Look the variant up now, so that a wrong name fails before any node starts.
     parts_of(variant, protocol=scenario.protocol)

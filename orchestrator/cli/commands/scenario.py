@@ -87,7 +87,7 @@ def run_scenarios(
         selected = [with_variant(scenario, variant) for scenario in selected]
     placement = Placement(places, selected, world, counts, classes)
     plan = plan_runs(selected, placement, world, seed)
-    # Without the argument, these may be the classes of the current cluster.
+    # If no classes were given, the runs may use those of the current cluster.
     classes = placement.classes
     outdated_warning = classes_warning(classes, "") if classes else ""
     output.show_notices([*plan.notices, outdated_warning])
@@ -110,6 +110,7 @@ def run_scenarios(
     session.name_width = output.name_column_width(plan.runs)
     output.show_plan(session, plan, seed)
 
+    # A live run on one of these clusters must end first.
     borrowed_clusters = placement.borrow(plan.runs)
     with interruptible(), borrowed_clusters, contextlib.closing(session):
         session.run_series(plan.runs)
@@ -148,6 +149,7 @@ def _read_scenarios(names: Sequence[str]) -> list[Scenario]:
 
 
 def _broken_exit_code(results: Sequence[Result], planned_count: int) -> int:
+    """Return 0 if every violation was caught, 1 if a complete run missed one, and otherwise 2."""
     if any(not result.caught and result.exit_code != 2 for result in results):
         return 1
     # Any scenario whose violation was not caught was aborted or did not start.
