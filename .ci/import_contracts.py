@@ -28,7 +28,7 @@ class OnlyContract(Contract):
     allowed = fields.ListField(subfield=fields.StringField(), required=False)
     apart_from = fields.ListField(subfield=fields.StringField(), required=False)
 
-    def check(self, graph: grimp.ImportGraph, verbose: bool) -> ContractCheck:
+    def check(self, graph: grimp.ImportGraph, verbose: bool, **_kwargs: Any) -> ContractCheck:
         """Collect every import that the contract does not allow."""
         source = str(self.source)
         judged = {source} | (graph.find_descendants(source) if source in graph.modules else set())

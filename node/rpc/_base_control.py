@@ -317,7 +317,8 @@ class BaseControl:
             )
         _check_rule_numbers(rule, action)
         given = {field.name: getattr(rule, field.name) for field in dataclasses.fields(Rule)}
-        return Rule(**given | {"action": action, "kinds": tuple(rule.kinds)})
+        given.update(action=action, kinds=tuple(rule.kinds))
+        return Rule(**given)
 
 
 def _check_rule_numbers(rule: wire.GateRule, action: Action) -> None:

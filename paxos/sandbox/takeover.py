@@ -60,6 +60,9 @@ def take_over(world: World, network: RememberingNetwork, faults: Faults) -> None
     network.sent = network.remembered(arrived)
     agenda = world._agenda
     kept = [entry for node in world.nodes.values() for entry in node._switch_to_manual(agenda)]
-    agenda[:] = [(max(entry[0], world.now_ns), *entry[1:]) for entry in kept]
+    agenda[:] = [
+        (max(due_ns, world.now_ns), order, action, arguments)
+        for due_ns, order, action, arguments in kept
+    ]
     heapq.heapify(agenda)
     faults.heal()

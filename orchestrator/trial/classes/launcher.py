@@ -115,7 +115,8 @@ def _decoded(part: str, fields: dict[str, Any]) -> Result:
     fields["run"] = fields["run"] and Path(fields["run"])
     if not _is_graded(part):
         return ClassResult(**fields)
-    return ExerciseResult(**fields | {"grade": Grade(fields["grade"])})
+    fields["grade"] = Grade(fields["grade"])
+    return ExerciseResult(**fields)
 
 
 def _interrupted(part: str, trouble: TrialError, grade: Grade) -> Result:

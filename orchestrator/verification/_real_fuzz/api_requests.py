@@ -126,7 +126,8 @@ class RequestGenerator:
         if percent(25):
             cancel = streams.WatchCancelRequest(watch_id=among((0, 0, 1, 2)))
             return streams.WatchRequest(cancel_request=cancel)
-        fields = self._bounds() | {
+        fields: dict[str, Any] = {
+            **self._bounds(),
             "start_revision": among((0, 0, self._revision(), self._revision() + 1)),
             "filters": among(([], [], [], [0], [0], [1], [1], [1, 0])),
             "watch_id": among((1, 1, 2, 2, -2)) if percent(35) else 0,

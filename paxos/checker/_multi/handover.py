@@ -116,7 +116,7 @@ class Handover:
 
     def _disk(self, line: Line) -> Hashable:
         start = self._facts.starts.get(process_of(line))
-        return line["node"], start and start.get("disk")
+        return line["node"], start.get("disk") if start else None
 
     def _note_promise(self, placed: Placed) -> None:
         place, line = placed

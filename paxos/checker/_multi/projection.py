@@ -168,7 +168,7 @@ class _Projection:
         first = line["slot"]
         epoch = epoch_of(line["slot"])
         ballot = epoch, line["ballot"]
-        last = max(first, self._log_facts.last_slots[ballot], *reported)
+        last: int = max(first, self._log_facts.last_slots[ballot], *reported)
         last = min(last, line.get("last", last), (epoch + 1) * EPOCH_SLOT_COUNT - 1)
         numbers = self._numbers[
             bisect_left(self._numbers, first) : bisect_right(self._numbers, last)
