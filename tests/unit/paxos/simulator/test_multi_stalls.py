@@ -106,6 +106,8 @@ RARE_TRANSITIONS = {
     ("DRAIN", "TRANSFER"),
     ("REPLICATE", "REPLICATE"),
     ("STAND_BY", "STAND_BY"),
+    # Only with the lowered threshold, at which even a small copy of values in flight is large.
+    ("STAND_BY", "TRANSFER"),
 }
 
 
