@@ -35,6 +35,7 @@ RELEASES = {
     "0.11.0": "e7246117",
     "0.12.0": "c5dfab65",
     "1.0.0": "3207af5f",
+    "1.1.0": "e6783fdf",
 }
 OLDEST, *_, LATEST = RELEASES
 UP = ("up", "--nodes", "3")

@@ -1,0 +1,27 @@
+# yaml-language-server: $schema=file:///paxos-lab/scenarios/schema.json
+version: 1
+release: 1.1.0
+title: A Multi-Paxos sandbox of 3 nodes
+nodes: 3
+protocol: multi
+steps:
+- wait: {event: gate_changed, node: n3, incarnation: 1, seq: 10}
+  limit_s: 600
+- put: {key: fruit, value: apple, at: n1, name: apple, background: true}
+- wait: {event: multi_timer_fired, node: n1, incarnation: 1, seq: 45}
+  limit_s: 600
+- kill: [n1]
+- wait: {event: fault_applied, node: orchestrator, incarnation: 1, seq: 5}
+  limit_s: 600
+- put: {key: fruit, value: pear, at: n2, background: true}
+- wait: {event: multi_timer_fired, node: n2, incarnation: 1, seq: 66}
+  limit_s: 600
+- get: {key: fruit, at: n2, background: true}
+- wait: {event: multi_timer_fired, node: n2, incarnation: 1, seq: 87}
+  limit_s: 600
+expectations: []
+must_happen:
+- fact: the nodes started
+  lines:
+    event: gate_changed
+notice: 'Run it with --world sim --seed 7: each command then follows the same event as in the sandbox.'

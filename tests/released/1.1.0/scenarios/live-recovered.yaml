@@ -1,0 +1,26 @@
+# yaml-language-server: $schema=file:///paxos-lab/scenarios/schema.json
+version: 1
+title: Replay of the live run 20270105-044959-live
+predict: This scenario repeats the commands of a live run, each after the same progress as in that 
+  run. Which value is chosen, and which nodes learn it?
+nodes: 3
+instances:
+- live-1
+steps:
+- propose:
+    at: n3
+    value: pear
+    instance: live-1
+    background: true
+    name: pear
+- await: pear
+- learned:
+    by: all
+    instance: live-1
+expectations: []
+must_happen:
+- fact: a client made a request
+  lines:
+    event: propose_invoked
+notice: The commands and their order are those of the live run, but the timing is not. If two 
+  proposals raced, the other one may win this time.
