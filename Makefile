@@ -222,8 +222,9 @@ bench-explorer: setup-dev ## Benchmark the model checker against TLC (needs Java
 	@$(LAB) bench-explorer
 
 # mutmut gets an environment of its own, so that no other target installs it.
+# The judges run in .venv, and the simulation of recovery imports pytest.
 mutmut := .venv/mutmut
-$(mutmut)/ready: tests/benchmarks/mutants/requirements.txt | setup
+$(mutmut)/ready: tests/benchmarks/mutants/requirements.txt | setup-dev
 	@$(PY) -m venv --clear $(mutmut)
 	@$(mutmut)/bin/python -m pip install --quiet --disable-pip-version-check --no-deps -r $<
 	@touch $@
