@@ -9,7 +9,7 @@ from tests.browser.learn.test_challenge_solutions import computed, perform
 from tests.support.web.challenges import definitions
 from tests.support.web.page import LIMIT_MS, awaited, expect_verdict, settled, visiting
 from tests.support.web.sandbox import packed, recipe
-from tests.support.web.server import lab_web
+from tests.support.web.server import Listener, lab_web
 from tests.support.web.stage import CALM, control, node, open_recipe, ready, say
 
 SIDES = re.compile("n1, n2 cannot reach n3")
@@ -165,6 +165,10 @@ def test_live_leader_change_is_heard_as_its_captions_and_then_the_verdict(server
     server.command(kill="n1")
     server.command(put={"key": "fruit", "value": "pear", "at": "n2"})
     expect(live.locator("#say[data-kind=learned]")).to_contain_text("pear", timeout=LIMIT_MS)
+    # Ending the run restarts n1. A message that arrives during the restart would add the caption
+    # "n1 is restarting" afterwards, before captions that have already been announced.
+    with Listener(server) as feed:
+        feed.until("multi_have_received", node="n2", source="n3", slot=2)
     assert server.post("live/end", {})[0] == 200
     expect_verdict(live, "held", timeout=LIMIT_MS)
     heard, _ = take(live)
