@@ -53,8 +53,10 @@ def test_nodes_are_upgraded_and_downgraded_one_at_a_time_under_writes(run, relea
 @store_only_if_thorough
 def test_change_is_refused_beside_a_running_1_0_node_and_allows_a_downgrade(run, released):
     async def scenario(cluster):
-        await cluster.start(1, 2, create=True)
+        # n3 starts first, so that n1's first attempt to connect to it succeeds. After a failed
+        # attempt, n1 would take n3 for down until the next one, and would allow the change.
         await cluster.start(3, code=released, create=True)
+        await cluster.start(1, 2, create=True)
         await cluster.write(1, 2, 3, 1)
         status, reason = await cluster.call(1, "add", 4, cluster.addresses[4])
         assert (status, "no answer from n3" in reason, "upgrade" in reason) == (
