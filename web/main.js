@@ -31,13 +31,14 @@ import { listenToKeys, listenToFiles } from "./app/input.js";
 import { makeAddress } from "./app/address.js";
 import { makeOpener } from "./open/run.js";
 import { page } from "./app/page.js";
-import { CHANGES, STEPS, makePlayer } from "./app/playing.js";
+import { CHANGES, STEPS, makePlayer, settled } from "./app/playing.js";
 import { makePanels } from "./app/panels.js";
 import { makeStore } from "./state/store.js";
 import { announceEvent, noteStep, revealRow } from "./app/announce.js";
 import { announceStory } from "./app/story.js";
 import { welcome } from "./app/welcome.js";
 import { touched, welcomed } from "./state/welcome.js";
+import { paused } from "./state/playback.js";
 import { showTitle } from "./app/title.js";
 import { supportTranslation } from "./app/translation.js";
 import { firstTheme, followSystem } from "./app/theme.js";
@@ -49,7 +50,7 @@ const root = /** @type {HTMLElement} */ (document.getElementById("page"));
 
 takeToken();
 const preferences = { theme: firstTheme(), details: kept("localStorage", "details") === "open", shortcuts: kept("localStorage", "shortcuts") !== "off" };
-const store = makeStore({ ...change.FIRST, ...preferences }, draw);
+const store = makeStore({ ...change.FIRST, ...preferences }, draw, settled);
 const { get, update } = store;
 /** @type {Catalogue} */
 let catalogue;
@@ -63,9 +64,8 @@ const base = {
   ...plainActs(store),
   ...opener,
   go: (/** @type {number} */ at) => {
-    live.look();
     noteStep();
-    update((now) => change.moved({ ...touched(now), playing: false }, at));
+    update((now) => change.moved(paused(touched(now)), at));
   },
 };
 const player = makePlayer(store);
@@ -203,14 +203,10 @@ function obey(key) {
   if (command === "previousTurn") return show.turned(-1);
   if (change.isStaged(get()) && IN_DETAILS.has(command)) showDetails(true);
   if (command === "play") return player.toggle();
-  if (STEPS.has(command)) {
-    live.look();
-    noteStep();
-  }
+  if (STEPS.has(command)) noteStep();
   const step = CHANGES[command];
   if (step === undefined) return commands.obey(command);
-  update((now) => step({ ...now, playing: now.playing && !STEPS.has(command) }));
-  if (command === "last") live.atEnd();
+  update((now) => step(STEPS.has(command) ? paused(now) : now));
   // The search field exists only after the panel has been drawn.
   if (command === "find") void drawn().then(() => document.getElementById("find-text")?.focus());
 }

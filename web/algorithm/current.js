@@ -13,6 +13,7 @@ import { quorum } from "../log/quorums.js";
 import { reworded } from "../log/quorum_wording.js";
 import { broadcastOf, turnAt, turnsOf } from "../ring/key_moments.js";
 import { algorithmWords as words } from "./words.js";
+import { isPlaying } from "../state/playback.js";
 
 /**
  * @typedef {{rule: Rule, node: string, parts: Part[]}} Current `parts` is empty while the event's fields are still loading
@@ -78,21 +79,22 @@ const MATCHERS = {
 /**
  * Return the rule of the latest protocol event since the current turning point, or null if there
  * is none, for example directly after a crash.
- * @param {Pick<App, "timeline" | "cursor" | "instance" | "playing">} app @returns {Current | null}
+ * @param {Pick<App, "timeline" | "cursor" | "instance" | "playback">} app @returns {Current | null}
  */
 export function currentRule(app) {
   const { timeline, cursor } = app;
   if (timeline === null || cursor < 0) return null;
   const turns = turnsOf(app);
   const turn = turns[turnAt(turns, cursor)];
-  const last = cursor === turn.rest || (app.playing && cursor < turn.rest) ? captioned(timeline, turn, cursor) : cursor;
+  const last =
+    cursor === turn.rest || (isPlaying(app) && cursor < turn.rest) ? captioned(timeline, turn, cursor) : cursor;
   const instance = app.instance || timeline.current[cursor];
   for (let at = last; at >= Math.max(turn.at, last - MAX_EVENT_SEARCH, 0); at -= 1) {
     const matcher = MATCHERS[timeline.eventOf(at)];
     if (matcher === undefined || timeline.instanceOf(at) !== instance) continue;
     const line = timeline.line(at);
     // Late replies would make the highlight jump back during playback.
-    if (line.ignored !== undefined && (app.playing || at < cursor)) continue;
+    if (line.ignored !== undefined && (isPlaying(app) || at < cursor)) continue;
     const match = matcher(line, timeline, at);
     if (match === null) continue;
     const [rule, text, facts] = match;

@@ -5,6 +5,7 @@
 
 import { rowAt, rowsOf } from "../details/events.js";
 import { currentSentence } from "../details/event_panel.js";
+import { isPlaying } from "../state/playback.js";
 
 /** The minimum time between two announcements. */
 const LIVE_MS = 900;
@@ -40,7 +41,7 @@ export function noteStep() {
 
 /** Announce the event that the user has stepped to in the details. @param {App} app @param {() => App} get */
 export function announceEvent(app, get) {
-  if (!app.details || app.playing || app.timeline === null) hasStepped = false;
+  if (!app.details || isPlaying(app) || app.timeline === null) hasStepped = false;
   if (!hasStepped || announceTimer !== undefined) return;
   // In a long run, the event may still be loading.
   if (app.timeline?.line(Math.max(app.cursor, 0)).pending) return;

@@ -33,6 +33,7 @@ import * as change from "../state/app.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { marksAt } from "../details/verdict_panel.js";
 import { sentenceOf } from "../state/actions.js";
+import { isFollowing } from "../state/playback.js";
 import { prose } from "../utils/prose.js";
 
 /**
@@ -60,7 +61,7 @@ export function makeCommands(acts, live, sandbox) {
     // The panel reports the outcome, also to screen readers.
     update((now) => ({ ...now, picked: [], panel: "do", ...(change.isStaged(now) ? { node: null, selected: -1 } : {}) }));
     // A live command acts on the present, so the stage returns there to show its result.
-    if (mode === "live" && change.isStaged(get()) && !get().live.following) live.goLive();
+    if (mode === "live" && change.isStaged(get()) && !isFollowing(get())) live.goLive();
     const answer = await (mode === "live" ? live.command(step) : sandbox.command(step, cursor)).catch((error) => ({ ok: false, sentence: sentenceOf(error) }));
     // The server's sentence about a request is for the CLI. Here the reply appears by itself.
     const isSent = mode === "live" && answer.ok && [...Object.keys(REQUESTS), "workload", "replace"].some((verb) => verb in step);

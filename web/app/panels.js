@@ -4,6 +4,8 @@
 
 /** @import {App} from "../state/app.js" */
 
+import { isFollowing } from "../state/playback.js";
+
 /** State fields that only the canvases show. */
 const VIEW = new Set(["left", "scale"]);
 /** State fields that change when events arrive. */
@@ -51,5 +53,5 @@ function hasGrown(before, after) {
   const [was, is] = [before.timeline, after.timeline];
   if (was === null || is === null || was.core !== is.core || was.results !== is.results || is.length <= was.length) return false;
   // A step by the user is rendered at once.
-  return after.live.following || before.cursor === after.cursor;
+  return isFollowing(after) || before.cursor === after.cursor;
 }

@@ -7,6 +7,8 @@
 import { speedChanged } from "../ring/speed.js";
 import { readingMs } from "../ring/time.js";
 import * as change from "../state/app.js";
+import { keptLive, playToggled, played, playedTo, rushed, skippedToNow } from "../state/cursor.js";
+import { interrupted, isPlaying } from "../state/playback.js";
 import { seesFuture } from "../details/event_panel.js";
 import { laneWidth } from "../spacetime/layout.js";
 
@@ -22,18 +24,22 @@ const calm = matchMedia("(prefers-reduced-motion: reduce)");
 /** With reduced motion, a long caption on the stage extends the delay. @param {App} app */
 const calmPauseMs = (app) => Math.max(PLAY_CALM_MS, change.isStaged(app) && app.timeline !== null ? readingMs(app) : 0);
 
+/** Keep a live run that is followed at its newest event. The store applies this after every change. @param {App} app */
+export const settled = (app) => keptLive(app, calm.matches);
+
 /** @param {Store} store */
 export function makePlayer({ get, update }) {
   /** @type {number | undefined} */
   let ticking;
   let pace = PLAY_MS;
+  calm.addEventListener("change", () => update(settled));
 
   function tick() {
     const wait = (calm.matches ? calmPauseMs(get()) : pace) / get().speed;
     ticking = window.setTimeout(() => {
-      if (!get().playing) return;
+      if (!isPlaying(get())) return;
       // ring/time.js animates the stage, so step here only in the details or with reduced motion.
-      if (!change.isStaged(get()) || calm.matches) update((now) => change.played(now, calm.matches));
+      if (!change.isStaged(get()) || calm.matches) update((now) => played(now, calm.matches));
       tick();
     }, wait);
   }
@@ -41,7 +47,7 @@ export function makePlayer({ get, update }) {
   return {
     toggle() {
       pace = PLAY_MS;
-      update(change.playToggled);
+      update(playToggled);
       window.clearTimeout(ticking);
       tick();
     },
@@ -51,11 +57,10 @@ export function makePlayer({ get, update }) {
      */
     on(to, keepsSlot = false) {
       window.clearTimeout(ticking);
-      if (calm.matches) return update((now) => change.rushed(now, to));
+      if (calm.matches) return update((now) => rushed(interrupted(now), to));
       const stops = change.stopsTo(get(), to);
       pace = Math.min(PLAY_MS, Math.max(BY_ITSELF_MS / Math.max(stops, 1), STEP_LEAST_MS));
-      const goesOn = !keepsSlot && to + 1 === get().timeline?.length && change.slotExit(get()) !== null;
-      update((now) => ({ ...now, playing: stops > 0 || goesOn, playTo: goesOn ? to + 1 : to }));
+      update((now) => playedTo(now, to, keepsSlot));
       tick();
     },
   };
@@ -77,7 +82,7 @@ export const CHANGES = {
   nextPoint: (now) => change.turned(now, 1),
   previousPoint: (now) => change.turned(now, -1),
   first: (now) => change.moved(now, 0),
-  last: change.ended,
+  last: (now) => (now.mode === "live" ? skippedToNow(now) : change.ended(now)),
   fit: change.fitted,
   in: (now) => change.zoomed(now, 1.35),
   out: (now) => change.zoomed(now, 1 / 1.35),

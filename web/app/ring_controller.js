@@ -10,6 +10,7 @@ import { makeAlgorithm } from "../algorithm/index.js";
 import { stateAt } from "../log/timeline.js";
 import { CHANGES } from "./playing.js";
 import * as change from "../state/app.js";
+import { interrupted, paused } from "../state/playback.js";
 import { render } from "../vendor/lit-html/lit-html.js";
 import { keepFocus } from "../ring/focus.js";
 import { geometry } from "../ring/geometry.js";
@@ -54,10 +55,9 @@ export function makeStage(store, acts, player, commands) {
       redraw();
     },
     node: (/** @type {string} */ node) =>
-      commands.appliesTool(node) || update((now) => change.nodePicked({ ...now, selected: -1, playing: false }, node)),
+      commands.appliesTool(node) || update((now) => change.nodePicked({ ...interrupted(now), selected: -1 }, node)),
     message: (/** @type {number} */ flight) =>
-      commands.delivers(flight) ||
-      update((now) => change.messagePicked({ ...now, node: null, playing: false }, flight)),
+      commands.delivers(flight) || update((now) => change.messagePicked({ ...interrupted(now), node: null }, flight)),
   };
 
   /** @param {App} app @param {Float64Array} ms @param {number} now */
@@ -118,18 +118,12 @@ export function makeStage(store, acts, player, commands) {
     const place = turnAt(turns, app.cursor);
     const { rest } = turns[place];
     const across = app.staysInSlot ? null : app.timeline?.multi?.turnAcross(turns, app.cursor, direction);
-    if (across)
-      return update((now) => ({
-        ...now,
-        playing: false,
-        slotWanted: { ...across, by: direction },
-        live: { ...now.live, following: false },
-      }));
+    if (across) return update((now) => ({ ...paused(now), slotWanted: { ...across, by: direction } }));
     if (direction < 0) return acts.go(app.cursor > rest ? rest : turns[Math.max(place - 1, 0)].rest);
     // The start has no stop of its own, so go straight to the first key moment.
     const next = app.cursor < rest && place > 0 ? rest : (turns[place + 1]?.rest ?? (app.timeline?.length ?? 1) - 1);
     // A second press during the animation skips to its end.
-    if (app.playing && app.playTo === next) return acts.go(next);
+    if (app.playback.to === next) return acts.go(next);
     player.on(next, true);
   }
 

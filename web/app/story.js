@@ -12,7 +12,9 @@ import { positionOf } from "../recipe/positions.js";
 import { captionOf, turnAt, turnsOf } from "../ring/key_moments.js";
 import { plainParts } from "../ring/parts.js";
 import { partitionPreview } from "../ring/view.js";
-import { isPlaying, slotExit, tabOf } from "../state/app.js";
+import { slotExit, tabOf } from "../state/app.js";
+import { isAdvancing } from "../state/cursor.js";
+import { isPlaying } from "../state/playback.js";
 import { words } from "../words.js";
 
 /** The most captions that one frame announces. Earlier ones are only counted. */
@@ -75,10 +77,10 @@ function newCaptions(app, before, shown) {
   // In a long run, the event may still be loading.
   if (turns[place].at >= 0 && timeline.line(turns[place].at).pending) return [];
   // Playback may enter a Multi-Paxos slot at a key moment that it has already passed.
-  if (isForward && isPlaying(before) && announced !== NOTHING && position < announced.position) return [];
+  if (isForward && isAdvancing(before) && announced !== NOTHING && position < announced.position) return [];
 
   // In a recorded run, a jump skips the captions on the way. In the user's own cluster they are new.
-  const hearsAll = isForward && (isPlaying(before) || tabOf(app.mode) !== "replay");
+  const hearsAll = isForward && (isAdvancing(before) || tabOf(app.mode) !== "replay");
   const first = hearsAll ? turns.findLastIndex((turn) => positionOfTurn(turn) <= announced.position) + 1 : place;
   const skippedCount = Math.max(place + 1 - first - MAX_CAPTIONS, 0);
   const passed = turns.slice(first + skippedCount, place);
@@ -105,7 +107,7 @@ function newVerdict(app) {
 function hasEnded(app) {
   const turns = turnsOf(app);
   const isGrowing = app.mode === "live" && app.live.ended === null;
-  return !isGrowing && !app.playing && app.cursor >= turns[turns.length - 1].rest && slotExit(app) === null;
+  return !isGrowing && !isPlaying(app) && app.cursor >= turns[turns.length - 1].rest && slotExit(app) === null;
 }
 
 /** Return the texts that have appeared inside `data-announced`, and a changed preview. @param {string | null} preview */

@@ -7,6 +7,7 @@
 
 import { typed } from "../utils/field.js";
 import { shownChallenge } from "../state/challenges.js";
+import { isFollowing } from "../state/playback.js";
 import { briefText, shortData } from "../log/commands.js";
 import { valueText } from "../log/values.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -67,11 +68,12 @@ export function requestInputs(verb, app, act) {
  * Describe the latest request or replacement up to the cursor with its result, or return "" if there is none.
  * @param {App} app
  */
-export function latestRequest({ timeline, cursor, mode, live }) {
+export function latestRequest(app) {
+  const { timeline, cursor } = app;
   const view = timeline?.multi;
   if (!view) return "";
   const { log } = view.run;
-  const last = mode === "live" && live.following ? log.length - 1 : view.momentAt(cursor);
+  const last = isFollowing(app) ? log.length - 1 : view.momentAt(cursor);
   /** @type {Map<number, Line>} */
   const replies = new Map();
   for (let at = last; at >= Math.max(last - SEARCHED_COUNT, 0); at -= 1) {

@@ -8,6 +8,7 @@ import { SPEEDS } from "../ring/speed.js";
 import { html } from "../vendor/lit-html/lit-html.js";
 import { seesFuture } from "./event_panel.js";
 import { words } from "../words.js";
+import { isPlaying } from "../state/playback.js";
 
 /**
  * @typedef {object} Acts
@@ -28,7 +29,7 @@ export function controls(app, act) {
     <div class="controls row">
       <div class="group">
         <button class="primary" @click=${() => act.command("play")}>
-          ${app.playing ? `❚❚ ${words.pause}` : `▶ ${words.play}`}
+          ${isPlaying(app) ? `❚❚ ${words.pause}` : `▶ ${words.play}`}
         </button>
         ${button("previousPoint", "◀◀", words.previousPoint)} ${button("previous", "◀", words.previous)}
         ${button("next", "▶", words.next)} ${button("nextPoint", "▶▶", words.nextPoint)}

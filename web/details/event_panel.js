@@ -9,6 +9,7 @@ import { equal } from "../log/lines.js";
 import { sentence } from "../log/narration.js";
 import { instanceOf } from "../log/reducer.js";
 import { pointsAt } from "../state/app.js";
+import { isFollowing } from "../state/playback.js";
 import { neighbours, restOf, stateAt } from "../log/timeline.js";
 import { shortText } from "../log/values.js";
 import { reworded } from "../log/quorum_wording.js";
@@ -68,8 +69,9 @@ const LOOK_BACK = 400;
  * timer or a disk write.
  * @param {App} app
  */
-export function describedAt({ timeline, cursor, mode, live }) {
-  if (mode !== "live" || !live.following || timeline === null) return cursor;
+export function describedAt(app) {
+  const { timeline, cursor } = app;
+  if (!isFollowing(app) || timeline === null) return cursor;
   for (let at = cursor; at > Math.max(cursor - LOOK_BACK, -1); at -= 1) if (timeline.level(at) !== "quiet") return at;
   return cursor;
 }

@@ -11,6 +11,7 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { LESSONS } from "../lessons/guides.js";
 import { NO_RESULT, learned, left } from "../state/learn.js";
 import { resultOf } from "../state/progress.js";
+import { interrupted } from "../state/playback.js";
 import { liveStep } from "./next_steps.js";
 import { filtered, storyOf } from "./variants.js";
 import { words } from "./words.js";
@@ -29,7 +30,7 @@ export function openVariants(acts, isFixing = false) {
 
 /** @param {Acts} acts @param {"lessons" | "variants"} page */
 function openList(acts, page) {
-  acts.update((now) => learned({ ...now, sheet: null, playing: false }, { page, arrived: "", trouble: null }));
+  acts.update((now) => learned({ ...interrupted(now), sheet: null }, { page, arrived: "", trouble: null }));
   scrollTo({ top: 0 });
 }
 

@@ -7,6 +7,7 @@
 
 import { SCALE_LEAST, SCALE_MOST, laneWidth, layout } from "../spacetime/layout.js";
 import { find, findInLog, numberOf } from "../log/moments.js";
+import { paused } from "../state/playback.js";
 
 /**
  * @typedef {object} Scene
@@ -64,7 +65,7 @@ export function staged(app, scene) {
   const { timeline, cursor } = located(/** @type {Timeline} */ (app.timeline), scene);
   if (cursor < 0) return { app, cursor };
   const instance = scene.instance === undefined ? 0 : numberOf(timeline, scene.instance);
-  const shown = { ...app, timeline, instance, node: null, selected: -1, hover: -1, causes: false, playing: false };
+  const shown = { ...paused(app), timeline, instance, node: null, selected: -1, hover: -1, causes: false };
   const picked = { ...shown, axis: /** @type {const} */ ("order"), filter: { ...app.filter, node: "", text: "" } };
   return { app: framed(picked, windowOf(picked, scene, cursor)), cursor };
 }

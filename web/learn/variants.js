@@ -4,6 +4,7 @@
 
 import { harmAndCause, placeOf } from "../log/harm.js";
 import { learned } from "../state/learn.js";
+import { paused } from "../state/playback.js";
 
 /** @typedef {["same" | "add" | "del", string]} DiffRow */
 /** @typedef {{nodes: number, proposing: number, values: number, ballots: number, crashes: number, disk_faults: number}} Bounds */
@@ -76,7 +77,7 @@ export function aspectShown(app, aspect) {
   const spot = spots[aspect] ?? spots.harm ?? spots.cause;
   const isExact = app.details || aspect === "harm";
   const place = app.timeline === null || spot === undefined ? {} : placeOf(app.timeline, spot, isExact);
-  return learned({ ...app, ...place, instance: 0, proof: -1, playing: false }, { aspect });
+  return learned({ ...paused(app), ...place, instance: 0, proof: -1 }, { aspect });
 }
 
 /**

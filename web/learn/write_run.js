@@ -5,6 +5,7 @@
 
 import { MERGED } from "../log/files.js";
 import { checkChanged, learned } from "../state/learn.js";
+import { interrupted } from "../state/playback.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { focusEditor } from "./editor.js";
 import { brokenRule } from "./failed_call.js";
@@ -49,7 +50,7 @@ const goTo = (acts, { at }) => acts.go(acts.get().timeline?.at(at) ?? 0);
 /** Return to the editor. @param {App} app */
 export function backToCode(app) {
   focusEditor();
-  return checkChanged({ ...app, playing: false }, { showsRun: false });
+  return checkChanged(interrupted(app), { showsRun: false });
 }
 
 /** Render the button that opens a result's run, if it has one. @param {Acts} acts @param {any} answer */

@@ -19,6 +19,8 @@ import { getJson } from "../log/loader.js";
 import { folderOf } from "../log/source.js";
 import { sentenceOf } from "../state/actions.js";
 import * as change from "../state/app.js";
+import { skippedToNow } from "../state/cursor.js";
+import { isFollowing, isPlaying, paused, wentLive } from "../state/playback.js";
 import { nothing } from "../vendor/lit-html/lit-html.js";
 import { askLive, askScenarios, post } from "./api.js";
 import { Feed } from "./feed.js";
@@ -30,8 +32,6 @@ import { scenario as scenarioTexts, live as texts } from "./words.js";
 
 /** The polling interval for a run that the CLI or another tab has started. */
 const LOOK_EVERY_MS = 1500;
-
-const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
 /**
  * @param {Pick<Acts, "get" | "update" | "announce" | "trouble" | "openRun">} acts @param {() => Catalogue} catalogue
@@ -52,6 +52,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
   const set = (part) => update((now) => ({ ...now, live: { ...now.live, ...part } }));
 
   const feed = new Feed({
+    isShown: () => get().mode === "live",
     state: (state) => set({ feed: state }),
     lines: arrived,
     onMessage,
@@ -94,28 +95,22 @@ export function makeLive(acts, catalogue, togglePlayback) {
     // A new timeline opens at its end, from where playback starts at the beginning.
     const isNew = get().source !== before.source;
     const hasMore = change.isAtEnd(before) && !change.isAtEnd(get());
-    if (!get().playing && (isNew || hasMore)) togglePlayback();
+    if (!isPlaying(get()) && (isNew || hasMore)) togglePlayback();
   }
-
-  /**
-   * Return whether the cursor goes straight to the newest event. The stage animates new events instead.
-   * @param {App} now
-   */
-  const jumps = (now) => now.live.following && (!change.isStaged(now) || calm.matches);
 
   /** @param {App} now @param {Line[]} lines @returns {App} */
   function grown(now, lines) {
     if (now.mode !== "live") return now;
-    const { watched, following } = now.live;
+    const { watched } = now.live;
     const info = watched ?? now.live.info;
     const shown = now.source?.kind === "live" ? now.timeline : null;
-    if (multi !== null && shown?.multi) return multi.grown(now, lines, early, following, jumps(now));
+    if (multi !== null && shown?.multi) return multi.grown(now, lines, early);
     const startRun = lines.some(isMulti) ? multi?.startRun : undefined;
     if (now.timeline !== null && shown !== null && startRun === undefined) {
       if (watched === null) known(now.timeline, lines);
       const { length } = now.timeline;
       const timeline = caughtUp(extended(now.timeline, lines), length);
-      return change.regrown(now, timeline, jumps(now) ? timeline.length - 1 : now.cursor, following);
+      return change.regrown(now, timeline, now.cursor, isFollowing(now));
     }
     const meta = {
       members: info?.members ?? [],
@@ -198,7 +193,8 @@ export function makeLive(acts, catalogue, togglePlayback) {
   /** Show a scenario from its first event. @param {Announced} scenario */
   function watch(scenario) {
     forget();
-    set({ watched: scenario, following: false, before: null, busy: null });
+    set({ watched: scenario, before: null, busy: null });
+    update(paused);
     feed.open(scenario.id, "live/scenario-events");
   }
 
@@ -323,15 +319,8 @@ export function makeLive(acts, catalogue, togglePlayback) {
   function forget() {
     early = {};
     waiting = null;
-    update((now) => ({
-      ...now,
-      timeline: null,
-      source: null,
-      meta: null,
-      cursor: -1,
-      playing: false,
-      live: { ...now.live, following: true, ended: null, watched: null, stop: null, hasNewCommand: false },
-    }));
+    set({ ended: null, watched: null, stop: null, hasNewCommand: false });
+    update((now) => wentLive({ ...now, timeline: null, source: null, meta: null, cursor: -1 }));
   }
 
   /** @param {"begin" | "end"} what @param {string} busy */
@@ -359,13 +348,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
 
   /** Jump to the newest event, and follow the run again. */
   function goLive() {
-    update((now) => {
-      if (now.mode !== "live" || now.timeline === null) return now;
-      const live = { ...now.live, following: now.live.watched === null };
-      if (multi !== null && now.timeline.multi)
-        return multi.grown({ ...now, live, playing: false }, [], early, true, true);
-      return change.regrown({ ...now, live, playing: false }, now.timeline, now.timeline.length - 1, true);
-    });
+    if (get().mode === "live") update(skippedToNow);
   }
 
   const scenarioActs = { goLive, watch, open: startActs.open, leave: () => void leaveScenario() };
@@ -379,14 +362,6 @@ export function makeLive(acts, catalogue, togglePlayback) {
     modeChanged(here) {
       if (here) void enter();
       else feed.close();
-    },
-    /** Stop following the run, because the user moved the cursor. */
-    look() {
-      if (get().mode === "live" && get().live.following) set({ following: false });
-    },
-    /** Follow the run again, because the user jumped to the last event. */
-    atEnd() {
-      if (get().mode === "live" && get().live.watched === null) set({ following: true });
     },
     /** @param {Step} step @returns {Promise<Answer>} */
     async command(step) {

@@ -16,6 +16,7 @@ const TRY_AGAIN_MS = 1500;
 
 /**
  * @typedef {object} FeedActs
+ * @property {() => boolean} isShown whether the page shows the run. If it does not, the feed closes, and keeps its events for `resume`
  * @property {(lines: Line[]) => void} lines called at most once per frame, in order, without gaps or duplicates
  * @property {(state: "off" | "connecting" | "open" | "lost") => void} state
  * @property {(name: "live" | "verdict" | "why" | "ended", content: any) => void} onMessage
@@ -92,6 +93,7 @@ export class Feed {
       source.addEventListener(name, (event) => this.act.onMessage(name, JSON.parse(event.data)));
     }
     source.addEventListener("ended", (event) => {
+      if (!this.act.isShown()) return this.close();
       const content = JSON.parse(event.data);
       // Pass on the remaining events before reporting the end.
       this.#flush(Infinity);
@@ -134,6 +136,7 @@ export class Feed {
     requestAnimationFrame(() => {
       this.asked = false;
       if (!this.wanted) return;
+      if (!this.act.isShown()) return this.close();
       this.#flush(MOST_PER_FRAME);
       this.#scheduleFrame();
     });

@@ -6,6 +6,7 @@
 
 import { loadMulti } from "../open/protocol.js";
 import * as change from "../state/app.js";
+import { paused } from "../state/playback.js";
 
 /** @typedef {{run: string, at?: string, instance?: number, slot?: string}} LinkedMoment */
 
@@ -17,7 +18,7 @@ export function hasArrived({ source, timeline }, { run, at }) {
 
 /** Pause at the linked event, which must have arrived. @param {Pick<Acts, "get" | "update">} acts @param {LinkedMoment} moment */
 export async function showMoment({ get, update }, { at, instance, slot }) {
-  update((now) => ({ ...now, playing: false, live: { ...now.live, following: false } }));
+  update(paused);
   const { timeline } = get();
   if (timeline === null) return;
   if (timeline.multi === null) {

@@ -37,7 +37,7 @@ export function hasReachedStop(app) {
  * An automatic pause at a violation counts too, so that nothing takes the viewer away from it.
  * @param {App} app
  */
-export const isStepping = (app) => app.timeline !== null && !isAtEnd(app) && !(app.playing && app.playTo === Infinity);
+export const isStepping = (app) => app.timeline !== null && !isAtEnd(app) && app.playback.state !== "playing";
 
 /** Identify the live run's latest command, or return null if it has had none. @param {LiveInfo | null} info */
 const latestCommand = (info) => (info?.run && info.command_count ? `${info.run} ${info.command_count}` : null);

@@ -11,6 +11,7 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../utils/prose.js";
 import { turnsOf } from "../ring/key_moments.js";
 import { isAtEnd, slotExit } from "../state/app.js";
+import { isFollowing } from "../state/playback.js";
 import { timeOf } from "../spacetime/time.js";
 import { words } from "../words.js";
 import { describeCluster } from "./status.js";
@@ -65,7 +66,7 @@ function beginLabel(info) {
 /** Return why the picture shows an earlier state than the cluster's, or null if it does not. @param {App} app */
 function lagOf(app) {
   if (app.timeline === null || isAtEnd(app)) return null;
-  if (!app.live.following) return "rewound";
+  if (!isFollowing(app)) return "rewound";
   // Resent messages keep arriving while a node is paused, but they change nothing.
   const hasNews = app.cursor < (turnsOf(app).at(-1)?.rest ?? 0) || slotExit(app) !== null;
   return hasNews ? "catchingUp" : null;
@@ -77,7 +78,7 @@ function now(app, act) {
   if (live.feed === "connecting" || live.feed === "lost") {
     return html`<span class="chip warn" role="status" data-feed=${live.feed}>${live.feed === "lost" ? texts.lost : texts.connecting}</span>`;
   }
-  if (live.following) return html`<span class="chip now"><span class="dot" aria-hidden="true"></span>${texts.live}</span>`;
+  if (isFollowing(app)) return html`<span class="chip now"><span class="dot" aria-hidden="true"></span>${texts.live}</span>`;
   return html`
     <span class="chip" data-feed="behind">${texts.behind(timeline === null ? words.ms(0) : timeOf(timeline, Math.max(app.cursor, 0)))}</span>
     <button class="primary go-live" aria-keyshortcuts=${app.shortcuts ? "g" : nothing} @click=${act.goLive}>${texts.goLive} ${app.shortcuts ? html`<kbd>g</kbd>` : nothing}</button>

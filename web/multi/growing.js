@@ -5,6 +5,7 @@
 /** @import {SlotView} from "./run.js" */
 
 import * as change from "../state/app.js";
+import { isFollowing } from "../state/playback.js";
 import { MultiLog } from "./log.js";
 import { selectSlot } from "./picker.js";
 import { MultiRun } from "./run.js";
@@ -30,10 +31,10 @@ export function startRun(catalogue, lines, meta, { verdict, why }) {
 /**
  * Add events to the run that is shown, and apply the latest verdict.
  * @param {App} app @param {Line[]} lines @param {{verdict?: any, why?: any}} checked
- * @param {boolean} following whether playback goes on to the newest event @param {boolean} jumps whether to go to its last event instead of playing up to it
  * @returns {App}
  */
-export function grown(app, lines, { verdict, why }, following, jumps) {
+export function grown(app, lines, { verdict, why }) {
+  const following = isFollowing(app);
   const before = /** @type {SlotView} */ (app.timeline?.multi);
   const { run } = before;
   const moment = before.momentAt(app.cursor);
@@ -41,26 +42,16 @@ export function grown(app, lines, { verdict, why }, following, jumps) {
   // The verdict may cite events that have only arrived now.
   run.judge(verdict, why);
   const { route } = run.log;
-  const skips = following && (jumps || route.countAfter(moment) > MAX_STOPS_BEHIND);
+  const skips = following && route.countAfter(moment) > MAX_STOPS_BEHIND;
   const { slot, at } = (skips && !app.staysInSlot ? route.stops.at(-1) : undefined) ?? {
     // Until the first request, the slot to show depends on the disks that the nodes have reported so far.
     slot: following && !app.staysInSlot && route.stops.length === 0 ? route.firstSlot : before.slot,
     at: moment,
   };
-  const position = jumps ? run.log.length - 1 : Math.max(at, moment);
-  let timeline = run.openNow(slot, app.timeline, position);
+  const position = Math.max(at, moment);
+  const timeline = run.openNow(slot, app.timeline, position);
   const cursor = /** @type {SlotView} */ (timeline.multi).cursorAt(position);
-  // The ring has nothing left to play, but the new events of other slots belong in the grid.
-  const isPlayed =
-    cursor === timeline.length - 1 &&
-    position < run.log.length - 1 &&
-    (app.staysInSlot || route.after(position, slot) === null);
-  if (following && isPlayed) timeline = run.openNow(slot, timeline, run.log.length - 1);
-  // A rebuilt timeline may number its messages differently.
-  const kept = timeline.core === app.timeline?.core ? app : { ...app, selected: -1, hover: -1, proof: -1 };
-  // Following is playback without an end, so the end of an earlier Next no longer applies.
-  const playTo = following && !app.playing ? Infinity : app.playTo;
-  return change.regrown({ ...kept, playTo, slotWanted: skips ? null : app.slotWanted }, timeline, cursor, following);
+  return change.regrown({ ...app, slotWanted: skips ? null : app.slotWanted }, timeline, cursor, following);
 }
 
 /**

@@ -7,6 +7,7 @@
 
 import { LogError } from "../log/files.js";
 import * as change from "../state/app.js";
+import { paused, slotEntered } from "../state/playback.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { parseSlot, slotName } from "../log/slots.js";
 import { multiWords as words } from "./words.js";
@@ -15,11 +16,16 @@ import { multiWords as words } from "./words.js";
 let pending = null;
 
 /**
- * Show another timeline of the same run.
+ * Pause in another timeline of the same run.
  * @param {App} app @param {Timeline} timeline @param {number} cursor @returns {App}
  */
 export function slotShown(app, timeline, cursor) {
-  return change.moved(change.narrowed({ ...app, timeline, cursor, playing: false, slotWanted: null }, 0), cursor);
+  return withSlot(paused(app), timeline, cursor);
+}
+
+/** @param {App} app @param {Timeline} timeline @param {number} cursor @returns {App} */
+function withSlot(app, timeline, cursor) {
+  return change.moved(change.narrowed({ ...app, timeline, cursor }, 0), cursor);
 }
 
 /**
@@ -37,9 +43,7 @@ export async function selectSlot({ get, update, trouble }, slot, position) {
     const view = /** @type {SlotView} */ (timeline.multi);
     const cursor = position === undefined ? view.firstCursor(timeline) : view.cursorAt(position);
     if (pending !== request || get().timeline?.multi?.run !== run) return;
-    update((now) =>
-      slotShown(now.mode === "live" ? { ...now, live: { ...now.live, following: false } } : now, timeline, cursor),
-    );
+    update((now) => slotShown(now, timeline, cursor));
   } catch (error) {
     if (!(error instanceof LogError)) throw error;
     trouble(error.message);
@@ -65,15 +69,11 @@ export async function followRoute({ get, update, trouble }, settle) {
     if (get().slotWanted !== wanted || get().timeline?.multi?.run !== run) return;
     const view = /** @type {SlotView} */ (timeline.multi);
     const cursor = wanted.by === undefined ? view.entryAt(timeline, wanted.at) : view.cursorAt(wanted.at);
-    update((now) => ({
-      ...slotShown(now, timeline, cursor),
-      playing: now.playing,
-      playTo: now.playTo === Infinity ? Infinity : timeline.length,
-    }));
+    update((now) => withSlot(slotEntered(now, timeline.length), timeline, cursor));
     if (wanted.by !== undefined) settle(wanted.by, cursor);
   } catch (error) {
     if (!(error instanceof LogError)) throw error;
-    update((now) => ({ ...now, playing: false, slotWanted: null }));
+    update((now) => ({ ...paused(now), slotWanted: null }));
     trouble(error.message);
   }
 }

@@ -13,6 +13,7 @@ import { getJson, LoadError } from "../log/loader.js";
 import { droppedFiles, folderOf, named } from "../log/source.js";
 import { withWhy } from "../log/timeline.js";
 import * as change from "../state/app.js";
+import { interrupted } from "../state/playback.js";
 import { words } from "../words.js";
 
 /** The story on the first screen. */
@@ -64,7 +65,7 @@ export function makeOpener({ get, update }, catalogue) {
     const [ticket, tab] = [latest, change.tabOf(get().mode)];
     // Close sheets about the previous run. The list of runs stays until the new run has loaded.
     const kept = (/** @type {App} */ now) => (now.timeline === null || now.sheet === "runs" ? now.sheet : null);
-    update((now) => ({ ...now, playing: false, sheet: kept(now), busy: words.loading(what), progress: 0, trouble: null }));
+    update((now) => ({ ...interrupted(now), sheet: kept(now), busy: words.loading(what), progress: 0, trouble: null }));
     try {
       const loaded = await load();
       if (kind === "story" && (moment?.at ?? moment?.slot ?? moment?.instance) === undefined) {

@@ -11,6 +11,7 @@ import { colourOf, drawLabel, drawLeader, drawPin } from "./labels.js";
 import { drawNode } from "./nodes.js";
 import { describeSides } from "./partitions.js";
 import { sceneOf } from "../state/learn.js";
+import { isPlaying } from "../state/playback.js";
 import { drawResults } from "./results.js";
 import { ring as texts } from "./ring_words.js";
 
@@ -113,7 +114,7 @@ function messageDot({ app, timeline, messages, geo }, message, act) {
     ...[...geo.spots.values()].map((spot) => Math.max(gapTo({ ...dot, width: 0, height: 0 }, spot), 0)),
   );
   return svg`
-    <g class="flight ${flight.kind} ${stateOf(message)} ${app.selected === place ? "picked" : ""}" role="button" tabindex=${app.playing ? -1 : 0} aria-label=${label}
+    <g class="flight ${flight.kind} ${stateOf(message)} ${app.selected === place ? "picked" : ""}" role="button" tabindex=${isPlaying(app) ? -1 : 0} aria-label=${label}
       @click=${() => act.message(place)}>
       <title>${label}</title>
       <circle class="touch" cx=${dot.x} cy=${dot.y} r=${reach} />

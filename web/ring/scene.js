@@ -10,6 +10,7 @@
 
 import { diskCondition } from "../log/disk_conditions.js";
 import { isAsking, sceneOf } from "../state/learn.js";
+import { isPlaying } from "../state/playback.js";
 import { instanceOf } from "../log/reducer.js";
 import { stateAt } from "../log/timeline.js";
 import { attentionOf } from "./attention.js";
@@ -44,7 +45,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const instance = earlierInstance(app) ?? shownInstance(app);
   const state = stateAt(timeline, app.cursor, instance);
   const view = instanceOf(state, instance);
-  const moving = app.playing || Math.abs(clock.now - restMs(clock.ms, app.cursor)) > 60;
+  const moving = isPlaying(app) || Math.abs(clock.now - restMs(clock.ms, app.cursor)) > 60;
 
   const { majorities, evidence } = evidenceOf(app, geo);
   const proving = evidence.length > 0 || majorities.some(({ value }) => value !== null);
@@ -94,7 +95,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
     ...message,
     text: textOf(message, geo),
     // A moving dot passes under the labels instead of jumping over them.
-    dot: early.get(message) ?? (app.playing && !message.held ? along(message.route, message.progress) : placeDot(message, space)),
+    dot: early.get(message) ?? (isPlaying(app) && !message.held ? along(message.route, message.progress) : placeDot(message, space)),
   }));
   const losses = lossesOf(timeline, app.cursor, geo, clock);
   return { app, timeline, geo, instance, state, view, nodes, bright, partitions, majorities: outlined, evidence: placedEvidence, clients, progress, messages, labels, count, expanded, losses };

@@ -5,6 +5,8 @@
 /** @import {Store} from "../state/store.js" */
 
 import * as change from "../state/app.js";
+import { isAdvancing, reached } from "../state/cursor.js";
+import { isFollowing, isPlaying } from "../state/playback.js";
 import { lineAt, paceOf, restMs } from "./pace.js";
 import { captionOf, turnAt, turnsOf } from "./key_moments.js";
 
@@ -25,7 +27,7 @@ const BEHIND_MS = 5000;
 
 /** Whether the clock runs: during playback, or while following a live run. @param {App} app */
 function isRunning(app) {
-  return !calm.matches && change.isStaged(app) && change.isPlaying(app);
+  return !calm.matches && change.isStaged(app) && isAdvancing(app);
 }
 
 /** Return the key moment that playback has already passed when it enters a Multi-Paxos slot, or -1. @param {App} app */
@@ -86,7 +88,7 @@ export function makeTime({ get, update }, paint) {
       last = time;
       if (app.timeline === null || shown !== app.timeline.core) return;
       const ms = paceOf(app.timeline);
-      if (isRunning(app)) return play(app, ms, passed * (app.playing ? app.speed : catchingUp(ms, now)));
+      if (isRunning(app)) return play(app, ms, passed * (isFollowing(app) ? catchingUp(ms, now) : app.speed));
       const target = restMs(ms, app.cursor);
       now += (target - now) * (1 - Math.exp((-passed * app.speed) / GLIDE_MS));
       if (Math.abs(target - now) <= THERE_MS) now = target;
@@ -102,13 +104,14 @@ export function makeTime({ get, update }, paint) {
     if (reading > 0) reading -= passed;
     else now += passed;
     // The next event of a Multi-Paxos slot may be far ahead, so do not wait for it before changing slots.
-    const exit = (app.playTo >= ms.length ? change.slotExit(app)?.cursor : undefined) ?? Infinity;
+    const exit = (app.playback.to >= ms.length ? change.slotExit(app)?.cursor : undefined) ?? Infinity;
     const leaves = exit === app.cursor;
     const turns = turnsOf(app);
     const place = turnAt(turns, app.cursor);
     const { rest } = turns[place];
     // Do not pause for captions on the way to a requested moment.
-    if (app.playing && place !== read && app.cursor >= rest && app.playTo === Infinity) {
+    const readsCaptions = app.playback.state === "playing";
+    if (readsCaptions && place !== read && app.cursor >= rest) {
       read = place;
       reading = readingMs(app);
     }
@@ -116,10 +119,10 @@ export function makeTime({ get, update }, paint) {
     // Many events take no stage time, so one frame could otherwise pass over a caption.
     const nextStop = app.cursor < rest ? rest : (turns[place + 1]?.rest ?? Infinity);
     const stop = reading > 0 ? app.cursor : nextStop;
-    const limit = app.playing && app.playTo === Infinity ? Math.min(stop, exit) : exit;
+    const limit = readsCaptions ? Math.min(stop, exit) : exit;
     const at = leaves ? app.cursor + Number(reading <= 0 && now >= restMs(ms, app.cursor)) : Math.min(lineAt(ms, now), limit);
-    const over = app.playing && !leaves && app.cursor >= ms.length - 1;
-    if (at > app.cursor || over) update((current) => change.reached(current, Math.max(at, current.cursor)));
+    const over = isPlaying(app) && !leaves && app.cursor >= ms.length - 1;
+    if (at > app.cursor || over) update((current) => reached(current, Math.max(at, current.cursor)));
     else if (now !== painted) paint(app, ms, now);
     ask();
   }

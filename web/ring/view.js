@@ -9,8 +9,9 @@
 import { narrate } from "../log/narration.js";
 import { overlapWarning, sizesText } from "../log/quorum_wording.js";
 import { stateAt } from "../log/timeline.js";
-import { isPlaying, slotExit } from "../state/app.js";
+import { slotExit } from "../state/app.js";
 import { isSimplified } from "../state/challenges.js";
+import { isAdvancing } from "../state/cursor.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 import { describeCuts } from "./partitions.js";
@@ -129,7 +130,7 @@ function sentence(app, act, hint, clients, headline) {
     ${say}
     <div class="go" ?hidden=${own && turns.length === 1}>
       <button ?disabled=${first} @click=${act.back}>${texts.back}</button>
-      <button class="primary" @click=${act.play}>${isPlaying(app) ? texts.pause : last ? texts.again : violation === null ? texts.play : texts.goOn}</button>
+      <button class="primary" @click=${act.play}>${isAdvancing(app) ? texts.pause : last ? texts.again : violation === null ? texts.play : texts.goOn}</button>
       <button ?disabled=${last} @click=${act.next}>${texts.next}</button>
       ${caption.why.length === 0 || asks ? nothing : html`<button class="quiet" aria-expanded=${app.why} @click=${act.why}>${texts.why}</button>`}
       ${clients}

@@ -11,6 +11,7 @@ import { atEnd, shownBranch } from "../state/sandbox.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { canUndo, isFormerRun, isSimplified, shownChallenge, solvedAt, wrongMove } from "../state/challenges.js";
 import { WRITE_KEY, placeToContinue } from "../state/progress.js";
+import { isPlaying } from "../state/playback.js";
 import { leadsToWriting, lessonAfter } from "../lessons/guides.js";
 import { partTitle } from "../learn/progress.js";
 import { words } from "../learn/words.js";
@@ -71,7 +72,7 @@ export function challengeCard(app, act, controls) {
         ${guide === null || isFormer || app.details ? nothing : button("controls", texts.allControls)}
         ${isSimple && !isHintOpen ? nothing : button("show", texts.show, isBusy)}
         ${isSimple ? nothing : [button("restart", isFormer ? texts.start : texts.restart, isBusy), back]}
-        ${isSimple && !isSolved && !app.playing && !isBusy && !isIdle ? button("resume", texts.resume) : nothing}
+        ${isSimple && !isSolved && !isPlaying(app) && !isBusy && !isIdle ? button("resume", texts.resume) : nothing}
         ${isSimple && isBusy ? html`<span class="chip busy-chip" role="status">${app.sandbox.busy}</span>` : nothing}
       </div>
       <div data-announced>

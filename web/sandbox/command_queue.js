@@ -14,6 +14,7 @@
 import { positionOf, runOf } from "../recipe/positions.js";
 import { isStaged } from "../state/app.js";
 import { atEnd, currentBranch, goesOn, inTurn } from "../state/sandbox.js";
+import { interrupted, isPlaying } from "../state/playback.js";
 import { afterOf, lengthOf } from "./places.js";
 import { kept } from "./recipe.js";
 import { sandbox as texts } from "./words.js";
@@ -52,7 +53,7 @@ export function makeCommandQueue({ store, display, applyCommand }) {
     const cursor = positionOf(app, moment);
     const isAtEnd = moment === undefined ? atEnd(app) : afterOf(branch, cursor) >= lengthOf(branch);
     // Stop playback, which would move away from the event that the command applies to.
-    if (!isAtEnd) update((current) => ({ ...current, playing: false }));
+    if (!isAtEnd) update(interrupted);
     const isAtLatestFork = cursor === positionOf(app) && inTurn(app);
     const joinsBranch = isAtLatestFork || canReplaceLaterEvents(app, branch, cursor);
     const request = { step, branch, cursor, isAtEnd, joinsBranch, wasPlayingToEnd: goesOn(app) };
@@ -60,7 +61,7 @@ export function makeCommandQueue({ store, display, applyCommand }) {
     return enqueue(async () => {
       const outcome = await applyCommand(request);
       // A refused command changes nothing, so the playback that it stopped continues.
-      if (!outcome.ok && app.playing && isStaged(get()) && runOf(get().timeline) === runOf(branch.timeline)) {
+      if (!outcome.ok && isPlaying(app) && isStaged(get()) && runOf(get().timeline) === runOf(branch.timeline)) {
         display.playToEnd(branch);
       }
       return outcome;

@@ -8,6 +8,7 @@
 
 import { beginsLike, canUndo } from "../state/challenges.js";
 import { dropped, shownBranch } from "../state/sandbox.js";
+import { interrupted } from "../state/playback.js";
 import { lengthOf } from "./places.js";
 import { sandbox as texts } from "./words.js";
 
@@ -24,7 +25,7 @@ export function makeUndoCommand({ store, runner, display, attempts }) {
   return async function undoCommand() {
     const oldBranch = shownBranch(get());
     if (oldBranch === null || !canUndo(get())) return;
-    update((app) => ({ ...app, playing: false, command: { ...app.command, sent: [] } }));
+    update((app) => ({ ...interrupted(app), command: { ...app.command, sent: [] } }));
     attempts.hideSolution();
     const recipe = { ...oldBranch.recipe, commands: oldBranch.recipe.commands.slice(0, -1) };
     if (attempts.hasStoredMoves(oldBranch.recipe)) attempts.storeMoves(recipe);

@@ -13,6 +13,7 @@ import { positionOf, runOf, violationsOf } from "../recipe/positions.js";
 import * as change from "../state/app.js";
 import { solvedAt } from "../state/challenges.js";
 import { atEnd, inRest, inTurn } from "../state/sandbox.js";
+import { isPlaying } from "../state/playback.js";
 import { lastAtSameTime, lengthOf } from "./places.js";
 
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
@@ -121,7 +122,7 @@ export function makeDisplay({ store, multiModule, playTo }) {
     } else {
       playTo(restOf(timeline));
     }
-    set({ rest: get().playing || jumps ? null : { branch: id, cursor: positionOf(get()) } });
+    set({ rest: isPlaying(get()) || jumps ? null : { branch: id, cursor: positionOf(get()) } });
   }
 
   return {

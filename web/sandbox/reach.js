@@ -8,6 +8,7 @@ import { recipe } from "../recipe/recipes.js";
 import { sentenceOf } from "../state/actions.js";
 import { left } from "../state/learn.js";
 import { NO_QUESTION } from "../state/sandbox.js";
+import { interrupted } from "../state/playback.js";
 import { drawn, typed } from "../utils/field.js";
 import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -33,7 +34,7 @@ export function reachHash(question) {
 
 /** Open the sheet with a link's question, or with the form if it is empty. @param {Acts} acts @param {string} question */
 export function openReach(acts, question) {
-  acts.update((now) => ({ ...now, sheet: "reach", playing: false, trouble: null }));
+  acts.update((now) => ({ ...interrupted(now), sheet: "reach", trouble: null }));
   if (question === "") set(acts, NO_QUESTION);
   // Going back from the run shows the answer again.
   else if (question !== acts.get().sandbox.reach.question) void ask(acts, question, false);

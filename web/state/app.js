@@ -11,12 +11,12 @@ import { COMPARE_FIRST } from "./compare.js";
 import { DISK_FIRST } from "./disk.js";
 import { FIND_FIRST } from "./find.js";
 import { harmAndCause } from "../log/harm.js";
-import { shownChallenge } from "./challenges.js";
 import { LEARN_FIRST } from "./learn.js";
 import { LIVE_FIRST } from "./live.js";
+import { PAUSED, interrupted } from "./playback.js";
 import { SANDBOX_FIRST } from "./sandbox.js";
 import { SHARE_FIRST } from "./share.js";
-import { pointAfter, pointsUpTo, restOf, violationAfter } from "../log/timeline.js";
+import { pointAfter, pointsUpTo, restOf } from "../log/timeline.js";
 import { SCALE_LEAST, SCALE_MOST, fitScale, laneWidth, layout } from "../spacetime/layout.js";
 
 /** @typedef {{run: string, title: string, scenario: string, world: string, verdict: string | null, partly?: boolean, files: string[], bytes?: number}} RunEntry `bytes` of the merged log */
@@ -70,8 +70,7 @@ export const FIRST = {
   // The Multi-Paxos slot and position to which playback is about to switch; `by` is the direction of Next or Back.
   /** @type {{slot: number, at: number, by?: 1 | -1} | null} */ slotWanted: null,
   staysInSlot: false, // whether playback keeps the selected Multi-Paxos slot
-  playing: false,
-  playTo: Infinity, // where playback stops; beyond the last event for the end of the run
+  playback: PAUSED,
   speed: 1,
   /** @type {"order" | "time"} */ axis: "order",
   left: 0, // the slot at the left edge
@@ -123,7 +122,7 @@ export function isStaged(app) {
 const MODE_OF = { run: "replay", file: "replay", story: "story", live: "live", sandbox: "sandbox" };
 
 /** The fields that are saved and restored with a run when the mode changes. @type {(keyof App)[]} */
-const OF_A_RUN = ["source", "meta", "recipe", "name", "notice", "timeline", "cursor", "instance", "left", "scale", "axis", "panel", "selected"];
+const OF_A_RUN = ["source", "meta", "recipe", "name", "notice", "timeline", "cursor", "instance", "left", "scale", "axis", "panel", "selected", "playback"];
 
 /** Return the group of a mode: stories and recorded runs share "replay". @param {Mode} mode @returns {"replay" | "live" | "sandbox"} */
 export function tabOf(mode) {
@@ -131,7 +130,7 @@ export function tabOf(mode) {
 }
 
 /** Resets the interactions that were in progress on the previous run. @type {Partial<App>} */
-const STILL = { playing: false, slotWanted: null, staysInSlot: false, hover: -1, selected: -1, node: null, picked: [], causes: false, busy: null, trouble: null };
+const STILL = { slotWanted: null, staysInSlot: false, hover: -1, selected: -1, node: null, picked: [], causes: false, busy: null, trouble: null };
 
 /**
  * Switch to another mode and restore its saved state.
@@ -139,11 +138,12 @@ const STILL = { playing: false, slotWanted: null, staysInSlot: false, hover: -1,
  */
 export function modeChanged(app, tab) {
   if (tabOf(app.mode) === tab) return app;
-  const left = Object.fromEntries([...OF_A_RUN, /** @type {const} */ ("mode")].map((name) => [name, app[name]]));
+  const leaving = interrupted(app);
+  const left = Object.fromEntries([...OF_A_RUN, /** @type {const} */ ("mode")].map((name) => [name, leaving[name]]));
   const parked = { ...app.parked, [tabOf(app.mode)]: left };
   const panel = tab === "replay" ? "verdict" : "do";
   /** @type {Partial<App>} */
-  const bare = { source: null, meta: null, recipe: null, name: "", notice: null, timeline: null, cursor: -1, instance: 0, panel };
+  const bare = { source: null, meta: null, recipe: null, name: "", notice: null, timeline: null, cursor: -1, instance: 0, panel, playback: PAUSED };
   return { ...app, ...STILL, mode: tab, ...bare, ...parked[tab], parked, disk: DISK_FIRST };
 }
 
@@ -155,7 +155,7 @@ export function modeChanged(app, tab) {
 export function opened(app, { timeline, name, source, notice, meta, recipe = null }, moment = {}) {
   const mode = MODE_OF[source.kind];
   const shown = {
-    ...modeChanged(app, tabOf(mode)),
+    ...interrupted(modeChanged(app, tabOf(mode))),
     ...STILL,
     ...{ mode, timeline, name, source, meta, recipe, notice },
     instance: timeline.instances.find((instance) => instance === moment.instance) ?? 0,
@@ -195,7 +195,9 @@ const NOW_PART = 0.86;
  * @returns {App}
  */
 export function regrown(app, timeline, cursor, following) {
-  const next = { ...app, timeline, cursor };
+  // A rebuilt timeline may number its messages differently.
+  const kept = timeline.core === app.timeline?.core ? app : { ...app, selected: -1, hover: -1, proof: -1 };
+  const next = { ...kept, timeline, cursor };
   return following ? shownAt(next, cursorSlot(next), NOW_PART) : next;
 }
 
@@ -204,39 +206,9 @@ export function isAtEnd(app) {
   return app.timeline !== null && app.cursor >= app.timeline.length - 1 && slotExit(app) === null;
 }
 
-/** Return whether the picture advances by itself: during playback, or while the stage catches up with a live run. @param {App} app */
-export function isPlaying(app) {
-  return app.playing || (app.mode === "live" && app.live.following && isStaged(app) && !isAtEnd(app));
-}
-
-/** Play or pause. At the end, playing starts from the beginning. @param {App} app @returns {App} */
-export function playToggled(app) {
-  if (app.timeline === null) return app;
-  if (isPlaying(app)) {
-    const live = app.mode === "live" ? { ...app.live, following: false } : app.live;
-    return { ...app, playing: false, playTo: Infinity, live };
-  }
-  if (!isAtEnd(app)) return { ...app, playing: true, playTo: Infinity };
-  const first = app.staysInSlot ? undefined : app.timeline.multi?.run.log.route.slotAt(0);
-  return { ...moved(app, 0), playing: true, playTo: Infinity, slotWanted: first === undefined ? null : { slot: first, at: 0 } };
-}
-
 /** Return where playback leaves the selected Multi-Paxos slot, or null if it does not. @param {App} app */
 export function slotExit({ timeline, cursor, staysInSlot }) {
   return staysInSlot ? null : (timeline?.multi?.exitAfter(cursor) ?? null);
-}
-
-/** Jump to an event, but stop at the first violation on the way. @param {App} app @param {number} to @returns {App} */
-export function rushed(app, to) {
-  // A challenge's goal, such as two chosen values, often comes after the first violation.
-  if (isStaged(app) && shownChallenge(app)?.guide) return moved(app, to);
-  const wrong = app.timeline === null ? Infinity : violationAfter(app.timeline, app.cursor, app.instance);
-  return wrong <= to ? { ...moved(app, wrong), playing: false, panel: panelOfWrong(app) } : moved(app, to);
-}
-
-/** Return the panel to show at a violation: the verdict, unless the user is giving sandbox commands. @param {App} app @returns {Panel} */
-function panelOfWrong({ mode, panel }) {
-  return mode === "sandbox" && panel === "do" ? panel : "verdict";
 }
 
 /** Count the events at which playback stops on its way to an event. @param {App} app @param {number} to */
@@ -301,13 +273,12 @@ export function moved(app, cursor) {
 
 /**
  * Go to the last meaningful event, or from there to the very last one, which may only close the log.
- * A live run goes straight to its newest event.
  * @param {App} app @returns {App}
  */
 export function ended(app) {
   if (app.timeline === null) return app;
   const rest = restOf(app.timeline);
-  return moved(app, app.mode !== "live" && app.cursor < rest ? rest : app.timeline.length - 1);
+  return moved(app, app.cursor < rest ? rest : app.timeline.length - 1);
 }
 
 /**
@@ -344,29 +315,6 @@ export function pointsAt({ timeline, instance }, at) {
   const points = timeline?.points ?? [];
   const here = points.slice(pointsUpTo(points, at - 1), pointsUpTo(points, at));
   return here.filter((point) => instance === 0 || point.instance === null || point.instance === instance).map(({ kind }) => kind);
-}
-
-/** Advance playback by one tick. @param {App} app @param {boolean} jump whether to step by key moments @returns {App} */
-export function played(app, jump) {
-  return reached(app, (jump ? turned(app, 1) : stepped(app, 1)).cursor);
-}
-
-/**
- * Advance playback to an event. It stops at the end, at `playTo` and at a violation.
- * @param {App} app @param {number} at @returns {App}
- */
-export function reached(app, at) {
-  if (app.timeline === null || app.slotWanted !== null) return app;
-  const end = Math.min(app.timeline.length - 1, app.playTo);
-  // Playback to the end of a Multi-Paxos run changes slots on the way.
-  const exit = app.playTo > end ? slotExit(app) : null;
-  if (exit !== null && (at > exit.cursor || app.cursor === end)) {
-    const last = rushed(app, exit.cursor);
-    return last.cursor === exit.cursor && last.playing === app.playing ? { ...last, slotWanted: { slot: exit.slot, at: exit.at } } : last;
-  }
-  if (exit !== null) return rushed(app, at);
-  const next = rushed(app, Math.min(at, end));
-  return at >= end ? { ...next, playing: false } : next;
 }
 
 /** @param {App} app @param {number} instance @returns {App} */

@@ -5,6 +5,7 @@
 /** @import {Variant} from "../learn/variants.js" */
 
 import { TOUR_KEY, leadsToWriting, lessonAfter, lessonOf, placeIndex, placesOf, tourLinkIndex } from "../lessons/guides.js";
+import { interrupted } from "./playback.js";
 
 /** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant" | "write"} Page */
 
@@ -83,7 +84,7 @@ export function showsOwnRun({ learn }) {
 
 /** Open an exercise of "Write Paxos". @param {App} app @param {number} [exercise] @returns {App} */
 export function writing(app, exercise = 0) {
-  const opened = learned({ ...app, playing: false, sheet: null }, { page: "write", exercise, arrived: "", trouble: null });
+  const opened = learned({ ...interrupted(app), sheet: null }, { page: "write", exercise, arrived: "", trouble: null });
   return checkChanged(opened, { ...NO_RESULT, open: false, helpCount: 0 });
 }
 
@@ -93,7 +94,7 @@ export function guided(app, page, guideId, place) {
   const to = Math.min(Math.max(place, 0), placesOf(page, guideId).length - 1);
   // Selecting the current place again restores its scene.
   const here = was.page === page && was.guideId === guideId && was.place === to;
-  return learned({ ...app, playing: false }, { page, guideId, place: to, pending: null, arrived: here ? "" : was.arrived, trouble: null });
+  return learned(interrupted(app), { page, guideId, place: to, pending: null, arrived: here ? "" : was.arrived, trouble: null });
 }
 
 /**

@@ -57,7 +57,6 @@ export const LIVE_FIRST = {
   /** @type {LiveInfo | null} */ info: null, // null until the server has answered
   /** @type {"off" | "connecting" | "open" | "lost"} */ feed: "off",
   /** @type {Before | null} */ before: null, // of the run that is shown, which may have ended
-  following: true, // whether the cursor stays at the newest event
   /** @type {string | null} */ busy: null, // the progress message of a pending request
   /** @type {string | null} */ ended: null, // the name of the run that has just ended
   /** @type {{protocol?: string, variant?: string}} */ choice: {}, // what the user chose for the next run

@@ -6,6 +6,7 @@
 /** @import {Step} from "./command.js" */
 
 import { eventCount, positionOf } from "../recipe/positions.js";
+import { isSeeking } from "./playback.js";
 
 /**
  * @typedef {object} Recipe the inputs from which the engine computes a run, deterministically
@@ -98,8 +99,8 @@ export const SANDBOX_FIRST = {
  * On the stage, a command always applies to the moment that is shown.
  * @param {App} app
  */
-export function goesOn({ mode, details, playing, playTo }) {
-  return mode === "sandbox" && details && playing && playTo !== Infinity;
+export function goesOn(app) {
+  return app.mode === "sandbox" && app.details && isSeeking(app);
 }
 
 /** Whether a command would now be appended to the end of the run. @param {App} app */

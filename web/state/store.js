@@ -10,15 +10,16 @@
 
 /**
  * @param {App} first @param {(app: App) => void} draw called once a frame at most, and not while nothing changes
+ * @param {(app: App) => App} settle applied after every change
  * @returns {Store}
  */
-export function makeStore(first, draw) {
+export function makeStore(first, draw, settle) {
   let app = first;
   let waiting = false;
   return {
     get: () => app,
     update(step) {
-      app = step(app);
+      app = settle(step(app));
       if (waiting) return;
       waiting = true;
       requestAnimationFrame(() => {

@@ -11,7 +11,7 @@ function story(name) {
   const file = (one) => readFileSync(`${folder}/${name}/${one}`, "utf-8");
   const lines = file("events.jsonl").trimEnd().split("\n").map((line) => JSON.parse(line));
   const timeline = buildTimeline(catalogue, { lines, meta: JSON.parse(file("run.json")), verdict: JSON.parse(file("verdict.json")) });
-  const app = { timeline, instance: 0, playing: false, recipe: null, meta: null, learn: { page: null } };
+  const app = { timeline, instance: 0, playback: { state: "paused", to: Infinity }, recipe: null, meta: null, learn: { page: null } };
   const shown = (cursor) => {
     const current = currentRule({ ...app, cursor });
     const text = current?.parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("").replaceAll("\u00a0", " ");

@@ -7,7 +7,9 @@ globalThis.document = { createTreeWalker: () => ({}), createComment: () => ({}),
 globalThis.window = globalThis;
 
 const { buildTimeline, violationsUpTo } = await import("../../../web/log/timeline.js");
-const { FIRST, opened, played } = await import("../../../web/state/app.js");
+const { FIRST, opened } = await import("../../../web/state/app.js");
+const { played } = await import("../../../web/state/cursor.js");
+const { isPlaying, started } = await import("../../../web/state/playback.js");
 const { verdictPanel, marksAt, stateChip } = await import("../../../web/details/verdict_panel.js");
 
 /** All text of a template, its parts included. */
@@ -22,8 +24,8 @@ const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalog
 const timeline = buildTimeline(catalogue, { lines, meta: null, verdict });
 const first = opened({ ...FIRST, welcome: null }, { timeline, name: "run", source: { kind: "file", name: "run" }, notice: null, meta: null });
 const rules = (found) => [...new Set(found.map(({ rule }) => rule))].sort();
-let playing = { ...first, cursor: 0, playing: true };
-while (playing.playing) playing = played(playing, false);
+let playing = started({ ...first, cursor: 0 });
+while (isPlaying(playing)) playing = played(playing, false);
 const judged = (at) => textOf(verdictPanel({ ...first, cursor: at }, { go() {} }));
 
 process.stdout.write(

@@ -28,7 +28,7 @@ function captionsOf(timeline, isShown = () => true) {
       const parts = captionOf(app, turn).parts.map((part) => (typeof part === "string" ? part : part.value));
       const event = turn.at < 0 ? null : timeline.nameOf(turn.at);
       const cause = timeline.multi?.run.log.elections.causes.get(timeline.multi.positionAt(turn.at));
-      const rule = currentRule({ ...app, cursor: turn.rest, playing: false })?.rule;
+      const rule = currentRule({ ...app, cursor: turn.rest, playback: { state: "paused", to: Infinity } })?.rule;
       return { kind: turn.kind, text: parts.join(""), event, cause, rule };
     });
 }

@@ -77,7 +77,7 @@ const answers = {
     globalThis.window = { setTimeout: () => (later += 1), clearTimeout() {} };
     globalThis.performance = { now: () => now };
     const panels = makePanels(() => {});
-    let app = { left: 0, scale: 1, cursor: 0, hover: -1, timeline: { core: 1, results: 1, length: 1 }, live: { following: true, feed: "open" } };
+    let app = { left: 0, scale: 1, cursor: 0, hover: -1, timeline: { core: 1, results: 1, length: 1 }, playback: { state: "following" }, live: { feed: "open" } };
     return frames.map(({ ms, spoil, lines, live, ...change }) => {
       now += ms;
       if (spoil) panels.spoil();

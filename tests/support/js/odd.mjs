@@ -66,7 +66,7 @@ const answers = {
   },
   /** What the page's state says when opening files throws what nobody foresaw. */
   async thrown({ message }) {
-    const store = makeStore(FIRST, () => {});
+    const store = makeStore(FIRST, () => {}, (app) => app);
     const file = { name: "mine.jsonl", get size() { throw new TypeError(message); } };
     await makeOpener(store, () => catalogue).openPicked([file]);
     const { busy, trouble } = store.get();

@@ -15,7 +15,9 @@ const { grown, startRun } = await import("../../../../web/multi/growing.js");
 const { Replicas } = await import("../../../../web/multi/replicas.js");
 const { openFile, openLines } = await import("../../../../web/multi/open.js");
 const { project } = await import("../../../../web/multi/project.js");
-const { FIRST, reached } = await import("../../../../web/state/app.js");
+const { FIRST } = await import("../../../../web/state/app.js");
+const { keptLive, reached } = await import("../../../../web/state/cursor.js");
+const { wentLive } = await import("../../../../web/state/playback.js");
 const { parseSlot, slotName } = await import("../../../../web/log/slots.js");
 
 const catalogue = JSON.parse(readFileSync(new URL("../../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
@@ -32,7 +34,7 @@ const fromFile = () => openFile(catalogue, new File([request.text], "events.json
 const text = (parts) => parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("");
 
 function shown(timeline) {
-  const app = { timeline, instance: 0, mode: "replay", playing: false };
+  const app = { timeline, instance: 0, mode: "replay", playback: FIRST.playback };
   const captions = turnsOf(app).map((turn) => captionOf(app, turn));
   const cursors = Array.from({ length: timeline.length }, (_, at) => at);
   const [state] = Object.values(stateAt(timeline, timeline.length - 1).instances);
@@ -71,14 +73,15 @@ const ANSWERS = {
   /** Follow a run that grows by one event at a time and is played at once, and return the moment shown after each. */
   followed() {
     const { lines } = read();
-    let app = { ...FIRST, timeline: startRun(catalogue, lines.slice(0, 1), null, {}), cursor: 0 };
+    let app = wentLive({ ...FIRST, mode: "live", timeline: startRun(catalogue, lines.slice(0, 1), null, {}), cursor: 0 });
     return lines.slice(1).map((line) => {
-      app = grown(app, [line], {}, true, false);
+      app = grown(app, [line], {});
       const { run } = app.timeline.multi;
       for (app = reached(app, Infinity); app.slotWanted !== null; app = reached(app, Infinity)) {
         const timeline = run.openNow(app.slotWanted.slot, null, app.slotWanted.at);
         app = { ...app, timeline, cursor: timeline.multi.cursorAt(app.slotWanted.at), slotWanted: null };
       }
+      app = keptLive(app, false);
       return app.timeline.multi.momentAt(app.cursor);
     });
   },
