@@ -1,0 +1,205 @@
+"""Routes into and through Live cluster, from the printed URL, with animations on.
+
+tests/unit/web/test_playback_walks.py takes many more walks, without a browser.
+"""
+
+import json
+import os
+import random
+import re
+import subprocess
+import sys
+
+import pytest
+from playwright.sync_api import expect
+
+from orchestrator.utils.paths import HOME_VARIABLE
+from tests.support.thorough import THOROUGH
+from tests.support.web.page import LIMIT_MS, action, choose, settled, visiting
+from tests.support.web.server import Listener, lab_web
+from tests.support.web.stage import control, node
+
+pytestmark = pytest.mark.timeout(900)
+
+PROTOCOLS = ["single", "multi"]
+SEEDS = range(3 if THOROUGH else 1)
+STEP_COUNT = 30 if THOROUGH else 16
+SOON = {"timeout": LIMIT_MS}
+
+
+class User:
+    """Uses the page's visible controls. Faults affect only n3, so that n1 decides each request."""
+
+    def __init__(self, page, site, home, protocol):
+        self.page = page
+        self.site = site
+        self.home = home
+        self.protocol = protocol
+        self.request_count = 0
+
+    def start_nodes(self):
+        expect(self.page.locator("#ring .flight").first).to_be_attached(**SOON)
+        choose(self.page, "Live cluster")
+        self.page.locator("#live-protocol").select_option(self.protocol)
+        action(self.page, "begin-run").click()
+        self.enter()
+
+    def enter(self):
+        choose(self.page, "Live cluster")
+        expect(self.page.locator(".chip.now, .go-live")).to_be_visible(**SOON)
+
+    def has_details(self):
+        settled(self.page)
+        return self.page.locator(".scrubber").count() > 0
+
+    def details(self):
+        choose(self.page, "Details")
+
+    def visit(self, section):
+        """Open another section, while another user gives a command."""
+        choose(self.page, section)
+        expect(self.page.locator(".chip.now, .go-live")).to_have_count(0, **SOON)
+        live = self.site.live()
+        verb = "resume" if live["paused"] else "start" if live["down"] else "kill"
+        self.site.command(**{verb: "n3"})
+        self.enter()
+
+    def reload(self):
+        self.page.reload()
+        expect(self.page.locator(".chip.now")).to_be_visible(**SOON)
+
+    def press(self, on_stage, in_details):
+        """Press a playback button, if it is there and enabled."""
+        buttons = (
+            self.page.locator(".controls .group").first.locator("button").nth(in_details)
+            if self.has_details()
+            else self.page.locator(".go:not([hidden]) button").nth(on_stage)
+        )
+        # Playback may disable the button at any time, so do not wait for it.
+        buttons.evaluate_all("all => all.forEach(button => button.click())")
+
+    def go_live(self):
+        settled(self.page)
+        self.page.locator(".go-live").evaluate_all("all => all.forEach(button => button.click())")
+        expect(self.page.locator(".chip.now")).to_be_visible()
+
+    def give(self, *clicks):
+        """Give a command on the stage, in the present."""
+        if self.has_details():
+            self.details()
+        self.go_live()
+        self.expect_present()
+        with self.page.expect_response("**/live/commands") as reply:
+            for click in clicks:
+                click()
+        assert reply.value.ok, reply.value.text()
+
+    def request(self):
+        tool = "#tool-put" if self.protocol == "multi" else "#tool-propose"
+        self.give(control(self.page, tool).click, control(self.page, "n1").click)
+        self.request_count += 1
+
+    def use_menu(self, label):
+        button = self.page.locator(".node-menu").get_by_role("button", name=label, exact=True)
+        self.give(node(self.page, "n3").click, button.click)
+
+    def fault(self, label):
+        live = self.site.live()
+        self.use_menu("Resume" if live["paused"] else "Start" if live["down"] else label)
+
+    def partition_or_heal(self):
+        names = ["#tool-heal"] if self.site.live()["faults"] else ["#tool-partition", "n3", "Apply"]
+        self.give(*(control(self.page, name).click for name in names))
+
+    def stored_value(self):
+        """Return the latest value, as ``paxos-lab state`` reports it."""
+        command = [sys.executable, "-m", "orchestrator", "state", "--json"]
+        environment = {**os.environ, HOME_VARIABLE: str(self.home)}
+        state = json.loads(subprocess.check_output(command, env=environment, timeout=120))
+        if self.protocol == "multi":
+            return state["store"]["entries"][-1]["value"]
+        return state["instances"][-1]["nodes"]["n1"]["disk"]["accepted"]["value"]
+
+    def expect_present(self):
+        """Wait, without a click, until the ring and the tables agree with the cluster."""
+        live = self.site.live()
+        for name in live["members"]:
+            status = (
+                "down" if name in live["down"] else "paused" if name in live["paused"] else "up"
+            )
+            look = re.compile(rf"\b{status}\b")
+            expect(node(self.page, name)).to_have_class(look, **SOON)
+            rows = f'.acceptors tbody tr:has(th:text-matches("^{name}")), [data-row="{name}"]'
+            for row in self.page.locator(rows).all():
+                expect(row).to_have_class(look, **SOON)
+        expect(self.page.locator("#ring .wall-label")).to_have_count(len(live["faults"]), **SOON)
+
+    def rest(self):
+        """Check the page's claim: it shows the present, or offers the way back there."""
+        settled(self.page)
+        if self.page.locator(".chip.now").count() == 0:
+            self.go_live()
+        self.expect_present()
+        if self.request_count > 0:
+            self.expect_value()
+
+    def expect_value(self):
+        reply = "command_completed" if self.protocol == "multi" else "propose_completed"
+        with Listener(self.site) as listener:
+            for _ in range(self.request_count):
+                listener.until(reply)
+        is_store = self.protocol == "multi" and self.has_details()
+        place = ".store table" if is_store else ".acceptors" if self.has_details() else "#ring"
+        expect(self.page.locator(place)).to_contain_text(self.stored_value(), **SOON)
+
+
+@pytest.fixture
+def user(browser, tmp_path, protocol):
+    """A user who has opened the printed URL, and has started three nodes in Live cluster."""
+    with (
+        lab_web(tmp_path, "--world", "local", "--nodes", "3") as (site, _),
+        visiting(browser, site.url) as visit,
+    ):
+        page = visit(f"#token={site.token}", details=False, viewport={"width": 1366, "height": 650})
+        user = User(page, site, tmp_path, protocol)
+        user.start_nodes()
+        yield user
+
+
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_ring_and_details_show_faults_that_follow_the_first_decision(user):
+    user.request()
+    user.details()
+    user.rest()
+    user.request()
+    user.rest()
+    user.fault("Pause")
+    user.partition_or_heal()
+    user.rest()
+
+
+@pytest.mark.parametrize("protocol", ["single"])
+def test_events_that_arrive_during_the_tour_are_shown_afterwards(user):
+    user.visit("Tour")
+    user.rest()
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_random_walk_comes_to_rest_in_the_present(user, protocol, seed):
+    rng = random.Random(f"{protocol} {seed}")
+    steps = {
+        "section": lambda: user.visit(rng.choice(["Tour", "Sandbox"])),
+        "Back": lambda: user.press(on_stage=0, in_details=1),
+        "Play or Pause": lambda: user.press(on_stage=1, in_details=0),
+        "Next": lambda: user.press(on_stage=2, in_details=4),
+        "Go live": user.go_live,
+        "Details": user.details,
+        "request": user.request,
+        "fault": lambda: user.fault(rng.choice(["Kill", "Pause"])),
+        "partition or heal": user.partition_or_heal,
+        "reload": user.reload,
+        "rest": user.rest,
+    }
+    for name in ["request", *rng.choices(list(steps), k=STEP_COUNT), "rest"]:
+        steps[name]()
