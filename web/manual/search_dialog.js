@@ -116,6 +116,8 @@ document.addEventListener("keydown", (event) => {
     event.preventDefault();
     openDialog();
   }
+  // The theme listens on the window for its own shortcuts, such as n for the next page.
+  if (event.key.length === 1 && !areShortcutsOn()) event.stopPropagation();
 });
 
 input.addEventListener("input", () => {

@@ -158,6 +158,23 @@ def test_search_shows_the_nearest_sections_if_none_has_every_word(tab, shortcut)
     expect(tab.locator("h2:target mark")).to_have_text("Byzantine")
 
 
+@pytest.mark.parametrize("key", ["n", "p", ".", ","])
+def test_theme_obeys_single_keys_only_while_such_shortcuts_are_on(tab, key):
+    tab.goto("manual/how-to/install.html")
+    # The theme turns the page by clicking a link or by setting the location.
+    tab.evaluate("""() => {
+        window.targets = [];
+        navigation.addEventListener("navigate", event => {
+            targets.push(event.destination.url);
+            event.preventDefault();
+        });
+    }""")
+    for setting, count in (("on", 1), ("off", 1), ("on", 2)):
+        tab.evaluate("setting => localStorage.setItem('shortcuts', setting)", setting)
+        tab.keyboard.press(key)
+        assert tab.evaluate("targets.length") == count
+
+
 def search(tab, query):
     """Open the search on a page that has a next one, type a query, and return the first result."""
     tab.goto("manual/how-to/install.html")
