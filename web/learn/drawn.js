@@ -85,7 +85,7 @@ function showScene(app, acts) {
   const from = !reducedMotion.matches && arrived !== "" && before < cursor && shown.instance === app.instance ? before : cursor;
   acts.update((now) => learned({ ...staged(now, scene).app, cursor: from }, { arrived: key, trouble: null }));
   if (from !== cursor) glide(acts, key, from, cursor);
-  if (key.endsWith("!")) requestAnimationFrame(reveal);
+  if (key.endsWith("!")) requestAnimationFrame(app.details ? scrollToVerdict : scrollToAnswer);
   else if (!app.details) requestAnimationFrame(scrollToCaption);
 }
 
@@ -95,8 +95,13 @@ function scrollToCaption() {
   for (const part of [".guide .caption", ".guide .say"]) document.querySelector(part)?.scrollIntoView({ block: "nearest" });
 }
 
-/** Scroll to the answer. */
-function reveal() {
+/** Show the caption that follows a prediction, and the verdict too if there is room. */
+function scrollToAnswer() {
+  for (const part of [".guide [role=status]", ".guide .caption", ".guide .say"]) document.querySelector(part)?.scrollIntoView({ block: "nearest" });
+}
+
+/** Scroll to the verdict on a prediction. */
+function scrollToVerdict() {
   document.querySelector(".guide [role=status]")?.scrollIntoView({ block: "nearest", behavior: reducedMotion.matches ? "auto" : "smooth" });
 }
 

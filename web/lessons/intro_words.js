@@ -188,7 +188,7 @@ export const intro = {
   "break-a-rule": {
     title: "Break one rule",
     beats: [
-      "Now let the proposer ignore the reports. This is step 6 again, where n3's Promise reported apple. This time n5 sends Accept(1.n5, pear), although the underlined part of its rule requires apple.",
+      "Now let the proposer ignore the reports. This is step 6 again, where n3's Promise reported apple. This time n5 sends Accept(1.n5, pear), although its rule requires the reported value, apple.",
       "Two values are chosen. n1, n2 and n3 chose apple in ballot 1.n1, and n3, n4 and n5 chose pear in ballot 1.n5. Every acceptor followed the rules: the bug is n5's Accept.",
     ],
   },
