@@ -9,9 +9,10 @@ import { NO_RESULT, checkChanged } from "../state/learn.js";
 import { recordResult } from "../state/progress.js";
 import { brokenRule, failedCall } from "./failed_call.js";
 import { liveStep } from "./next_steps.js";
+import { recordPass } from "./shown_solution.js";
 import { brokenSource, correctSource, isSetting, repairable } from "./variants.js";
 import { words } from "./words.js";
-import { putCode, workbench } from "./workbench.js";
+import { replaceDraft, workbench } from "./workbench.js";
 import { showRunButton } from "./write_run.js";
 
 /** Open or close the editor. It replaces the run, so the focus must move. @param {Acts} acts @param {boolean} open */
@@ -37,17 +38,18 @@ export function repair(app, acts, variant) {
   const task = {
     key,
     starter: brokenSource(variant),
+    solution: correctSource(variant),
     label: setting ? words.settingEditor : words.editor,
     unavailable: words.needsPyodide,
     async check(engine, source, signal, onCheck) {
       const found = await engine.repair(variant.name, source, signal, onCheck);
-      if (found.repaired) recordResult(key, source === correctSource(variant) && wasShown.has(key) ? "shown" : "solved");
+      if (found.repaired) recordPass(key, source, task.solution);
       return found;
     },
   };
   const showSolution = () => {
-    wasShown.add(key);
-    putCode(acts, task, correctSource(variant));
+    recordResult(key, "shown");
+    replaceDraft(acts, task, task.solution);
   };
   const buttons = html`
     <button @click=${showSolution}>${words.showCorrect}</button>
@@ -63,9 +65,6 @@ export function repair(app, acts, variant) {
   const found = app.learn.repair.answer;
   return workbench(app, acts, task, { buttons, help, result: found === null ? nothing : answer(app, acts, found) });
 }
-
-/** The keys of the fixes whose solution the user has asked for. @type {Set<string>} */
-const wasShown = new Set();
 
 /** Render the engine's result. @param {App} app @param {Acts} acts @param {any} found */
 function answer({ learn }, acts, found) {

@@ -146,6 +146,9 @@ export const variantWords = {
   /** @param {number} number @param {number} count @param {string} name */
   checking: (number, count, name) => `Check ${number} of ${count}: ${name}…`,
   reset: "Reset",
+  /** @param {number} count */
+  earlierCode: (count) => (count === 1 ? "Your earlier code" : `Your earlier code (${count} versions, newest first)`),
+  restoreCode: "Restore this code",
   showCorrect: "Show the solution",
   needsSandbox:
     "Your code could not be run, because Python did not start in the browser. Reload the page to try again.",

@@ -5,11 +5,12 @@
 /** @import {Acts} from "../state/actions.js" */
 /** @import {Repair} from "../state/learn.js" */
 
+import { recordReplacedDraft, replacedDrafts } from "../state/drafts.js";
 import { checkChanged, learned, learnHash, NO_RESULT } from "../state/learn.js";
 import { codeOf, recordCode } from "../state/progress.js";
 import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { editor } from "./editor.js";
+import { editor, focusEditor } from "./editor.js";
 import { raisedError } from "./failed_call.js";
 import { canRunCode } from "./next_steps.js";
 import { words } from "./words.js";
@@ -20,6 +21,7 @@ import { words } from "./words.js";
  * @typedef {object} Task
  * @property {string} key the name under which the code is stored
  * @property {string} starter
+ * @property {string} solution
  * @property {string} label of the editor
  * @property {string} unavailable what to say if there is no Pyodide
  * @property {(engine: any, source: string, signal: AbortSignal, onCheck: (check: CheckName) => void) => Promise<any>} check
@@ -53,12 +55,43 @@ function discardResult(acts) {
 }
 
 /** Replace a task's code, which invalidates its result and any running check. @param {Acts} acts @param {Task} task @param {string} source */
-export function putCode(acts, task, source) {
+function putCode(acts, task, source) {
   // An edit of outdated code must not replace the other tab's draft.
   if (followOtherTab()) return;
   recordCode(task.key, source);
   if (shown !== null) shown.source = source;
   discardResult(acts);
+}
+
+/**
+ * Replace a task's code for a button, and keep the student's draft. The editor's undo history would not be enough,
+ * because it ends when the student leaves the task.
+ * @param {Acts} acts @param {Task} task @param {string} source
+ */
+export function replaceDraft(acts, task, source) {
+  const draft = sourceOf(task);
+  const isOwn = ["", task.starter, task.solution].every((given) => given.trim() !== draft.trim());
+  if (isOwn) recordReplacedDraft(task.key, draft);
+  putCode(acts, task, source);
+}
+
+/** List the replaced drafts, each with a button that restores it. @param {Acts} acts @param {Task} task */
+function earlierCode(acts, task) {
+  const drafts = replacedDrafts(task.key).filter((draft) => draft !== sourceOf(task));
+  if (drafts.length === 0) return nothing;
+  const restore = (/** @type {string} */ draft) => {
+    focusEditor();
+    replaceDraft(acts, task, draft);
+    requestAnimationFrame(() => document.querySelector(".editor")?.scrollIntoView({ block: "nearest" }));
+  };
+  const item = (/** @type {string} */ draft) => html`<li>
+    <button data-action="restore-code" @click=${() => restore(draft)}>${words.restoreCode}</button>
+    <pre>${draft}</pre>
+  </li>`;
+  return html`<details class="earlier-code">
+    <summary>${words.earlierCode(drafts.length)}</summary>
+    <ol class="plain">${drafts.map(item)}</ol>
+  </details>`;
 }
 
 /**
@@ -84,11 +117,12 @@ export function workbench(app, acts, task, { buttons, help, result }) {
             ${running ? words.running : words.run}
           </button>
           ${stopButton(app)}
-          <button @click=${() => edit(task.starter)}>${words.reset}</button>
+          <button @click=${() => replaceDraft(acts, task, task.starter)}>${words.reset}</button>
           ${buttons}
         </p>
         ${canRun ? nothing : html`<p class="reveal warn needs-pyodide">${prose(task.unavailable)}</p>`}
         ${checkStatus(app, result)}
+        ${earlierCode(acts, task)}
       </div>
     </div>
   `;

@@ -6,7 +6,7 @@
 import { getJson, savesData } from "../log/loader.js";
 import { sentenceOf } from "../state/actions.js";
 import { checkChanged, learned, left, writing } from "../state/learn.js";
-import { solutionOf } from "../state/progress.js";
+import { exerciseId, recordResult, solutionOf } from "../state/progress.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { brokenRule, failedCall } from "./failed_call.js";
 import { loadError } from "./list.js";
@@ -118,11 +118,16 @@ function exercisePage(app, acts, course, exercise) {
   const task = {
     key: name,
     starter: exercise.starter,
+    solution,
     label: texts.editor,
     unavailable: texts.needsPyodide,
-    check: checkOf(course, name),
+    check: checkOf(course, exercise),
   };
-  const more = () => acts.update((now) => checkChanged(now, { helpCount: (helpCount + 1) % texts.more.length }));
+  const more = () => {
+    const next = (helpCount + 1) % texts.more.length;
+    if (next > 1 && solutionOf(name) === null) recordResult(exerciseId(name), "shown");
+    acts.update((now) => checkChanged(now, { helpCount: next }));
+  };
   const help = html`
     ${brokenRule(course, rule, [answer?.call?.clause, answer?.violation?.clause])}
     <dl class="write-reference small">

@@ -14,7 +14,7 @@ import { canRunCode } from "./next_steps.js";
 import { words } from "./words.js";
 import { checkStatus, runCheck, stopButton } from "./workbench.js";
 import { atFaultButton } from "./write_at_fault.js";
-import { draftOf, hasUnpassedDraft, numbersOf, solutions } from "./write_drafts.js";
+import { draftOf, hasUnpassedDraft, isCopied, numbersOf, solutions } from "./write_drafts.js";
 import { runMineButton } from "./write_sandbox.js";
 
 const texts = words.write;
@@ -41,7 +41,7 @@ export function filePage(app, acts, course, openExercise) {
   const [{ id }] = MULTI_LESSONS;
   return html`
     <div class="write-last stack">
-      ${contents(app, acts, open, numbersOf(course, hasUnpassedDraft))}
+      ${contents(app, acts, course, open)}
       <p class="guide-ways">${runMineButton(app, acts)} <span class="small muted">${texts.runMineHow}</span></p>
       <p class="guide-ways">
         <button class="primary" aria-disabled=${app.learn.repair.running} @click=${start}>${texts.download(course.file)}</button>
@@ -64,17 +64,20 @@ export function filePage(app, acts, course, openExercise) {
   `;
 }
 
-/** Say what the file has, and what it leaves out. @param {App} app @param {Acts} acts @param {number[]} open @param {number[]} unpassed */
-function contents({ learn }, acts, open, unpassed) {
+/** Say what the file has, and what it leaves out. @param {App} app @param {Acts} acts @param {Course} course @param {number[]} open */
+function contents({ learn }, acts, course, open) {
+  const unpassed = numbersOf(course, hasUnpassedDraft);
+  const copied = numbersOf(course, isCopied);
+  const complete = copied.length === 0 ? texts.allSolved : texts.allPassed(copied);
   const hasDrafts = learn.includesDrafts && unpassed.length > 0;
-  const summary = hasDrafts ? texts.withDrafts(open) : open.length === 0 ? texts.allSolved : texts.unsolved(open);
+  const summary = hasDrafts ? texts.withDrafts(open) : open.length === 0 ? complete : texts.unsolved(open);
   const toggle = () =>
     acts.update((now) => checkChanged(learned(now, { includesDrafts: !now.learn.includesDrafts }), NO_RESULT));
   const warning = html`<div class="reveal warn" data-unpassed=${unpassed.join(" ")}>
     <p>${texts.unpassed(unpassed, hasDrafts)}</p>
     <label><input type="checkbox" .checked=${hasDrafts} @change=${toggle} /> ${texts.includeDrafts}</label>
   </div>`;
-  return html`<p data-unsolved=${open.length}>${summary}</p> ${unpassed.length === 0 ? nothing : warning}`;
+  return html`<p data-unsolved=${open.length} data-copied=${copied.join(" ")}>${summary}</p> ${unpassed.length === 0 ? nothing : warning}`;
 }
 
 /** @param {Course} course @param {string} text */

@@ -30,6 +30,9 @@ export const write = {
   backToCode: "Back to your code",
   lastTitle: "Your file",
   allSolved: "You have written the core of Paxos. The file has your five solutions and the bookkeeping.",
+  /** @param {number[]} numbers the exercises that passed with the shown solution */
+  allPassed: (numbers) =>
+    `The file has five answers that passed, and the bookkeeping. You used the shown solution for ${exercises(numbers)}.`,
   /** @param {number[]} numbers */
   unsolved: (numbers) => `The file has the code with which you passed. Empty in the file: ${exercises(numbers)}.`,
   /** @param {number[]} numbers the exercises that are empty */

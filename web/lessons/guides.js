@@ -86,7 +86,7 @@ export function lessonAfter(page, guideId) {
 /** Return whether "Write Paxos" follows a guide. @param {string | null} page @param {string} guideId */
 export const leadsToWriting = (page, guideId) => page === "exhibit" && guideId === SINGLE_LESSONS.at(-1)?.id;
 
-/** Return every place of every guide, for the tests. @returns {Place[]} */
+/** Return every place of every guide. @returns {Place[]} */
 export function allPlaces() {
   return [...placesOf("tour", TOUR_KEY), ...LESSONS.flatMap(({ id }) => placesOf("exhibit", id))];
 }

@@ -14,7 +14,6 @@
 import { sentenceOf } from "../state/actions.js";
 import { rememberFirstClosed } from "../state/challenges.js";
 import { guided, learned } from "../state/learn.js";
-import { recordResult } from "../state/progress.js";
 import { shownBranch } from "../state/sandbox.js";
 import { partAfter } from "./challenge_card.js";
 import { solvedRecipe } from "./challenge_solution.js";
@@ -47,9 +46,8 @@ export function makeChallengeActions({ store, runner, display, attempts, opener,
     await opener.open(recipe, from);
     const branch = shownBranch(get());
     if (branch?.recipe !== recipe) return;
-    attempts.markSolution(recipe);
+    attempts.markSolution(challenge, recipe);
     set({ help: "solution", challenge: challenge.guide === null });
-    if (challenge.guide !== null) recordResult(challenge.guide.id, "shown");
     display.playToEnd(branch);
   }
 

@@ -2,6 +2,7 @@
 // A run that comes from a link or from "Show me" must not count as solving the challenge.
 
 /** @import {App} from "../state/app.js" */
+/** @import {Challenge} from "../state/challenges.js" */
 /** @import {Moves} from "../state/progress.js" */
 /** @import {Branch, Recipe} from "../state/sandbox.js" */
 /** @import {SandboxStore} from "./store.js" */
@@ -9,10 +10,27 @@
 import { equal } from "../log/lines.js";
 import { positionOf } from "../recipe/positions.js";
 import { beginsLike, challengeOf, isFormerRun, shownChallenge, solvedAt } from "../state/challenges.js";
-import { movesOf, recordMoves, recordResult } from "../state/progress.js";
+import { movesOf, recordMoves, recordResult, shownMovesId } from "../state/progress.js";
 import { shownBranch } from "../state/sandbox.js";
 
 /** @typedef {ReturnType<typeof makeAttempts>} Attempts */
+
+/** Return the ID under which a challenge's moves are stored. @param {Challenge} challenge */
+const storedId = ({ id, guide }) => guide?.id ?? id;
+
+/**
+ * Return whether the current branch has the moves that "Show me" played in this browser, and is not the student's own
+ * attempt. This goes by the stored moves, so it also holds after a reload or the browser's Back button.
+ * @param {App} app @param {Challenge} challenge
+ */
+export function isShownSolution(app, challenge) {
+  const commands = shownBranch(app)?.recipe.commands ?? [];
+  const shown = movesOf(shownMovesId(storedId(challenge))).commands;
+  // A further command can change the timing of the set-up.
+  const steps = (/** @type {Moves["commands"]} */ all) => all.slice(challenge.recipe.commands.length, shown.length);
+  const isOwn = equal(commands, movesOf(storedId(challenge)).commands);
+  return shown.length > 0 && equal(steps(commands), steps(shown)) && !isOwn;
+}
 
 /** @param {SandboxStore} store */
 export function makeAttempts({ get, set }) {
@@ -23,8 +41,15 @@ export function makeAttempts({ get, set }) {
 
   /** Store the moves of the current challenge, so that a later visit continues after them. @param {Moves} moves */
   function storeMoves(moves) {
-    const guide = shownChallenge(get())?.guide;
-    if (guide && !isFormerRun(get())) recordMoves(guide.id, moves);
+    const challenge = shownChallenge(get());
+    if (challenge && !isFormerRun(get())) recordMoves(storedId(challenge), moves);
+  }
+
+  /** Record that "Show me" has played this recipe. @param {Challenge} challenge @param {Recipe} recipe */
+  function markSolution(challenge, recipe) {
+    solutionRecipes.add(recipe);
+    recordMoves(shownMovesId(storedId(challenge)), recipe);
+    if (challenge.guide !== null) recordResult(challenge.guide.id, "shown");
   }
 
   /** Whether a recipe's commands are the stored moves of the current challenge. @param {Recipe} recipe */
@@ -84,7 +109,7 @@ export function makeAttempts({ get, set }) {
     recordIfSolved,
     markOwn: (/** @type {Recipe} */ recipe) => void ownRecipes.add(recipe),
     isOwn: (/** @type {Recipe} */ recipe) => ownRecipes.has(recipe),
-    markSolution: (/** @type {Recipe} */ recipe) => void solutionRecipes.add(recipe),
+    markSolution,
     isSolution: (/** @type {Recipe} */ recipe) => solutionRecipes.has(recipe),
   };
 }

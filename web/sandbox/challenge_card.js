@@ -5,6 +5,7 @@
 
 import { VIOLATIONS } from "../lessons/challenge/goals.js";
 import { stalledRequest } from "../lessons/challenge/stalls.js";
+import { isShownSolution } from "./challenge_attempts.js";
 import { stepText, watchedCount } from "./challenge_solution.js";
 import { positionOf } from "../recipe/positions.js";
 import { atEnd, shownBranch } from "../state/sandbox.js";
@@ -35,7 +36,7 @@ export function challengeCard(app, act, controls) {
   const { id, guide } = challenge;
   const { title = words.lessons[id].title, goal, solved } = words.challenges[id];
   const isSolved = solvedAt(app) <= positionOf(app);
-  const isOwn = isSolved && app.sandbox.help !== "solution";
+  const isOwn = isSolved && app.sandbox.help !== "solution" && !isShownSolution(app, challenge);
   const [isFormer, isSimple] = [isFormerRun(app), isSimplified(app)];
   const isBusy = app.sandbox.busy !== null;
   const wrong = wrongMove(app);

@@ -6,6 +6,7 @@
 
 import { TOUR_KEY, leadsToWriting, lessonAfter, lessonOf, placeIndex, placesOf, tourLinkIndex } from "../lessons/guides.js";
 import { interrupted } from "./playback.js";
+import { storedPredictions } from "./predictions.js";
 
 /** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant" | "write"} Page */
 
@@ -51,7 +52,7 @@ export const LEARN_FIRST = {
   guideId: "",
   place: 0,
   pending: null,
-  answers: {},
+  answers: storedPredictions(),
   arrived: "",
   challenge: "",
   trouble: null,

@@ -7,6 +7,7 @@
 import { LESSONS, TOUR_KEY, leadsToWriting, placesOf } from "../lessons/guides.js";
 import { forget, keep, kept } from "../utils/storage.js";
 import { learned, placeOf } from "./learn.js";
+import { forgetPredictions, recordPrediction } from "./predictions.js";
 
 /** A result replaces only those before it. */
 const RESULTS = /** @type {const} */ (["answered", "shown", "solved"]);
@@ -34,7 +35,10 @@ const COURSE = [
   ),
 ];
 
-/** @param {string} id the ID of a part of the course, or `fix-` and a variant's name */
+/** Return the ID under which an exercise of "Write Paxos" has its result. @param {string} name */
+export const exerciseId = (name) => `${WRITE_KEY}-${name}`;
+
+/** @param {string} id the ID of a part of the course or of an exercise, or `fix-` and a variant's name */
 const keyOf = (id) => `progress-of-${id}`;
 
 /** @param {string} id */
@@ -46,7 +50,7 @@ export function recordResult(id, result) {
   if (old === undefined || RESULTS.indexOf(old) < RESULTS.indexOf(result)) keep("localStorage", keyOf(id), result);
 }
 
-/** @param {string} id the tour's key or a lesson's ID */
+/** @param {string} id the ID of a challenge, or the result of `shownMovesId` */
 const movesKeyOf = (id) => `moves-of-${id}`;
 
 /**
@@ -71,6 +75,9 @@ export function movesOf(id) {
   }
 }
 
+/** Return the ID under which the moves of a challenge's "Show me" are stored. @param {string} id the challenge's */
+export const shownMovesId = (id) => `shown-${id}`;
+
 /** Store the text of the editor. @param {string} key @param {string} source */
 export const recordCode = (key, source) => keep("localStorage", `code-of-${key}`, source);
 /** @param {string} key */
@@ -89,14 +96,16 @@ export const passedDraftOf = (name) => codeOf(`typed-${name}`);
 /** @param {string} name */
 export const solutionOf = (name) => codeOf(`passed-${name}`);
 
-/** Remember the open guide's place, and whether its question was answered and not skipped. @param {App} app */
+/** Remember the open guide's place, and the answer to its question. @param {App} app */
 export function recordPlace(app) {
   const key = app.learn.page === "write" ? WRITE_KEY : placeOf(app)?.key;
   if (key === undefined) return;
   for (const name of app.learn.page === "tour" ? [PLACE_KEY, TOUR_PLACE_KEY] : [PLACE_KEY]) {
     if (kept("localStorage", name) !== key) keep("localStorage", name, key);
   }
-  if (app.learn.answers[key] >= 0) recordResult(app.learn.guideId, "answered");
+  const answer = app.learn.answers[key];
+  if (answer !== undefined) recordPrediction(key, answer);
+  if (answer >= 0) recordResult(app.learn.guideId, "answered");
 }
 
 /** Return the index of the tour's last visited place. A finished tour starts again. */
@@ -132,5 +141,6 @@ export function placeToContinue() {
 /** @param {Pick<import("./store.js").Store, "update">} store */
 export function resetProgress({ update }) {
   forget("localStorage", /^(progress|moves|code)-/);
+  forgetPredictions();
   update((now) => learned(now, { answers: {}, place: 0 }));
 }

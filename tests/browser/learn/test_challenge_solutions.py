@@ -351,3 +351,42 @@ def test_damaged_stored_moves_do_not_block_a_challenge(visit):
         expect(page.locator("#tool-propose")).to_be_visible(timeout=180_000)
         expect(card_button(page, "undo")).to_be_disabled()
         expect(page).to_have_url(re.compile("challenge=binding"))
+
+
+@pytest.mark.parametrize("name", ["first", "two-phases", "log"])
+def test_shown_solution_is_no_success_after_a_reload_but_own_moves_are(visit, name):
+    link = f"#sandbox={packed(definitions()[name]['recipe'])}"
+    field = "" if name == "first" else f"&challenge={name}"
+    page = visit(link + field, viewport={"width": 1366, "height": 650}, **CALM)
+    success = page.locator(f"{SOLVED} .success")
+
+    def reload():
+        page.reload()
+        expect(say(page)).to_be_visible(timeout=180_000)
+        computed(page)
+
+    expect(say(page)).to_be_visible(timeout=180_000)
+    show_all_controls(page)
+    before = page.url
+    click(card_button(page, "show"))
+    expect(page.locator(SOLVED)).to_be_visible()
+    expect(page).not_to_have_url(before)
+    if name != "first":
+        reload()
+        expect(page.locator(SOLVED)).to_be_visible()
+        expect(success).to_have_count(0)
+        show_all_controls(page)
+
+    # Undo closes the list of the solution's steps, but the run is still the solution.
+    perform(page, {"kill": "n3"})
+    click(card_button(page, "undo"))
+    expect(page.locator(SOLVED)).to_be_visible()
+    expect(success).to_have_count(0)
+
+    click_among_all_controls(page, "restart")
+    for step in definitions()[name]["solution"]:
+        perform(page, step)
+    expect(success).to_be_visible()
+    if name != "first":
+        reload()
+        expect(success).to_be_visible()
