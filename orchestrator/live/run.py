@@ -122,7 +122,7 @@ class LiveRun(Runner):
         self._classes = classes
         self._armed: set[str] = set()
         self._known: dict[str, Condition] = {}
-        self._part_state: dict[str, Any] = {}
+        self._last_description: dict[str, Any] = {}
         self._is_cluster_stopped = False
         self._stops_nodes = not cluster.outlives_run
         self._reconciler: Reconciler | None = None
@@ -226,7 +226,9 @@ class LiveRun(Runner):
         earlier.restore(self._reconciler)
 
     def notify_changes(self, callback: Callable[[], None]) -> None:
-        """Have ``callback`` called, on another thread, whenever the containers may have changed."""
+        """Have ``callback`` called, on another thread, when the nodes may have changed."""
+        if self._replacing is not None:
+            self._replacing.on_roster_change = callback
         if self._reconciler is not None:
             self._reconciler.record.cluster.tracker.events.on_change = callback
 
@@ -255,6 +257,11 @@ class LiveRun(Runner):
         """Return the fields of ``live.json`` that describe this run."""
         with contextlib.suppress(LabError):
             self._conditions()
+        self._last_description = self._describe()
+        return self._last_description | self._held_fields()
+
+    def _describe(self) -> dict[str, Any]:
+        """Return the fields of ``live.json`` that need no call to a node or to Docker."""
         conditions = self._known
         world = self._cluster.world
         what = "containers" if world == "docker" else "local processes"
@@ -282,7 +289,6 @@ class LiveRun(Runner):
             "faults": [fault.as_json() for fault in self._situation.in_force.values()],
             "commands": list(self._situation.verbs),
             "command_count": self._recorder.notes.command_count,
-            **self._held_fields(),
             # A later part does not begin with that state.
             **(self._recorder.state() or ({"before": self._before} if self._before else {})),
         }
@@ -328,8 +334,10 @@ class LiveRun(Runner):
                     self._recorder.start_next_part(self._seen(), self._world.settings)
             finally:
                 self.live = self._recorder.part.live
-        before, self._part_state = self._part_state, self._recorder.state()
-        return noticed or before != self._part_state
+        if self._replacing is not None:
+            self._replacing.notice_admissions()
+        # Background work, such as a replacement, changes the state after its command has returned.
+        return noticed or self._describe() != self._last_description
 
     def _notice_changes(self) -> bool:
         """Log the changes that no command of this run caused; return whether there were any."""
@@ -455,6 +463,10 @@ class LiveRun(Runner):
     def manual(self) -> bool:
         """Whether the run uses manual delivery."""
         return self._world.manual
+
+    def number_of(self, instance: str) -> int:
+        """Return the number of an instance that this run has named."""
+        return self._situation.instances[instance]
 
     def read_wait(self, data: Mapping[str, Any]) -> do.Step:
         """Parse a step that waits, and validate it against this run."""

@@ -310,7 +310,7 @@ def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
         case do.Learned(by=by, value=value, instance=instance):
             who = f"{', '.join(by) or 'Every node'} {'have' if len(by) > 1 else 'has'}"
             what = repr(value) if value else "a value"
-            reply = f"{who} learned {what} in instance {run.state()['instances'][instance]}."
+            reply = f"{who} learned {what} in instance {run.number_of(instance)}."
         case Applied(by=by, slot=slot):
             who = f"{', '.join(by) or 'Every running node'} {'have' if len(by) > 1 else 'has'}"
             reply = f"{who} applied {f'slot {slot_name(slot)}' if slot else 'the latest slot'}."

@@ -38,6 +38,7 @@ class RealReplacing:
     Attributes:
         on_join: called with a node that was unavailable and its next incarnation, when the node
             has a new disk and so takes part in the run.
+        on_roster_change: called, on any thread, after the roster was updated.
         kept: where each node's old disk was set aside last, or "" if nothing was left of it.
     """
 
@@ -50,6 +51,7 @@ class RealReplacing:
         log_disk: Callable[[str], None],
     ) -> None:
         self.on_join: Callable[[str, int], None] = lambda _node, _incarnation: None
+        self.on_roster_change: Callable[[], None] = lambda: None
         self.kept: dict[str, str] = {}
         self._cluster = cluster
         self._clients = clients
@@ -143,6 +145,22 @@ class RealReplacing:
 
         return [reply for reply in at_once(ask_one, running(self._cluster)) if reply is not None]
 
+    def notice_admissions(self) -> None:
+        """Update the roster for nodes that got their vote after their replacement had timed out."""
+        if not self._cluster.roster.voteless:
+            return
+        replies = self._ask_peers(
+            lambda peer: (peer, replica_state(self._clients, peer, CALL_TIMEOUT_S))
+        )
+        # A retired disk believes that it votes, until a node of a later epoch contradicts it.
+        if len(replies) < self._cluster.roster.quorum:
+            return
+        newest = max((state for _, state in replies), key=lambda state: state.epoch)
+        for node, state in replies:
+            votes = state.disk == state.durable_voting_disk == newest.voting_disks[node]
+            if votes and node in self._cluster.roster.voteless:
+                self._note_vote(node, votes=True)
+
     def _note_vote(self, node: str, *, votes: bool) -> None:
         """Record in the roster that a node has a usable disk, and whether that disk votes."""
         with self._answered:
@@ -153,6 +171,8 @@ class RealReplacing:
                 out={member: absence for member, absence in roster.out.items() if member != node},
                 voteless=tuple(member for member in roster.members if member in voteless),
             )
+        if self._cluster.roster != roster:
+            self.on_roster_change()
 
     # --- calls ------------------------------------------------------------------------
 

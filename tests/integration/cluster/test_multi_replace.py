@@ -57,6 +57,36 @@ def test_replacing_all_nodes_under_load_loses_no_acknowledged_write(terminal):
     assert terminal.json("check")["verdict"] == "ok"
 
 
+def live_why(terminal):
+    """Return the description of the cluster that `web` prints and the web UI shows."""
+    (daemon,) = run_owners(Places(terminal.home))
+    # This request waits in the controller's queue, behind any update that is due.
+    daemon.look()
+    return daemon.state()["why"]
+
+
+def test_live_state_does_not_advise_replacing_a_node_that_was_just_replaced(terminal):
+    terminal.done(UP_MULTI)
+    terminal.done("put a b")
+    for node in ("n3", "n2", "n1"):
+        terminal.done(f"replace {node}")
+        assert not suggests_replacing(node, live_why(terminal))
+
+
+def test_live_state_notices_an_admission_that_ends_after_replace_has_timed_out(terminal):
+    terminal.done(UP_MULTI)
+    terminal.done("put a b")
+    terminal.done("isolate n3")
+    terminal.done("replace n3 --timeout-ms 3000", 3)
+    assert suggests_replacing("n3", live_why(terminal))
+    terminal.done("heal")
+    # The first read may be answered before n3 has synced its vote, but not the second.
+    for _ in range(2):
+        terminal.done("get a --at n3")
+    assert terminal.json("status")["non_voting"] == []
+    assert not suggests_replacing("n3", live_why(terminal))
+
+
 def test_disk_that_up_found_lost_is_replaced_but_only_with_a_quorum(terminal):
     terminal.done(UP_MULTI)
     terminal.done("put fruit apple")
