@@ -8,7 +8,7 @@ from typing import Any
 from rich.console import Console
 from rich.text import Text
 
-from node.state.inspection import survey
+from node.state.inspection import Survey, survey
 from node.wire import control_pb2
 from orchestrator.admin._multi import replicas
 from orchestrator.admin.discovery import (
@@ -22,6 +22,7 @@ from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends._disk_owner import directory_problem
 from orchestrator.backends._multi.reports import latest_reports, memories_of
 from orchestrator.backends._node_api import node_api
+from orchestrator.backends._throwaway_membership import ThrowawayMembership
 from orchestrator.backends.base import Cluster, Condition, Pair
 from orchestrator.backends.membership import NO_CONTAINER, Membership
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
@@ -118,7 +119,12 @@ def _of_local(places: Places, cluster: FoundCluster) -> dict[str, Any]:
 
 def _local_roster(places: Places, cluster: FoundCluster) -> Membership:
     disks = survey(*cluster.local(places).disks, protocol=cluster.protocol)
-    return Membership.of("local", disks, protocol=cluster.protocol)
+    return _roster_of(cluster, disks)
+
+
+def _roster_of(cluster: FoundCluster, disks: Survey) -> Membership:
+    kind = ThrowawayMembership if cluster.unsafe else Membership
+    return kind.of(cluster.world, disks, protocol=cluster.protocol)
 
 
 def _at_rest(nodes: list[dict[str, Any]], roster: Membership) -> dict[str, Any]:
@@ -144,7 +150,7 @@ def _of_docker(places: Places, found_cluster: FoundCluster) -> dict[str, Any]:
         name = cluster.layout.project
         if not cluster.runs:
             disks = survey_volumes(cluster.api, cluster.layout, cluster.layout.image)
-            roster = Membership.of("docker", disks, protocol=found_cluster.protocol)
+            roster = _roster_of(found_cluster, disks)
             return {"world": "docker", "cluster": name, **_at_rest(nodes, roster)}
         cables = DockerCables(cluster.api, cluster.layout, cluster.removed)
         unplugged = cables.unplugged()

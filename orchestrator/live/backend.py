@@ -7,7 +7,7 @@ disks.
 """
 
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from orchestrator.admin._current import container_sizes, is_borrowed, throwaway_containers
 from orchestrator.admin.live_client import DaemonPlan, LiveClient
@@ -35,6 +35,11 @@ if TYPE_CHECKING:
 
 # Slow imports are deferred until a run starts.
 # ruff: noqa: PLC0415
+
+_THROWAWAY: Final = (
+    "They start on empty, throwaway disks, so the next run knows none of their data. "
+    "The disks of your other clusters are kept, and are not used."
+)
 
 
 class LabWorld:
@@ -130,6 +135,8 @@ class LabWorld:
         up = None
         protocol = self._protocol
         local = f"A live run starts {count} local processes, and stops them when it ends."
+        if self._unsafe:
+            local += f" {_THROWAWAY}"
         if self._world == "local":
             world = "local"
             why = local
@@ -138,7 +145,7 @@ class LabWorld:
                 return Offer(False, f"{self._no_engine()}.")
             why = (
                 f"A live run starts {count} containers that allow disk faults, and removes them "
-                "when it ends. That takes a while."
+                f"when it ends. That takes a while. {_THROWAWAY}"
             )
         else:
             try:

@@ -19,6 +19,7 @@ from orchestrator.backends import _own_files, base
 from orchestrator.backends._disk_owner import directory_problem
 from orchestrator.backends._multi.directory_swapper import DirectorySwapper
 from orchestrator.backends._reused_disks import ReusedDisks
+from orchestrator.backends._throwaway_membership import ThrowawayMembership
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.local._cluster_name import cluster_name
 from orchestrator.backends.local.fork_server import TETHER, Process
@@ -281,7 +282,8 @@ class LocalCluster:
         except StorageError as error:
             problems = (directory_problem(self._folder / node) for node in self.members)
             raise LabError(". ".join([str(error), *filter(None, problems)])) from error
-        self.roster = Membership.of(self.world, survey, protocol=self._protocol)
+        kind = ThrowawayMembership if self._unsafe else Membership
+        self.roster = kind.of(self.world, survey, protocol=self._protocol)
         self._identity = survey.identity
 
     def _write_classes(self) -> None:

@@ -56,6 +56,20 @@ def test_commands_show_the_nodes_of_the_web_ui_and_not_older_disks(terminal):
     assert "3-correct-live" in notice
 
 
+def test_offer_warns_of_throwaway_disks_and_status_advises_a_command_for_those_nodes(terminal):
+    with lab_web(terminal.home, *WEB) as (site, _):
+        assert "throwaway" in site.live()["why"]
+        with live_run(site):
+            terminal.done("propose n1 apple")
+            site.command(kill="n3")
+            terminal.done("disk-fault n3 lose")
+            (absent,) = terminal.json("status")["out"]
+            assert absent["next"] == "make down WORLD=local NODES=3"
+            # The exit code reports that n3 stays down.
+            terminal.done("down --world local --nodes 3", 1)
+            assert site.live()["run"] is None
+
+
 @pytest.mark.parametrize("protocol", ["single", "multi"])
 def test_logs_leave_out_an_earlier_cluster_whose_disks_were_erased(terminal, protocol):
     with lab_web(terminal.home, *WEB, "--protocol", protocol) as (site, _):
