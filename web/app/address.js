@@ -7,7 +7,7 @@ import { compareFollow, compareHash } from "../compare/actions.js";
 import { challengeField } from "../state/challenges.js";
 import { bare, follow as learnFollow } from "../learn/index.js";
 import { learnHash } from "../state/learn.js";
-import { hashOf, momentHash, momentOf } from "../utils/link.js";
+import { hashOf, momentHash, momentOf, takeToken } from "../utils/link.js";
 import { loadMulti } from "../open/protocol.js";
 import { openReach, reachHash } from "../sandbox/reach.js";
 import { packRecipe, unpackRecipe } from "../sandbox/recipe.js";
@@ -287,6 +287,12 @@ export function makeAddress(acts, live, returnTo, lists, welcome) {
   }
 
   window.addEventListener("hashchange", () => {
+    // A browser does not reload the page when the user pastes the URL that a restarted server has printed.
+    if (takeToken()) {
+      // That URL names no place, so stay at the current one.
+      if (location.hash === "" && known !== "") history.replaceState(null, "", known);
+      void live.ask();
+    }
     // After two quick changes, both events fire with the second hash.
     if (location.hash !== known) void follow();
   });

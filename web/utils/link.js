@@ -40,16 +40,17 @@ export function momentOf(hash) {
 
 /**
  * Move the token from the URL to this tab's storage, so that a screenshot or a copied link does not
- * reveal it.
+ * reveal it. Return whether the URL had one.
  */
 export function takeToken() {
   const fields = new URLSearchParams(location.hash.replace(/^#/, ""));
   const token = fields.get("token");
-  if (token === null) return;
+  if (token === null) return false;
   keep("sessionStorage", TOKEN, token);
   fields.delete("token");
   const rest = [...fields].map(([name, value]) => (value === "" ? name : `${name}=${encodeURIComponent(value)}`)).join("&");
   history.replaceState(null, "", `${location.pathname}${location.search}${rest === "" ? "" : `#${rest}`}`);
+  return true;
 }
 
 /** @returns {string | null} */
