@@ -12,7 +12,6 @@
 /** @import {Announced, Live, LiveInfo} from "../state/live.js" */
 
 import { readVariants } from "../learn/list.js";
-import { keptToken } from "../utils/link.js";
 import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
 import { isMulti, loadMulti } from "../open/protocol.js";
 import { getJson } from "../log/loader.js";
@@ -23,15 +22,13 @@ import { skippedToNow } from "../state/cursor.js";
 import { isFollowing, isPlaying, paused, wentLive } from "../state/playback.js";
 import { nothing } from "../vendor/lit-html/lit-html.js";
 import { askLive, askScenarios, post } from "./api.js";
+import { makeConnection } from "./connection.js";
 import { Feed } from "./feed.js";
 import { hasArrived, showMoment } from "./linked_moment.js";
 import { otherScenarios, scenarioStatus } from "./scenario_view.js";
 import { hasReachedStop, isStepping, makeScenarioFinder, stopAfter } from "./scenarios.js";
 import { liveBeside, liveStage } from "./view.js";
 import { scenario as scenarioTexts, live as texts } from "./words.js";
-
-/** The polling interval for a run that the CLI or another tab has started. */
-const LOOK_EVERY_MS = 1500;
 
 /**
  * @param {Pick<Acts, "get" | "update" | "announce" | "trouble" | "openRun">} acts @param {() => Catalogue} catalogue
@@ -56,8 +53,9 @@ export function makeLive(acts, catalogue, togglePlayback) {
     state: (state) => set({ feed: state }),
     lines: arrived,
     onMessage,
-    refused: () => void again(),
+    refused: () => void reconnect(),
   });
+  const { ask, attach, listen, reconnect, onEnded } = makeConnection(acts, set, feed, forget);
   const finder = makeScenarioFinder(get, set, watch, follow);
 
   /** @param {Line[]} lines */
@@ -160,7 +158,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
   function onMessage(name, content) {
     // An ended part reports no run, although the run may continue. `ended` follows, and asks the server.
     if (name === "live") return content.run === null ? undefined : set({ info: content });
-    if (name === "ended") return void (get().live.watched === null ? ended(content) : scenarioEnded(content));
+    if (name === "ended") return void (get().live.watched === null ? onEnded(content) : scenarioEnded(content));
     early = { ...early, [name]: content };
     update((now) => {
       if (now.timeline === null || now.source?.kind !== "live") return now;
@@ -168,26 +166,6 @@ export function makeLive(acts, catalogue, togglePlayback) {
       const timeline = name === "verdict" ? withVerdict(now.timeline, content) : withWhy(now.timeline, content);
       return { ...now, timeline };
     });
-  }
-
-  /** @param {{run: string | null, next?: string, sentence?: string, is_superseded?: boolean}} content */
-  async function ended({ run, next, sentence, is_superseded }) {
-    if (is_superseded) {
-      // Another cluster has become the current one, and commands now go there.
-      acts.announce(sentence ?? "");
-      forget();
-      return attach();
-    }
-    if (next !== undefined) {
-      // Only a part of a long run has ended, so follow the run into the next part.
-      acts.announce(texts.continues(next));
-      return attach();
-    }
-    set({ ended: run, feed: "off", busy: null });
-    acts.announce(run === null ? (sentence ?? texts.endedBadly) : texts.ended(run));
-    const [info, offers] = await Promise.all([askLive(), getJson("runs.json").catch(() => null)]);
-    set({ info });
-    update((now) => ({ ...now, runs: offers?.runs ?? now.runs }));
   }
 
   /** Show a scenario from its first event. @param {Announced} scenario */
@@ -230,14 +208,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
   function follow(info) {
     feed.close();
     forget();
-    if (info.run) listen(info);
-  }
-
-  /** Fetch `live.json` into the state. */
-  async function ask() {
-    const info = await askLive();
-    set({ info, token: keptToken() !== null });
-    return info;
+    listen(info);
   }
 
   /** Switch to live mode, and attach to the active run or a running scenario. */
@@ -270,49 +241,6 @@ export function makeLive(acts, catalogue, togglePlayback) {
     if (linked === null || !hasArrived(get(), linked)) return;
     showMoment(acts, linked).catch((error) => acts.trouble(sentenceOf(error)));
     linked = null;
-  }
-
-  async function attach() {
-    const info = await ask();
-    if (get().mode === "live" && info.run) listen(info);
-  }
-
-  /** Poll for a run while none is attached. While a scenario is shown, the finder polls instead. */
-  async function poll() {
-    const isIdle = () => !feed.wanted && get().live.busy === null && get().live.watched === null;
-    const waits = () => get().mode === "live" && !document.hidden && isIdle();
-    // `state` is missing if the server did not respond, and then polling pauses.
-    if (waits() && get().live.info?.state !== undefined) {
-      const info = await askLive();
-      if (waits()) {
-        if (JSON.stringify(info) !== JSON.stringify(get().live.info)) set({ info });
-        if (info.run && info.run !== get().live.ended) listen(info);
-      }
-    }
-    window.setTimeout(() => void poll(), LOOK_EVERY_MS);
-  }
-  window.setTimeout(() => void poll(), LOOK_EVERY_MS);
-
-  /** Resume the feed of the shown run, or open that of a new run. @param {LiveInfo} info */
-  function listen({ run, epoch, before }) {
-    const { source, live } = get();
-    if (live.watched !== null) return;
-    if (source?.kind === "live" && source.name === run) return feed.resume();
-    forget();
-    set({ before: before ?? null });
-    feed.open(epoch ?? "");
-  }
-
-  /** Reconnect after the feed was refused. Another run may have started while the tab was hidden. */
-  async function again() {
-    const { watched, scenarios } = get().live;
-    if (watched !== null) return scenarios.some(({ id }) => id === watched.id) ? feed.resume() : feed.close();
-    const info = await askLive();
-    if (get().mode !== "live") return;
-    // If there is no response or no run, keep the view and retry.
-    if (!info.run) return feed.resume();
-    set({ info });
-    listen(info);
   }
 
   /** Clear the previous run from the view. */

@@ -42,10 +42,11 @@ export function liveBeside(app, act) {
 
 /** Say that the run has ended, and offer the choices for the next one. @param {App} app @param {StartActs} act */
 function endedNotice(app, act) {
-  const { ended } = app.live;
+  const { ended, ending } = app.live;
   if (ended === null) return nothing;
+  const open = html`<button class="link" data-action="open-run" @click=${() => act.open(ended)}>${texts.open}</button>`;
   return html`<div class="ended" data-run=${ended}>
-    <p role="status">${texts.ended(ended)} <button class="link" data-action="open-run" @click=${() => act.open(ended)}>${texts.open}</button></p>
+    <p role="status">${texts.ended[ending](ended)} ${ending === "unsaved" ? nothing : open}</p>
     ${choices(app, act.choose)}
   </div>`;
 }

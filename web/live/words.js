@@ -27,8 +27,12 @@ export const live = {
   noToken: "This tab is read-only. To control the cluster, open the URL that the server printed when it started. It ends in #token=…",
   noAnswer: "The server is not responding. Check that it is still running.",
   unavailable: "This server has no live cluster.",
-  /** @param {string} run */
-  ended: (run) => `The run has ended and is saved as ${run}.`,
+  /** @type {Record<import("../state/live.js").Live["ending"], (run: string) => string>} */
+  ended: {
+    seen: (run) => `The run has ended and is saved as ${run}.`,
+    missed: (run) => `The run ended while this tab was not connected, so its last events are missing here. It is saved as ${run}.`,
+    unsaved: (run) => `The run ${run} is no longer active, and has no saved verdict. Its last events may be missing here.`,
+  },
   /** @param {string} run */
   continues: (run) => `The run continues in a new part, ${run}.`,
   /** @param {{number: number, previous: string}} part */
@@ -54,7 +58,6 @@ export const live = {
     /** @param {string} command */
     pending: (command) => `In progress: ${command}…`,
   },
-  endedBadly: "The run has ended.",
   open: "Open the saved run",
   /** @param {string | null | undefined} world @param {string[]} members */
   where: (world, members) => `${members.length === 0 ? "the cluster" : words.joined(members)} (${world === "docker" ? "containers" : "processes"})`,

@@ -59,6 +59,7 @@ export const LIVE_FIRST = {
   /** @type {Before | null} */ before: null, // of the run that is shown, which may have ended
   /** @type {string | null} */ busy: null, // the progress message of a pending request
   /** @type {string | null} */ ended: null, // the name of the run that has just ended
+  /** @type {"seen" | "missed" | "unsaved"} */ ending: "seen", // whether the tab saw that end, or else whether the run was saved
   /** @type {{protocol?: string, variant?: string}} */ choice: {}, // what the user chose for the next run
   /** @type {Announced[]} */ scenarios: [], // those that have run since the user opened this section
   /** @type {Announced | null} */ watched: null, // the scenario that is shown instead of a live run

@@ -23,6 +23,7 @@ from tests.support.web.page import (
     line_begun,
     node,
     settled,
+    veil,
     visiting,
 )
 from tests.support.web.sandbox import answer, do, done, refused, select
@@ -430,14 +431,3 @@ def test_another_run_that_began_meanwhile_is_shown_from_its_start(
         assert going.live()["run"] != first
         going.command(propose={"at": "n2", "value": "of the second", "instance": "new"})
         expect(page.locator(".choice")).to_contain_text("of the second")
-
-
-def veil(page: Tab, *, hidden: bool) -> None:
-    """Hide the page as a browser does when another tab comes to the front, or show it."""
-    page.evaluate(
-        """(hidden) => {
-            Object.defineProperty(document, "hidden", { configurable: true, get: () => hidden });
-            document.dispatchEvent(new Event("visibilitychange"));
-        }""",
-        hidden,
-    )

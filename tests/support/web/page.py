@@ -245,6 +245,17 @@ def expect_verdict(page: Page, verdict: str, **options: float) -> None:
     expect(page.locator(".verdict-sign")).to_have_attribute("data-verdict", verdict, **options)
 
 
+def veil(page: Page, *, hidden: bool) -> None:
+    """Hide the page as a browser does when another tab comes to the front, or show it."""
+    page.evaluate(
+        """(hidden) => {
+            Object.defineProperty(document, "hidden", { configurable: true, get: () => hidden });
+            document.dispatchEvent(new Event("visibilitychange"));
+        }""",
+        hidden,
+    )
+
+
 def in_both_themes(page: Page) -> Iterator[str]:
     """Switch the page to the light theme and then to the dark one, without reloading it."""
     themes: tuple[Literal["light", "dark"], ...] = ("light", "dark")
