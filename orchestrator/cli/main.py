@@ -45,8 +45,8 @@ _WORLD = click.option(
     "--world",
     type=click.Choice(["docker", "local", "sim"]),
     envvar="WORLD",
-    help="Run on containers, on local processes or in the simulator. Default: the current "
-    "cluster, which `up` started last, or local if none is up.",
+    help="Run on containers, on local processes or in the simulator. Default: the file's "
+    "world, or the current cluster, which `up` started last, or local if none is up.",
 )
 _SEED = click.option("--seed", type=int, help="Random seed for --world sim.")
 

@@ -38,5 +38,10 @@ def play_sim(
         LabError: there is no such variant, or the user's classes failed.
     """
     with running_parts(scenario.variant, classes, protocol=scenario.protocol, prints=True) as parts:
+        if scenario.sandbox is not None:
+            from paxos.sandbox.replay import replay  # noqa: PLC0415 - slow to load
+
+            record = replay(scenario, node_count, seed, parts)
+            return Place(record.world.members), replace(record, run=run)
         result = play_in_virtual_time(scenario, node_count, seed, parts, on_stop=on_stop)
     return Place(result.members), replace(result.record, run=run)

@@ -59,7 +59,7 @@ def _parse_file(path: Path) -> tuple[Scenario, dict[str, Any]]:
         while True:
             plain = document.plain(texts)
             try:
-                return parse(name_of(path), plain), plain
+                return _validated(parse(name_of(path), plain)), plain
             except ScenarioError as error:
                 errors = [error, *error.others]
                 more = _meant_as_texts(errors, document.spellings) - texts
@@ -70,6 +70,15 @@ def _parse_file(path: Path) -> tuple[Scenario, dict[str, Any]]:
         raise LabError(
             f"{path}:1: the YAML is nested too deeply, or an alias refers to itself"
         ) from error
+
+
+def _validated(scenario: Scenario) -> Scenario:
+    """Validate the ``sandbox`` field, which the scenario parser keeps as plain data."""
+    if scenario.sandbox is not None:
+        from paxos.sandbox.recipe import recipe_of_export  # noqa: PLC0415 - slow to load
+
+        recipe_of_export(scenario, min(scenario.node_counts), seed=0)
+    return scenario
 
 
 def _report(path: Path, errors: list[ScenarioError], line_of: Callable[[DataPath], int]) -> str:

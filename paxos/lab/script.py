@@ -57,6 +57,13 @@ def sight_of(line: Line) -> Step:
     return Step(do.Wait((Pattern(line["event"], place),)), limit_s=LONGEST_WAIT_S)
 
 
+def is_recorded_wait(step: Step) -> bool:
+    """Return whether a step waits for one event of a simulated run, as :func:`sight_of` does."""
+    if not isinstance(step.action, do.Wait) or step.limit_s != LONGEST_WAIT_S:
+        return False
+    return any(name == "seq" for pattern in step.action.sight for name, _ in pattern.conditions)
+
+
 def row_names(measure: do.Measure) -> list[str]:
     """Return the names of the instances of a ``measure`` step, one for each proposal."""
     return [f"{measure.row} {number}" for number in range(1, measure.proposals + 1)]

@@ -3,6 +3,9 @@
 Before each command, the scenario waits for the event that preceded the command in the recipe's
 run. On the simulator and with the recipe's seed, the scenario therefore produces the same log.
 Another election would change those events, so an export names its recipe's release.
+
+Steps cannot express every run: for example, none drops a single message in flight. The export of
+such a run has the recipe's commands in its ``sandbox`` field; see :mod:`paxos.sandbox.replay`.
 """
 
 from collections.abc import Iterator, Mapping
@@ -17,105 +20,106 @@ from paxos.scenario import VERSION
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import Applied
 from paxos.scenario.parse import NODE_COUNTS
-from paxos.variants import load
+from paxos.simulator.player import WORLD
 
 _LINES_ONLY: Final = (do.Wait, do.Await, do.Learned, do.Exits, Applied)
 """Steps that only wait. If interrupted, such a step is exported as a wait for the last event."""
 
 
-def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, str]:
+def as_scenario(
+    play: Play, stories: Stories, violated: str | None = None
+) -> tuple[dict[str, Any] | None, str]:
     """Convert a finished run's recipe to a scenario.
 
+    Args:
+        violated: the first rule that the run violated, if any.
+
     Returns:
-        A pair. The first item is the scenario as plain data, or ``None`` if no scenario can
-        express the recipe. The second says why there is no scenario, or why the scenario
-        produces a different log. It is empty if the scenario produces the same log.
+        A pair. The first item is the scenario as plain data, or ``None`` if scenarios do not allow
+        the cluster's size. The second says why there is no scenario, or why the scenario has
+        ``sandbox`` commands. It is empty if the scenario has only steps.
     """
     recipe = play.recipe
-    transcript = play.told
     if recipe.node_count not in NODE_COUNTS:
         sizes = ", ".join(map(str, NODE_COUNTS))
         return None, f"A scenario's node count must be one of {sizes}, not {recipe.node_count}."
-    if transcript.link_only:
-        return None, transcript.link_only
-    begun: Mapping[str, Any] = {}
-    steps: list[Mapping[str, Any]] = []
-    why = transcript.inexact
-    if recipe.story is not None:
-        begun = {**stories[recipe.story], **_release_field(recipe)}
-        if not recipe.commands:
-            if (name := recipe.parts.name) in {None, begun.get("variant")}:
-                return dict(begun), ""
-            if recipe.parts.are_own:
-                kept = {key: value for key, value in begun.items() if key != "breaks"}
-                return {**kept, "variant": name}, ""
-            breaks = _breaks(str(name), recipe.protocol == MULTI.name, stories)
-            return {**begun, "variant": name, "breaks": breaks}, ""
-        steps = list(_flat(begun["steps"]))[: transcript.step_count]
-        cut = _cut_step(play, begun)
-        if cut is None:
-            return (
-                None,
-                "A scenario cannot stop in the middle of a measure step, as this recipe does.",
-            )
-        steps += cut
-        if transcript.is_closed:
-            why = why or (
-                "The export is not exact: the recipe continues after its scenario has undone all "
-                "faults, but a scenario undoes them only at its end."
-            )
-    done = list(transcript.done)
-    if transcript.said and done:
-        # The step's `say` was logged, but the scenario was interrupted before its action.
-        done[0] = {"say": transcript.said, **done[0]}
-    return _written(play, begun, [*steps, *done], why, stories), why
+    story = {} if recipe.story is None else stories[recipe.story]
+    if story and not recipe.commands:
+        data = {**story, **_run_fields(recipe)}
+        if recipe.parts.name != story.get("variant"):
+            data.pop("breaks", None)
+            data |= _variant_fields(recipe, violated)
+        return data, ""
+    data = _head(play, story) | _variant_fields(recipe, violated)
+    why = play.told.inexact
+    steps = _steps(play, story)
+    if steps is None:
+        why = why or "A scenario's steps cannot stop in the middle of a step, as this run does."
+    if why:
+        if story:
+            data["steps"] = story["steps"]
+        data["sandbox"] = dict(recipe.written)
+    else:
+        data["steps"] = steps
+    data["expectations"] = []
+    data["must_happen"] = [{"fact": "the nodes started", "lines": {"event": "gate_changed"}}]
+    classes = "Run it with --classes FILE. " if recipe.parts.are_own else ""
+    data["notice"] = (
+        f"{classes}With the seed of this file, each command follows the same event as in the "
+        "sandbox."
+    )
+    return data, why
 
 
-def _written(
-    play: Play, begun: Mapping[str, Any], steps: list[Mapping[str, Any]], why: str, stories: Stories
-) -> dict[str, Any]:
+def _head(play: Play, story: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the fields that describe the run and its cluster."""
     recipe = play.recipe
     is_multi = recipe.protocol == MULTI.name
     data: dict[str, Any] = {
         "version": VERSION,
-        **_release_field(recipe),
-        "title": f"{play.title}, continued in the sandbox" if begun else play.title,
+        "title": f"{play.title}, continued in the sandbox" if story else play.title,
         # Only a recipe that starts with a scenario has a `predict` question.
-        **({"predict": begun["predict"]} if "predict" in begun else {}),
-        "nodes": recipe.node_count,
+        **({"predict": story["predict"]} if "predict" in story else {}),
+        **_run_fields(recipe),
         **sizes_field(recipe.parts.roles.quorums),
         **({"protocol": MULTI.name} if is_multi else {"instances": list(recipe.instances)}),
     }
-    if begun.get("pre_vote") is False:
+    if story.get("pre_vote") is False:
         data["pre_vote"] = False
     if recipe.manual:
         data["manual"] = True
-    if recipe.parts.name is not None:
-        data["variant"] = recipe.parts.name
-        if not recipe.parts.are_own:
-            data["breaks"] = _breaks(recipe.parts.name, is_multi, stories)
-    settings = begun.get("settings") or dict(recipe.settings)
-    if settings:
+    if settings := story.get("settings") or recipe.settings:
         data["settings"] = dict(settings)
-    data["steps"] = [dict(step) for step in steps]
-    data["expectations"] = []
-    data["must_happen"] = [{"fact": "the nodes started", "lines": {"event": "gate_changed"}}]
-    exact = why or "each command then follows the same event as in the sandbox."
-    classes = " --classes FILE" if recipe.parts.are_own else ""
-    data["notice"] = f"Run it with --world sim --seed {recipe.seed}{classes}: {exact}"
     return data
 
 
-def _release_field(recipe: Recipe) -> dict[str, str]:
-    return {} if recipe.release is None else {"release": recipe.release}
+def _run_fields(recipe: Recipe) -> dict[str, Any]:
+    """Return the fields that select the recipe's run among all runs of a scenario."""
+    release = {} if recipe.release is None else {"release": recipe.release}
+    return {**release, "world": WORLD, "seed": recipe.seed, "nodes": recipe.node_count}
 
 
-def _breaks(variant: str, is_multi: bool, stories: Stories) -> Any:
-    """Return the rule that a variant violates. For Multi-Paxos, the variant's scenario names it."""
-    if not is_multi:
-        return load(variant).breaks
-    rules = (story["breaks"] for story in stories.values() if story.get("variant") == variant)
-    return next(rules, "agreement")
+def _variant_fields(recipe: Recipe, violated: str | None) -> dict[str, str]:
+    """Name the variant. A run with ``breaks`` fails if it is safe, so name only a real violation."""
+    if recipe.parts.name is None:
+        return {}
+    if violated is None or recipe.parts.are_own:
+        return {"variant": recipe.parts.name}
+    return {"variant": recipe.parts.name, "breaks": violated}
+
+
+def _steps(play: Play, story: Mapping[str, Any]) -> list[dict[str, Any]] | None:
+    """Return the steps that repeat the run, or ``None`` if it interrupts a step that cannot stop."""
+    transcript = play.told
+    interrupted = _cut_step(play, story)
+    if interrupted is None:
+        return None
+    completed = list(_flat(story.get("steps", [])))[: transcript.step_count]
+    done = list(transcript.done)
+    if transcript.said and done:
+        # The step's `say` was logged, but the scenario was interrupted before its action.
+        done[0] = {"say": transcript.said, **done[0]}
+    return [dict(step) for step in (*completed, *interrupted, *done)]
 
 
 def _flat(steps: list[Mapping[str, Any]]) -> Iterator[Mapping[str, Any]]:

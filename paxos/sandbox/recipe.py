@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
 from paxos._quorums import NOT_WITH_VARIANT
-from paxos.lab.script import AtLine, TimedCommand, rows_of
+from paxos.lab.script import AtLine, TimedCommand, number_instances, rows_of
 from paxos.sandbox._background import Awaitable, in_background
 from paxos.sandbox._own_parts import parts_named
 from paxos.scenario import Names, Scenario, ScenarioError, Step, parse, read_step, verbs
@@ -131,6 +131,8 @@ class Recipe:
         protocol: ``single`` or ``multi``. A Multi-Paxos recipe has no instances.
         release: the release that wrote the recipe, such as ``0.10.0``, if the recipe names it.
         title: the title of a run that has no scenario, if the recipe gives one.
+        name: the name of the exported scenario that the recipe comes from, if any.
+        written: the recipe's ``commands`` and ``limits``, as plain data.
     """
 
     seed: int
@@ -147,6 +149,8 @@ class Recipe:
     protocol: str = field(default=SINGLE.name, kw_only=True)
     release: str | None = field(default=None, kw_only=True)
     title: str | None = field(default=None, kw_only=True)
+    name: str | None = field(default=None, kw_only=True)
+    written: Mapping[str, Any] = field(default_factory=dict, kw_only=True, compare=False)
 
     @property
     def members(self) -> tuple[str, ...]:
@@ -330,6 +334,44 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         protocol=protocol,
         release=_release(fields),
         title=_text_or_none(fields, "title"),
+        written={name: node.data[name] for name in ("commands", "limits") if node.data.get(name)},
+    )
+
+
+def recipe_of_export(
+    scenario: Scenario, node_count: int, seed: int, parts: Parts = CORRECT
+) -> Recipe:
+    """Return the recipe of a scenario that has ``sandbox``. Its steps, if any, run first.
+
+    Raises:
+        ScenarioError: ``sandbox`` is invalid.
+    """
+    node = DataNode(scenario.sandbox, ("sandbox",))
+    try:
+        _measure(node.data)
+    except SandboxError as error:
+        raise node.error(str(error)) from error
+    fields = node.fields("commands", "limits")
+    story = scenario if scenario.steps else None
+    members = tuple(f"n{number}" for number in range(1, node_count + 1))
+    instances = tuple(number_instances(scenario, 1))
+    names = Names(members, instances, manual=scenario.manual, protocol=scenario.protocol)
+    most_lines, most_ms = _limits(fields)
+    return Recipe(
+        seed=seed,
+        node_count=node_count,
+        manual=scenario.manual,
+        instances=scenario.instances,
+        settings=scenario.settings,
+        commands=_commands(fields, names, story),
+        scenario=story,
+        parts=with_sizes(parts, scenario.quorums),
+        most_lines=most_lines,
+        most_ms=most_ms,
+        protocol=scenario.protocol,
+        release=scenario.release,
+        title=scenario.title,
+        name=scenario.name,
     )
 
 

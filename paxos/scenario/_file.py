@@ -23,6 +23,7 @@ NODE_COUNTS = (3, 4, 5, 7, 9)
 RULES = (*RULEBOOK, "liveness")
 """The allowed values of ``breaks``."""
 _SIZES_AS_TEXT: Final = "^ *([0-9]{1,9}) *, *([0-9]{1,9}) *$"
+_STEPS_HELP: Final = "The steps to run, in order."
 _RELEASE_PATTERN: Final = r"^[0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9}$"
 
 
@@ -48,6 +49,8 @@ def _check_expectation(given: Fields) -> None:
 
 
 def _check_file(top: Fields) -> None:
+    if "steps" not in top and "sandbox" not in top:
+        raise top.error(f"'steps' is missing. {_STEPS_HELP}")
     if "quorums" in top and "variant" in top:
         raise top["quorums"].error(NOT_WITH_VARIANT)
     if "breaks" in top and "variant" not in top and "quorums" not in top:
@@ -67,6 +70,13 @@ def _quorums(node: DataNode, names: Names) -> tuple[int, ...]:
 def _release(node: DataNode, _names: Names) -> str:
     if not isinstance(node.data, str) or not re.fullmatch(_RELEASE_PATTERN, node.data):
         raise node.error(f"must be a version such as 0.10.0, not {node.data!r:.40}")
+    return node.data
+
+
+def _seed(node: DataNode, _names: Names) -> int:
+    # There is no upper limit, because the fuzzer takes any seed.
+    if type(node.data) is not int or node.data < 0:
+        raise node.error(f"must be an integer of at least 0, not {node.data!r:.40}")
     return node.data
 
 
@@ -183,6 +193,25 @@ _PRE_VOTE: Final = Field(
     "manual delivery never do.",
     None,
 )
+_WORLD: Final = Field(
+    "world", choice(("docker", "local", "sim")), "The default of `--world` for this file.", None
+)
+_SEED: Final = Field(
+    "seed",
+    shapes.Shape("seed", {"type": "integer", "minimum": 0}, _seed),
+    "The default of `--seed`, in the simulator.",
+    None,
+)
+_SANDBOX: Final = Field(
+    "sandbox",
+    # The sandbox validates the content, because it is part of a recipe.
+    shapes.Shape(
+        "recipe", {"type": "object"}, lambda node, _: dict(node.fields("commands", "limits").data)
+    ),
+    "The commands of a sandbox run that steps cannot repeat. Only for the simulator. With this "
+    "field, steps is optional.",
+    None,
+)
 _STEPS: Final = replace(STEPS, schema={**STEPS.schema, "minItems": 1})
 FILE: Final = record(
     _VERSION,
@@ -191,11 +220,14 @@ FILE: Final = record(
     _PRE_VOTE,
     Field("title", TEXT, "A one-line description of the scenario."),
     Field("predict", TEXT, "A question for the reader to answer before the run.", ""),
+    _WORLD,
+    _SEED,
     NODES,
     QUORUMS,
     INSTANCES,
     Field("settings", contents.SETTINGS, "Protocol settings for the run, on every node.", ()),
-    Field("steps", _STEPS, "The steps to run, in order."),
+    Field("steps", _STEPS, _STEPS_HELP, ()),
+    _SANDBOX,
     Field("expectations", listed(EXPECTATION), "Conditions to check after the last step.", ()),
     Field(
         "must_happen",
@@ -222,12 +254,13 @@ FILE: Final = record(
         (),
     ),
     check=_check_file,
+    anyOf=[{"required": ["steps"]}, {"required": ["sandbox"]}],
     dependencies={
         "breaks": {"anyOf": [{"required": ["variant"]}, {"required": ["quorums"]}]},
         "quorums": {"not": {"required": ["variant"]}},
     },
 )
-"""The fields of a scenario file. Only ``title`` and ``steps`` are required."""
+"""The fields of a scenario file. Only ``title`` is required, and ``steps`` or ``sandbox``."""
 
 _MULTI_RULES: Final = tuple(dict.fromkeys((*RULES, *LOG_RULES)))
 _MULTI_EXPECTATION: Final = record(
@@ -248,5 +281,6 @@ MULTI_FILE: Final = record(
         if field is not INSTANCES
     ),
     check=_check_file,
+    anyOf=FILE.schema["anyOf"],
     dependencies=FILE.schema["dependencies"],
 )

@@ -26,6 +26,8 @@ _KINDS: Final = {
     "lines": "[patterns](#patterns)",
     "settings": "[settings](#settings)",
     "steps": "a list of [steps](#steps)",
+    "seed": "an integer, at least 0",
+    "recipe": "[`commands` and `limits`](recipes.md#export-as-a-scenario)",
     "record": "the fields below",
 }
 _FIELD_HEADINGS: Final = ("Field", "Type", "Default", "Description")
@@ -49,7 +51,7 @@ def _paragraphs() -> Iterator[str]:
         "### Steps",
         "A step has exactly one action, such as `kill` or `propose`, and may have these fields:",
     )
-    yield _table((*steps.BESIDE, steps.NEW, LOOK))
+    yield _table((*steps.BESIDE, steps.NEW, steps.NAME, LOOK))
     yield "These actions take a single argument, as in `kill: n1`:"
     bare = [verb for verb in steps.VERBS.values() if isinstance(verb.content, Field)]
     yield _rows(
@@ -164,7 +166,7 @@ def _takes(shape: Shape) -> str:
     schema = shape.schema.get("anyOf", [shape.schema])[0]
     if "enum" in schema:
         text = ", ".join(f"`{word}`" for word in schema["enum"])
-    elif "minimum" in schema:
+    elif "maximum" in schema:
         text = " to ".join(map(str, sorted({schema["minimum"], schema["maximum"]})))
     else:
         text = _KINDS.get(shape.kind, f"a {shape.kind}")

@@ -496,6 +496,10 @@ class Scenario:
         quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities.
         pre_vote: whether Multi-Paxos nodes run the pre-vote; ``None`` if the file does not say.
         release: the release that exported the scenario, such as ``0.11.0``, if the file names it.
+        world: where the scenario runs unless the user chooses, if the file says.
+        seed: the simulator's seed unless the user chooses, if the file says.
+        sandbox: the ``commands`` and ``limits`` of a sandbox run that steps cannot repeat, as
+            plain data. Only :mod:`paxos.sandbox.replay` can run such a scenario.
     """
 
     name: str
@@ -517,6 +521,9 @@ class Scenario:
     quorums: tuple[int, int] | None = field(default=None, kw_only=True)
     pre_vote: bool | None = field(default=None, kw_only=True)
     release: str | None = field(default=None, kw_only=True)
+    world: str | None = field(default=None, kw_only=True)
+    seed: int | None = field(default=None, kw_only=True)
+    sandbox: dict[str, Any] | None = field(default=None, kw_only=True, hash=False)
     measures: int = field(init=False, default=0)
 
     def __post_init__(self) -> None:

@@ -1,7 +1,8 @@
 """The parser that turns plain data from YAML or JSON into a validated scenario."""
 
+import re
 from contextlib import suppress
-from typing import Any
+from typing import Any, Final
 
 from paxos._protocols import MULTI, protocol_info
 from paxos._quorums import overlap_warning
@@ -20,6 +21,9 @@ from paxos.scenario.reading import DataNode, Errors, Names, ScenarioError
 from paxos.scenario.references import FileNames
 from paxos.scenario.shapes import Field
 
+_FLAGS_IN_NOTICE: Final = re.compile(r"(?:Run|Play) it with --world sim --seed ([0-9]{1,100})\b")
+"""How the exports of releases before 2.0.0 name their world and seed."""
+
 
 def parse(name: str, data: object) -> Scenario:
     """Parse and validate a scenario.
@@ -36,6 +40,9 @@ def parse(name: str, data: object) -> Scenario:
     values = {"instances": (), **file.read(DataNode(data), names)}
     del values["version"]
     values["expectations"] = tuple(map(_expectation, values["expectations"]))
+    flags = _FLAGS_IN_NOTICE.match(values["notice"])
+    if flags and values["world"] is None and values["seed"] is None:
+        values.update(world="sim", seed=int(flags[1]))
     sizes = values["quorums"]
     breaks = values["breaks"]
     can_conflict = overlap_warning(sizes, min(values["node_counts"]))

@@ -28,10 +28,17 @@ BESIDE: Final = (
 NEW: Final = Field(
     "new", shapes.TRUTH, "For a wait: match only events since the last command began.", False
 )
+NAME: Final = Field(
+    "name",
+    shapes.TEXT,
+    "For a partition, isolate or cut: its name for heal (default: the name of the action). Cuts "
+    "with different names can be active at once.",
+    None,
+)
 _TIMES: Final = Field("times", shapes.whole(1, MOST_TIMES), "The number of repetitions.")
 _FILE_VERBS: Final = {protocol: verbs_of(protocol, Place.FILE) for protocol in PROTOCOL_NAMES}
 _KEYS: Final = {
-    protocol: (*(field.name for field in (*BESIDE, NEW, LOOK)), *table)
+    protocol: (*(field.name for field in (*BESIDE, NEW, NAME, LOOK)), *table)
     for protocol, table in _FILE_VERBS.items()
 }
 
@@ -192,6 +199,13 @@ def _read_action(fields: Fields, names: Names, errors: Errors) -> do.Action:
         if not isinstance(action, do.Wait):
             raise fields["new"].error("only a `wait` step can have `new`")
         action = replace(action, new=fields["new"].truth())
+    if "name" in fields:
+        if not isinstance(action, do.Cut):
+            raise fields["name"].error(
+                "only a partition, isolate or cut step can have `name` beside its action; "
+                f"if it is a field of {verb.name}, indent it further"
+            )
+        action = replace(action, name=fields["name"].text())
     return action
 
 
@@ -211,6 +225,8 @@ def write_step(step: Step, names: Names) -> dict[str, Any]:
     data[verb.name] = verb.write(step.action, names)
     if isinstance(step.action, do.Wait) and step.action.new:
         data["new"] = True
+    if isinstance(step.action, do.Cut) and step.action.name != step.action.fault:
+        data["name"] = step.action.name
     if step.limit_s != Step(step.action).limit_s:
         data["limit_s"] = int(step.limit_s)
     if step.look:
@@ -223,12 +239,18 @@ def step_schema(*, protocol: str = SINGLE.name) -> shapes.Schema:
     ways = [
         Field(verb.name, verb.shape, verb.help, None) for verb in _FILE_VERBS[protocol].values()
     ]
+    cuts = [verb.name for verb in _FILE_VERBS[protocol].values() if verb.action is do.Cut]
     ways.append(REPEAT if protocol == SINGLE.name else _MULTI_REPEAT)
     return shapes.record(
         *BESIDE,
         NEW,
+        NAME,
         LOOK,
         *ways,
         oneOf=[{"required": [way.name]} for way in ways],
-        dependencies={"new": ["wait"], "repeat": {"propertyNames": {"enum": ["say", "repeat"]}}},
+        dependencies={
+            "new": ["wait"],
+            "name": {"anyOf": [{"required": [cut]} for cut in cuts]},
+            "repeat": {"propertyNames": {"enum": ["say", "repeat"]}},
+        },
     ).schema

@@ -263,7 +263,7 @@ _TABLE: Final = (
             "names",
             shapes.or_word(shapes.several(TEXT), shapes.ALL, (), "the network"),
             "Fault names, or all. A message filter has the name that you gave it; the other "
-            "faults are named partition, isolate and cut.",
+            "faults are named partition, isolate and cut, unless their step has a name.",
         ),
         do.Heal,
         told="heal {names}",

@@ -7,6 +7,7 @@ from functools import partial
 
 from paxos.events import Line, closing_fields
 from paxos.lab import script
+from paxos.lab.errors import NotPossible
 from paxos.lab.operations import Operation
 from paxos.lab.run import Player, RunRecord
 from paxos.scenario import Scenario
@@ -81,7 +82,12 @@ def play(
     Args:
         parts: the implementation to run. If the scenario names a variant, pass that variant.
         on_stop: called with the run so far after each step that has ``look``.
+
+    Raises:
+        NotPossible: the scenario has ``sandbox`` commands.
     """
+    if scenario.sandbox is not None:
+        raise NotPossible(f"{scenario.name} has sandbox commands; run it with `paxos-lab scenario`")
     assert parts.name == scenario.variant, f"{scenario.name} needs variant {scenario.variant}"
     trials: list[SimulatedRun] = []
 

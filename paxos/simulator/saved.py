@@ -14,8 +14,8 @@ from paxos.simulator.parts import Parts
 def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
     """Return the plain data of a scenario that repeats the run and has the same result.
 
-    Run it in the simulator with the plan's seed. Each command then follows exactly the same event
-    as in the original run.
+    It names the simulator and the plan's seed, with which each command follows exactly the same
+    event as in the original run.
     """
     plan = outcome.plan
     rule = rule_label(str(outcome.rule))
@@ -25,6 +25,8 @@ def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
         "version": VERSION,
         "title": f"{who} {what} (found by the fuzzer with seed {plan.seed})",
         "predict": "Which event is the first that should not happen?",
+        "world": "sim",
+        "seed": plan.seed,
         "nodes": plan.node_count,
         **sizes_field(parts.roles.quorums),
         "instances": list(plan.instances),
@@ -42,9 +44,9 @@ def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
     data["must_happen"] = [
         {"fact": "a client proposed a value", "lines": {"event": "propose_invoked"}},
     ]
-    flags = f"--world sim --seed {plan.seed}" + (" --classes FILE" if parts.are_own else "")
+    classes = "Run it with --classes FILE. " if parts.are_own else ""
     data["notice"] = (
-        f"Run it with {flags}. Each command waits for a particular event "
-        "of the original run, and that event may never occur with another seed or world."
+        f"{classes}Each command waits for a particular event "
+        "of the original run, and that event may never occur with another seed."
     )
     return data

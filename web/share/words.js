@@ -58,7 +58,7 @@ export const shareWords = {
   trace: "Chrome trace",
   traceHow: "Opens in Perfetto: a process for each node, a track for each role, an arrow for each message.",
   scenario: "Scenario",
-  scenarioHow: "YAML for “paxos-lab scenario FILE”. For a sandbox run, add “--world sim” and the seed that the file names.",
+  scenarioHow: "YAML for “paxos-lab scenario FILE”. The file of a sandbox run repeats that run in the simulator.",
   log: "Log",
   logHow: "The unchanged .jsonl file. Drop it on this page, or pass it to “paxos-lab check”.",
   formats: { report: "report", trace: "trace" },

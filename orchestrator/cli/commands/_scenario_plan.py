@@ -6,11 +6,12 @@ from dataclasses import dataclass, field, replace
 from orchestrator.cli.commands._scenario_cluster import Placement
 from orchestrator.harness._classes_preflight import for_classes
 from orchestrator.harness.session import counts_for
-from orchestrator.harness.variants import parts_of
+from orchestrator.harness.variants import new_seed, parts_of
 from orchestrator.utils._option_hints import option
 from orchestrator.utils.errors import LabError
 from paxos._quorums import NOT_WITH_VARIANT
 from paxos.events.rules import OWN_CLASSES
+from paxos.lab.script import is_recorded_wait
 from paxos.scenario import Scenario
 
 PlannedRun = tuple[Scenario, str, int]
@@ -29,6 +30,33 @@ class Plan:
     runs: list[PlannedRun] = field(default_factory=list)
     notices: list[str] = field(default_factory=list)
     remarks: list[str] = field(default_factory=list)
+
+
+def choose_world_and_seed(
+    scenarios: Sequence[Scenario], world: str | None, seed: int | None
+) -> tuple[str | None, int | None]:
+    """Fill in the options that the user did not give, from the file if there is only one.
+
+    Raises:
+        LabError: a seed was given for real nodes, or a scenario needs the simulator.
+    """
+    default_seed = None
+    if len(scenarios) == 1:
+        world = world or scenarios[0].world
+        default_seed = scenarios[0].seed
+    if world == "sim":
+        seed = default_seed if seed is None else seed
+        return world, new_seed() if seed is None else seed
+    for scenario in scenarios:
+        if scenario.sandbox is not None or any(map(is_recorded_wait, scenario.steps)):
+            its_seed = " and the seed of that run" if scenario.seed is None else ""
+            raise LabError(
+                f"{scenario.name} repeats a simulated run event by event, which real nodes "
+                f"cannot do; run it with {option('world', 'sim')}{its_seed}"
+            )
+    if seed is not None:
+        raise LabError(f"a seed only applies to the simulator; add {option('world', 'sim')}")
+    return world, None
 
 
 def plan_runs(
@@ -58,7 +86,9 @@ def plan_runs(
             continue
         try:
             for node_count in node_counts:
-                adapted = for_classes(scenario, classes, node_count, seed) if classes else scenario
+                adapted = scenario
+                if classes and scenario.sandbox is None:
+                    adapted = for_classes(scenario, classes, node_count, seed)
                 plan.runs.append((adapted, choice.world, node_count))
         except LabError as error:
             errors.append(error)

@@ -11,6 +11,7 @@ from orchestrator.admin.live_session import borrowed
 from orchestrator.cli.commands import _scenario_output as output
 from orchestrator.cli.commands._scenario_cluster import Placement
 from orchestrator.cli.commands._scenario_plan import (
+    choose_world_and_seed,
     has_multi_paxos,
     plan_broken,
     plan_demo,
@@ -19,15 +20,12 @@ from orchestrator.cli.commands._scenario_plan import (
 )
 from orchestrator.cli.commands._scenario_slips import WarningSession, files_of
 from orchestrator.harness.session import BRIEF, SCREEN, Session, show_end
-from orchestrator.harness.variants import new_seed
 from orchestrator.results.writer import Result
 from orchestrator.scenarios._multi_catalog import broken_multi_names
 from orchestrator.scenarios.catalog import broken_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils._classes_warning import classes_warning
-from orchestrator.utils._option_hints import option
-from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible
 from paxos.scenario import Scenario
@@ -71,18 +69,15 @@ def run_scenarios(
     ``counts`` holds the numbers of nodes, and ``detail`` is the verbosity. ``scenarios`` holds the
     named scenarios, if the caller has already read them. With ``step``, each run waits for Enter
     at the places that its file marks. With ``classes``, the nodes run a user's role classes.
-    Settings that are not given come from the current cluster.
+    Settings that are not given come from the scenario's file, or else from the current cluster.
 
     Raises:
         LabError: a seed was given for real nodes, a scenario is invalid, or its cluster is
             not available.
     """
-    if seed is not None and world != "sim":
-        raise LabError(f"a seed only applies to the simulator; add {option('world', 'sim')}")
-    places = Places.from_environment()
-    if world == "sim" and seed is None:
-        seed = new_seed()
     selected = scenarios or _read_scenarios(names)
+    world, seed = choose_world_and_seed(selected, world, seed)
+    places = Places.from_environment()
     if variant is not None:
         selected = [with_variant(scenario, variant) for scenario in selected]
     placement = Placement(places, selected, world, counts, classes)

@@ -38,7 +38,10 @@ def slips_of_run(scenario: Scenario, record: RunRecord, file: Path | None) -> li
         shown = None if file is None else Places.shown(file)
         log = Lines(record.instances)
         log.extend(merge(event for own in record.world.logs().values() for event in own))
-        warnings = find_slips(scenario, record.world.members, log)
+        if scenario.sandbox is None:
+            warnings = find_slips(scenario, record.world.members, log)
+        else:
+            warnings = _skipped_commands(record)
         if file is not None and file.resolve().is_relative_to(FOLDER.resolve()):
             # A note is for a file's author, and the reader of a bundled scenario is not.
             warnings = [warning for warning in warnings if not warning.is_note]
@@ -54,6 +57,19 @@ def slips_of_run(scenario: Scenario, record: RunRecord, file: Path | None) -> li
             ScenarioWarning((), f"{more} more are not shown", is_note=True, file=shown)
         ]
     return distinct
+
+
+def _skipped_commands(record: RunRecord) -> list[ScenarioWarning]:
+    """Report each ``sandbox`` command that was not possible, as can happen with another seed."""
+    from paxos.sandbox.replay import skipped_commands  # noqa: PLC0415 - slow to load
+
+    return [
+        ScenarioWarning(
+            ("sandbox", "commands", skipped.command),
+            f"this command was skipped: {skipped.sentence}",
+        )
+        for skipped in skipped_commands(record)
+    ]
 
 
 def find_slips(scenario: Scenario, members: tuple[str, ...], log: Lines) -> list[ScenarioWarning]:
@@ -110,7 +126,7 @@ def _with_lines(slips: list[ScenarioWarning], file: Path) -> list[ScenarioWarnin
     try:
         document = Document(file)
         data = document.plain(())
-        steps = list(_step_paths(data["steps"], ("steps",)))
+        steps = list(_step_paths(data.get("steps", ()), ("steps",)))
         paths = [
             (*steps[int(warning.path[1])], *warning.path[2:])
             if warning.path[0] == "steps"

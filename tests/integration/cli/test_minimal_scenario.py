@@ -37,7 +37,8 @@ def test_omitted_fields_have_defaults(path):
     assert scenario.node_counts == (5,)
     assert (scenario.expectations, scenario.must_happen, scenario.notice) == ((), (), "")
     Draft7Validator(json_schema()).validate(data)
-    assert json_schema()["required"] == ["title", "steps"]
+    assert json_schema()["required"] == ["title"]
+    assert json_schema()["anyOf"] == [{"required": ["steps"]}, {"required": ["sandbox"]}]
 
 
 @pytest.mark.parametrize("world", ["sim", "local"])
@@ -54,7 +55,8 @@ def test_minimal_scenario_runs(path, world):
 def test_sandbox_continues_and_exports_a_minimal_scenario(path):
     stories = {"minimal": read_with_data(path)[1]}
     recipe = {"v": 1, "seed": 7, "nodes": 5, "scenario": "minimal"}
-    assert sandbox.run(recipe, stories)["scenario"] == stories["minimal"]
+    run_fields = {"world": "sim", "seed": recipe["seed"], "nodes": recipe["nodes"]}
+    assert sandbox.run(recipe, stories)["scenario"] == stories["minimal"] | run_fields
     commands = [{"after": 60, "do": {"kill": "n2"}}]
     exported = sandbox.run(recipe | {"commands": commands}, stories)["scenario"]
     assert Command("kill", ("n2",)) in [step.action for step in parse("x", exported).steps]

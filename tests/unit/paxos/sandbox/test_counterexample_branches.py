@@ -137,10 +137,10 @@ class TestTakingOver:
             line["event"].endswith("_received") for line in told(result) if line["node"] == "n3"
         )
 
-    def test_switched_recipe_cannot_be_exported(self) -> None:
+    def test_switched_recipe_is_exported_with_sandbox_commands(self) -> None:
         """A scenario uses manual delivery from its first step or not at all."""
         result = run(fork(recipe((6, PEAR)), 30, TAKE_OVER), scenario_data())
-        assert result["scenario"] is None
+        assert "sandbox" in result["scenario"]
         assert "cannot switch to manual delivery" in result["scenario_why"]
 
     @pytest.mark.parametrize(
@@ -337,7 +337,7 @@ class TestBranches:
         assert content["instance"] not in read_recipe(made, scenario_data()).instances
         given = run(fork(taken, result["line_count"], {verb: content}), scenario_data())
         assert given["refused"] == []
-        assert given["scenario"] is None
+        assert "sandbox" in given["scenario"]
         asked = {"recipe": made, "at": 150, "ballots": 1}
         answer = whatif(asked, scenario_data())
         assert answer["instance"] > 1

@@ -12,6 +12,7 @@ from paxos.parts import parts_of
 from paxos.sandbox import SandboxError, judge, run
 from paxos.sandbox.border import answer
 from paxos.sandbox.recipe import MOST_COMMANDS, read_recipe
+from paxos.sandbox.replay import replay
 from paxos.sandbox.world import Full, SandboxWorld
 from paxos.scenario import parse
 from paxos.simulator.player import play
@@ -237,7 +238,7 @@ class TestOneMessage:
         result = played((6, PEAR), (position, do(name)))
         assert not result["refused"]
         assert result["verdict"]["verdict"] == "ok"
-        assert result["scenario"] is None
+        assert "sandbox" in result["scenario"]
         assert "a single message in flight" in result["scenario_why"]
         return name, told(result)
 
@@ -424,9 +425,13 @@ class TestExport:
     def exact(self, made: dict[str, Any]) -> None:
         """Play a recipe as a scenario, and compare the lines."""
         result = run(made, scenario_data())
-        assert result["scenario_why"] == ""
         scenario = parse("exported", result["scenario"])
-        again = play(scenario, made["nodes"], made["seed"], parts_of(scenario.variant))
+        arguments = scenario, made["nodes"], made["seed"], parts_of(scenario.variant)
+        if result["paused"] or (result["held"] and not scenario.manual):
+            again = replay(*arguments).player
+        else:
+            assert result["scenario_why"] == ""
+            again = play(*arguments)
         assert again.failure is None
         lines = [encode(line) for line in merge(again.lines)]
         mine = result["lines"].encode().splitlines(keepends=True)
@@ -452,18 +457,16 @@ class TestExport:
         self.exact(made)
 
     def test_unexportable_recipe_says_why(self) -> None:
-        """A recipe with one node, or with a dropped message, can only be shared as a link."""
         assert run(MANY["one"], scenario_data())["scenario"] is None
         assert "not 1" in run(MANY["one"], scenario_data())["scenario_why"]
-        twice = played((6, {"isolate": "n1"}), (6, {"isolate": "n2"}))
-        assert twice["scenario"] is None
-        assert "second isolate" in twice["scenario_why"]
 
-    def test_export_after_the_scenario_ended_is_inexact(self) -> None:
+    def test_two_isolations_give_the_same_log(self) -> None:
+        self.exact(recipe((6, {"isolate": "n1"}), (6, {"isolate": "n2"}), (8, PEAR)))
+
+    def test_export_after_the_scenario_ended_has_sandbox_commands(self) -> None:
         whole = played(scenario="basic")
         result = played((whole["line_count"], {"kill": "n1"}), scenario="basic")
-        assert result["scenario_why"].startswith("The export is not exact")
-        parse("exported", result["scenario"])
+        assert parse("exported", result["scenario"]).sandbox
 
 
 class TestOpenedLogs:

@@ -5,9 +5,11 @@ import json
 import pytest
 
 from paxos import sandbox
+from paxos.sandbox.replay import replay
 from paxos.scenario import ScenarioError, parse
 from paxos.scenario.reading import Names
 from paxos.scenario.steps import read_step, write_step
+from paxos.simulator.parts import CORRECT
 from paxos.simulator.player import play
 from tests.support.core.sandbox_recipes import played
 from tests.support.core.staging import RETRY, TWO_BALLOTS, deliver, next_round, propose, scenario
@@ -113,7 +115,8 @@ def test_fork_at_any_event_of_a_staged_scenario_can_be_exported():
     recipe = {"v": 1, "seed": 1, "nodes": 3, "scenario": "staged"}
     for position in range(5, sandbox.run(recipe, stories)["line_count"]):
         result = sandbox.run(sandbox.fork(recipe, position, {"kill": "n3"}, stories), stories)
-        exported = play(parse("export", result["scenario"]), 3, 1)
+        export = parse("export", result["scenario"])
+        exported = replay(export, 3, 1, CORRECT).player if export.sandbox else play(export, 3, 1)
         assert prepares(exported.lines) == prepares(map(json.loads, result["lines"].splitlines()))
 
 
