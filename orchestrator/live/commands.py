@@ -36,10 +36,22 @@ _NEW: Final = "new"
 _INSTANCE: Final = re.compile(r"[a-z][a-z0-9-]{0,30}")
 _AUTOMATIC: Final = re.compile(r"live-([1-9][0-9]{0,17})")
 _STATUS: Final = {Condition.RUNNING: RUNNING, Condition.PAUSED: PAUSED, Condition.EXITED: DOWN}
-_INSTEAD: Final = {
-    RUNNING: "it is running",
-    PAUSED: "it is paused: resume it first",
-    DOWN: "it is down: start it first",
+_WAYS_TO: Final = {
+    PAUSED: {RUNNING: "resume it first", DOWN: "resume it, and then kill or stop it"},
+    DOWN: {RUNNING: "start it first"},
+    RUNNING: {DOWN: "kill or stop it first"},
+}
+"""For each state of a node, the advice on how to reach the other states."""
+_GOALS: Final = {
+    "start": RUNNING,
+    "resume": RUNNING,
+    "pause": PAUSED,
+    **dict.fromkeys(("kill", "stop", "power_loss"), DOWN),
+}
+_RIGHT_COMMANDS: Final = {
+    ("start", PAUSED): "resume",
+    ("resume", DOWN): "start",
+    ("restart", DOWN): "start",
 }
 _NOTHING_TO: Final = {
     RUNNING: "No node is running.",
@@ -50,6 +62,7 @@ _IN_ONE_INSTANCE: Final = frozenset({"propose", "failpoint", "deliver", "fire", 
 _DISK_FAULTS: Final = frozenset({"disk_fault", "new_disk"})
 _CUT_STATES: Final = {"isolate": "isolated", "cut": "cut"}
 _DOING: Final = {
+    "power_loss": "cut the power of",
     "restore_disk": "restore the disk of",
     "failpoint": "arm a failpoint at",
     "disk_fault": "inject a disk fault on",
@@ -174,9 +187,14 @@ class Order:
 
 
 def read_orders(
-    data: Mapping[str, Any], situation: Situation, conditions: Mapping[str, Condition]
+    data: Mapping[str, Any],
+    situation: Situation,
+    conditions: Mapping[str, Condition],
+    part_of: str = "",
 ) -> list[Order]:
     """Parse a command into the orders to carry out. Most commands give exactly one.
+
+    ``part_of`` is the command that the user gave, such as ``restart``, if this is a step of it.
 
     Raises:
         Refusal: the command is invalid, or not possible now.
@@ -184,7 +202,7 @@ def read_orders(
     verb = _verb(data, situation)
     if stands_for := verbs_of(situation.protocol)[verb].stands_for:
         end, begin = stands_for
-        first = read_orders({end: data[verb]}, situation, conditions)
+        first = read_orders({end: data[verb]}, situation, conditions, verb)
         assert isinstance(first[0].step.action, do.Command), "the first step must be a node command"
         nodes = list(first[0].step.action.nodes)
         ended = {**conditions, **dict.fromkeys(nodes, Condition.EXITED)}
@@ -198,7 +216,7 @@ def read_orders(
         conditions = {step.action.node: Condition.EXITED, **conditions}
     state = _state(situation, conditions)
     for obstacle in obstacles(step.action, state):
-        raise Refusal(409, _sentence(verb, obstacle))
+        raise Refusal(409, _sentence(part_of or verb, obstacle, step.action, state))
     order = Order(step, (data,), new_instance)
     match step.action:
         case do.Command():
@@ -414,13 +432,28 @@ def _state(situation: Situation, conditions: Mapping[str, Condition]) -> Cluster
     return ClusterState(nodes, cuts, situation.in_force.keys() - cuts, reaches_paused=False)
 
 
-def _sentence(verb: str, obstacle: Obstacle) -> str:
+def _sentence(verb: str, obstacle: Obstacle, action: do.Action, state: ClusterState) -> str:
     reason, name = obstacle
-    if reason in _INSTEAD:
-        return f"Cannot {_DOING.get(verb, verb.replace('_', ' '))} {name}: {_INSTEAD[reason]}."
+    if reason in _WAYS_TO:
+        doing = _DOING.get(verb, verb.replace("_", " "))
+        return f"Cannot {doing} {name}: it is {reason}{_advice(verb, obstacle, action, state)}."
     if reason == NOT_IN_FORCE:
         return f"No {'rule' if verb == 'release' else 'fault'} named {name!r} is active."
     return "No network fault is active."
+
+
+def _advice(verb: str, obstacle: Obstacle, action: do.Action, state: ClusterState) -> str:
+    """Name the command that helps when a node's state rules out an action, if there is one."""
+    status, node = obstacle
+    if _GOALS.get(verb) == status:
+        return ""
+    if right := _RIGHT_COMMANDS.get((verb, status)):
+        return f": {right} it instead"
+    for other, way in _WAYS_TO[status].items():
+        then = replace(state, nodes={**state.nodes, node: other})
+        if all(found.name != node for found in obstacles(action, then)):
+            return f": {way}"
+    return ""
 
 
 def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:

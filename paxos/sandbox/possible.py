@@ -72,7 +72,7 @@ class Possible:
 def _sentence(verb: str, obstacle: Obstacle, in_force: tuple[str, ...]) -> str:
     of_node = {
         RUNNING: "is already running" if verb == "start" else "is not paused",
-        PAUSED: {"start": "is already running", "pause": "is already paused"}.get(
+        PAUSED: {"start": "is paused: resume it instead", "pause": "is already paused"}.get(
             verb, "is paused, so it cannot respond"
         ),
         DOWN: "is down",

@@ -34,12 +34,16 @@ class Place(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Option:
-    """One choice in a web UI form. Its value is ``name`` unless ``value`` is set."""
+    """One choice in a web UI form. Its value is ``name`` unless ``value`` is set.
+
+    ``needs`` lists the node states that allow the choice; if empty, those that allow the step.
+    """
 
     name: str
     label: str
     hint: str = ""
     value: bool | None = None
+    needs: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -43,12 +43,27 @@ _SCHEMES: Final = (
     Option("ranges", "a range for each"),
 )
 _DISK_FAULTS: Final = (
-    Option("fail_sync", "Fail its next sync", "The next fdatasync fails, and the node exits."),
-    Option("tear", "Tear its last write", "The next power loss keeps part of the unsynced data."),
     Option(
-        "corrupt", "Corrupt a byte", "Changes a byte of the last record. The node must be down."
+        "fail_sync", "Fail its next sync", "The next fdatasync fails, and the node exits.", needs=UP
     ),
-    Option("lose", "Lose its disk", "Empties the state directory. The node must be down."),
+    Option(
+        "tear",
+        "Tear its last write",
+        "The next power loss keeps part of the unsynced data.",
+        needs=UP,
+    ),
+    Option(
+        "corrupt",
+        "Corrupt a byte",
+        "Changes a byte of the last record. The node must be down.",
+        needs=(DOWN,),
+    ),
+    Option(
+        "lose",
+        "Lose its disk",
+        "Empties the state directory. The node must be down.",
+        needs=(DOWN,),
+    ),
 )
 _FAILPOINTS: Final = (
     Option("before_write", "Before its next write"),
@@ -207,7 +222,6 @@ _TABLE: Final = (
         "Shut nodes down cleanly with SIGTERM.",
         (RUNNING,),
         hint="The node finishes its current work and exits, losing its memory.",
-        shown=UP,
         confirmed=True,
     ),
     Verb(
@@ -220,9 +234,9 @@ _TABLE: Final = (
             "node",
             "Restart",
             "The node stops and starts again, losing its memory.",
-            shown=UP,
             confirmed=True,
         ),
+        needs=(RUNNING,),
         only=(Place.LIVE, Place.RECIPE),
         stands_for=("stop", "start"),
     ),

@@ -1,6 +1,7 @@
 // The forms of the commands that need input.
 
 /** @import {App} from "../state/app.js" */
+/** @import {State} from "../log/types.d.ts" */
 /** @import {World, CommandActs} from "./steps.js" */
 /** @import {Offer} from "./verbs.js" */
 
@@ -11,12 +12,12 @@ import { requestInputs, requestStep } from "./requests.js";
 import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, whileOpen } from "./steps.js";
 import { proposeStep } from "../recipe/steps.js";
 import { nextValue } from "./values.js";
-import { offers } from "./verbs.js";
+import { allows, allowsOption, conditionOf, offers } from "./verbs.js";
 import { command as texts } from "./words.js";
 
 /**
  * The verbs that have a custom form.
- * @type {Record<string, (app: App, world: World, act: CommandActs, verb: Offer, node: string) => unknown>}
+ * @type {Record<string, (app: App, world: World, act: CommandActs, verb: Offer, node: string, condition: string) => unknown>}
  */
 const OWN = { propose, put: request, get: request, delete: request, cas: request, partition, cut, rule, release, disk_fault: oneClick, configure };
 
@@ -26,15 +27,18 @@ export function formOf({ name, button }) {
   return name in OWN || button.inputs.length > 0 ? name : null;
 }
 
-/** Render the open form, if it belongs to one of these verbs. @param {Offer[]} verbs @param {App} app @param {World} world @param {string | null} node @param {CommandActs} acts @returns {unknown} */
-export function forms(verbs, app, world, node, acts) {
+/** Render the open form, if it belongs to one of these verbs. @param {Offer[]} verbs @param {App} app @param {State | null} state @param {World} world @param {string | null} node @param {CommandActs} acts @returns {unknown} */
+export function forms(verbs, app, state, world, node, acts) {
   const name = app.command.form ?? "";
   const act = whileOpen(acts, name);
   const verb = verbs.find((one) => formOf(one) === name);
   if (verb === undefined) return nothing;
   const ofNode = verb.button.group === "node";
   if (ofNode && node === null) return html`<p class="muted small">${texts.chooseNode}</p>`;
-  if (name in OWN) return OWN[name](app, world, act, verb, node ?? "");
+  const condition = conditionOf(state, node ?? "");
+  // The node's status may have changed since the form was opened.
+  if (ofNode && !allows(verb, condition, world)) return nothing;
+  if (name in OWN) return OWN[name](app, world, act, verb, node ?? "", condition);
   return form(
     () => order(formStep(verb, act.now().command.fields, ofNode ? node : null, world.members), world, act),
     html`${inputs(app, world, act, verb)} <button class="primary">${texts.give}</button>`,
@@ -195,15 +199,16 @@ function release(_app, world, act) {
   `;
 }
 
-/** A button for each option of the verb's one input. @param {App} _app @param {World} world @param {CommandActs} act @param {Offer} verb @param {string} node */
-function oneClick(_app, world, act, verb, node) {
+/** A button for each option of the verb's one input. @param {App} _app @param {World} world @param {CommandActs} act @param {Offer} verb @param {string} node @param {string} condition */
+function oneClick(_app, world, act, verb, node, condition) {
   const [input] = verb.button.inputs;
   return html`
     <ul class="plain form">
       ${input.options.map(
-        ({ name, label, hint }) => html`<li>
-          <button @click=${() => order(formStep(verb, { [keyOf(input)]: name }, node), world, act)}>${label}</button>
-          <span class="small muted">${hint}</span>
+        (option) => html`<li>
+          <button ?disabled=${!allowsOption(option, condition, world)}
+            @click=${() => order(formStep(verb, { [keyOf(input)]: option.name }, node), world, act)}>${option.label}</button>
+          <span class="small muted">${option.hint}</span>
         </li>`,
       )}
     </ul>

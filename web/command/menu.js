@@ -25,11 +25,11 @@ export function nodeMenu(app, state, world, node, act, held) {
       <strong class="menu-title" aria-hidden="true">${texts.titleTo(node)}</strong>
       ${asking(app, world, act)}
       <div class="buttons">${of(true)}</div>
-      ${forms(verbs(true), app, world, node, act)}
+      ${forms(verbs(true), app, state, world, node, act)}
       <details ?open=${verbs(false).some(({ name }) => name === app.command.form)}>
         <summary>${texts.more}</summary>
         <div class="buttons">${of(false)}</div>
-        ${forms(verbs(false), app, world, node, act)}
+        ${forms(verbs(false), app, state, world, node, act)}
       </details>
       ${held}
     </div>

@@ -11,7 +11,7 @@ import { prose } from "../utils/prose.js";
 import { formOf, forms } from "./forms.js";
 import { latestRequest } from "./requests.js";
 import { formStep, order, targetsOf } from "./steps.js";
-import { offers, verbOf } from "./verbs.js";
+import { allows, conditionOf, offers, verbOf } from "./verbs.js";
 import { command as texts } from "./words.js";
 
 /**
@@ -20,7 +20,7 @@ import { command as texts } from "./words.js";
  */
 export function commandPanel(app, state, world, act, held = nothing) {
   const node = app.node !== null && world.members.includes(app.node) ? app.node : null;
-  const form = (/** @type {string[]} */ ...groups) => forms(offers(world, ...groups), app, world, node, act);
+  const form = (/** @type {string[]} */ ...groups) => forms(offers(world, ...groups), app, state, world, node, act);
   return html`
     <div class="commands">
       <h3>${node === null ? texts.title : texts.titleTo(node)}</h3>
@@ -49,10 +49,9 @@ function picker(app, world, act) {
  * @returns {{verb: Offer, button: unknown}[]}
  */
 export function nodeButtons(app, state, world, node, act) {
-  const status = state?.nodes[node]?.status ?? "up";
-  const is = status === "down" || status === "paused" ? status : "running";
+  const isIsolated = world.faults.some(({ name }) => name === `isolate ${node}`);
   return offers(world, "node")
-    .filter(({ needs, button: { shown } }) => (shown.length > 0 ? shown : needs).includes(is))
+    .filter((verb) => allows(verb, conditionOf(state, node), world) && !(verb.name === "isolate" && isIsolated))
     .map((verb) => ({ verb, button: button(verb, app, world, node, act) }));
 }
 

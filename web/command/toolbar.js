@@ -16,19 +16,20 @@ import { REQUESTS, requestInputs, requestStep } from "./requests.js";
 import { order, partitionStep, whileOpen } from "./steps.js";
 import { proposeStep } from "../recipe/steps.js";
 import { nextValue } from "./values.js";
+import { allows, conditionOf, verbOf } from "./verbs.js";
 import { command as texts } from "./words.js";
 
 /**
- * The tools that act on one node. Each returns its step for a node, or null if the node's status rules it out.
- * @type {Record<string, (node: string, isDown: boolean, app: App) => Step | null>}
+ * The tools that act on one node. Each returns its step for a node, or null if its input is incomplete.
+ * @type {Record<string, (node: string, app: App) => Step | null>}
  */
 const NODE_TOOLS = {
-  propose: (node, isDown, app) => (isDown ? null : proposeStep(node, nextValue(app), selectedEarlier(app))),
-  put: (node, isDown, app) => (isDown ? null : requestStep("put", node, app)),
-  get: (node, isDown, app) => (isDown ? null : requestStep("get", node, app)),
-  cas: (node, isDown, app) => (isDown ? null : requestStep("cas", node, app)),
-  kill: (node, isDown) => (isDown ? null : { kill: node }),
-  start: (node, isDown) => (isDown ? { start: node } : null),
+  propose: (node, app) => proposeStep(node, nextValue(app), selectedEarlier(app)),
+  put: (node, app) => requestStep("put", node, app),
+  get: (node, app) => requestStep("get", node, app),
+  cas: (node, app) => requestStep("cas", node, app),
+  kill: (node) => ({ kill: node }),
+  start: (node) => ({ start: node }),
 };
 const TOOLS = [...Object.keys(NODE_TOOLS), "release", "partition"];
 /** The buttons that act at once, and their steps. @type {Record<string, Step>} */
@@ -39,6 +40,15 @@ const formOf = (tool) => `tool-${tool}`;
 
 /** Return the open tool. A menu on the ring hides it. @param {App} app */
 const openTool = ({ command, node }) => TOOLS.find((tool) => node === null && formOf(tool) === command.form);
+
+/**
+ * Return a tool's step for a node, or null if the node's status rules it out.
+ * @param {string} tool @param {string} node @param {App} app @param {State} state @param {World} world
+ */
+function toolStep(tool, node, app, state, world) {
+  const verb = verbOf({ [tool]: node }, world.protocol);
+  return verb !== undefined && allows(verb, conditionOf(state, node), world) ? NODE_TOOLS[tool](node, app) : null;
+}
 
 /**
  * Apply the open tool to a node that was clicked on the ring.
@@ -52,7 +62,7 @@ export function applyTool(app, state, world, act, node) {
     act.mark(node);
     return true;
   }
-  const step = NODE_TOOLS[tool](node, state.nodes[node]?.status === "down", app);
+  const step = toolStep(tool, node, app, state, world);
   if (step !== null) order(step, world, act);
   return step !== null;
 }
@@ -66,11 +76,10 @@ export function toolbar(app, state, world, act, status) {
   const isOffered = (/** @type {string} */ tool) => world.knows(tool) && isNeeded(tool, app, world);
   const tools = TOOLS.filter(isOffered);
   const open = openTool(app);
-  const isDown = (/** @type {string} */ node) => state.nodes[node]?.status === "down";
   const isUsable = (/** @type {string} */ tool) =>
     !(tool in NODE_TOOLS) ||
     tool in REQUESTS ||
-    world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
+    world.members.some((node) => toolStep(tool, node, app, state, world) !== null);
   // Only Multi-Paxos can return to automatic delivery, so only its toolbar has the switch.
   const switches = world.protocol === "multi" ? ["by_hand", "automatic"].filter(isOffered) : [];
   const canHeal = (state.cuts.length > 0 || world.faults.length > 0) && healStep(app, world.faults) !== null;
@@ -86,7 +95,7 @@ export function toolbar(app, state, world, act, status) {
     if (app.command.asking !== null && app.node === null) return asking(app, world, act);
     if (open === "partition") return sidePicker(app, world, act);
     if (open === "release") return heldPicker(app, world, act);
-    if (open !== undefined) return nodePicker(app, world, act, open, isDown);
+    if (open !== undefined) return nodePicker(app, world, act, open, state);
     const latest = reply(app);
     if (isSimplified(app) && !canUndo(app)) return html`<p class="muted">${texts.firstMove}</p>`;
     // After a fault, the reply to an earlier request would read as that fault's result.
@@ -141,14 +150,14 @@ function finish(tool, step, world, act) {
  * @param {World} world
  * @param {CommandActs} act
  * @param {string} tool
- * @param {(node: string) => boolean} isDown
+ * @param {State} state
  */
-function nodePicker(app, world, act, tool, isDown) {
-  const stepAt = (/** @type {string} */ node) => NODE_TOOLS[tool](node, isDown(node), app);
+function nodePicker(app, world, act, tool, state) {
+  const stepAt = (/** @type {string} */ node) => toolStep(tool, node, app, state, world);
   /** @param {string} node */
   const nodeButton = (node) =>
     html`<button ?disabled=${stepAt(node) === null}
-      @click=${() => finish(tool, NODE_TOOLS[tool](node, isDown(node), act.now()), world, act)}>${node}</button>`;
+      @click=${() => finish(tool, toolStep(tool, node, act.now(), state, world), world, act)}>${node}</button>`;
   return html`<div class="tool-nodes" role="group" aria-labelledby="tool-prompt">
     ${tool in REQUESTS ? requestInputs(tool, app, act) : nothing}
     <span id="tool-prompt">${tool === "propose" ? texts.proposeAt(nextValue(app)) : texts.toolPrompts[tool]}</span>

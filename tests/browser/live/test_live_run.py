@@ -213,11 +213,14 @@ class TestCommands:
         expect(tab.get_by_label("Phase timeout")).to_have_value("")
 
     def test_refused_command_shows_the_reason(self, tab: Tab) -> None:
-        """A disk can be damaged only while its node is down."""
+        """A disk can be damaged only while its node is down, so the test replaces a request."""
+        corrupt = {"disk_fault": {"node": "n1", "fault": "corrupt"}}
+        tab.route("**/live/commands", lambda route: route.continue_(post_data=corrupt), times=1)
         select(tab, "n1")
         do(tab, "Disk…")
-        do(tab, "Corrupt a byte")
-        refused(tab, "Cannot inject a disk fault on n1: it is running.")
+        expect(tab.get_by_role("button", name="Corrupt a byte")).to_be_disabled()
+        do(tab, "Tear its last write")
+        refused(tab, "Cannot inject a disk fault on n1: it is running: kill or stop it first.")
         expect(tab.get_by_role("alert")).to_have_count(0)
 
     @pytest.mark.parametrize("step", ["deliver", "fire"])

@@ -15,7 +15,6 @@ from tests.support.web.sandbox import (
     place,
     propose,
     recipe,
-    refused,
     select,
     slow_engine,
     wish,
@@ -277,8 +276,7 @@ class TestFaults:
         page = open_recipe(sandbox, recipe(seed=46, nodes=5, commands=[propose("apple")]))
         select(page, "n5")
         do(page, "Disk…")
-        do(page, "Corrupt a byte")
-        refused(page, "corrupt a byte at n5")
+        expect(page.get_by_role("button", name="Corrupt a byte")).to_be_disabled()
         do(page, "Power loss")
         expect(answer(page)).to_contain_text("cut the power of n5")
         expect(page.locator(".ring .node.down")).to_have_count(1)
