@@ -7,6 +7,15 @@ export const logWords = {
   changed: "The log has changed since it was opened: open it again.",
   /** @param {string} why the error message */
   notHere: (why) => `Some events are shown without their details until they can be read. ${why}`,
+  /** @param {string} why an entry of `mismatches` */
+  foreignVerdict: (why) => `verdict.json does not belong to this log, so it is not shown: ${why}. To get this log's verdict, run “paxos-lab check” on it.`,
+  mismatches: {
+    run: "it names another run",
+    /** @param {number} checked @param {number} count */
+    length: (checked, count) => `it covers ${checked.toLocaleString("en")} events, but the log has ${count.toLocaleString("en")}`,
+    event: "it cites events that the log does not have",
+    agreement: "it reports no violation, but two values are chosen in the log",
+  },
   serverGone: "The server is not responding. Retrying.",
   notUnpacked: "The browser could not decompress the stored events.",
   /** @param {string} name @param {string} kind */

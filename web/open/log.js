@@ -8,12 +8,13 @@
 
 import { Core, namesIn } from "../log/core.js";
 import { LATENCY, LogError, MERGED, checkLimits, companion, isCompanion, logsAmong, membersOf, openFiles, runTable } from "../log/files.js";
+import { verdictMismatch } from "../log/foreign_verdict.js";
 import { plainFiles } from "../log/formats.js";
 import { readLatency } from "../log/latency.js";
 import { isMulti, loadMulti, startsAsMulti } from "./protocol.js";
 import { LineStore } from "../log/store.js";
 import { gapNotices } from "../log/gaps.js";
-import { buildTimeline, indexedTimeline } from "../log/timeline.js";
+import { buildTimeline, indexedTimeline, withVerdict, withWhy } from "../log/timeline.js";
 import { decodeColumns } from "../log/columns.js";
 import { LoadError, get, getBody, isLost, retried } from "../log/loader.js";
 import { fetchFiles, readFiles } from "../log/source.js";
@@ -36,8 +37,17 @@ export const MEMORY_BYTES = 5_000_000;
  * @returns {Promise<Opened>}
  */
 export async function openAt(catalogue, address, files, name, progress = () => {}, bytes = 0) {
-  if (bytes <= MEMORY_BYTES || !files.includes(MERGED)) return openShort(catalogue, await fetchFiles(address, files), name);
-  const given = await fetchFiles(address, files.filter(isCompanion));
+  const isShort = bytes <= MEMORY_BYTES || !files.includes(MERGED);
+  const given = await fetchFiles(address, isShort ? files : files.filter(isCompanion));
+  const opened = isShort ? openShort(catalogue, given, name) : openLongAt(catalogue, address, given, name, progress, bytes);
+  return withoutForeignVerdict(await opened, given);
+}
+
+/**
+ * @param {Catalogue} catalogue @param {string} address @param {Map<string, string>} given the accompanying files
+ * @param {string} name @param {Progress} progress @param {number} bytes
+ */
+async function openLongAt(catalogue, address, given, name, progress, bytes) {
   const log = `${address}/${MERGED}`;
   // A Multi-Paxos run is indexed by slot, which the server's index does not do.
   const columns = runTable(given)?.protocol === "multi" ? null : await getBody(`${address}/columns.bin`, (response) => readIndex(response, progress), [404]);
@@ -64,8 +74,23 @@ export async function openDropped(catalogue, dropped, name, progress = () => {})
   const files = await plainFiles(dropped);
   const logs = logsAmong(files.map((file) => file.name));
   const long = files.find((file) => logs.length === 1 && file.name === logs[0] && file.size > MEMORY_BYTES);
-  if (long === undefined) return openShort(catalogue, await readFiles(files), name);
-  return openLong(catalogue, long, await readFiles(files.filter((file) => isCompanion(file.name))), name, progress);
+  const given = await readFiles(long === undefined ? files : files.filter((file) => isCompanion(file.name)));
+  const opened = long === undefined ? openShort(catalogue, given, name) : openLong(catalogue, long, given, name, progress);
+  return withoutForeignVerdict(await opened, given);
+}
+
+/**
+ * Remove a verdict that is not this log's, and the explanations that came with it.
+ * @param {Opened} opened @param {Map<string, string>} given @returns {Promise<Opened>}
+ */
+async function withoutForeignVerdict(opened, given) {
+  const verdict = companion(given, "verdict.json");
+  const mismatch = verdict === null ? null : verdictMismatch(verdict, opened.meta, opened.timeline);
+  if (mismatch === null) return opened;
+  const run = opened.timeline.multi?.run;
+  run?.judge(null, null);
+  const timeline = run === undefined ? withWhy(withVerdict(opened.timeline, null), null) : (await run.locate({})).timeline;
+  return { ...opened, timeline, notice: [opened.notice, logWords.foreignVerdict(mismatch)].filter(Boolean).join(" ") };
 }
 
 /** Open a run of either protocol from the contents of its files. @param {Catalogue} catalogue @param {Map<string, string>} texts @param {string} name */
