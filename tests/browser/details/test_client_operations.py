@@ -108,6 +108,23 @@ def test_a_long_history_shows_the_operations_and_keys_near_the_moment(visit):
     expect_slot(page, 13)
 
 
+def test_store_pages_list_every_key_once(visit):
+    page = visit("#run=many&slot=70")
+    names = page.locator(".store tbody th")
+    newer, older = (page.locator(".store-pages button").nth(index) for index in (0, 1))
+    listed = []
+    for newest in range(69, 0, -8):
+        expect(names.first).to_have_text(f"k{newest}")
+        listed += names.all_inner_texts()
+        older.press("Enter")
+    assert listed == [f"k{number}" for number in range(69, 0, -1)]
+    expect(older).to_be_disabled()
+    newer.click()
+    expect(names.first).to_have_text("k13")
+    page.get_by_label("Find a key").fill("k6")
+    expect(names.first).to_have_text("k69")
+
+
 def test_the_stage_gives_the_store_in_one_line(visit):
     page = visit("#run=many&slot=70", details=False)
     expect(page.locator(".store-line")).to_contain_text("store at n1: k69 = v69")

@@ -13,6 +13,8 @@ import { shown } from "./labels.js";
 import { momentOf, viewOf } from "./moment.js";
 import { operationWords as words } from "./words.js";
 
+/** @typedef {App["operations"] & {keyPage?: number}} StoreChoices `keyPage` counts from 0, the newest keys */
+
 const MAX_ROW_COUNT = 8;
 const MAX_PAIR_COUNT = 2;
 
@@ -60,14 +62,19 @@ export function storeTable(app, acts) {
   const isSearchable = size > MAX_ROW_COUNT;
   const filter = isSearchable ? app.operations.keyFilter : "";
   const matches = [...(store?.model.entries.values() ?? [])].filter(({ name }) => name.includes(filter));
-  const rows = matches.slice(-MAX_ROW_COUNT).reverse();
+  const pageCount = Math.ceil(matches.length / MAX_ROW_COUNT);
+  const { keyPage = 0 } = /** @type {StoreChoices} */ (app.operations);
+  // The store shrinks when keys are deleted or the cursor moves back.
+  const page = Math.max(Math.min(keyPage, pageCount - 1), 0);
+  const skippedCount = page * MAX_ROW_COUNT;
+  const rows = matches.toReversed().slice(skippedCount, skippedCount + MAX_ROW_COUNT);
   const hasLeases = rows.some(({ lease }) => lease !== "");
   const leaseOf = (/** @type {string} */ id) =>
     id === "" ? "" : words.leaseOf(shown(id, 16), store?.model.leases.get(id)?.ttlS ?? 0);
   const mayDiffer = run.findings.some(
     ({ at, entry }) => at <= moment && (entry?.rule === "L2" || entry?.rule === "L3"),
   );
-  /** @param {Partial<App["operations"]>} part */
+  /** @param {Partial<StoreChoices>} part */
   const set = (part) => acts.update((now) => ({ ...now, operations: { ...now.operations, ...part } }));
   const choose = (/** @type {Event} */ event) => {
     set({ storeNode: typed(event) });
@@ -84,8 +91,18 @@ export function storeTable(app, acts) {
           : words.storeSize(slotName(store.slot), earlier?.keyCount ?? size);
   const search = isSearchable
     ? html`<input type="search" maxlength="80" placeholder=${words.findKey} aria-label=${words.findKey} .value=${filter}
-      @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event) })} />`
+      @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event), keyPage: 0 })} />`
     : nothing;
+  /** @param {number} to @param {string} label @param {string} sign */
+  const pageButton = (to, label, sign) => {
+    const exists = to >= 0 && to < pageCount;
+    return html`<button aria-label=${label} title=${label} aria-disabled=${!exists}
+      @click=${() => exists && set({ keyPage: to })}>${sign}</button>`;
+  };
+  const pager = html`<div class="operations-head store-pages">
+    ${pageButton(page - 1, words.newerKeys, "‹")} ${pageButton(page + 1, words.olderKeys, "›")}
+    <span class="small muted">${words.keyRange(skippedCount + 1, skippedCount + rows.length, matches.length)}</span>
+  </div>`;
   const headings = [words.key, words.value, words.writtenIn].map((text) => html`<th scope="col">${text}</th>`);
   const leaseHeading = hasLeases ? html`<th scope="col">${words.lease}</th>` : nothing;
   const slotLink = (/** @type {number} */ slot) =>
@@ -117,12 +134,13 @@ export function storeTable(app, acts) {
         ${search}
       </div>
       ${rows.length === 0 ? nothing : table}
+      ${pageCount > 1 ? pager : nothing}
       ${[
         earlier !== null && words.earlierStore(node),
         earlier === null && run.log.stores.isBehindDisk(node, moment) && words.behindDisk(node),
         isSearchable && rows.length === 0 && words.noMatch,
-        matches.length > rows.length && words.moreKeys(matches.length - rows.length),
         store?.model.isPartial && words.partial,
+        store?.model.isPartial && app.mode === "live" && words.listAllKeys,
         mayDiffer && store?.model.isLost === false && words.computed,
       ].map((note) => (note ? html`<p class="small muted">${note}</p>` : nothing))}
     </div>

@@ -94,8 +94,11 @@ export const operationWords = {
   emptyStore: "Empty: no slot is applied",
   /** @param {string} slot @param {number} size */
   storeSize: (slot, size) => `${keys(size)} after slot ${slot}`,
-  /** @param {number} more */
-  moreKeys: (more) => `${count(more)} more not shown.`,
+  /** @param {number} first @param {number} last @param {number} size */
+  keyRange: (first, last, size) => `${count(first)}–${count(last)} of ${keys(size)}, newest first`,
+  newerKeys: "Newer keys",
+  olderKeys: "Older keys",
+  listAllKeys: "To list every key, run “etcdctl get --prefix ''”.",
   partial: "The log does not show all earlier slots, so keys that they wrote are missing here.",
   computed: "Computed from the applied commands. L2 or L3 is violated, so the node's real store may differ.",
   /** @param {string} node @param {string} pairs @param {number} more */
