@@ -6,24 +6,41 @@
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { diskCondition, isStateGone } from "../log/disk_conditions.js";
+import { beganEarlier, withEarlierState } from "../log/earlier_state.js";
 import { NO_BALLOT, compareBallots, equal, sameValue } from "../log/lines.js";
 import { quorum } from "../log/quorums.js";
 import { instanceOf } from "../log/reducer.js";
 import { isShort, stateAt } from "../log/timeline.js";
 import { shortText, styleOf } from "../log/values.js";
+import { earlierInstance, withRecovered } from "../ring/recovered.js";
 import { voter } from "../spacetime/signs.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
+import { shortList } from "./short_list.js";
+import { detailWords } from "./words.js";
 
 /** The meters show this many of the latest ballots. */
 const BALLOTS_SHOWN = 3;
+
+/**
+ * Return the instance as the ring shows it, which includes the state from before the run.
+ * @param {App} app @param {State} state @param {number} instance
+ */
+function shownView(app, state, instance) {
+  const shown = earlierInstance(app) ?? instance;
+  return instanceOf(withRecovered(app, state, shown), shown);
+}
+
+/** Return whether the log lacks the instance's history from before the run. @param {App} app @param {number} instance */
+const isEarlier = (app, instance) =>
+  earlierInstance(app) !== undefined || beganEarlier(/** @type {Timeline} */ (app.timeline), instance);
 
 /**
  * @param {App} app @param {State} state @param {number} instance
  * @param {(name: string) => void} pick a node
  */
 export function acceptors(app, state, instance, pick) {
-  const view = instanceOf(state, instance);
+  const view = shownView(app, state, instance);
   return html`
     <div class="scroll-x" role="region" aria-label=${words.tableLabel} tabindex="0">
       <table class="acceptors">
@@ -139,7 +156,7 @@ function ahead(timeline, pair) {
  */
 function byWord(timeline, state, instance, { ballot, acceptors: by, line }) {
   const then = isShort(timeline) ? stateAt(timeline, timeline.at(line), instance) : state;
-  const { acceptors: of } = instanceOf(then, instance);
+  const { acceptors: of } = instanceOf(withEarlierState(timeline, then, instance), instance);
   return by.filter((node) => compareBallots(of[node]?.disk.accepted?.ballot ?? NO_BALLOT, ballot) < 0);
 }
 
@@ -158,21 +175,18 @@ export function swatch(timeline, value) {
 export function meters(app, state, instance) {
   const view = instanceOf(state, instance);
   const all = Object.keys(view.ballots).sort((one, other) => compareBallots(other, one));
-  const shown = all.slice(0, BALLOTS_SHOWN);
+  const items = all.map((ballot) => meter(app, state, ballot, view.ballots[ballot]));
   return html`
     <section class="meters" aria-labelledby="meters-title">
       <h3 id="meters-title">
         ${state.quorums ? words.quorumsByPhase(state.quorums, state.members.length) : words.quorums(quorum(state, 1), state.members.length)}
-        ${shown.length === 0
+        ${all.length === 0
           ? nothing
           : html`<span class="meter-heads" title=${words.meterHelp} aria-hidden="true"><span>${words.meterHeads.done}</span><span>${words.meterHeads.heard}</span></span>`}
       </h3>
-      ${shown.length === 0
-        ? html`<p class="muted">${words.noBallots}</p>`
-        : html`<ul class="plain">
-            ${shown.map((ballot) => meter(app, state, ballot, view.ballots[ballot]))}
-          </ul>`}
-      ${all.length > shown.length ? html`<p class="small muted">${words.earlierBallots(all.length - shown.length)}</p>` : nothing}
+      ${all.length === 0
+        ? html`<p class="muted">${isEarlier(app, instance) ? detailWords.noBallotsInRun : words.noBallots}</p>`
+        : shortList(items, BALLOTS_SHOWN, words.earlierBallots)}
     </section>
   `;
 }
@@ -223,7 +237,8 @@ function dots(state, name, kind, done, heard, refused) {
  */
 export function choice(app, state, instance, go) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const view = instanceOf(state, instance);
+  const view = shownView(app, state, instance);
+  const lacksHistory = isEarlier(app, instance);
   const learned = view.learned_at.map(({ node, value, line }) => ({ node, value, at: timeline.at(line) }));
   const missing = state.members.filter((node) => view.learned[node] === undefined && !learned.some((one) => one.node === node));
   const first = view.chosen[0];
@@ -234,7 +249,8 @@ export function choice(app, state, instance, go) {
     <section class="choice" aria-labelledby="choice-title">
       <h3 id="choice-title">${words.choice}</h3>
       ${view.chosen.length > 1 ? html`<p class="bad">${words.disagree}</p>` : nothing}
-      ${first === undefined ? html`<p><strong>${words.notChosen}</strong> ${words.notChosenWhy(quorum(state, 2))}</p>` : nothing}
+      ${lacksHistory ? html`<p data-began-earlier>${detailWords.beganEarlier}</p>` : nothing}
+      ${first === undefined && !lacksHistory ? html`<p><strong>${words.notChosen}</strong> ${words.notChosenWhy(quorum(state, 2))}</p>` : nothing}
       <ol class="plain moments">
         ${view.chosen.map((one) => {
           const { value, ballot, acceptors: by, line } = one;
@@ -249,7 +265,7 @@ export function choice(app, state, instance, go) {
         ${learned.map(
           ({ node, value, at }) => html`<li>
             <button class="link" aria-label=${words.learns(node)} @click=${() => go(at)}>${node}</button>
-            ${several ? swatch(timeline, value) : nothing} ${since(timeline, view, value, at)}
+            ${several ? swatch(timeline, value) : nothing} ${lacksHistory ? nothing : since(timeline, view, value, at)}
           </li>`,
         )}
       </ol>

@@ -5,6 +5,7 @@
 /** @import {Line, State} from "../log/types.d.ts" */
 /** @import {Timeline, Flight} from "../log/timeline.js" */
 
+import { withEarlierState } from "../log/earlier_state.js";
 import { equal } from "../log/lines.js";
 import { sentence } from "../log/narration.js";
 import { instanceOf } from "../log/reducer.js";
@@ -18,6 +19,11 @@ import { nothingYet } from "./verdict_panel.js";
 import { wordPicture } from "../spacetime/signs.js";
 import { timeOf } from "../spacetime/time.js";
 import { words } from "../words.js";
+import { shortList } from "./short_list.js";
+import { detailWords } from "./words.js";
+
+/** An event's further effects are collapsed. */
+const EFFECTS_SHOWN = 4;
 
 /** @typedef {{go: (at: number) => void, unselect: () => void, hush: () => void, message: (flight: number) => unknown}} EventPanelActs `hush`: hide later events again */
 
@@ -217,7 +223,7 @@ function reasons(timeline, cursor, go) {
     <div class="reasons">
       ${changes(timeline.line(cursor))}
       ${because < 0 ? nothing : html`<div><h3>${words.because}</h3><ul class="plain">${link(because)}</ul></div>`}
-      ${heads.length === 0 ? nothing : html`<div><h3>${words.leadsTo}</h3><ul class="plain">${heads.slice(0, 4).map(link)}</ul></div>`}
+      ${heads.length === 0 ? nothing : html`<div><h3>${words.leadsTo}</h3>${shortList(heads.map(link), EFFECTS_SHOWN, detailWords.moreEvents)}</div>`}
     </div>
   `;
 }
@@ -253,7 +259,9 @@ function message(app, flight, act) {
 function end(timeline, title, node, at, flight, go) {
   // For a reply, the sender's state changed when it received the request.
   const cause = title === words.sent ? neighbours(timeline, at).because : at;
-  const [before, after] = [stateAt(timeline, (cause < 0 ? at : cause) - 1), stateAt(timeline, at)];
+  const [before, after] = [(cause < 0 ? at : cause) - 1, at].map((one) =>
+    withEarlierState(timeline, stateAt(timeline, one), flight.instance ?? 0),
+  );
   const rows = /** @type {[string, (state: State) => string][]} */ ([
     [words.promised, (state) => shown(memoryOf(state, flight.instance, node)?.promised)],
     [words.accepted, (state) => shown(memoryOf(state, flight.instance, node)?.accepted)],

@@ -5,6 +5,7 @@
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {InstanceView, State} from "../log/types.d.ts" */
 
+import { withEarlierState } from "../log/earlier_state.js";
 import { afterRecovery, incarnationsOf } from "../log/incarnations.js";
 import { instanceOf } from "../log/reducer.js";
 import { slotName } from "../log/slots.js";
@@ -29,32 +30,20 @@ export function earlierFacts(app) {
   };
 }
 
-/** Return what the log says that a disk held before the run. @param {Timeline} timeline @param {number} instance @param {string} node @returns {any} */
-function loggedEarlier({ core }, instance, node) {
-  const places = [...(core.earlierStates.get(instance) ?? [])];
-  return places.map((at) => core.lineAt(at)).find((line) => line?.of === node);
-}
-
 /** Return the state from which the nodes are drawn. @param {App} app @param {State} state @param {number} instance */
 export function withRecovered(app, state, instance) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const earlier = earlierInstance(app) === undefined ? timeline.multi?.earlierNodes : beforeOf(app)?.nodes;
-  const view = instanceOf(state, instance);
+  const unlogged = earlierInstance(app) === undefined ? undefined : beforeOf(app)?.nodes;
+  const view = instanceOf(withEarlierState(timeline, state, instance, unlogged), instance);
   /** @type {InstanceView} */
   const shown = { ...view, acceptors: { ...view.acceptors }, learned: { ...view.learned } };
   for (const node of state.members) {
-    const incarnations = incarnationsOf(timeline.core, node);
     // The details view follows the log event by event.
-    const at = app.details ? app.cursor : afterRecovery(incarnations, app.cursor);
-    const own = at === app.cursor ? view : instanceOf(stateAt(timeline, at, instance), instance);
-    const hasRestarted = incarnations.some(({ ready }) => ready <= at);
-    const stored = hasRestarted ? undefined : loggedEarlier(timeline, instance, node);
-    const isLogged = own.acceptors[node] !== undefined || hasRestarted;
-    const held = isLogged ? undefined : (stored ?? earlier?.[node]);
-    const disk = held && { promised: held.promised, accepted: held.accepted ?? null };
-    const learned = own.learned[node] ?? (state.nodes[node]?.status === "down" ? null : (stored ?? held)?.learned);
-    shown.acceptors[node] = disk ? { memory: disk, disk } : own.acceptors[node];
-    if (learned) shown.learned[node] = learned;
+    const at = app.details ? app.cursor : afterRecovery(incarnationsOf(timeline.core, node), app.cursor);
+    if (at === app.cursor) continue;
+    const recovered = instanceOf(stateAt(timeline, at, instance), instance);
+    shown.acceptors[node] = recovered.acceptors[node];
+    if (recovered.learned[node]) shown.learned[node] = recovered.learned[node];
   }
   return { ...state, instances: { ...state.instances, [instance]: shown } };
 }

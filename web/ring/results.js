@@ -5,6 +5,7 @@
 /** @import {InstanceView, Value} from "../log/types.d.ts" */
 /** @import {Geometry} from "./geometry.js" */
 
+import { beganEarlier } from "../log/earlier_state.js";
 import { compareNodes, sameValue } from "../log/lines.js";
 import { pointsUpTo } from "../log/timeline.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
@@ -48,8 +49,7 @@ export function drawResults(timeline, cursor, instance, view, geo, decider) {
   const { shown, more } = otherResults(timeline, cursor, instance);
   const end = right.x + right.width / 2;
   const noChoice = line("minor", decider === undefined ? texts.nothingChosen : texts.decidesAlone(decider), 2.2, font);
-  const beganEarlier = timeline.multi?.isFromEarlierRun || timeline.core.earlierStates.has(instance);
-  const isEarlier = !timeline.core.isMine(instance) || (first === undefined && beganEarlier);
+  const isEarlier = !timeline.core.isMine(instance) || (first === undefined && beganEarlier(timeline, instance));
   const chosenBy = () =>
     geo.isPlain
       ? nothing

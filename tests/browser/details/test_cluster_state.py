@@ -91,7 +91,7 @@ def dots(state: Any, done: list[str], heard: list[str], refused: list[str]) -> l
 
 
 def meters(state: Any, instance: str) -> list[Any]:
-    """Return the expected meters of the last three ballots, the latest first."""
+    """Return the expected meters of the ballots, the latest first."""
     ballots = state["instances"].get(instance, {"ballots": {}})["ballots"]
 
     def number(ballot: str) -> tuple[int, int]:
@@ -99,7 +99,7 @@ def meters(state: Any, instance: str) -> list[Any]:
         return int(rank), int(node)
 
     rows = []
-    for ballot in sorted(ballots, key=number, reverse=True)[:3]:
+    for ballot in sorted(ballots, key=number, reverse=True):
         view = ballots[ballot]
         most: list[str] = max((vote["acceptors"] for vote in view["accepted"]), key=len, default=[])
         rows.append(

@@ -29,3 +29,25 @@ def test_toolbar_proposes_in_the_earlier_instance_and_the_old_value_stays(browse
         verdict = terminal.down()
     assert (verdict["verdict"], verdict["conformance"]["verdict"]) == ("ok", "ok")
     assert verdict["chosen"]["1"]["value"] == "apple"
+
+
+def test_details_show_the_state_from_before_the_run(browser, tmp_path):
+    with terminal_in(tmp_path) as terminal:
+        for command in (UP, "propose n1 apple", "learned", "down", UP):
+            terminal.done(command)
+        with (
+            lab_web(tmp_path, "--world", "local") as (site, _),
+            visiting(browser, site.url) as visit,
+        ):
+            page = visit(f"#live&token={site.token}", **CALM)
+            expect(node(page, "n2")).to_contain_text("learned apple")
+            page.keyboard.press("d")
+            # Three nodes, each with a proposal in memory and on disk, and a learned value.
+            values = page.locator(".acceptors tbody .value[title=apple]")
+            expect(values).to_have_count(9)
+            terminal.done("propose n3 pear --instance 1")
+            expect(page.locator(".event-rows")).to_contain_text("pear")
+            expect(values).to_have_count(9)
+            expect(page.locator(".choice [data-began-earlier]")).to_be_visible()
+            expect(page.locator(".choice .bad")).to_have_count(0)
+        terminal.down()

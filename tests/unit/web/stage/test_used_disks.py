@@ -103,3 +103,19 @@ def test_earlier_value_keeps_its_colour_when_a_new_value_prefers_the_same():
     before = {"nodes": {"n1": {"accepted": {"ballot": "1.n1", "value": "apple"}}}}
     apple, other = colours(before, [rival, "apple"], ["apple", rival])
     assert apple == usual != other
+
+
+def test_disk_shows_its_earlier_state_until_the_node_writes():
+    old = {"promised": "1.n1", "accepted": {"ballot": "1.n1", "value": "apple"}}
+    new = old | {"promised": "2.n1"}
+    prepare = {"instance": 1, "from": "n1", "ballot": "2.n1", "after": {"acceptor": new}}
+    lines = [
+        event("earlier_state", node="orchestrator", of="n1", instance=1, learned=None, **old),
+        event("prepare_received", seq=2, **prepare),
+        event("state_persisted", seq=3, instance=1, record="acceptor", **new),
+    ]
+    assert ask_node("earlier_acceptors.mjs", lines) == [
+        {"memory": old, "disk": old},
+        {"memory": new, "disk": old},
+        {"memory": new, "disk": new},
+    ]
