@@ -47,6 +47,7 @@ function endedNotice(app, act) {
   const open = html`<button class="link" data-action="open-run" @click=${() => act.open(ended)}>${texts.open}</button>`;
   return html`<div class="ended" data-run=${ended}>
     <p role="status">${texts.ended[ending](ended)} ${ending === "unsaved" ? nothing : open}</p>
+    ${app.live.info?.has_choice && app.live.token ? html`<p class="muted small throwaway">${texts.throwaway}</p>` : nothing}
     ${choices(app, act.choose)}
   </div>`;
 }

@@ -8,6 +8,7 @@ export const live = {
   begin: "Start a live run",
   /** @param {number} count */
   beginLocal: (count) => `Start ${words.counted(count, "local node")}`,
+  throwaway: "Nodes that you start here get empty, throwaway disks. The disks of your other clusters are kept, and are not used.",
   end: "End the run",
   goLive: "Go live",
   live: "Live",

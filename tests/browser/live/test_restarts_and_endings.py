@@ -83,6 +83,8 @@ def test_tab_reports_a_run_that_ended_while_the_server_was_stopped(terminal, ope
     with lab_web(terminal.home, port=port_of(site)):
         expect_end(page, run)
         expect(action(page, "open-run")).to_be_visible()
+        # Without this notice, the empty disks of new nodes would look like a loss of data.
+        expect(page.locator(".ended .throwaway")).to_be_visible()
 
 
 def test_tab_offers_no_saved_run_after_the_daemon_was_killed(terminal, open_live):
