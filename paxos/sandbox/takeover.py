@@ -32,6 +32,12 @@ class RememberingNetwork(Network):
             self._all.append(Sent(given, to, name))
         super().transmit(sender, given, to, name)
 
+    def queued(self, name: str) -> Sent | None:
+        """Return the named message if it has arrived, and its receiver has yet to handle it."""
+        nodes = self._world.nodes
+        named = (sent for sent in self._all if sent.name == name)
+        return next((sent for sent in named if nodes[sent.to].has_queued(name)), None)
+
     def remembered(self, arrived: set[str]) -> list[Sent]:
         """Return every message that was sent, marking those in ``arrived`` as delivered."""
         return [Sent(sent.given, sent.to, sent.name, sent.name in arrived) for sent in self._all]

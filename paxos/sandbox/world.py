@@ -179,12 +179,15 @@ class SandboxWorld(World):
     def on_message(self, command: OnMessage) -> None:
         """Drop, delay, duplicate or deliver a message in flight.
 
+        The log shows no arrival, so a message is in flight until its receiver handles it.
+
         Raises:
             NotPossible: the message is not in flight.
         """
         flights = [entry for entry in self._agenda if _carries(entry, command.message)]
         if not flights:
-            raise NotPossible(f"no message {command.message} is in flight now")
+            self._on_queued_message(command)
+            return
         first = min(flights)
         node, _, given, name = first[3]
         if command.verb in {"drop_message", "delay_message", "deliver_message"}:
@@ -205,6 +208,32 @@ class SandboxWorld(World):
                 # Schedule the message for the current time. It arrives right after this command
                 # and is logged like any other message.
                 self.push(self.now_ns, first[2], first[3])
+
+    def _on_queued_message(self, command: OnMessage) -> None:
+        """Act on a message that waits in the queue of a busy or paused receiver."""
+        name = command.message
+        sent = self.remembering.queued(name)
+        if sent is None or isinstance(sent.given.input, ProposeRequested):
+            raise NotPossible(f"no message {name} is in flight now")
+        node = self.nodes[sent.to]
+        arrival = node, node.incarnation, sent.given, name
+        match command.verb:
+            case "drop_message":
+                node.withdraw(name)
+                self._note("message_dropped", node, sent.given, name)
+                self.network._lost(name)
+            case "delay_message":
+                node.withdraw(name)
+                self._note("message_delayed", node, sent.given, name, delay_ms=command.delay_ms)
+                self.push(self.now_ns + command.delay_ms * MS, self.network._arrive, arrival)
+            case "duplicate_message":
+                self._note("message_duplicated", node, sent.given, name, copies=1)
+                self.push(self.now_ns + self.latency_ns(), self.network._arrive, arrival)
+            case _:
+                until = "is resumed" if node.paused else "has finished its earlier work"
+                raise NotPossible(
+                    f"message {name} has already arrived, and waits until {node.name} {until}"
+                )
 
     def _note(self, event: str, node: Node, given: Given, name: str, **more: Any) -> None:
         """Log what the user did to a message. The event goes into the recipient's log."""

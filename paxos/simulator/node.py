@@ -136,6 +136,15 @@ class Node:
         if not self.busy:
             self.work()
 
+    def has_queued(self, message: str) -> bool:
+        """Return whether the message with this ID has arrived, but has not been handled yet."""
+        return any(cause == message for _, cause in self._inbox)
+
+    def withdraw(self, message: str) -> None:
+        """Remove every queued copy of the message with this ID."""
+        for entry in [entry for entry in self._inbox if entry[1] == message]:
+            self._inbox.remove(entry)
+
     def next_request(self) -> int:
         """Return the next client request number."""
         self.request_count += 1

@@ -9,6 +9,7 @@ import { slotName } from "../log/slots.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { releaseOf } from "../command/held.js";
 import { positionOf } from "../recipe/positions.js";
+import { momentInFlight } from "./places.js";
 import { isByHand, isByHandAt } from "./recipe.js";
 import { recipeOf } from "../recipe/recipes.js";
 import { atEnd, currentBranch, shownBranch } from "../state/sandbox.js";
@@ -134,8 +135,8 @@ export function messageSteps(app, place, give) {
   }
   const release = releaseOf(app, flight.id);
   if (release !== null) return buttons([[texts.releaseMessage, () => give(release)]]);
-  // Apply the command at the cursor if the message is in flight there, or else right after it was sent.
-  const cursor = app.cursor >= flight.sent && app.cursor < flight.ended ? app.cursor : flight.sent;
+  const cursor = momentInFlight(app.timeline, flight, app.cursor);
+  if (cursor === null) return nothing;
   return buttons([
     [texts.dropMessage, () => give({ drop_message: flight.id }, cursor)],
     [texts.delayMessage, () => give({ delay_message: { message: flight.id, delay_ms: DELAY_MS } }, cursor)],

@@ -10,7 +10,17 @@ from paxos.events import Line, line_id
 from tests.support.thorough import THOROUGH
 from tests.support.web.faults import applied, missing
 from tests.support.web.page import click_an_arrow, line_begun, settled
-from tests.support.web.sandbox import answer, link_of, open_recipe, played, recipe, still, unpacked
+from tests.support.web.sandbox import (
+    answer,
+    done,
+    link_of,
+    open_recipe,
+    played,
+    propose,
+    recipe,
+    still,
+    unpacked,
+)
 
 APPLE = {"propose": {"at": "n1", "value": "apple", "background": True}}
 MS = 1_000_000
@@ -109,6 +119,31 @@ def test_each_command_to_a_message_has_its_effect_in_the_log(
     result, later = played(linked)
     at_ns = later[result["given"][-1] - 1]["at_ns"]
     assert holds(before, received(later, message), at_ns), (before, received(later, message), at_ns)
+
+
+@pytest.mark.parametrize("events_before", [1, 6])
+def test_message_that_waits_for_its_busy_receiver_can_be_dropped(
+    shared: Page, events_before: int
+) -> None:
+    """One event before its receipt, the clock already shows the time of that receipt."""
+    made = recipe(seed=7, nodes=5, commands=[propose("apple", "n1", 6), propose("pear", "n5", 12)])
+    _, lines = played(made)
+    sent = next(
+        line
+        for line in lines
+        if (line["event"], line["node"], line.get("to")) == ("accept_sent", "n1", "n2")
+    )
+    message = line_id(sent)
+    ended = next(index for index, line in enumerate(lines) if line.get("cause") == message)
+    open_recipe(shared, made, message)
+    by_key(shared)
+    shared.get_by_role("slider", name="Event").first.fill(str(ended - events_before))
+    expect(shared.locator("#now-title")).to_contain_text(f"event {ended - events_before + 1} of")
+    shared.locator(".message-acts").get_by_role("button", name="Drop it").click()
+    done(shared, message)
+    _, later = played(unpacked(link_of(shared)))
+    assert received(later, message) == []
+    assert later[: ended - 6] == lines[: ended - 6]
 
 
 def test_dragging_across_the_ring_makes_a_partition(shared: Page) -> None:

@@ -270,6 +270,55 @@ class TestOneMessage:
         assert any(line.get("cause") == name for line in lines[position : position + 4])
 
 
+@pytest.mark.parametrize("protocol", ["single", "multi"])
+class TestQueuedMessage:
+    """The message has reached n3, which is paused. The log still shows it in flight."""
+
+    def outcome(self, protocol, do):
+        """Return the refusals of a command, and when n3 handles the message after it resumes."""
+        request = PEAR if protocol == "single" else {"put": {"at": "n2", "key": "k", "value": "v"}}
+        start = (0, {"pause": "n3"}), (0, request)
+        lines = told(played(*start, protocol=protocol))
+        position, sent = next(
+            (index, line)
+            for index, line in enumerate(lines)
+            if line["event"].endswith("accept_sent") and line["to"] == "n3"
+        )
+        name = f"{sent['node']}/{sent['incarnation']}/{sent['seq']}"
+        arrived = next(
+            index
+            for index in range(position, len(lines))
+            if lines[index]["at_ns"] > sent["at_ns"] + 3_000_000
+        )
+        later = (arrived, do(name)), (arrived, {"resume": "n3"})
+        result = played(*start, *later, protocol=protocol)
+        times_ms = [
+            (line["at_ns"] - sent["at_ns"]) / 1e6
+            for line in told(result)
+            if line["event"].endswith("accept_received") and line["cause"] == name
+        ]
+        return [refusal["sentence"] for refusal in result["refused"]], times_ms
+
+    def test_it_can_be_dropped(self, protocol):
+        assert self.outcome(protocol, lambda name: {"drop_message": name}) == ([], [])
+
+    def test_it_can_be_duplicated(self, protocol):
+        refused, times_ms = self.outcome(protocol, lambda name: {"duplicate_message": name})
+        assert (refused, len(times_ms)) == ([], 2)
+
+    def test_it_can_be_delayed(self, protocol):
+        refused, (time_ms,) = self.outcome(
+            protocol, lambda name: {"delay_message": {"message": name, "delay_ms": 250}}
+        )
+        assert refused == []
+        assert time_ms > 250
+
+    def test_delivering_it_again_is_refused_with_the_reason(self, protocol):
+        (sentence,), (time_ms,) = self.outcome(protocol, lambda name: {"deliver_message": name})
+        assert "n3 is resumed" in sentence
+        assert time_ms < 250
+
+
 class TestManualDelivery:
     def test_waiting_items_come_with_their_steps(self) -> None:
         """Repeatedly delivering what is listed gets a value chosen."""
