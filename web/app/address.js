@@ -25,9 +25,6 @@ const AT_ONCE = 35;
 const COUNTED_MS = 30_000;
 const PAUSE_MS = 500;
 
-/** History entries outlast a reload, but the IDs of branches do not. */
-const PAGE_LOAD = performance.timeOrigin;
-
 const RUNS = "#runs";
 /** These fields name one of many pages. Their value may end with the number of a caption, as in `binding.2`. */
 const NAMED_PAGES = ["exhibit", "write", "variant", "reach"];
@@ -49,11 +46,11 @@ function placeOf(hash) {
  * @param {App} app @param {string} hash
  */
 function entryState({ sandbox }, hash) {
-  return hash.startsWith("#sandbox=") ? { branch: sandbox.current, pageLoad: PAGE_LOAD } : null;
+  return hash.startsWith("#sandbox=") ? { branch: sandbox.current } : null;
 }
 
 /** Return the branch that the current history entry names, if any. @returns {number | undefined} */
-const branchOfEntry = () => (history.state?.pageLoad === PAGE_LOAD ? history.state.branch : undefined);
+const branchOfEntry = () => history.state?.branch;
 
 /**
  * @param {Acts} acts

@@ -19,7 +19,7 @@ import { inRecipe, describeStep } from "../command/verbs.js";
 import { command as texts } from "../command/words.js";
 import { statusLine } from "../live/view.js";
 import { live as liveTexts, scenario as scenarioTexts } from "../live/words.js";
-import { drawn } from "../utils/field.js";
+import { drawn, focusField } from "../utils/field.js";
 import { ruleLabel } from "../learn/variant.js";
 import { narrate } from "../log/narration.js";
 import { stateAt } from "../log/timeline.js";
@@ -90,7 +90,10 @@ export function makeCommands(acts, live, sandbox) {
       if (asking !== null) void give(asking.step);
     },
     leave: () => set((now) => ({ ...now, asking: null })),
-    open: (/** @type {string | null} */ form) => set((now) => formToggled(now, form)),
+    open(/** @type {string | null} */ form) {
+      set((now) => formToggled(now, form));
+      focusField(".form:not(.new-run)");
+    },
     fill: (/** @type {string} */ name, /** @type {string} */ value) => set((now) => filled(now, name, value)),
     node: (/** @type {string} */ node) => update((now) => change.nodePicked(now, node)),
     mark: (/** @type {string} */ node) => update((now) => change.nodeMarked(now, node)),
@@ -126,7 +129,7 @@ export function makeCommands(acts, live, sandbox) {
     if (key === "propose") {
       const form = world.protocol === "multi" ? "put" : "propose";
       update((now) => ({ ...now, panel: "do", command: { ...now.command, form } }));
-      void drawn().then(() => document.getElementById("command-value")?.focus());
+      focusField(".form:not(.new-run)");
     }
     if (key === "kill") order({ [statusOf(app, app.node) === "down" ? "start" : "kill"]: app.node }, world, by);
   }
@@ -147,7 +150,11 @@ export function makeCommands(acts, live, sandbox) {
   }
 
   /** Open or close a tool of the toolbar, and close any menu on the ring. @param {string} form */
-  const tool = (form) => update((now) => ({ ...now, node: null, selected: -1, picked: [], command: formToggled(now.node === null ? now.command : { ...now.command, form: null }, form) }));
+  function tool(form) {
+    update((now) => ({ ...now, node: null, selected: -1, picked: [], command: formToggled(now.node === null ? now.command : { ...now.command, form: null }, form) }));
+    // The tool's next step is a tap on a node, which an on-screen keyboard would cover.
+    if (!matchMedia("(pointer: coarse)").matches) focusField(".tool-nodes");
+  }
 
   /** The controls below the ring. The details view has its panel instead. @param {App} app */
   function controls(app) {

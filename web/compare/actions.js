@@ -17,6 +17,9 @@ import { compareWords as words } from "./words.js";
 const SCALE_LEAST = 0.02;
 const SCALE_MOST = 60;
 
+/** The latest request for each side. An earlier one that finishes later is ignored. @type {{a?: unknown, b?: unknown}} */
+const latestLoad = {};
+
 /** @param {Partial<Compare>} part @returns {(app: App) => App} */
 export const changed = (part) => (app) => ({ ...app, compare: { ...app.compare, ...part } });
 
@@ -25,16 +28,39 @@ export const changed = (part) => (app) => ({ ...app, compare: { ...app.compare, 
  * @param {Acts} acts @param {"a" | "b"} which @param {string} name @param {() => Promise<Side> | Side} load
  */
 export async function take(acts, which, name, load) {
-  acts.update(changed({ busy: words.loading(name), trouble: null }));
+  latestLoad[which] = load;
+  acts.update(changed({ busy: words.loading(name), trouble: null, diff: null }));
   try {
     const side = await load();
+    if (latestLoad[which] !== load) return;
     if (side.timeline.length > LINES_MOST) throw new ShareError(words.tooLong(LINES_MOST));
     acts.update(changed({ [which]: side, diff: null, row: 0, left: 0 }));
     await compare(acts);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     if (!(error instanceof LogError || error instanceof ShareError)) console.warn(error);
-    acts.update(changed({ busy: null, trouble: error.message }));
+    if (latestLoad[which] === load) acts.update(changed({ [which]: null, diff: null, busy: null, trouble: error.message }));
+  }
+}
+
+/**
+ * Keep the comparison true to the sandbox's branches: forget a side whose branch is gone, and load it again if the
+ * branch has changed. Call after each render.
+ * @param {App} app @param {Acts} acts
+ */
+export function followBranches({ compare: now, sandbox, sheet }, acts) {
+  for (const which of /** @type {const} */ (["a", "b"])) {
+    const side = now[which];
+    if (side?.kind !== "branch") continue;
+    const branch = sandbox.branches.find(({ id }) => String(id) === side.name);
+    if (branch?.timeline.core === side.timeline.core && branch.name === side.title) continue;
+    if (branch === undefined || sheet === "compare") {
+      acts.update(changed({ [which]: null, diff: null }));
+      if (branch !== undefined) void take(acts, which, branch.name, () => branchSide(branch));
+    } else if (now.diff !== null) {
+      // Comparing after every command would be slow, so that waits until the sheet opens.
+      acts.update(changed({ diff: null }));
+    }
   }
 }
 
@@ -141,6 +167,7 @@ async function followed(acts, a, b) {
 /** Compare a sandbox branch with the current run. @param {Acts} acts @param {import("../state/sandbox.js").Branch} branch */
 export async function compareWith(acts, branch) {
   acts.sheet("compare");
+  acts.update(changed({ a: null, b: null }));
   await take(acts, "a", words.first, () => shownSide(acts));
   await take(acts, "b", branch.name, () => branchSide(branch));
 }

@@ -14,15 +14,17 @@ import { sizesText } from "../log/quorum_wording.js";
 import { apartAt } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words as base } from "../words.js";
-import { changed, compare, moved, panned, take, toHunk, zoomed } from "./actions.js";
+import { changed, compare, followBranches, moved, panned, take, toHunk, zoomed } from "./actions.js";
 import { differing } from "./differing.js";
 import { drawBoth, rowNear } from "./draw.js";
 import { figuresOf } from "./figures.js";
 import { choicesOf, fileSide, nameOf, sideOf } from "./sides.js";
 import { compareWords as words } from "./words.js";
 
-/** Paint both views. Called after each render. @param {App} app @param {Acts} acts */
+/** Paint both views, and discard what is out of date. Called after each render. @param {App} app @param {Acts} acts */
 export function compareDrawn(app, acts) {
+  followBranches(app, acts);
+  if (app.sheet !== "compare" && app.compare.trouble !== null) acts.update(changed({ trouble: null }));
   if (app.sheet === "compare") drawBoth(app, (width) => acts.update((now) => panned(changed({ width })(now), 0)));
 }
 

@@ -61,7 +61,8 @@ export async function shownSide(acts) {
   if (kind !== "live" || timeline.multi) return side(kind, { timeline, name, meta: app.meta });
   // A live run keeps growing, so compare a snapshot of its log.
   const files = new Map([[MERGED, await timeline.text()], ["run.json", JSON.stringify(app.meta)]]);
-  return side(kind, openTexts(timeline.catalogue, files, name));
+  const snapshot = openTexts(timeline.catalogue, files, name);
+  return side(kind, snapshot, words.snapshot(titleOf(snapshot), snapshot.timeline.length));
 }
 
 /** Return the current sandbox branch. Its name is needed because all branches have the same title. @param {App} app */

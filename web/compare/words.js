@@ -9,6 +9,8 @@ export const compareWords = {
   second: "Second run",
   choose: "Choose…",
   shown: /** @param {string} name */ (name) => `current run: ${name}`,
+  /** @param {string} title @param {number} count */
+  snapshot: (title, count) => `${title} (the first ${counted(count, "event")})`,
   kinds: /** @type {Record<string, string>} */ ({ run: "Runs", story: "Stories", branch: "Branches", own: "Open here" }),
   pickFile: "File…",
   /** @param {string} which */

@@ -9,6 +9,7 @@
 import { positionOf, runOf } from "../recipe/positions.js";
 import { sentenceOf } from "../state/actions.js";
 import { currentBranch, dropped } from "../state/sandbox.js";
+import { focusField } from "../utils/field.js";
 import { afterOf, lengthOf } from "./places.js";
 import { rewound } from "./recipe.js";
 import { sandbox as texts } from "./words.js";
@@ -23,7 +24,7 @@ import { sandbox as texts } from "./words.js";
  * @param {Acts["trouble"]} dependencies.showError
  */
 export function makeBranchActions({ store, runner, display, moveCursor, announce, showError }) {
-  const { get, set } = store;
+  const { get, update, set } = store;
 
   /**
    * Compute a recipe, and show its run as a new branch of `parent`.
@@ -65,6 +66,7 @@ export function makeBranchActions({ store, runner, display, moveCursor, announce
   /** Open the field for a branch's new name, or close it. @param {number | null} id */
   function naming(id) {
     set({ naming: id });
+    if (id !== null) focusField(".branch-name");
   }
 
   /** Rename a branch, unless the name is blank. @param {number} id @param {string} typedName */
@@ -72,6 +74,9 @@ export function makeBranchActions({ store, runner, display, moveCursor, announce
     const name = typedName.trim();
     const renamed = (/** @type {Branch} */ branch) => (branch.id === id && name !== "" ? { ...branch, name } : branch);
     set({ naming: null, branches: get().sandbox.branches.map(renamed) });
+    // Exports are named after the run that is shown.
+    if (id === get().sandbox.current && name !== "")
+      update((app) => ({ ...app, name, source: { kind: "sandbox", name } }));
   }
 
   /** Go to a position of the current branch, even if it is in another slot. @param {number} position */

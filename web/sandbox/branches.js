@@ -72,11 +72,11 @@ function row(app, branch, depth, most, act) {
   return html`
     <li class=${current ? "current" : ""}>
       <span class="branch-name depth-${Math.min(depth, 4)}">
-        ${sandbox.naming === branch.id ? naming(branch, act) : html`<button class="link" aria-current=${current} title=${texts.show(branch.name, eventCount(branch.timeline))} @click=${() => act.show(branch)}>${branch.name}</button>`}
+        ${sandbox.naming === branch.id ? naming(branch, sandbox.branches, act) : html`<button class="link" aria-current=${current} title=${texts.show(branch.name, eventCount(branch.timeline))} @click=${() => act.show(branch)}>${branch.name}</button>`}
       </span>
       ${picture(app, branch, most, current)}
       <span class="branch-acts">
-        <button class="small-button" aria-label=${texts.renameOne(branch.name)} title=${texts.rename} @click=${() => act.naming(branch.id)}>✎</button>
+        <button class="small-button" data-action="rename" aria-label=${texts.renameOne(branch.name)} title=${texts.rename} @click=${() => act.naming(branch.id)}>✎</button>
         ${current ? nothing : html`<button class="small-button" aria-label=${texts.compareOne(branch.name)} title=${texts.compare} @click=${() => act.compare(branch)}>⇄</button>`}
         <button class="small-button" aria-label=${texts.dropOne(branch.name)} title=${texts.drop} @click=${() => act.drop(branch.id)}>✕</button>
       </span>
@@ -85,17 +85,23 @@ function row(app, branch, depth, most, act) {
   `;
 }
 
-/** @param {Branch} branch @param {BranchActs} act */
-function naming(branch, act) {
+/** @param {Branch} branch @param {Branch[]} branches @param {BranchActs} act */
+function naming(branch, branches, act) {
   const done = (/** @type {Event} */ event) => {
     event.preventDefault();
-    const field = /** @type {HTMLFormElement} */ (event.target).elements.namedItem("name");
-    act.rename(branch.id, /** @type {HTMLInputElement} */ (field).value);
+    const form = /** @type {HTMLFormElement} */ (event.target);
+    act.rename(branch.id, /** @type {HTMLInputElement} */ (form.elements.namedItem("name")).value);
+    // The field is about to disappear.
+    /** @type {HTMLElement | null | undefined} */ (form.closest("li")?.querySelector("[data-action=rename]"))?.focus();
+  };
+  const check = (/** @type {Event} */ event) => {
+    const isUsed = branches.some(({ id, name }) => id !== branch.id && name === typed(event).trim());
+    /** @type {HTMLInputElement} */ (event.target).setCustomValidity(isUsed ? texts.nameUsed : "");
   };
   const key = (/** @type {KeyboardEvent} */ event) => {
     if (event.key === "Escape") act.naming(null);
   };
-  return html`<form @submit=${done} @keydown=${key}><input name="name" type="text" maxlength="40" aria-label=${texts.name} .value=${branch.name} autofocus /></form>`;
+  return html`<form @submit=${done} @keydown=${key}><input name="name" type="text" maxlength="40" aria-label=${texts.name} .value=${branch.name} @input=${check} /></form>`;
 }
 
 /** Describe the fork in words, with links to it and to the first difference. @param {Branch} branch @param {Branch} parent @param {BranchActs} act */

@@ -39,6 +39,7 @@ import { deliveryOf, heldList, messageSteps } from "./manual_delivery.js";
 import { makeOpener } from "./opener.js";
 import { isByHand } from "./recipe.js";
 import { makeRunner } from "./runner.js";
+import { keepRunsAcrossReloads } from "./saved_runs.js";
 import { makeSandboxStore } from "./store.js";
 import { sandboxBeside, sandboxStage } from "./view.js";
 import { makeViewActions } from "./view_actions.js";
@@ -57,6 +58,7 @@ export function makeSandbox(acts, catalogue, give) {
 
   // Each part depends only on those above it.
   const store = makeSandboxStore(acts);
+  keepRunsAcrossReloads(store);
   const { engine, offered, preload } = makeEngine(store.set);
   const runner = makeRunner({ store, engine, catalogue });
   const display = makeDisplay({ store, multiModule: runner.multiModule, playTo: acts.playOn });
@@ -108,11 +110,13 @@ export function makeSandbox(acts, catalogue, give) {
     if (!outcome.ok) showError(outcome.sentence);
   }
 
-  /** Call when the user switches to the sandbox. The first visit opens a cluster with the default settings. */
+  /** Call when the user switches to the sandbox. The first visit opens the run from before a reload, or a new one. */
   function enter() {
     loadVariants();
-    const { branches, opening, engine: status } = get().sandbox;
-    if (branches.length === 0 && opening === null && status !== "missing") void opener.open(recipeOfForm({}));
+    const { branches, opening, earlier, engine: status } = get().sandbox;
+    const needsRun = branches.length === 0 && opening === null && status !== "missing";
+    if (needsRun && earlier.length > 0) opener.reopen(earlier[0]);
+    else if (needsRun) void opener.open(recipeOfForm({}));
     else if (["off", "failed"].includes(status)) viewActions.start();
   }
 

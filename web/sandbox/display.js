@@ -41,7 +41,7 @@ export function makeDisplay({ store, multiModule, playTo }) {
    * @type {{run: unknown, cursor: number} | null}
    */
   let furthestSeen = null;
-  /** The parts of an opened recipe or link that could not be applied. @type {WeakMap<Branch, string>} */
+  /** The parts of an opened recipe or link that could not be applied. @type {WeakMap<Branch["recipe"], string>} */
   const notices = new WeakMap();
 
   /**
@@ -54,9 +54,11 @@ export function makeDisplay({ store, multiModule, playTo }) {
     const multiRun = branch.timeline.multi?.run;
     const { timeline, cursor } =
       multiRun && multi ? multi.viewAt(multiRun, position, slot) : { timeline: branch.timeline, cursor: position };
-    const { name, meta, recipe } = branch;
+    const { meta, recipe } = branch;
+    // The branch may have got another name since it was computed.
+    const { name } = store.findBranch(branch.id) ?? branch;
     const source = { kind: /** @type {const} */ ("sandbox"), name };
-    const run = { timeline, name, source, notice: notices.get(branch) ?? null, meta, recipe };
+    const run = { timeline, name, source, notice: notices.get(branch.recipe) ?? null, meta, recipe };
 
     const inSandbox = change.modeChanged(app, "sandbox");
     const { left, scale, panel, instance, node } = inSandbox;
@@ -132,7 +134,7 @@ export function makeDisplay({ store, multiModule, playTo }) {
     playToEnd,
     /** Show a notice whenever this branch is shown. @param {Branch} branch @param {string} notice */
     setNotice(branch, notice) {
-      notices.set(branch, notice);
+      notices.set(branch.recipe, notice);
     },
     /** Record that the user has seen a new result only up to `cursor`. @param {Branch} branch @param {number} cursor */
     markSeenUpTo(branch, cursor) {

@@ -5,6 +5,7 @@
 
 import { answersOf, runsOwnCode } from "../recipe/own_code.js";
 import { typed } from "../utils/field.js";
+import { equal } from "../log/lines.js";
 import { valueText } from "../log/values.js";
 import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -16,6 +17,9 @@ export const BOUNDS = [
   ["crashes", ["0", "1", "2"]],
   ["disk_faults", ["0", "1"]],
 ];
+
+/** Return the bounds that the form has selected. @param {Record<string, string>} form */
+export const boundsOf = (form) => Object.fromEntries(BOUNDS.map(([name, usual]) => [name, Number(form[name] ?? usual[0])]));
 
 /**
  * @typedef {object} ExploreActs
@@ -33,6 +37,8 @@ export function exploration(app, act) {
   if (app.timeline?.quorums) return html`<p class="small muted" data-refused="explore">${prose(texts.noExploringSizes)}</p>`;
   if (engine === "missing") return nothing;
   const exploring = busy === texts.exploring;
+  // An answer holds only for the run and the bounds that were searched.
+  const isAnswered = whatif !== null && whatif.log === app.timeline?.core && equal(whatif.bounds, boundsOf(form));
   return html`
     <section class="explore" aria-labelledby="explore-title">
       <h3 id="explore-title">${texts.explore}</h3>
@@ -50,7 +56,7 @@ export function exploration(app, act) {
       ${exploring
         ? html`<p class="small" role="status">${texts.exploring} <button class="link" @click=${act.cancel}>${texts.stop}</button></p>`
         : html`<button class="primary" ?disabled=${busy !== null} @click=${act.explore}>${texts.exploreNow(app.cursor + 1)}</button>`}
-      ${whatif === null || exploring ? nothing : answer(whatif.answer, whatif.at, act)}
+      ${isAnswered && !exploring ? answer(whatif.answer, whatif.at, act) : nothing}
     </section>
   `;
 }

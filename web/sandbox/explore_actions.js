@@ -6,8 +6,8 @@
 import { answersOf, withAnswers } from "../recipe/own_code.js";
 import { drawn } from "../utils/field.js";
 import { sentenceOf } from "../state/actions.js";
-import { BOUNDS } from "./explore.js";
-import { currentBranch } from "../state/sandbox.js";
+import { boundsOf } from "./explore.js";
+import { shownBranch } from "../state/sandbox.js";
 import { sandbox as texts } from "./words.js";
 
 /**
@@ -25,17 +25,17 @@ export function makeWays({ get, trouble, engineFor, set, turn, open }) {
 
   async function explore() {
     const app = get();
-    const branch = currentBranch(app.sandbox);
+    const branch = shownBranch(app);
     if (app.timeline === null) return;
     explored = app.recipe;
     set({ busy: texts.exploring, whatif: null });
     try {
       const at = app.cursor + 1;
-      const bounds = Object.fromEntries(BOUNDS.map(([name, usual]) => [name, Number(app.sandbox.form[name] ?? usual[0])]));
+      const bounds = boundsOf(app.sandbox.form);
       const request = { ...(app.recipe === null ? { jsonl: app.timeline.core.merged ?? (await app.timeline.text()), run: app.meta } : { recipe: app.recipe }), at, ...bounds };
       const answer = await (await engineFor(app.recipe)).whatif(request);
       if (answer.branch) answer.branch.recipe = withAnswers(answer.branch.recipe, answersOf(app.recipe));
-      set({ busy: null, whatif: { at: app.cursor, branch: branch?.id ?? -1, answer } });
+      set({ busy: null, whatif: { log: app.timeline.core, bounds, at: app.cursor, branch: branch?.id ?? -1, answer } });
       // The result appears below the button, which may be outside the visible part of the panel.
       void drawn().then(() => document.querySelector(".explore .answer")?.scrollIntoView({ block: "nearest" }));
     } catch (error) {

@@ -2,7 +2,7 @@
 
 /** @import {Acts} from "../state/actions.js" */
 /** @import {App} from "../state/app.js" */
-/** @import {EarlierRun, Recipe} from "../state/sandbox.js" */
+/** @import {EarlierRun, Recipe, SavedRun} from "../state/sandbox.js" */
 /** @import {Attempts} from "./challenge_attempts.js" */
 /** @import {Display} from "./display.js" */
 /** @import {Computed, Origin, Runner} from "./runner.js" */
@@ -49,7 +49,36 @@ export function makeOpener({ store, runner, display, attempts, showError }) {
    * @param {string | number} [at] the event to show: its ID or its position
    * @param {string} [slotName] the slot to show, in a Multi-Paxos run
    */
-  async function open(recipe, at, slotName) {
+  function open(recipe, at, slotName) {
+    return openWith(recipe, async () => {
+      const computed = await runner.computeBranch(recipe, texts.running, FIRST_BRANCH);
+      return () => {
+        const sandbox = replaced(get().sandbox, computed.branch, sandboxView(get()).cursor);
+        set({ ...sandbox, challenge: offersFirstChallenge(recipe) });
+        showNewRun(recipe, computed, at, slotName);
+      };
+    });
+  }
+
+  /** Open a run from before a reload, with all its branches. @param {SavedRun} run */
+  function restore(run) {
+    const place = run.branches.findIndex(({ id }) => id === run.current);
+    const { recipe } = run.branches[place];
+    return openWith(recipe, async () => {
+      const results = await runner.computeSaved(run, texts.running);
+      return () => {
+        const branches = results.map(({ branch }) => branch);
+        set(broughtBack(get().sandbox, run, branches, sandboxView(get()).cursor));
+        showNewRun(recipe, results[place], run.cursor, run.slot);
+      };
+    });
+  }
+
+  /**
+   * Switch to the sandbox, compute a run, and show it unless a later request has superseded it.
+   * @param {Recipe} recipe @param {() => Promise<() => void>} compute returns the function that shows the run
+   */
+  async function openWith(recipe, compute) {
     const isLatest = beginRequest();
     // Clear the forms, so that values typed for the previous run do not apply to this one.
     update((app) => ({
@@ -58,16 +87,17 @@ export function makeOpener({ store, runner, display, attempts, showError }) {
       sheet: null,
       command: { ...app.command, fields: {} },
     }));
+    update(withoutOutcomes);
     get().sandbox.stopAnswers?.();
     set({ making: false, opening: recipe, help: null, needsAnswers: null, answersError: null });
     if (recipe.variant === OWN_CLASSES && !answersOf(recipe)) return set({ opening: null, needsAnswers: recipe });
     try {
-      const computed = await runner.computeBranch(recipe, texts.running, FIRST_BRANCH);
-      if (isLatest()) showNewRun(recipe, computed, at, slotName);
+      const show = await compute();
+      if (isLatest()) show();
     } catch (error) {
       // An error in the student's own code has its own notice.
       if (!isLatest() || get().sandbox.answersError !== null) return;
-      const retry = () => void open(recipe, at, slotName);
+      const retry = () => void openWith(recipe, compute);
       if (error instanceof LoadError) update((app) => change.failed(app, sentenceOf(error), retry));
       else showError(sentenceOf(error));
     } finally {
@@ -76,13 +106,12 @@ export function makeOpener({ store, runner, display, attempts, showError }) {
   }
 
   /**
-   * Make a computed run the current one, and show it.
+   * Show a run that has just become the current one.
    * @param {Recipe} recipe @param {Computed} computed @param {string | number} [at] @param {string} [slotName]
    */
   function showNewRun(recipe, computed, at, slotName) {
     const { branch } = computed;
-    const { mode, sandbox } = get();
-    set({ ...replaced(sandbox, branch, sandboxCursor(get())), challenge: offersFirstChallenge(recipe) });
+    const { mode } = get();
     const { position, notices } = resolveLink(recipe, computed, at);
     if (notices.length > 0) display.setNotice(branch, notices.join(" "));
 
@@ -124,18 +153,20 @@ export function makeOpener({ store, runner, display, attempts, showError }) {
     await open(recipe, at, slotName);
   }
 
-  /** Go back to a run that was open before this one. @param {EarlierRun} run */
+  /** Go back to a run that was open before this one. @param {EarlierRun | SavedRun} run */
   function reopen(run) {
-    const sandbox = broughtBack(get().sandbox, run, positionOf(get()));
+    if ("isSaved" in run) return void restore(run);
+    const sandbox = broughtBack(get().sandbox, run, run.branches, positionOf(get()));
     const branch = currentBranch(sandbox);
     if (branch === null) return;
     set({ ...sandbox, help: null, needsAnswers: null, answersError: null });
+    update(withoutOutcomes);
     display.show(branch, run.cursor, { keepView: false });
   }
 
   /**
    * Show the run that has this branch, as the user left it.
-   * @param {number} branchId @returns {boolean} whether that run is still in memory
+   * @param {number} branchId @returns {boolean} whether the tab still has that run
    */
   function returnTo(branchId) {
     const { earlier, opening, stopAnswers } = get().sandbox;
@@ -153,9 +184,16 @@ export function makeOpener({ store, runner, display, attempts, showError }) {
   return { beginRequest, open, openOrResume, reopen, returnTo };
 }
 
-/** Return the sandbox's cursor, even while another mode is shown. @param {App} app */
-function sandboxCursor(app) {
-  return positionOf(app.mode === "sandbox" ? app : (app.parked.sandbox ?? { timeline: null, cursor: 0 }));
+/** Return the sandbox's cursor and Multi-Paxos slot, even while another mode is shown. @param {App} app */
+export function sandboxView(app) {
+  /** @type {Pick<App, "timeline" | "cursor">} */
+  const view = app.mode === "sandbox" ? app : (app.parked.sandbox ?? { timeline: null, cursor: 0 });
+  return { cursor: positionOf(view), slot: view.timeline?.multi?.name };
+}
+
+/** Remove the outcomes of another run's commands from the panel. @param {App} app @returns {App} */
+function withoutOutcomes(app) {
+  return { ...app, command: { ...app.command, sent: app.command.sent.filter(({ state }) => state === "pending") } };
 }
 
 /**

@@ -9,7 +9,7 @@ import { sentenceOf } from "../state/actions.js";
 import { left } from "../state/learn.js";
 import { NO_QUESTION } from "../state/sandbox.js";
 import { interrupted } from "../state/playback.js";
-import { drawn, typed } from "../utils/field.js";
+import { drawn, focusField, typed } from "../utils/field.js";
 import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { EXAMPLES, reachWords as texts } from "./reach_words.js";
@@ -35,9 +35,13 @@ export function reachHash(question) {
 /** Open the sheet with a link's question, or with the form if it is empty. @param {Acts} acts @param {string} question */
 export function openReach(acts, question) {
   acts.update((now) => ({ ...interrupted(now), sheet: "reach", trouble: null }));
-  if (question === "") set(acts, NO_QUESTION);
+  if (question === "") {
+    set(acts, NO_QUESTION);
+    focusField(".reach-row");
+    return;
+  }
   // Going back from the run shows the answer again.
-  else if (question !== acts.get().sandbox.reach.question) void ask(acts, question, false);
+  if (question !== acts.get().sandbox.reach.question) void ask(acts, question, false);
 }
 
 /** @param {Acts} acts @param {string} question @param {boolean} isRevealed whether to skip the prediction */

@@ -40,7 +40,7 @@ export async function unpackRecipe(text) {
 }
 
 /** Keep only the fields of a recipe. The engine validates their values. @param {any} raw @returns {Recipe} */
-function checked(raw) {
+export function checked(raw) {
   if (raw?.v !== 1 || !Number.isInteger(raw.seed) || !Array.isArray(raw.commands)) throw new Error("no recipe");
   if (!isShallow(raw, DEPTH_LIMIT)) throw new Error("too deep");
   const { v, seed, nodes, variant = null, manual = false, scenario = null, settings = {}, commands } = raw;

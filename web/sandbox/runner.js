@@ -1,13 +1,13 @@
 // Turns a recipe into a branch: has an engine simulate the recipe, and parses the log that it returns.
 
 /** @import {Catalogue} from "../log/types.d.ts" */
-/** @import {Branch, Recipe} from "../state/sandbox.js" */
+/** @import {Branch, Recipe, SavedRun} from "../state/sandbox.js" */
 /** @import {SandboxStore} from "./store.js" */
 
 import { openShort } from "../open/log.js";
 import { loadMulti } from "../open/protocol.js";
 import { answersOf } from "../recipe/own_code.js";
-import { divergence } from "../state/sandbox.js";
+import { divergence, measured } from "../state/sandbox.js";
 import { makeAnswersEngine } from "./answers_engine.js";
 
 /** @typedef {Pick<Branch, "name" | "parent" | "at">} Origin a branch's name, its parent, and where it was forked */
@@ -28,7 +28,8 @@ import { makeAnswersEngine } from "./answers_engine.js";
  */
 export function makeRunner({ store, engine, catalogue }) {
   const answersEngine = makeAnswersEngine(store.set);
-  let lastBranchId = 0;
+  // The browser's history and saved runs keep IDs from before a reload, so new IDs must differ from those.
+  let lastBranchId = Date.now();
   /** @type {Awaited<ReturnType<typeof loadMulti>> | null} */
   let multiModule = null;
 
@@ -83,9 +84,25 @@ export function makeRunner({ store, engine, catalogue }) {
     }
   }
 
+  /**
+   * Compute all branches of a run from before a reload. They keep their IDs.
+   * @param {SavedRun} run @param {string} busy the status text to show meanwhile @returns {Promise<Computed[]>}
+   */
+  async function computeSaved(run, busy) {
+    /** @type {Computed[]} */
+    const results = [];
+    for (const saved of run.branches) {
+      const { branch, refused } = await computeBranch(saved.recipe, busy, saved);
+      const earlier = results.map((result) => result.branch);
+      results.push({ branch: measured({ ...branch, id: saved.id }, earlier), refused });
+    }
+    return results;
+  }
+
   return {
     engineFor,
     computeBranch,
+    computeSaved,
     /** Return the code for Multi-Paxos runs, or null until such a run has been computed. */
     multiModule: () => multiModule,
   };

@@ -3,8 +3,7 @@
 /** @import {Branch, Sandbox} from "../state/sandbox.js" */
 /** @import {Store} from "../state/store.js" */
 
-/** Each branch keeps a complete log in memory. */
-const MAX_BRANCHES = 12;
+import { MAX_BRANCHES, unusedName, withRun } from "../state/sandbox.js";
 
 /** @typedef {ReturnType<typeof makeSandboxStore>} SandboxStore */
 
@@ -22,8 +21,8 @@ export function makeSandboxStore({ get, update }) {
     findBranch: (id) => branches().find((branch) => branch.id === id),
     canAddBranch: () => branches().length < MAX_BRANCHES,
     /** @param {Branch} branch */
-    addBranch: (branch) => set({ branches: [...branches(), branch] }),
+    addBranch: (branch) => set({ branches: [...branches(), { ...branch, name: unusedName(branch.name, branches()) }] }),
     /** Replace the branch that has the same id. @param {Branch} branch */
-    replaceBranch: (branch) => set({ branches: branches().map((old) => (old.id === branch.id ? branch : old)) }),
+    replaceBranch: (branch) => set({ branches: withRun(branches(), branch) }),
   };
 }

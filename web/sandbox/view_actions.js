@@ -6,6 +6,7 @@
 /** @import {SandboxActs} from "./view.js" */
 
 import { answersOf, OWN_CLASSES, withAnswers } from "../recipe/own_code.js";
+import { focusField } from "../utils/field.js";
 
 /**
  * @param {object} dependencies
@@ -35,6 +36,7 @@ export function makeViewActions({ store, opener, engine, loadVariants }) {
     if (answersOf(get().recipe)) fill("variant", OWN_CLASSES);
     else if (sandbox.form.variant === OWN_CLASSES) fill("variant", "");
     set({ making: !sandbox.making });
+    focusField(".new-run");
   }
 
   return {

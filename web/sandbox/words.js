@@ -66,6 +66,7 @@ export const sandbox = {
   /** @param {string} name */
   dropOne: (name) => `Delete ${name}`,
   name: "Name of the branch",
+  nameUsed: "Another branch has this name. Choose a different one.",
   compare: "Compare",
   /** @param {string} name */
   compareOne: (name) => `Compare ${name} with the current branch`,

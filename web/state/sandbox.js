@@ -55,8 +55,22 @@ import { isSeeking } from "./playback.js";
 
 /** @typedef {{branches: Branch[], current: number, challenge: boolean, cursor: number}} EarlierRun a run as the user left it */
 
+/** @typedef {Pick<Branch, "id" | "name" | "parent" | "at" | "recipe">} SavedBranch what is needed to compute a branch again */
+
+/**
+ * @typedef {object} SavedRun a run from before a reload, which has not been computed again yet
+ * @property {true} isSaved
+ * @property {SavedBranch[]} branches
+ * @property {number} current
+ * @property {boolean} challenge
+ * @property {number} cursor
+ * @property {string} [slot] the name of the Multi-Paxos slot that was shown
+ */
+
+/** Each branch keeps a complete log in memory. */
+export const MAX_BRANCHES = 12;
 /** Each earlier run keeps the logs of its branches in memory. */
-const MAX_EARLIER_RUNS = 10;
+export const MAX_EARLIER_RUNS = 10;
 
 export const NO_QUESTION = {
   question: "",
@@ -82,12 +96,12 @@ export const SANDBOX_FIRST = {
   allControlsIn: "", // the challenge in which the user has asked for all controls
   making: false, // whether the form for a new run is open
   /** @type {Recipe | null} */ opening: null, // the recipe of the run that is being computed
-  /** @type {EarlierRun[]} */ earlier: [], // the runs that the user can return to, the latest first
+  /** @type {(EarlierRun | SavedRun)[]} */ earlier: [], // the runs that the user can return to, the latest first
   /** @type {Recipe | null} */ needsAnswers: null, // a link's recipe that was made with its author's own code
   /** @type {{message: string, recipe: Recipe} | null} */ answersError: null, // why the student's answers failed to run
   /** @type {(() => void) | null} */ stopAnswers: null, // set while the student's answers are running
   /** @type {Record<string, string>} */ form: {},
-  /** @type {{at: number, branch: number, answer: any} | null} */ whatif: null,
+  /** @type {{log: Timeline["core"], bounds: Record<string, number>, at: number, branch: number, answer: any} | null} */ whatif: null,
   /** @type {number | null} */ naming: null, // the branch that is being renamed
   /** @type {Turn | null} */ turn: null, // the latest fork, while the cursor is still at its command
   /** @type {{branch: number, cursor: number} | null} */ rest: null, // a cursor that counts as the end, because no event after the last command is worth a stop
@@ -150,22 +164,31 @@ export function sharedLines(one, other, most) {
   return first < 0 ? most : Math.min(first, most);
 }
 
+/** Whether a run has commands or branches. @param {{branches: SavedBranch[]}} run */
+export function hasWork({ branches }) {
+  return branches.length > 1 || branches.some((one) => one.recipe.commands.length > 0);
+}
+
 /**
  * Start a new run. The previous run is kept if it has commands or branches.
  * @param {Sandbox} now @param {Branch} branch @param {number} cursor the cursor in the previous run @returns {Sandbox}
  */
 export function replaced(now, branch, cursor) {
   const { branches, current, challenge } = now;
-  const worked = branches.length > 1 || branches.some((one) => one.recipe.commands.length > 0);
-  const earlier = worked ? [{ branches, current, challenge, cursor }, ...now.earlier].slice(0, MAX_EARLIER_RUNS) : now.earlier;
+  const earlier = hasWork(now) ? [{ branches, current, challenge, cursor }, ...now.earlier].slice(0, MAX_EARLIER_RUNS) : now.earlier;
   return { ...now, branches: [branch], current: branch.id, whatif: null, naming: null, earlier };
 }
 
-/** Swap the current run with an earlier one. @param {Sandbox} now @param {EarlierRun} run @param {number} cursor @returns {Sandbox} */
-export function broughtBack(now, run, cursor) {
+/**
+ * Swap the current run, if there is one, with an earlier one.
+ * @param {Sandbox} now @param {EarlierRun | SavedRun} run @param {Branch[]} computed its branches
+ * @param {number} cursor the cursor in the current run @returns {Sandbox}
+ */
+export function broughtBack(now, run, computed, cursor) {
   const { branches, current, challenge } = now;
-  const earlier = [{ branches, current, challenge, cursor }, ...now.earlier.filter((one) => one !== run)];
-  return { ...now, branches: run.branches, current: run.current, challenge: run.challenge, whatif: null, naming: null, earlier };
+  const others = now.earlier.filter((one) => one !== run);
+  const earlier = branches.length === 0 ? others : [{ branches, current, challenge, cursor }, ...others];
+  return { ...now, branches: computed, current: run.current, challenge: run.challenge, whatif: null, naming: null, earlier };
 }
 
 /** Delete a branch, and attach its children to its parent. @param {Sandbox} now @param {number} id @returns {Sandbox} */
@@ -173,6 +196,37 @@ export function dropped(now, id) {
   const gone = now.branches.find((branch) => branch.id === id);
   const left = now.branches.filter((branch) => branch.id !== id);
   if (gone === undefined || left.length === 0) return now;
-  const branches = left.map((branch) => (branch.parent === id ? { ...branch, parent: gone.parent } : branch));
+  const adopted = (/** @type {Branch} */ child) => ({ ...child, parent: gone.parent, at: Math.min(child.at, gone.at) });
+  const branches = left.map((branch) => (branch.parent === id ? measured(adopted(branch), left) : branch));
   return { ...now, branches, current: now.current === id ? (gone.parent ?? branches[0].id) : now.current };
+}
+
+/**
+ * Give a branch a new run. It keeps its name and parent, which may have changed while the run was computed.
+ * @param {Branch[]} branches @param {Branch} computed has the id of the branch @returns {Branch[]}
+ */
+export function withRun(branches, computed) {
+  const { id } = computed;
+  const all = branches.map((old) => (old.id === id ? { ...computed, name: old.name, parent: old.parent, at: old.at } : old));
+  return all.map((branch) => (branch.id === id || branch.parent === id ? measured(branch, all) : branch));
+}
+
+/**
+ * Compare a branch with its parent as that is now. The fork cannot come after their first difference.
+ * @param {Branch} branch @param {Branch[]} branches @returns {Branch}
+ */
+export function measured(branch, branches) {
+  const parent = branches.find(({ id }) => id === branch.parent);
+  const first = parent === undefined ? -1 : divergence(parent.text, branch.text);
+  const at = first < 0 ? branch.at : Math.min(branch.at, first - 1);
+  return first === branch.divergence && at === branch.at ? branch : { ...branch, at, divergence: first };
+}
+
+/** Return the name, with a higher number at its end if a branch has it already. @param {string} name @param {Branch[]} branches */
+export function unusedName(name, branches) {
+  const [, stem = name, number = "1"] = /^(.*) (\d+)$/.exec(name) ?? [];
+  const used = new Set(branches.map((branch) => branch.name));
+  let unused = name;
+  for (let next = Number(number) + 1; used.has(unused); next += 1) unused = `${stem} ${next}`;
+  return unused;
 }
