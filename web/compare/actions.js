@@ -29,7 +29,7 @@ export const changed = (part) => (app) => ({ ...app, compare: { ...app.compare, 
  */
 export async function take(acts, which, name, load) {
   latestLoad[which] = load;
-  acts.update(changed({ busy: words.loading(name), trouble: null, diff: null }));
+  acts.update(changed({ busy: words.loading(name), trouble: null }));
   try {
     const side = await load();
     if (latestLoad[which] !== load) return;
@@ -39,7 +39,7 @@ export async function take(acts, which, name, load) {
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     if (!(error instanceof LogError || error instanceof ShareError)) console.warn(error);
-    if (latestLoad[which] === load) acts.update(changed({ [which]: null, diff: null, busy: null, trouble: error.message }));
+    if (latestLoad[which] === load) acts.update(changed({ busy: null, trouble: error.message }));
   }
 }
 

@@ -56,9 +56,13 @@ function chooser(app, acts, which, title) {
   const chosen = side === null ? "" : nameOf(side);
   const groups = choicesOf(app);
   const listed = groups.some(({ choices }) => choices.some(({ value }) => value === chosen));
-  const pick = (/** @type {Event} */ event) => {
-    const value = typed(event);
-    if (value !== "" && value !== chosen) void take(acts, which, value.replace(/^\w+:/, "") || title, () => sideOf(value, acts));
+  const pick = async (/** @type {Event} */ event) => {
+    const list = /** @type {HTMLSelectElement} */ (event.target);
+    const { value } = list;
+    if (value === "") return;
+    await take(acts, which, value.replace(/^\w+:/, "") || title, () => sideOf(value, acts));
+    // After a failure the old comparison stays, so the list must name its run.
+    if (acts.get().compare.trouble !== null) list.value = chosen;
   };
   return html`
     <div class="compare-side">

@@ -306,9 +306,9 @@ class TestAccess:
             viewport={"width": width, "height": 900},
         )
         select(page, "n2")
-        do(page, "Messages…")
         # Stop following, because new events would change the page while axe runs.
         page.keyboard.press("Home")
+        do(page, "Messages…")
         assert_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") <= width
 
