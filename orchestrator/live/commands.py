@@ -9,7 +9,6 @@ user.
 import itertools
 import re
 from collections.abc import Mapping, Sequence
-from copy import copy
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
@@ -74,8 +73,8 @@ class InForce:
     """An active network fault.
 
     Attributes:
-        file_names: the fault's names in the exported scenario. There are several if a scenario
-            needs several message filter rules to express the fault.
+        file_names: the fault's name in the exported scenario. It is empty if no step can
+            express the fault.
         is_outside: whether a Docker command caused it, rather than a command of this run.
     """
 
@@ -474,31 +473,10 @@ def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
         raise Refusal(409, f"A fault named {name!r} is already active.")
     named = replace(cut, name=name)
     step = replace(order.step, action=named)
-    # A scenario allows only one cut of each kind at a time, so a second cut of the same kind is
-    # exported as message filter rules.
+    # In the exported scenario, only a second cut of the same kind needs a name.
     alone = all(cut.fault not in fault.file_names for fault in situation.in_force.values())
-    return [Order(step, order.file if alone else _as_rules(named, situation.members))]
-
-
-def _as_rules(cut: do.Cut, members: tuple[str, ...]) -> tuple[Mapping[str, Any], ...]:
-    """Return ``cut_one_way`` steps that block both directions of exactly the cut's links."""
-    pairs = set(map(frozenset, cut.pairs(members)))
-    rules: list[dict[str, Any]] = []
-    # A node that is alone in the first group goes first, so that an isolation needs only two rules.
-    for node in sorted(members, key=lambda member: (member,) not in cut.groups[:1]):
-        peers = [peer for peer in members if {node, peer} in pairs]
-        if not peers:
-            continue
-        pairs -= {frozenset((node, peer)) for peer in peers}
-        name = f"{cut.name} at {node}" if rules else cut.name
-        out: dict[str, Any] = {"name": name, "from": node}
-        back: dict[str, Any] = {"name": f"{name} back", "to": node}
-        if len(peers) < len(members) - 1:
-            out["to"] = peers[0] if len(peers) == 1 else peers
-            # A shared list would be written as a YAML alias.
-            back["from"] = copy(out["to"])
-        rules += out, back
-    return tuple({"cut_one_way": rule} for rule in rules)
+    written = (steps.write_step(step, Names(situation.members, ())),)
+    return [Order(step, order.file if alone else written)]
 
 
 def _heal(order: Order, heal: do.Heal, situation: Situation) -> Order:

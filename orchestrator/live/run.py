@@ -580,12 +580,7 @@ class LiveRun(Runner):
         """Record a change from outside the lab like a command."""
         if order.file:
             notes = self._recorder.notes
-            command = order.file[0]
-            action = order.step.action
-            if isinstance(action, do.Cut):
-                # A second cut is exported as two one-way cuts, which would mislead in the title.
-                command = {"cut": list(action.pairs(self._cluster.members)[0])}
-            notes.name(command)
+            notes.name(order.file[0])
             if order.file[0].keys() & {"start", "resume", "heal"}:
                 # The progress so far may be due to this repair, so a replay cannot wait for it yet.
                 notes.steps += map(dict, order.file)
@@ -608,10 +603,8 @@ class LiveRun(Runner):
             case NewDisk(node=node):
                 self._armed.discard(node)
             case do.Cut() | do.GateRule() as fault:
-                steps = [next(iter(step.items())) for step in order.file]
-                names = [
-                    rule["name"] if isinstance(rule, Mapping) else verb for verb, rule in steps
-                ]
+                unnamed = fault.fault if isinstance(fault, do.Cut) else fault.name
+                names = [step.get("name", unnamed) for step in order.file]
                 in_force[fault.name] = InForce(fault, tuple(names))
             case do.Heal(names=names):
                 for name in names or tuple(in_force):

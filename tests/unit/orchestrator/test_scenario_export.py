@@ -167,40 +167,14 @@ def second_cut(cut: do.Cut, argument: Any, members: tuple[str, ...] = FIVE) -> c
     return order
 
 
-class TestSecondCut:
-    @given(st.lists(st.lists(st.sampled_from(FIVE), min_size=1, unique=True).map(tuple)))
-    @example([("n1", "n2", "n3"), ("n3", "n4", "n5")])
-    def test_any_kind_is_exported_as_rules_for_exactly_its_links(
-        self, groups: list[tuple[str, ...]]
-    ) -> None:
-        cut = do.Cut("bridge", "bridge", tuple(groups))
-        names = Names(FIVE, ("live-1",), False)
-        steps = list(second_cut(cut, "n3").file)
-        assert "&" not in as_yaml({"steps": steps}), "a reader should not meet YAML aliases"
-        rules = [read_step(step, names).action for step in steps]
-        blocked = [way for rule in rules for way in rule.ways(FIVE)]
-        assert sorted(blocked) == sorted(
-            way for a, b in cut.pairs(FIVE) for way in [(a, b), (b, a)]
-        )
-        assert all(rule.loses_all for rule in rules)
-        assert len({rule.name for rule in rules}) == len(rules)
-
-    @pytest.mark.parametrize(
-        ("argument", "name"), [("n3", "bridge n3"), (["n4", "n2"], "bridge n4-n2")]
-    )
-    def test_any_kind_is_named_after_its_argument(self, argument: Any, name: str) -> None:
-        cut = do.Cut("bridge", "bridge", (FIVE[:3], FIVE[2:]))
-        assert second_cut(cut, argument).step.action.name == name
-
-    @pytest.mark.parametrize("members", [FIVE, FIVE[:2]])
-    def test_isolation_is_exported_as_two_rules(self, members: tuple[str, ...]) -> None:
-        assert second_cut(do.Cut.isolation("isolate", "n2", members), "n2", members).file == (
-            {"cut_one_way": {"name": "isolate n2", "from": "n2"}},
-            {"cut_one_way": {"name": "isolate n2 back", "to": "n2"}},
-        )
-
-    def test_link_is_exported_as_two_rules(self) -> None:
-        assert second_cut(do.Cut.link("cut", "n4", "n2", FIVE), ["n4", "n2"]).file == (
-            {"cut_one_way": {"name": "cut n2-n4", "from": "n2", "to": "n4"}},
-            {"cut_one_way": {"name": "cut n2-n4 back", "to": "n2", "from": "n4"}},
-        )
+@pytest.mark.parametrize(
+    ("cut", "argument", "name"),
+    [
+        (do.Cut.isolation("isolate", "n2", FIVE), "n2", "isolate n2"),
+        (do.Cut.link("cut", "n4", "n2", FIVE), ["n4", "n2"], "cut n2-n4"),
+    ],
+)
+def test_second_cut_is_exported_with_its_name(cut: do.Cut, argument: Any, name: str) -> None:
+    order = second_cut(cut, argument)
+    assert order.file == ({cut.fault: argument, "name": name},)
+    assert read_step(order.file[0], Names(FIVE, ())) == order.step
