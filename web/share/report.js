@@ -6,6 +6,7 @@
 
 import { ownFile } from "../recipe/own_code.js";
 import { diskCondition, isStateGone } from "../log/disk_conditions.js";
+import { withEarlierState } from "../log/earlier_state.js";
 import { standingOf } from "../log/verdict.js";
 import { NO_BALLOT, equal, lineId } from "../log/lines.js";
 import { bundled, narrate } from "../log/narration.js";
@@ -147,7 +148,7 @@ ${(timeline.why.get(at) ?? []).map((why) => markup`<br><span class="small"><stro
 
 /** @param {Reported} about @param {number} at */
 async function acceptors({ timeline, instance }, at) {
-  const state = await wholeState(timeline, at, instance);
+  const state = withEarlierState(timeline, await wholeState(timeline, at, instance), instance);
   const name = timeline.instances.length > 1 ? (timeline.instanceNames.get(instance) ?? String(instance)) : "";
   return markup`<section><h2>${words.acceptors(momentText(timeline, at), name)}</h2>
 <table><thead>

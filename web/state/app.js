@@ -104,6 +104,7 @@ export const FIRST = {
     showsAll: false, // whether other operations are shown beside conflicting ones
     /** @type {string | null} */ storeNode: null, // whose store is shown; null for the node that has applied the most
     keyFilter: "", // the text that the store's listed keys contain
+    keyPage: 0, // the page of the store's keys; 0 has the newest
   },
 };
 /** @typedef {typeof FIRST} App */

@@ -13,8 +13,6 @@ import { shown } from "./labels.js";
 import { momentOf, viewOf } from "./moment.js";
 import { operationWords as words } from "./words.js";
 
-/** @typedef {App["operations"] & {keyPage?: number}} StoreChoices `keyPage` counts from 0, the newest keys */
-
 const MAX_ROW_COUNT = 8;
 const MAX_PAIR_COUNT = 2;
 
@@ -63,7 +61,7 @@ export function storeTable(app, acts) {
   const filter = isSearchable ? app.operations.keyFilter : "";
   const matches = [...(store?.model.entries.values() ?? [])].filter(({ name }) => name.includes(filter));
   const pageCount = Math.ceil(matches.length / MAX_ROW_COUNT);
-  const { keyPage = 0 } = /** @type {StoreChoices} */ (app.operations);
+  const { keyPage } = app.operations;
   // The store shrinks when keys are deleted or the cursor moves back.
   const page = Math.max(Math.min(keyPage, pageCount - 1), 0);
   const skippedCount = page * MAX_ROW_COUNT;
@@ -74,7 +72,7 @@ export function storeTable(app, acts) {
   const mayDiffer = run.findings.some(
     ({ at, entry }) => at <= moment && (entry?.rule === "L2" || entry?.rule === "L3"),
   );
-  /** @param {Partial<StoreChoices>} part */
+  /** @param {Partial<App["operations"]>} part */
   const set = (part) => acts.update((now) => ({ ...now, operations: { ...now.operations, ...part } }));
   const choose = (/** @type {Event} */ event) => {
     set({ storeNode: typed(event) });
