@@ -61,8 +61,8 @@ def test_the_sandbox_runs_the_answers_and_only_in_the_tab(browser, sandbox_addre
         page.reload()
         expect_verdict(page, "violated", timeout=STARTS_PYTHON_MS)
         expect(action(page, "edit-answers")).to_be_visible()
-        # Without the history entry's state, the URL is a link like anyone else's.
-        page.evaluate("history.replaceState(null, '')")
+        # Without the tab's saved runs, the URL is a link like anyone else's.
+        page.add_init_script("sessionStorage.clear()")
         page.reload()
         expect(action(page, "run-link")).to_be_visible()
         expect(page.locator("#ring")).to_have_count(0)

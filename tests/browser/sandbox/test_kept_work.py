@@ -185,6 +185,8 @@ def test_reload_keeps_the_branches_of_a_multi_paxos_run(visit):
     page.get_by_role("tab", name="Commands").click()
     fork(page, 2, "n2")
     before = names(page), fork_point(page), place(page)
+    # A browser may lose this state in a reload.
+    page.evaluate("addEventListener('beforeunload', () => history.replaceState(null, ''))")
     page.reload()
     expect(branches(page)).to_have_count(2)
     assert (names(page), fork_point(page), place(page)) == before
