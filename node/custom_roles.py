@@ -28,6 +28,7 @@ from paxos._exercises.source import (
 from paxos._exercises.texts import EXERCISES, method_hint
 from paxos._handler_errors import CHANGED_IN_PLACE, attribute_hint
 from paxos._own_classes import classes_by_role, override_problem
+from paxos._text import EncodingError
 
 IN_PLACE: Final = CHANGED_IN_PLACE
 _MODULE: Final = "_paxos_own_classes"
@@ -124,6 +125,8 @@ def raised(path: Path, error: BaseException, who: str, otherwise: str) -> BadCla
 def _read(path: Path) -> str:
     try:
         return decoded(path.read_bytes())
+    except EncodingError as error:
+        raise BadClass(f"{path.name}, line {error.line}: {error}.") from error
     except OSError as error:
         problem = f"{path} cannot be read: {error.strerror}."
         raise BadClass(f"{problem} {rename_advice(path)}".rstrip()) from error

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from orchestrator.utils.errors import LabError
+from paxos._text import decode_text
 
 _HEAD_BYTES: Final = 4096
 _DESCRIPTOR: Final = re.compile(r"/dev/std(out|err)|(/dev|/proc/[^/]+)/fd/\d+")
@@ -74,7 +75,7 @@ def _is_blank(path: Path) -> bool:
 
 def _head(path: Path) -> str:
     with path.open("rb") as file:
-        return file.read(_HEAD_BYTES).decode("utf-8-sig", "replace")
+        return decode_text(file.read(_HEAD_BYTES), "replace")
 
 
 def _is_scenario(path: Path) -> bool:

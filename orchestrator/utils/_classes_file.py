@@ -5,8 +5,6 @@ has started.
 """
 
 import hashlib
-import io
-import tokenize
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -14,6 +12,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import object_in
 from paxos._exercises.source import decoded, rename_advice
 from paxos._own_classes import FILE_LIMIT_BYTES
+from paxos._text import EncodingError
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,12 +45,8 @@ class ClassesFile:
         return {"name": self.name, "sha256": self.sha256, "text": self.text}
 
     def source(self) -> bytes:
-        """Return the text for writing to a file, in the encoding that it declares if it can."""
-        try:
-            encoding, _ = tokenize.detect_encoding(io.BytesIO(self.text.encode()).readline)
-            return self.text.encode(encoding)
-        except (SyntaxError, UnicodeError, LookupError):
-            return self.text.encode("utf-16")
+        """Return the text for writing to a file."""
+        return self.text.encode()
 
 
 def classes_field(classes: ClassesFile | None) -> dict[str, dict[str, str]]:
@@ -72,7 +67,7 @@ def read_snapshot(path: Path) -> ClassesFile:
     """Read a file without executing it.
 
     Raises:
-        LabError: the file is missing or too large.
+        LabError: the file is missing or too large, or its code cannot be decoded.
     """
     try:
         if not path.is_file():
@@ -88,4 +83,7 @@ def read_snapshot(path: Path) -> ClassesFile:
         raise LabError(
             f"{path} is larger than {FILE_LIMIT_BYTES // 1024} KiB; keep only your classes in it"
         )
-    return ClassesFile.of(path, data)
+    try:
+        return ClassesFile.of(path, data)
+    except EncodingError as error:
+        raise LabError(f"{path}, line {error.line}: {error}") from error

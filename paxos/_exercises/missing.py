@@ -13,7 +13,7 @@ from typing import Final
 
 from paxos._exercises.clashes import has_supplied_code
 from paxos._exercises.file import empty_exercises, role_classes, solved_names
-from paxos._exercises.source import decoded
+from paxos._exercises.source import roughly_decoded
 from paxos._exercises.statements import without_syntax_errors
 from paxos._exercises.texts import EXERCISES, Exercise, label
 
@@ -45,7 +45,7 @@ class Missing:
 def is_exercise_file(path: Path) -> bool:
     """Return whether a file has the supplied code of the exercises. It is not executed."""
     try:
-        text = decoded(path.read_bytes()) if path.is_file() else ""
+        text = roughly_decoded(path.read_bytes()) if path.is_file() else ""
         return has_supplied_code(ast.parse(without_syntax_errors(text)[0]))
     except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
         return False  # Loading the file will report the error.

@@ -3,32 +3,47 @@
 import __future__
 
 import ast
-import codecs
-import io
 import linecache
 import re
 import sys
-import tokenize
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
 from types import ModuleType
 from typing import Final
 
+from paxos._text import EncodingError, decode_text
+
 _INDENT: Final = re.compile(r"(?m)^[ \t\xa0]+")
+_COMMENT_OR_STRING: Final = re.compile(
+    r"""
+    \#.*
+    | ^[ \t]* r? (?P<docstring>"{3}|'{3}) [\s\S]*? (?P=docstring)
+    | (?P<string> (?P<long>"{3}|'{3}) [\s\S]*? (?P=long) | "(?:\\.|[^"\n])*"? | '(?:\\.|[^'\n])*'? )
+    """,
+    re.MULTILINE | re.VERBOSE,
+)
 
 
 def decoded(data: bytes) -> str:
-    """Return a file's text with Unix line endings, also if it is in one of Windows' encodings."""
+    """Return the text of a file that is to be run.
+
+    Raises:
+        EncodingError: bytes outside comments and docstrings are invalid. Replacing them could
+            change what the code does.
+    """
     try:
-        if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-            encoding = "utf-16"
-        else:
-            encoding, _ = tokenize.detect_encoding(io.BytesIO(data).readline)
-        text = data.decode(encoding)
-    except (SyntaxError, UnicodeError, LookupError):
-        # Other encodings agree with this one on ASCII, so at most comments and strings differ.
-        text = data.removeprefix(codecs.BOM_UTF8).decode("cp1252", "replace")
-    return _with_usable_indentation(re.sub(r"\r\n?", "\n", text))
+        return _with_usable_indentation(decode_text(data))
+    except EncodingError:
+        text = roughly_decoded(data)
+        code = _COMMENT_OR_STRING.sub(r"\g<string>", text)
+        if "\N{REPLACEMENT CHARACTER}" in code:
+            raise
+        return text
+
+
+def roughly_decoded(data: bytes) -> str:
+    """Return a file's text with invalid bytes replaced, which is enough to tell what it holds."""
+    return _with_usable_indentation(decode_text(data, "replace"))
 
 
 def _with_usable_indentation(text: str) -> str:

@@ -1,6 +1,5 @@
 """``paxos-lab check`` for a history of registers in Jepsen's format."""
 
-import codecs
 import re
 from collections.abc import Sequence
 from contextlib import suppress
@@ -11,8 +10,9 @@ from orchestrator.console.spinner import waiting
 from orchestrator.results._latest import store_histories
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
+from orchestrator.utils.text_io import read_text
 from orchestrator.utils.wrapping import text_width, wrapped
-from paxos._limits import LimitError, read_bytes
+from paxos._text import decode_text
 from paxos.checker import OK, UNKNOWN, VIOLATED
 from paxos.checker._multi.summary import counted
 from paxos.checker._registers import History, Result, Violation, check_history
@@ -45,13 +45,8 @@ def _is_history(path: Path) -> bool:
             return True
         if path.is_file():
             with path.open("rb") as file:
-                return bool(_BEGINNING.match(_decoded(file.read(_HEAD_BYTES))))
+                return bool(_BEGINNING.match(decode_text(file.read(_HEAD_BYTES), "replace")))
     return False
-
-
-def _decoded(data: bytes) -> str:
-    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    return data.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace")
 
 
 def check_history_file(path: Path, *, as_json: bool) -> int:
@@ -85,11 +80,9 @@ def _checked(path: Path) -> dict[str, Any]:
     """Check one history, and return the result in the form of ``--json``."""
     with waiting("Checking the history ..."):
         try:
-            history = from_edn(_decoded(read_bytes(path, _MAX_BYTES)))
+            history = from_edn(read_text(path, _MAX_BYTES))
         except FormatError as error:
             raise LabError(f"{path}, {error}") from error
-        except (LimitError, OSError) as error:
-            raise LabError(f"cannot read {path}: {error}") from error
         result = check_history(history)
     verdict, sentence = _verdict(history, result)
     return _as_json(history, result) | {"verdict": verdict, "summary": sentence}

@@ -27,6 +27,7 @@ from paxos._exercises.missing import Missing
 from paxos._exercises.source import cache_lines, decoded, rename_advice
 from paxos._exercises.statements import Skipped
 from paxos._exercises.texts import Exercise
+from paxos._text import EncodingError
 from paxos.sandbox._checks import Check
 from paxos.sandbox._grading.added_arguments import UnknownArguments
 from paxos.sandbox._grading.attribution import CheckerError, checker_error
@@ -45,8 +46,11 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
     sys.argv = [path.name]
     try:
         text = decoded(path.read_bytes())
-    except OSError as error:
-        sentence = f"{path} cannot be read: {error.strerror}. {rename_advice(path)}".rstrip()
+    except (OSError, EncodingError) as error:
+        if isinstance(error, EncodingError):
+            sentence = f"{path.name}, line {error.line}: {error}."
+        else:
+            sentence = f"{path} cannot be read: {error.strerror}. {rename_advice(path)}".rstrip()
         for part in parts:
             publish(folder, part, asdict(ExerciseResult(Outcome.UNUSABLE, sentence=sentence)))
         return

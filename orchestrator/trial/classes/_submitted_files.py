@@ -15,7 +15,7 @@ from typing import Final
 import paxos
 from orchestrator.utils.paths import PROJECT
 from paxos._exercises.file import has_empty_body
-from paxos._exercises.source import decoded
+from paxos._exercises.source import roughly_decoded
 from paxos._exercises.statements import without_syntax_errors
 from paxos._exercises.texts import EXERCISES
 
@@ -139,7 +139,8 @@ def may_have_other_answers(file: SubmittedFile, known: Collection[str]) -> bool:
 def _classify(name: str, data: bytes) -> tuple[Kind, frozenset[str], str]:
     """Return a file's kind, the exercises that it may answer, and its code if it can be graded."""
     with warnings.catch_warnings(action="ignore"):  # They would be about the student's code.
-        text = None if is_archive(name) or len(data) > _SIZE_LIMIT_BYTES else decoded(data).strip()
+        is_opaque = is_archive(name) or len(data) > _SIZE_LIMIT_BYTES
+        text = None if is_opaque else roughly_decoded(data).strip()
         # A PDF file may consist of ASCII characters.
         if text is None or "\0" in text or text.startswith("%PDF"):
             is_code = is_python_file(name) or is_archive(name) or name.lower().endswith(".ipynb")

@@ -19,7 +19,13 @@ from paxos._exercises.texts import EXERCISES
 from paxos.sandbox import border
 from tests.support.core import submissions
 from tests.support.core.exercise_answers import HARMLESS, OTHER_STYLE, STALLING
-from tests.support.core.submissions import LACKING, SAVED, with_answers, write_submissions
+from tests.support.core.submissions import (
+    LACKING,
+    LEGACY_NAME,
+    SAVED,
+    with_answers,
+    write_submissions,
+)
 from tests.support.paths import ROOT
 from tests.support.thorough import if_thorough
 
@@ -102,6 +108,7 @@ def test_every_file_of_a_class_gets_its_row(lab, tmp_path):
         "exits at once": ("raise SystemExit", [e] * 5),
         "killed at once": ("import os; os.kill(os.getpid(), 9)", [e] * 5),
         "=1+1 José": ("def (", [e] * 5),
+        "Windows-1251": (LEGACY_NAME, [e] * 5),
         "blank": ("", [m] * 5),
         "no answers": (NO_ANSWERS, [m] * 5),
     }

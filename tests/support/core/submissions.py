@@ -50,6 +50,8 @@ SAVED = {
     "UTF-16": RIGHT.replace("\n", "\r\n").encode("utf-16"),
     "cp1252 on line 1": f"# José\n{RIGHT}".encode("cp1252"),
     "cp1252 at the end": f"{RIGHT}# José\n".encode("cp1252"),
+    "cp1251 in a docstring": f'"""Ответы\n# студента."""\n{RIGHT}'.encode("cp1251"),
+    "UTF-16, no BOM, CR": RIGHT.replace("\n", "\r").encode("utf-16-be"),
     "wrong declaration": f"# coding: ascii\n{RIGHT}# José\n".encode(),
     "docstring on line 1": f'"""By a student."""\n{RIGHT}'.encode(),
     "import on line 1": f"import math\n{RIGHT}".encode(),
@@ -59,6 +61,8 @@ SAVED = {
     "no-break spaces": RIGHT.replace("\n    def", "\n\xa0\xa0\xa0\xa0def").encode(),
 }
 """The right answers, in the forms in which people save them."""
+LEGACY_NAME = f"{RIGHT}число = 1\n".encode("cp1251")
+"""The right answers, and a name that is not valid UTF-8."""
 
 ACCEPT_THROUGH_PREPARE = """\
 def on_accept(self, source, message):

@@ -6,7 +6,8 @@ import pytest
 
 from node import custom_roles
 from orchestrator.trial.classes._answers import AnswerGuard
-from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils._classes_file import ClassesFile, read_snapshot
+from orchestrator.utils.errors import LabError
 from paxos._exercises.file import fill_in, skeleton
 from paxos._exercises.missing import is_exercise_file, missing_exercises
 from paxos._exercises.texts import EXERCISES
@@ -96,6 +97,17 @@ def test_file_as_people_save_it_has_all_answers_also_as_a_snapshot(path, form):
         assert not missing_in(path, content)
         assert is_exercise_file(path)
         assert "line" in custom_roles.place_of(path, custom_roles.load(path)["acceptor"])
+
+
+@pytest.mark.parametrize("code", ["число = 1", 'x = "# лиц"', "x = '''\nлиц'''", r"x = '\'# лиц'"])
+def test_legacy_text_outside_comments_is_an_error_that_names_the_encoding(path, code):
+    path.write_bytes(f"{code}\n{RIGHT}".encode("cp1251"))
+    assert is_exercise_file(path)
+    expected = rf"my_paxos\.py, line {len(code.splitlines())}: not valid UTF-8"
+    with pytest.raises(custom_roles.BadClass, match=expected):
+        custom_roles.load(path)
+    with pytest.raises(LabError, match=expected):
+        read_snapshot(path)
 
 
 def test_error_names_a_file_to_which_an_editor_added_txt(path):
