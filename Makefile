@@ -60,8 +60,7 @@ takes.compare-release := RELEASE SEED COUNT CASE JOBS
 takes.lock := UPGRADE
 # The variables above that a target passes on only in some cases.
 may_take.site := RUN
-may_take.fuzz := SEED JOBS
-may_take.explore := NODES DISK_FAULTS
+may_take.fuzz := JOBS
 may_take.up := WORLD
 may_take.down := WORLD
 may_take.state := INSTANCE
@@ -73,18 +72,33 @@ goals := $(or $(MAKECMDGOALS),$(.DEFAULT_GOAL))
 # Those of the variables $(2) that are on the command line, and that none of the targets $(1) takes.
 unused = $(foreach name,$(filter-out $(call taken_by,$(1)),$(2)),$(call if_given,$(name),$(name)))
 
-# If these targets ignored CLASSES or VARIANT, their verdict would be about other code.
-$(foreach target,$(filter demo scenarios explore variants bench,$(goals)),\
-	$(foreach name,$(call unused,$(target),CLASSES VARIANT),\
-	$(error `make $(target)` does not take $(name). Leave it out or use one of: $(call takers_of,$(name)))))
-# Other unused variables must not stop make, because scripts give the same ones to every target.
+# The variables that a target must not ignore. It would delete more than the user has asked for, or
+# its verdict would be about other code, other runs or another model.
+refuses.clean := WORLD PROTOCOL NODE
+refuses.demo := CLASSES VARIANT
+refuses.scenario-NAME := SEEDS
+refuses.scenarios := CLASSES VARIANT SEEDS
+refuses.check := RUNS
+refuses.fuzz := SEED
+refuses.explore := CLASSES NODES DISK_FAULTS
+refuses.variants := CLASSES
+refuses.bench := CLASSES VARIANT
+advice.clean := It deletes the disks of all nodes, of every world and protocol. Only NODES limits that
+advice.RUNS := Give one run with RUN
+advice.SEED := Use SEEDS=$(SEED)..$(SEED)
+advice.NODES := This model does not have that bound. Leave it out
+advice.DISK_FAULTS := $(advice.NODES)
+advice_for = $(or $(advice.$(1)),$(advice.$(2)),Leave it out or use one of: $(call takers_of,$(2)))
+$(foreach target,$(goals),\
+	$(foreach name,$(call unused,$(target),$(refuses.$(patsubst scenario-%,scenario-NAME,$(target)))),\
+	$(error `make $(target)` does not take $(name). $(call advice_for,$(target),$(name)))))
+# Other unused variables are harmless, and scripts give the same ones to every target.
 # A nested make cannot distinguish its own command line from that of its caller. So it warns only
 # about a variable that its target takes in another case.
-advice.SEED := $(if $(filter fuzz,$(goals)),; use SEEDS=$(SEED)..$(SEED))
 checked := $(if $(filter 0,$(MAKELEVEL)),$(call taken_by,$(table_targets)),\
 	$(sort $(foreach goal,$(goals),$(may_take.$(goal)))))
 $(foreach name,$(call unused,$(goals),$(checked)),\
-	$(warning warning: `make $(goals)` ignores $(name)=$($(name))$(advice.$(name))))
+	$(warning warning: `make $(goals)` ignores $(name)=$($(name))))
 
 # Each flag is passed only if its make variable is set; otherwise paxos-lab's default applies.
 nodes := $(if $(NODES),--nodes '$(NODES)')
@@ -154,7 +168,7 @@ fuzz: setup ## Fuzz (SEEDS= VARIANT= CLASSES= TIME= WORLD= PROTOCOL=)
 explore_bounds := $(call if_given,NODES, $(nodes))$(call if_given,DISK_FAULTS, --disk-faults '$(DISK_FAULTS)')
 .PHONY: explore
 explore: setup ## Run the model checker (MODEL= PROTOCOL= EXPLORE_ARGS=)
-	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)$(cluster_protocol)$(given_variant)$(if $(lacks_bounds),,$(explore_bounds))$(given_jobs)
+	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)$(cluster_protocol)$(given_variant)$(explore_bounds)$(given_jobs)
 
 .PHONY: variants
 variants: setup ## Check that each broken variant is caught (PROTOCOL=)

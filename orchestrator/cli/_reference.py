@@ -26,9 +26,19 @@ shortcuts. Every command takes `-h` or `--help`, and `paxos-lab --version` print
 
 `make` passes a variable such as `NODES=3` on as the option of the same name. If no given target \
 uses a variable on its command line, `make` prints a warning and continues; called by another \
-`make`, it omits the warning. The exceptions are `CLASSES` and `VARIANT`: `demo`, `scenarios`, \
-`explore`, `variants` and `bench` fail if they get one that they cannot use, because they would \
-run other code than you asked for.
+`make`, it omits the warning. A target fails instead if it would delete more than you asked for, or \
+check something else:
+
+| Target | Fails with |
+|---|---|
+| `clean` | `WORLD`, `PROTOCOL`, `NODE` |
+| `demo`, `bench` | `CLASSES`, `VARIANT` |
+| `scenario-NAME` | `SEEDS` |
+| `scenarios` | `CLASSES`, `VARIANT`, `SEEDS` |
+| `check` | `RUNS` |
+| `fuzz` | `SEED`, in the simulator |
+| `explore` | `CLASSES`; `NODES` or `DISK_FAULTS`, if the model does not have that bound |
+| `variants` | `CLASSES` |
 
 ## Shared options
 

@@ -19,7 +19,11 @@ VARIABLES = sorted(set(re.findall(r"\$\(([A-Z_]+)\)", MAKEFILE)) - INTERNAL)
 RELEASED = json.loads((ROOT / "tests/released/interface.json").read_bytes())["make"]
 REFUSED = {
     "demo": {"CLASSES", "VARIANT"},
-    "scenarios": {"CLASSES", "VARIANT"},
+    "scenario-basic": {"SEEDS"},
+    "scenarios": {"CLASSES", "VARIANT", "SEEDS"},
+    "clean": {"WORLD", "PROTOCOL", "NODE"},
+    "check": {"RUNS"},
+    "fuzz": {"SEED"},
     "bench": {"CLASSES", "VARIANT"},
     "explore": {"CLASSES"},
     "variants": {"CLASSES"},
@@ -74,10 +78,8 @@ def test_target_passes_on_warns_about_or_refuses_each_variable(target):
         if done.stderr:
             assert warned_about(done) == [variable]
             assert done.stdout == plain.stdout
-            # Only real nodes have a seed of their own; see the cases below.
-            if (target, variable) != ("fuzz", "SEED"):
-                assert flag_of(variable) not in flags
-                assert variable not in released
+            assert flag_of(variable) not in flags
+            assert variable not in released
         else:
             added = set(done.stdout.split()) - set(plain.stdout.split())
             assert added, variable
@@ -91,15 +93,10 @@ def test_target_passes_on_warns_about_or_refuses_each_variable(target):
         ("down WORLD=sim", "down", "WORLD"),
         ("down WORLD=local VARIANT=x CLASSES=x.py", "down --world local", "CLASSES VARIANT"),
         ("up WORLD=sim", "up", "WORLD"),
-        ("clean WORLD=local", "clean", "WORLD"),
         ("demo WORLD=local", "demo", "WORLD"),
-        ("fuzz SEED=3 JOBS=2", "fuzz --jobs 2", "SEED"),
-        ("fuzz WORLD=sim SEED=3", "fuzz", "SEED"),
+        ("fuzz JOBS=2", "fuzz --jobs 2", ""),
         ("fuzz WORLD=local SEED=3 JOBS=2", "fuzz --world local --seed 3", "JOBS"),
         ("explore NODES=3 DISK_FAULTS=1", "explore --nodes 3 --disk-faults 1", ""),
-        ("explore NODES=3 PROTOCOL=multi", "explore --protocol multi", "NODES"),
-        ("explore NODES=3 EXPLORE_ARGS=--protocol=multi", "explore --protocol=multi", "NODES"),
-        ("explore DISK_FAULTS=1 MODEL=messages", "explore messages", "DISK_FAULTS"),
         ("site RUN=latest", "site --run latest", ""),
         ("site RUN=logs/latest/", "site --run latest", ""),
         ("site RUN=../other/run", "site", "RUN"),
@@ -116,6 +113,7 @@ def test_variable_that_the_command_would_reject_is_left_out(words, arguments, ig
     [
         ("up", "VARIANT DISK_FAULTS WORLD"),
         ("down", "WORLD PROTOCOL"),
+        ("clean", "WORLD PROTOCOL"),
         ("explore", "CLASSES VARIANT NODES DISK_FAULTS JOBS"),
         ("fuzz", "SEED JOBS"),
         ("variants", "VARIANT JOBS"),
@@ -136,10 +134,22 @@ def test_one_of_several_goals_may_take_a_variable():
     assert "--step" not in up
 
 
-def test_no_goal_checks_the_built_in_code_in_place_of_the_given_classes():
+@pytest.mark.parametrize(
+    ("words", "refused"),
+    [
+        ("fuzz explore CLASSES=mine.py", "CLASSES"),
+        ("down clean FORCE=1 WORLD=local", "WORLD"),
+        ("fuzz WORLD=sim SEED=3", "SEED"),
+        ("explore PROTOCOL=multi NODES=5", "NODES"),
+        ("explore EXPLORE_ARGS=--protocol=multi NODES=5", "NODES"),
+        ("explore MODEL=messages DISK_FAULTS=1", "DISK_FAULTS"),
+    ],
+)
+def test_no_goal_runs_if_one_would_delete_or_check_something_else(words, refused):
     for level in "01":
-        done = make("fuzz explore CLASSES=mine.py", MAKELEVEL=level)
+        done = make(words, MAKELEVEL=level)
         assert (done.returncode, done.stdout) == (2, "")
+        assert f"does not take {refused}." in done.stderr
 
 
 def test_nested_make_accepts_the_variables_of_its_caller():
@@ -150,10 +160,7 @@ def test_nested_make_accepts_the_variables_of_its_caller():
 @pytest.mark.parametrize(
     ("words", "ignored"),
     [
-        ("fuzz SEED=7", "SEED"),
         ("fuzz WORLD=local JOBS=2", "JOBS"),
-        ("explore PROTOCOL=multi NODES=5", "NODES"),
-        ("explore MODEL=messages DISK_FAULTS=1", "DISK_FAULTS"),
         ("up WORLD=sim", "WORLD"),
         ("site RUN=../other/run", "RUN"),
         ("state RECORDS=n1 INSTANCE=2", "INSTANCE"),
