@@ -274,7 +274,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
     with Loading():
         from orchestrator.cli.commands._history import check_history_file, history_file
         from orchestrator.console.spinner import waiting
-        from orchestrator.results._latest import latest_run, newer_unfinished_run
+        from orchestrator.results._latest import is_idle, latest_run, newer_unfinished_run
         from orchestrator.results._truncated import as_truncated, is_truncated
         from orchestrator.utils._classes_file import classes_of_run
         from orchestrator.utils._permissions import read_problem
@@ -300,6 +300,13 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
             "`make down`, or give the path of a log"
         )
     if newer := newer_unfinished_run(given[0]):
+        # A scenario on local processes leaves an idle live run, which the user does not mean.
+        if not path and not is_idle(newer):
+            raise LabError(
+                f"the newest run, {Places.shown(newer)}, is still open or was aborted. End a live "
+                "run with `make down`, or give the path of the run to check. The last one that "
+                f"finished is {Places.shown(link.resolve())}"
+            )
         print(
             "Warning: this checks an older run. The newest run is still open or was aborted:\n"
             f"  {Places.shown(newer)}",

@@ -7,6 +7,7 @@ from typing import Final
 _STAMP: Final = re.compile(r"\d{8}-\d{6}(?=-)")
 _STORE_TRIAL: Final = "-try-kv-"
 """Marks the name of a run of ``try --kv``. Such a run has no verdict file and is never linked."""
+_ACTIVITY: Final = re.compile(rb'"event":"(propose_received|commands_received|fault_applied)"')
 
 
 def store_histories(run: Path) -> list[Path]:
@@ -42,3 +43,12 @@ def newer_unfinished_run(link: Path) -> Path | None:
         if _STORE_TRIAL not in folder.name
     ]
     return max(newer)[1] if newer else None
+
+
+def is_idle(run: Path) -> bool:
+    """Return whether an unfinished run has logged neither a client request nor a fault."""
+    try:
+        with (run / "events.jsonl").open("rb") as events:
+            return not any(map(_ACTIVITY.search, events))
+    except FileNotFoundError:
+        return True

@@ -9,6 +9,8 @@ from orchestrator.cli.main import app
 from orchestrator.live._not_sent import was_not_sent
 from orchestrator.results._latest import newer_unfinished_run
 from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import HOME_VARIABLE
 from orchestrator.web.security import sentence
 from paxos.scenario.verbs import VERBS
 
@@ -40,6 +42,21 @@ def test_help_is_not_taken_for_heal():
     output = CliRunner().invoke(app, ["help"]).output
     assert "COMMAND --help" in output
     assert "heal" not in output
+
+
+@pytest.mark.parametrize("event", ["propose_received", "commands_received", "fault_applied"])
+def test_check_does_not_pass_an_older_run_in_place_of_an_active_one(tmp_path, event):
+    runner = CliRunner(env={HOME_VARIABLE: str(tmp_path)})
+    assert runner.invoke(app, "scenario basic --world sim --seed 1").exit_code == 0
+    live = tmp_path / "logs" / "29990101-000000-live"
+    live.mkdir()
+    (live / "events.jsonl").write_text('{"v":1,"event":"run_started"}\n')
+    assert runner.invoke(app, "check").exit_code == 0
+    (live / "events.jsonl").write_text(f'{{"v":1,"event":"{event}"}}\n')
+    error = runner.invoke(app, "check").exception
+    assert isinstance(error, LabError)
+    assert live.name in str(error)
+    assert runner.invoke(app, ["check", str(tmp_path / "logs" / "latest")]).exit_code == 0
 
 
 def test_newer_run_is_reported_until_it_has_a_verdict(tmp_path):
