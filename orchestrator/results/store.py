@@ -74,6 +74,8 @@ def _read(folder: Path) -> KeptRun:
     if is_store_trial(folder):
         table = {"scenario": SCENARIO}
         verdict = {"verdict": store_trial_verdict(folder)}
+    elif is_of_another_run(verdict, table):
+        verdict = {"verdict": "unknown"}
     safety = SAFETY.get(str(verdict.get("verdict")), UNFINISHED)
     expectations = verdict.get("expectations")
     if safety == "held" and isinstance(expectations, list):
@@ -89,6 +91,17 @@ def _read(folder: Path) -> KeptRun:
         begun_s = int(folder.stat().st_mtime)
     size = sum(path.stat().st_size for path in folder.rglob("*") if path.is_file())
     return KeptRun(folder.name, str(table.get("scenario", "")), safety, begun_s, size)
+
+
+def is_of_another_run(verdict: Mapping[str, Any], table: Mapping[str, Any]) -> bool:
+    """Return whether a ``verdict.json`` and a ``run.json`` describe different runs.
+
+    A field that one of them lacks is no evidence, because another program may have written it.
+    """
+    return any(
+        verdict.get(field) and table.get(field) and verdict[field] != table[field]
+        for field in ("run", "scenario", "world")
+    )
 
 
 def is_partly_judged(verdict: Mapping[str, Any]) -> bool:

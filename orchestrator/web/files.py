@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from starlette.responses import FileResponse, PlainTextResponse, Response
 
-from orchestrator.results.store import is_partly_judged
+from orchestrator.results.store import is_of_another_run, is_partly_judged
 from orchestrator.utils import json_io
 from orchestrator.utils.paths import PROJECT
 
@@ -147,6 +147,8 @@ def _contents(folder: Path) -> tuple[int, list[str]]:
 def _entry(folder: Path, files: list[str]) -> dict[str, Any]:
     run = _summary(folder / "run.json") if "run.json" in files else {}
     verdict = _summary(folder / "verdict.json") if "verdict.json" in files else {}
+    if is_of_another_run(verdict, run):
+        verdict = {"verdict": "unknown"}
     result = _text(verdict, "verdict")
     return {
         "run": folder.name,

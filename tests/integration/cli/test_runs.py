@@ -11,6 +11,7 @@ from orchestrator.__main__ import app, main
 from orchestrator.results.staging import held
 from orchestrator.results.store import kept_runs
 from orchestrator.utils.paths import HOME_VARIABLE
+from orchestrator.web.files import list_runs
 from tests.support.fakes import pretend_disk_of_windows
 
 OLD, NEW, LIVE = "20260101-120000-basic", "20260102-120000-duel", "20260103-120000-tour"
@@ -54,6 +55,18 @@ def test_runs_are_listed_newest_first_with_their_verdicts(logs: Path) -> None:
     assert len(rows) == 4
     entries = json.loads(call(logs, "--json", OLD)[1])
     assert [(entry["run"], entry["scenario"]) for entry in entries] == [(OLD, "basic")]
+
+
+@pytest.mark.parametrize(("named", "listed"), [(OLD, ("held", "ok")), (NEW, ("unknown",) * 2)])
+def test_lists_show_a_verdict_only_for_its_own_run(logs: Path, named, listed) -> None:
+    (logs / OLD / "events.jsonl").touch()
+    (logs / OLD / "run.json").write_text(json.dumps({"run": OLD}), "utf-8")
+    (logs / OLD / "verdict.json").write_text(json.dumps({"run": named, "verdict": "ok"}), "utf-8")
+    # A renamed run keeps its verdict.
+    (logs / OLD).rename(logs / f"{OLD}-kept")
+    (in_terminal,) = json.loads(call(logs, "--json", f"{OLD}-kept")[1])
+    (in_web_ui,) = list_runs(logs)
+    assert (in_terminal["verdict"], in_web_ui["verdict"]) == listed
 
 
 def test_run_is_removed_by_name_or_path(logs: Path) -> None:
