@@ -9,7 +9,6 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import median
 
-from orchestrator.admin.live_session import tell
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.local.cluster import LocalCluster
@@ -113,13 +112,10 @@ def _opened(
 ) -> Iterator[tuple[Cluster, Clients]]:
     cluster: Cluster
     if world == "docker":
-        from orchestrator.backends.docker import _container_code  # noqa: PLC0415
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
 
         protocol = containers_protocol(size) or SINGLE.name
         need_single("this benchmark", protocol, f"use {local_processes()}")
-        if outdated := _container_code.containers_warning(size):
-            tell(outdated, aside=True)
         cluster = DockerCluster(places, size)
     else:
         cluster = LocalCluster(Places(folder), size, keeps_disks=False)

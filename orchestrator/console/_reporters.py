@@ -72,7 +72,6 @@ class Reporter:
         self._status: Status | None = None
         self._has_input = True
         self._unavailable: Sequence[str] = ()
-        self._outdated = ""
 
     def fits(self, series: Series) -> bool:
         """Return whether this is the reporter for a series with its current options."""
@@ -116,12 +115,6 @@ class Reporter:
         self._series.say(
             f"Starting {node_count} temporary containers with {kind}, for this run only."
         )
-
-    def on_outdated_containers(self, warning: str) -> None:
-        """Warn that the containers run older code, unless that has already been said."""
-        if warning != self._outdated:
-            self._outdated = warning
-            self.warn(warning)
 
     def on_cluster_ready(self, repairs: Sequence[str], unavailable: Sequence[str]) -> None:
         """Report the repairs before a run, and any change in the nodes that cannot take part."""
@@ -220,9 +213,6 @@ class _SummaryReporter(VerdictReporter):
         if has_details and not series.is_demo:
             console.print()
         self._show_verdict(in_full=series.in_full, with_proof=True)
-        if self._outdated:
-            # Repeated, because the verdict is about that older code.
-            self.warn(self._outdated)
         if again is not None:
             report.whole(console, f"Again: {again}")
         else:

@@ -83,7 +83,7 @@ class ClusterCache:
 def _open_containers(
     places: Places, node_count: int, unsafe: Unsafe, reporter: Reporter
 ) -> Cluster:
-    from orchestrator.backends.docker import _container_code, _throwaway  # noqa: PLC0415
+    from orchestrator.backends.docker import _throwaway  # noqa: PLC0415
     from orchestrator.backends.docker import _tracked_cluster as tracked  # noqa: PLC0415
 
     cluster: tracked.TrackedCluster
@@ -93,8 +93,6 @@ def _open_containers(
     else:
         if not unsafe and containers_protocol(node_count) == MULTI.name:
             need_single("a single-decree scenario", MULTI.name, f"run it on {local_processes()}")
-        if warning := _container_code.containers_warning(node_count, unsafe):
-            reporter.on_outdated_containers(warning)
         layout = _throwaway.layout_for(node_count, unsafe)
         cluster = tracked.TrackedCluster(places, node_count, layout=layout)
     cluster.track()

@@ -15,10 +15,12 @@ import pytest
 from orchestrator.admin.live_client import run_owners
 from orchestrator.backends import _node_code
 from orchestrator.backends.docker.engine import layouts_of
+from orchestrator.cli.commands._current_code import need_current_code
 from orchestrator.harness._outside import player
 from orchestrator.harness.network import Network
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import read_scenario
+from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos.scenario import model as do
 from tests.support.docker_commands import User
@@ -221,17 +223,17 @@ class TestSingleDecree:
         )
         assert (result.failure, result.exit_code) == (None, 0)
 
-    def test_older_code_is_reported_also_for_a_renamed_container(self, user, monkeypatch, capsys):
+    def test_older_code_is_reported_also_for_a_renamed_container(self, user, monkeypatch):
         user.docker("rename n2 paxos-test-renamed")
         try:
             status = user.lab("status")
             assert (status["out"], status["faults"], status.get("warning")) == ([], [], None)
+            need_current_code("docker", 3)
             edited = {**_node_code.current_code(), "paxos/protocol/acceptor.py": "edited"}
             monkeypatch.setattr(_node_code, "current_code", lambda: edited)
             assert "acceptor.py" in user.lab("status")["warning"]
-            result, _ = run_disturbed(user, monkeypatch, {"propose": {"at": "n2", "value": "a"}})
-            assert result.exit_code == 0
-            assert capsys.readouterr().out.startswith("The nodes run older code")
+            with pytest.raises(LabError, match=r"acceptor\.py"):
+                need_current_code("docker", 3)
         finally:
             user.docker("rename paxos-test-renamed n2")
 

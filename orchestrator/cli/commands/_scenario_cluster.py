@@ -19,8 +19,10 @@ from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.selection import Choice, choose_world
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.cli.commands._current_code import need_current_code
 from orchestrator.harness.session import Session
 from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils._classes_warning import classes_warning
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils.errors import LabError
@@ -41,6 +43,9 @@ class Placement:
     Attributes:
         cluster: the running cluster that the options select. Without options, the current one.
         classes: the classes that the scenarios run. By default, those of that cluster.
+
+    Raises:
+        LabError: the scenarios would run that cluster's classes, whose file has since been edited.
     """
 
     def __init__(
@@ -59,6 +64,8 @@ class Placement:
         self.classes = classes
         if classes is None and self.cluster and all(map(_can_run_classes, scenarios)):
             self.classes = self.cluster.plan.classes
+            if self.classes and (outdated := classes_warning(self.classes, "")):
+                raise LabError(outdated)
 
     def throwaway_cluster(self, scenario: Scenario, node_count: int) -> DaemonPlan | None:
         """Return the running cluster with throwaway disks that a run uses, if any."""
@@ -68,7 +75,11 @@ class Placement:
         return plan if plan.unsafe and plan.node_count == node_count else None
 
     def borrow(self, plays: Sequence[tuple[Scenario, str, int]]) -> AbstractContextManager[None]:
-        """Free the running clusters that these runs use, as :func:`borrowed` does."""
+        """Free the running clusters that these runs use, as :func:`borrowed` does.
+
+        Raises:
+            LabError: the containers of one of them have older code.
+        """
         ordinary = []
         throwaway = None
         for scenario, world, count in plays:
@@ -76,6 +87,10 @@ class Placement:
                 throwaway = plan
             elif not needs_own_cluster(scenario):
                 ordinary.append((world, count))
+        for world, count in dict.fromkeys(ordinary):
+            need_current_code(world, count)
+        if throwaway:
+            need_current_code(throwaway.world, throwaway.node_count, Unsafe.live(throwaway.unsafe))
         return borrowed(self._places, ordinary, throwaway=throwaway)
 
     def choose(self, scenario: Scenario) -> Choice:

@@ -57,7 +57,7 @@ def show_demo_introduction(session: Session, node_count: int, *, is_multi: bool)
 
 def show_notices(notices: Sequence[str]) -> None:
     """Print each notice once, at every verbosity. Empty notices are left out."""
-    tell(*filter(None, dict.fromkeys(notices)), aside=True)
+    tell(*dict.fromkeys(notices), aside=True)
 
 
 def show_plan(session: Session, plan: Plan, seed: int | None) -> None:
@@ -66,11 +66,6 @@ def show_plan(session: Session, plan: Plan, seed: int | None) -> None:
         session.say(f"Seed {seed}.")
     for remark in dict.fromkeys(plan.remarks):
         session.say(remark)
-
-
-def show_outdated_warning(session: Session, warning: str) -> None:
-    """Repeat that the classes' file has changed, because the nodes ran the earlier version."""
-    paragraph(session.console, warning, "yellow")
 
 
 def show_classes_advice(session: Session, classes: ClassesFile) -> None:

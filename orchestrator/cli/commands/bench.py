@@ -12,6 +12,7 @@ import click
 from click.core import ParameterSource
 
 from orchestrator.admin.live_session import borrowed
+from orchestrator.cli.commands._current_code import need_current_code
 from orchestrator.cli.options import JSON
 from orchestrator.utils._option_hints import option
 from orchestrator.utils.paths import Places
@@ -112,6 +113,7 @@ def bench(
     size = int(nodes)
     sizes = [int(count) for count in _SIZES] if all_sizes else [size]
     plan = suite.Plan(world, sizes, decisions, burst_ms / 1000, size, rounds)
+    need_current_code(world, size)
     with borrowed(places, [(world, size)]):
         figures = suite.measure(places, plan, partial(_progress, hidden=as_json))
     if as_json:

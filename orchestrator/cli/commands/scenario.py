@@ -25,7 +25,6 @@ from orchestrator.scenarios._multi_catalog import broken_multi_names
 from orchestrator.scenarios.catalog import broken_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils._classes_file import ClassesFile
-from orchestrator.utils._classes_warning import classes_warning
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible
 from paxos.scenario import Scenario
@@ -84,8 +83,7 @@ def run_scenarios(
     plan = plan_runs(selected, placement, world, seed)
     # If no classes were given, the runs may use those of the current cluster.
     classes = placement.classes
-    outdated_warning = classes_warning(classes, "") if classes else ""
-    output.show_notices([*plan.notices, outdated_warning])
+    output.show_notices(plan.notices)
 
     is_single_run = len(plan.runs) == 1
     session = WarningSession(
@@ -114,8 +112,6 @@ def run_scenarios(
             repeat_command = output.repeat_command(names, counts, variant, seed, classes)
         exit_code = show_end(session, repeat_command)
         session.show_slips()
-        if outdated_warning and not as_json:
-            output.show_outdated_warning(session, outdated_warning)
 
     if classes is not None:
         output.show_classes_advice(session, classes)

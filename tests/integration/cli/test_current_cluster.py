@@ -15,14 +15,15 @@ from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
 from orchestrator.backends import selection
 from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends.base import Unsafe
-from orchestrator.backends.docker import _containers
+from orchestrator.backends.docker import _container_code, _containers
 from orchestrator.backends.local.cluster import LocalCluster
-from orchestrator.cli.commands import _scenario_cluster, steps
+from orchestrator.cli.commands import _scenario_cluster, bench, steps
 from orchestrator.cli.main import app
 from orchestrator.harness.session import Session
 from orchestrator.live import backend
 from orchestrator.live.terminal_api import SharedWorld
 from orchestrator.utils._classes_file import ClassesFile
+from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.web.live.proxy import Relay
 from tests.support.paths import ROOT
@@ -126,6 +127,7 @@ def lab(tmp_path, monkeypatch):
     for module in (selection, backend, _containers):
         monkeypatch.setattr(module, "containers_protocol", protocol)
     monkeypatch.setattr(_scenario_cluster, "borrowed", borrowed)
+    monkeypatch.setattr(_container_code, "containers_warning", lambda *_: "")
     monkeypatch.setattr(
         steps, "ensure_daemon", lambda _, plan: client_of(made.containers[plan.node_count])
     )
@@ -232,12 +234,48 @@ def test_other_classes_cannot_get_containers_while_those_of_up_have_the_names(la
     assert "`make down WORLD=docker NODES=5`" in str(result.exception)
 
 
-@pytest.mark.parametrize("words", ["scenario partition", "state", "logs"])
+@pytest.mark.parametrize("words", ["state", "logs"])
 def test_edit_after_up_is_reported(lab, capsys, words):
     lab.up("docker:classes")
     Path("mine.py").write_text("not Python")
     lab.run(words)
     assert "an earlier version of mine.py" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("world", WORLDS)
+def test_scenario_refuses_classes_that_were_edited_after_up(lab, world):
+    lab.up(f"{world}:classes")
+    Path("mine.py").write_bytes(SOURCE + b"\n")
+    for words in ("scenario partition", "scenarios"):
+        error = CliRunner().invoke(app, words).exception
+        assert isinstance(error, LabError)
+        assert "mine.py" in str(error)
+    assert lab.scenario("partition --classes mine.py") == "local 5 new mine.py"
+
+
+@pytest.mark.parametrize(
+    ("up", "words"),
+    [
+        ("docker:plain", "scenario partition"),
+        ("docker:plain", "scenarios"),
+        ("docker:plain", "bench --world docker --nodes 5"),
+        ("docker:classes", "scenario partition"),
+    ],
+)
+def test_containers_with_older_code_are_refused_before_their_live_run_ends(
+    lab, monkeypatch, up, words
+):
+    def warning(node_count, unsafe):
+        return "older" if (node_count, unsafe) == (5, Unsafe.live(PLANS[up].unsafe)) else ""
+
+    lab.up(up)
+    monkeypatch.setattr(_container_code, "containers_warning", warning)
+    assert lab.scenario("partition --world local").startswith("local 5")
+    for module in (_scenario_cluster, bench):
+        monkeypatch.setattr(module, "borrowed", lambda *_, **__: pytest.fail("borrowed"))
+    error = CliRunner().invoke(app, words).exception
+    assert isinstance(error, LabError)
+    assert str(error).startswith("older")
 
 
 def test_state_reads_the_disks_of_the_last_cluster_after_it_has_stopped(lab):

@@ -49,6 +49,8 @@ def test_scenario_runs_the_classes_of_up_on_their_disks(tmp_path):
         terminal.done(f"up --world local --classes {file}")
         terminal.done("propose n1 fig")
         file.write_text(MISSPELT)
+        assert "an earlier version of mine.py" in terminal.done("scenario partition", 2)
+        file.write_text(RIGHT)
         verdict = "This verdict is about your classes in mine.py"
         printed = terminal.done("scenario partition")
         assert f"events. {verdict}" in printed
@@ -61,5 +63,6 @@ def test_scenario_runs_the_classes_of_up_on_their_disks(tmp_path):
         assert "'fig'" in state
         assert "instance 2" in state
         assert "'fig' is chosen" in terminal.done("propose n2 plum --instance 1")
+        assert "still open" in terminal.done("check", 2)
         assert verdict in terminal.done("down")
     assert not (tmp_path / "state/local/5").exists()
