@@ -1,6 +1,5 @@
 """A YAML loader with limits on size, nesting and aliases; see ``docs/reference/limits.md``."""
 
-from collections.abc import Callable
 from typing import Any, Final
 
 from ruamel.yaml import YAML
@@ -14,12 +13,12 @@ from paxos._limits import how_to_raise, scaled
 FILE_BYTES: Final = 16 << 20
 _LINE_CHARACTERS: Final = 1_000_000
 _SEPARATOR_COUNT: Final = 300_000
-DEPTH: Final = 64
+_DEPTH: Final = 64
 _ALIASED_ENTRIES: Final = 100_000
 
 _SEPARATORS: Final = ("\n", ",", "[", "{", "- ", "? ")
 """Every entry follows one of these. Counting them is a thousand times faster than parsing."""
-TOO_DEEP: Final = f"the YAML is nested too deeply (more than {DEPTH} levels); use fewer levels"
+_TOO_DEEP: Final = f"the YAML is nested too deeply (more than {_DEPTH} levels); use fewer levels"
 
 
 class YamlLimitError(ValueError):
@@ -30,7 +29,7 @@ class YamlLimitError(ValueError):
         self.line = line
 
 
-class AliasBudget:
+class _AliasBudget:
     """The amount of data that aliases may still add."""
 
     def __init__(self) -> None:
@@ -52,23 +51,16 @@ class AliasBudget:
         )
 
 
-def entry_count(text: str) -> int:
-    """Return an upper bound on the number of lines and list entries, without parsing."""
-    return sum(map(text.count, _SEPARATORS))
-
-
-def load(
-    text: str, constructor: type | None = None, *, prescan: Callable[[str], None] | None = None
-) -> Any:
+def load(text: str, constructor: type | None = None) -> Any:
     """Parse YAML: into plain data, or with line numbers if given a round-trip ``constructor``.
 
-    ``prescan`` is called before parsing, if the text is within the limits on size.
+    The limits on size are applied before parsing, so a huge file is refused at once.
 
     Raises:
         YamlLimitError: the text exceeds a limit.
         YAMLError: it is not valid YAML.
     """
-    if entry_count(text) > (most := scaled(_SEPARATOR_COUNT)):
+    if sum(map(text.count, _SEPARATORS)) > (most := scaled(_SEPARATOR_COUNT)):
         raise YamlLimitError(
             1,
             f"the YAML has more than {most:,} lines and list entries; "
@@ -80,8 +72,6 @@ def load(
             raise YamlLimitError(
                 number, f"the line has more than {longest:,} characters; {how_to_raise()}"
             )
-    if prescan is not None:
-        prescan(text)
     reader = YAML(typ="safe" if constructor is None else "rt", pure=True)
     reader.Composer = _Composer
     # The round-trip scanner keeps comments, which nothing reads, and fails on some valid ones.
@@ -95,8 +85,8 @@ class _Scanner(Scanner):
     """A scanner that limits nested brackets, over which it would look ahead in quadratic time."""
 
     def fetch_flow_collection_start(self, *args: Any, **options: Any) -> None:
-        if self.flow_level >= DEPTH:
-            raise YamlLimitError(self.reader.line + 1, TOO_DEEP)
+        if self.flow_level >= _DEPTH:
+            raise YamlLimitError(self.reader.line + 1, _TOO_DEEP)
         super().fetch_flow_collection_start(*args, **options)
 
 
@@ -106,7 +96,7 @@ class _Composer(Composer):
     def __init__(self, loader: Any = None) -> None:
         super().__init__(loader)
         self._open_anchors: list[str | None] = []
-        self._budget = AliasBudget()
+        self._budget = _AliasBudget()
 
     def compose_document(self) -> Any:
         """Compose a document, and skip the empty ones after it, as a final ``---`` starts one."""
@@ -132,8 +122,8 @@ class _Composer(Composer):
                 raise YamlLimitError(line, f"the alias *{event.anchor} refers to itself")
             self._count_copy(node, len(self._open_anchors), line)
             return node
-        if len(self._open_anchors) > DEPTH:
-            raise YamlLimitError(line, TOO_DEEP)
+        if len(self._open_anchors) > _DEPTH:
+            raise YamlLimitError(line, _TOO_DEEP)
         self._open_anchors.append(event.anchor)
         node = super().compose_node(parent, index)
         self._open_anchors.pop()
@@ -141,8 +131,8 @@ class _Composer(Composer):
 
     def _count_copy(self, node: Any, depth: int, line: int) -> None:
         """Count a node and everything in it as copied by the alias on ``line``."""
-        if depth > DEPTH:
-            raise YamlLimitError(line, TOO_DEEP)
+        if depth > _DEPTH:
+            raise YamlLimitError(line, _TOO_DEEP)
         is_scalar = isinstance(node, ScalarNode)
         if not self._budget.take(len(node.value) if is_scalar else 0):
             raise YamlLimitError(line, self._budget.complaint())

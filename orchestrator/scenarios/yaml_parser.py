@@ -14,7 +14,6 @@ from ruamel.yaml.error import MarkedYAMLError, YAMLError
 from ruamel.yaml.reader import ReaderError
 
 from orchestrator.scenarios._yaml_limits import FILE_BYTES, YamlLimitError, load
-from orchestrator.scenarios._yaml_outline import check_outline
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.text_io import read_text
 from paxos._limits import shortened
@@ -87,7 +86,7 @@ class Document:
         text = read_text(path, FILE_BYTES)
         self.spellings: dict[DataPath, str] = {}
         try:
-            self._data = load(text, _Constructor, prescan=check_outline)
+            self._data = load(text, _Constructor)
         except YamlLimitError as error:
             raise LabError(f"{path}:{error.line}: {error}") from error
         except YAMLError as error:

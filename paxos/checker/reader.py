@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Final
 
 from paxos._limits import how_to_raise, scaled
+from paxos._text import as_utf8
 from paxos.checker._input.loading import BOOKENDS, load_files, run_beside, run_logged_in
 from paxos.checker._multi import kinds as _multi_kinds
 from paxos.checker._open_run import reconciled
@@ -130,8 +131,10 @@ def decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
 
 def _decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
     if isinstance(given, str):
-        given = given.split("\n")
-    for number, line in enumerate(given.split(b"\n") if isinstance(given, bytes) else given, 1):
+        given = given.encode(errors="surrogatepass")
+    if isinstance(given, bytes):
+        given = b"".join(as_utf8([given])).split(b"\n")
+    for number, line in enumerate(given, 1):
         if not isinstance(line, str | bytes):
             yield line
             continue

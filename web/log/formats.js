@@ -4,6 +4,7 @@
 
 import { LogError, limitedRows, refuseOverLimit } from "./files.js";
 import { bytesOf } from "./packing.js";
+import { decodeText, encodingOf, isValidText } from "./text.js";
 import { logWords } from "./words.js";
 import { words } from "../words.js";
 
@@ -25,13 +26,8 @@ const GZIP = "\x1f\x8b";
 const MEMBER = [0x1f, 0x8b, 8];
 const RESERVED_FLAGS = 0x20;
 const MARK = "\xef\xbb\xbf";
-/** The first bytes of a UTF-16 file, and the encoding that they indicate. @type {[string, string][]} */
-const WIDE = [
-  ["\xff\xfe", "utf-16le"],
-  ["\xfe\xff", "utf-16be"],
-  ["{\0", "utf-16le"],
-  ["\0{", "utf-16be"],
-];
+/** The start of a log that needs no conversion: an event in UTF-8, whose line ends with a line feed. */
+const PLAIN_START = /^\{"[^\r\n]*\r?(?:\n|$)/;
 /** @type {[string, string][]} */
 const PACKED = [
   ["PK\x03\x04", "zip"],
@@ -90,26 +86,26 @@ async function plainFile(file) {
     found = await unpacked(file);
     begin = await beginOf(found);
   }
-  const wide = WIDE.find(([mark]) => begin.startsWith(mark));
-  if (wide !== undefined) refuseTooLarge(found.size / 2);
-  if (wide !== undefined) found = new Blob([new TextDecoder(wide[1]).decode(await found.arrayBuffer())]);
   if (begin.startsWith(MARK)) {
     found = found.slice(MARK.length);
     begin = begin.slice(MARK.length);
   }
-  const isPlain = begin.startsWith('{"');
-  if (!isPlain || found.size <= LOOKED_AT_BYTES) {
+  if (!PLAIN_START.test(begin) || found.size <= LOOKED_AT_BYTES) {
     const packed =
       PACKED.find(([mark]) => begin.startsWith(mark))?.[1] ??
       (begin.startsWith("ustar", TAR_MARK_AT) ? "tar" : undefined);
     if (packed !== undefined) throw new LogError(logWords.packed(file.name, packed));
-    refuseTooLarge(found.size);
-    const text = await found.text();
-    const rows = limitedRows(file.name, text, (row) => (row.startsWith('{"') ? row : unwrapped(row)));
+    const encoding = encodingOf(Uint8Array.from(begin, (byte) => byte.charCodeAt(0)));
+    refuseTooLarge(encoding === "utf-8" ? found.size : found.size / 2);
+    const bytes = new Uint8Array(await found.arrayBuffer());
+    const rows = limitedRows(file.name, decodeText(bytes), (row) => (row.startsWith('{"') ? row : unwrapped(row)));
     const other = otherForm(rows.find((row) => row !== "") ?? "");
     if (other !== null) throw new LogError(logWords.otherForm(file.name, other));
-    const plain = rows.join("\n");
-    if (plain !== text) found = new Blob([plain]);
+    // Replacing invalid bytes could make two different values look the same.
+    const replacedAt = rows.findIndex((row) => row.includes("\ufffd"));
+    if (replacedAt >= 0 && !isValidText(bytes))
+      throw new LogError(logWords.badEncoding(logWords.atLine(file.name, replacedAt + 1), encoding));
+    found = new Blob([rows.join("\n")]);
   }
   if (found === file && file.name.endsWith(".jsonl")) return file;
   return new File([found], `${file.name.replace(/(\.jsonl)?(\.gz)?$/, "")}.jsonl`);

@@ -2,6 +2,7 @@
 
 import { isCompanion, logsAmong } from "./files.js";
 import { refuseTooLarge } from "./formats.js";
+import { decodeText } from "./text.js";
 import { getBody } from "./loader.js";
 import { words } from "../words.js";
 
@@ -23,7 +24,7 @@ export async function fetchFiles(address, files) {
 /** Read dropped or selected files into a map from name to text. @param {File[]} files */
 export async function readFiles(files) {
   refuseTooLarge(files.reduce((sum, file) => sum + file.size, 0));
-  const texts = await Promise.all(files.map((file) => file.text()));
+  const texts = await Promise.all(files.map(async (file) => decodeText(new Uint8Array(await file.arrayBuffer()))));
   return new Map(files.map((file, index) => [file.name, texts[index]]));
 }
 

@@ -22,6 +22,8 @@ export const logWords = {
   packed: (name, kind) => `${name} is a ${kind} archive: unpack it, and drop the folder or the .jsonl files in it.`,
   /** @param {string} name */
   badlyPacked: (name) => `${name} is a damaged or truncated gzip file: fetch it again, or extract the readable part with zcat and drop that.`,
+  /** @param {string} place @param {string} encoding */
+  badEncoding: (place, encoding) => `${place} is not valid ${encoding.toUpperCase()}: save the file as UTF-8.`,
   /** @param {string} name @param {string} form an entry of `forms` */
   otherForm: (name, form) => `${name} is not a Paxos Lab log: ${form}. Drop a run's folder or one of its .jsonl files.`,
   forms: {

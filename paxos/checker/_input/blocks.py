@@ -1,10 +1,9 @@
 """Reading of a log file in large blocks, so that limits are applied without a loop per line."""
 
-import codecs
 import gzip
 import io
-import zlib
 from collections.abc import Iterable, Iterator
+from functools import partial
 from typing import BinaryIO, Final
 
 from paxos._limits import LimitError, how_to_raise, scaled
@@ -12,20 +11,12 @@ from paxos._limits import LimitError, how_to_raise, scaled
 GZIP: Final = b"\x1f\x8b"
 BLOCK_BYTES: Final = 1 << 17
 
-# A gzip file is a sequence of compressed streams, called members. At the end of each member,
-# zlib copies the rest of its input, so the input is passed in small pieces.
-_PACKED_BYTES: Final = 1 << 13
-_GZIP_FORMAT: Final = 16 + zlib.MAX_WBITS
-_FREE_MEMBERS: Final = 10_000
-_MEMBER_BYTES: Final = 64
-"""One more member is allowed per this many unpacked bytes.
-
-Every event is longer than this, so a writer may append each event as a member of its own.
-"""
+_FREE_PACKED_BYTES: Final = 1 << 20
+"""How far a gzip file may exceed twice the size of its content, as it does with empty members."""
 
 
 class Unpacker:
-    """A reader of gzip files that limits the number of members, which ``gzip`` cannot do.
+    """A reader of gzip files that counts the bytes before and after unpacking.
 
     Attributes:
         packed_bytes: how much of the file has been read.
@@ -33,6 +24,7 @@ class Unpacker:
 
     def __init__(self, file: BinaryIO) -> None:
         self._file = file
+        self._unpacked_bytes = 0
         self.packed_bytes = 0
 
     def blocks(self) -> Iterator[bytes]:
@@ -41,53 +33,23 @@ class Unpacker:
         Raises:
             EOFError: the file is truncated.
             gzip.BadGzipFile, zlib.error: it is damaged.
-            LimitError: it has too many members.
+            LimitError: it is mostly padding or empty members.
         """
-        block = bytearray()
-        for piece in self._pieces():
-            block += piece
-            if len(block) >= BLOCK_BYTES // 2:
-                yield bytes(block)
-                block.clear()
-        yield bytes(block)
+        with gzip.open(self) as content:  # type: ignore[call-overload]  # It calls only read.
+            for block in iter(partial(content.read, BLOCK_BYTES), b""):
+                self._unpacked_bytes += len(block)
+                yield block
 
-    def _pieces(self) -> Iterator[bytes]:
-        most = scaled(_FREE_MEMBERS)
-        member_count = 0
-        byte_count = 0
-        data = b""
-        while data or (data := self._read()):
-            # Zeros may pad a member.
-            if not (data := data.lstrip(b"\0")):
-                continue
-            if not GZIP.startswith(data[:2]):
-                raise gzip.BadGzipFile(f"Not a gzipped file ({data[:2]!r})")
-            member_count += 1
-            if member_count > most + byte_count // _MEMBER_BYTES:
-                raise LimitError(
-                    f"has more than {most:,} gzip members that are empty or nearly so: "
-                    f"unpack it with `zcat`, or, {how_to_raise()}"
-                )
-            member = zlib.decompressobj(_GZIP_FORMAT)
-            while not member.eof:
-                data = data or self._read()
-                piece = member.decompress(data, BLOCK_BYTES)
-                if not (data or piece or member.eof):
-                    raise EOFError
-                byte_count += len(piece)
-                yield piece
-                data = member.unconsumed_tail
-            data = member.unused_data
-
-    def _read(self) -> bytes:
-        data = self._file.read(_PACKED_BYTES)
+    def read(self, size_bytes: int) -> bytes:
+        """Read for ``gzip``, which would otherwise skip empty members without a limit."""
+        if self.packed_bytes > scaled(_FREE_PACKED_BYTES) + 2 * self._unpacked_bytes:
+            raise LimitError(
+                "consists of padding or of gzip members that are nearly empty: "
+                f"unpack it with `zcat`, or, {how_to_raise()}"
+            )
+        data = self._file.read(size_bytes)
         self.packed_bytes += len(data)
         return data
-
-
-def as_utf8(blocks: Iterable[bytes], encoding: str) -> Iterator[bytes]:
-    """Convert text to UTF-8. A partial character at a truncated end is replaced."""
-    return map(str.encode, codecs.iterdecode(blocks, encoding, "replace"))
 
 
 def split_lines(blocks: Iterable[bytes], most_bytes: int) -> Iterator[list[bytes]]:

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from paxos import _limits
+from paxos._text import as_utf8
 from paxos.checker._input import blocks
 from paxos.events import LogFormatError
 
@@ -27,12 +28,6 @@ _EXPANSION: Final = 150
 _FREE_LINES: Final = 20_000
 _FREE_BYTES: Final = 128 << 20
 
-_WIDE: Final = {
-    b"\xff\xfe": "utf-16",
-    b"\xfe\xff": "utf-16",
-    b"{\0": "utf-16-le",
-    b"\0{": "utf-16-be",
-}
 _COLOUR: Final = re.compile(rb"\x1b\[[0-9;]*m")
 _MARK: Final = b"\xef\xbb\xbf"
 _CONTAINER: Final = rb"[\w.-]++ *+\| ?"
@@ -101,9 +96,7 @@ def _blocks_of(path: Path, file: BufferedReader) -> Iterator[tuple[int, list[byt
     begin = next(chunks, b"")
     if begin.startswith(blocks.GZIP):
         raise LogFormatError(f"{path} is compressed with gzip twice: unpack it once")
-    chunks = chain([begin], chunks)
-    if encoding := _WIDE.get(begin[:2]):
-        chunks = blocks.as_utf8(chunks, encoding)
+    chunks = as_utf8(chain([begin], chunks))
     has_lines = False
     first = 1
     byte_count = 0

@@ -1,4 +1,4 @@
-"""A limit that is exceeded at the end of long input is found without parsing that input."""
+"""A huge scenario, or an excess at the end of a long log, is refused without parsing it."""
 
 import gzip
 import json
@@ -6,15 +6,10 @@ import re
 
 import pytest
 from click.testing import CliRunner
-from hypothesis import given, settings
-from hypothesis import strategies as st
-from ruamel.yaml import YAML
 
 from orchestrator.cli.main import app
-from orchestrator.live.scenario_export import as_yaml
 from orchestrator.results.index import file as index_file
-from orchestrator.scenarios import _yaml_limits, _yaml_outline, yaml_parser
-from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios import _yaml_limits
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.verification import whatif
@@ -22,13 +17,10 @@ from paxos.checker import LogFormatError, check_path, collector, reader, table
 from paxos.checker._input import blocks, loading
 from paxos.checker.sources import raw_lines
 from paxos.sandbox.border import answer
-from paxos.scenario import _size
-from tests.support.thorough import THOROUGH
 
 PROPOSE = {"after": 0, "do": {"propose": {"at": "n1", "value": "apple"}}}
 RECIPE = {"v": 1, "seed": 1, "nodes": 3, "commands": [PROPOSE]}
 LOG = answer(json.dumps({"do": "run", "recipe": RECIPE}), {})[1]
-PADDING = "#" * 250_000
 DEEP = "[" * 70 + "]" * 70
 REPEAT = "repeat: {times: 1000, steps: [{repeat: {times: 1000, steps: [{kill: n1}]}}]}"
 # These strings and comments look like excess, and must not hide the excess that follows them.
@@ -85,22 +77,30 @@ def scenario_error(path):
 
 
 @pytest.mark.parametrize("name", EXCESS)
-def test_scenario_is_refused_before_the_parser_starts(tmp_path, monkeypatch, name):
+def test_excess_in_a_scenario_is_refused_with_its_line(tmp_path, name):
     excess, expected = EXCESS[name]
     path = tmp_path / "s.yaml"
-    path.write_text(f"{START}{excess}\n{PADDING}")
+    path.write_text(f"{START}{excess}\n")
+    line = re.search(rf"s\.yaml:(\d+): .*{expected}", scenario_error(path))[1]
+    assert int(line) > START.count("\n")
+
+
+@pytest.mark.parametrize(
+    ("piece", "count", "expected"),
+    [("x", 17 << 20, "16 MB"), ("- x\n", 200_000, "300,000 lines"), ("x", 1 << 20, "characters")],
+)
+def test_huge_scenario_is_refused_before_the_parser_starts(
+    tmp_path, monkeypatch, piece, count, expected
+):
+    (tmp_path / "s.yaml").write_text(START + piece * count)
     parsers = calls_of(monkeypatch, _yaml_limits, "YAML")
-    early = scenario_error(path)
-    assert expected in early
+    assert expected in scenario_error(tmp_path / "s.yaml")
     assert parsers == []
-    monkeypatch.setattr(yaml_parser, "check_outline", lambda _: None)
-    assert early in scenario_error(path)
-    assert len(parsers) == 1
 
 
 def test_strings_and_comments_that_look_like_excess_open(tmp_path):
     """Brackets and steps count only where YAML reads them as structure."""
-    (tmp_path / "s.yaml").write_text(f"{START}{PADDING}")
+    (tmp_path / "s.yaml").write_text(START)
     assert len(read_scenario(tmp_path / "s.yaml").steps) == 3
 
 
@@ -115,48 +115,12 @@ RARE = {
 
 
 @pytest.mark.parametrize("name", RARE)
-def test_rare_syntax_is_allowed_only_in_a_small_file(tmp_path, monkeypatch, name):
+def test_rare_syntax_opens_also_in_a_large_file(tmp_path, name):
     path, text = tmp_path / "s.yaml", f"title: t\nsteps:\n{RARE[name]}\n"
     path.write_text(text)
     steps = read_scenario(path).steps
-    path.write_text(text + PADDING)
-    parsers = calls_of(monkeypatch, _yaml_limits, "YAML")
-    assert re.search(r"s\.yaml:3: .*rare syntax.*LIMIT_FACTOR=10$", scenario_error(path))
-    assert parsers == []
-    monkeypatch.setenv("PAXOS_LAB_LIMIT_FACTOR", "10")
+    path.write_text(text + "#" * 250_000)
     assert read_scenario(path).steps == steps
-
-
-PIECES = [*"ab -?:,[]{}#&*!|>'\"%@`\\\n\t\x85\u2028\xe9\x01", "word " * 30, "steps", ": "]
-TEXTS = st.lists(st.sampled_from(PIECES), max_size=6).map("".join)
-DATA = st.recursive(
-    st.none() | st.booleans() | st.integers() | TEXTS,
-    lambda inner: st.lists(inner, max_size=3) | st.dictionaries(TEXTS, inner, max_size=3),
-    max_leaves=8,
-)
-
-
-@settings(derandomize=True, deadline=None, max_examples=200 if THOROUGH else 50)
-@given(DATA)
-def test_prescan_reads_all_that_the_project_exports(data):
-    scenario = {"steps": [data, data], "last": json.loads(DEEP)}
-    for text in (as_yaml(scenario), json.dumps(scenario), json.dumps(scenario, indent=1)):
-        with pytest.raises(_yaml_limits.YamlLimitError, match="nested too deeply"):
-            _yaml_outline.check_outline(f"{text}\n{PADDING}")
-    _yaml_outline.check_outline(as_yaml({"steps": [data, data]}) + PADDING)
-
-
-@pytest.mark.parametrize("name", ["intro", "tour"])
-def test_prescan_counts_entries_exactly(monkeypatch, name):
-    text = (FOLDER / f"{name}.yaml").read_text()
-    data = YAML(typ="safe").load(text)
-    count = sum(_size._expanded(step)[1] for step in data["steps"])
-    for form in (text, as_yaml(data), json.dumps(data), json.dumps(data, indent=2)):
-        monkeypatch.setattr(_size, "_MOST_ENTRIES", count)
-        _yaml_outline.check_outline(f"{form}\n{PADDING}")
-        monkeypatch.setattr(_size, "_MOST_ENTRIES", count - 1)
-        with pytest.raises(_yaml_limits.YamlLimitError, match="entries"):
-            _yaml_outline.check_outline(f"{form}\n{PADDING}")
 
 
 def assert_refused_unparsed(monkeypatch, path, expected):
@@ -175,6 +139,8 @@ FORMS = {
     "plain": bytes,
     "gzip": gzip.compress,
     "utf-16": lambda data: data.decode().encode("utf-16"),
+    "carriage returns": lambda data: data.replace(b"\n", b"\r"),
+    "Windows": lambda data: data.replace(b"\n", b"\r\n"),
     "compose": lambda data: b"".join(b"n1-1  | " + row for row in data.splitlines(keepends=True)),
 }
 LOG_EXCESS = pytest.mark.parametrize(
@@ -228,18 +194,23 @@ def test_lines_do_not_depend_on_where_blocks_end(tmp_path, monkeypatch, form):
 
 def test_empty_gzip_members_are_refused_at_the_limit(tmp_path, monkeypatch):
     (tmp_path / "log").write_bytes(gzip.compress(b"") * 500_000)
-    members = calls_of(monkeypatch, blocks.zlib, "decompressobj")
-    with pytest.raises(LogFormatError, match=r"10,000 gzip members.*PAXOS_LAB_LIMIT_FACTOR=10"):
+    reads = calls_of(monkeypatch, blocks.Unpacker, "read")
+    with pytest.raises(LogFormatError, match=r"gzip members.*PAXOS_LAB_LIMIT_FACTOR=10"):
         check_path(tmp_path / "log")
-    assert len(members) == 10_000
+    assert reads[-1][0].packed_bytes < 2 << 20
 
 
 def test_gzip_with_one_member_for_each_event_opens(tmp_path, monkeypatch):
     """Members with content allow more members, and zeros may follow each."""
-    monkeypatch.setattr(blocks, "_FREE_MEMBERS", 1)
+    monkeypatch.setattr(blocks, "BLOCK_BYTES", 1024)
+    monkeypatch.setattr(blocks, "_FREE_PACKED_BYTES", 1 << 18)
     rows = LOG.splitlines(keepends=True)
-    (tmp_path / "log").write_bytes(b"\0\0".join(map(gzip.compress, rows)) + b"\0" * 20_000)
+    members = b"\0\0".join(map(gzip.compress, rows))
+    (tmp_path / "log").write_bytes(members + b"\0" * 20_000)
     assert check_path(tmp_path / "log").verdict == "ok"
+    (tmp_path / "log").write_bytes(members * 50)
+    assert len(members) * 50 > 1 << 19
+    assert len(list(raw_lines(tmp_path / "log"))) == 50 * len(rows)
 
 
 def test_instances_are_limited_by_the_length_of_the_log(tmp_path, monkeypatch):

@@ -30,6 +30,8 @@ FORMS: dict[str, bytes] = {
     "UTF-16 without a mark": PLAIN.decode().encode("utf-16-le"),
     "a byte order mark": b"\xef\xbb\xbf" + PLAIN,
     "lines of Windows": PLAIN.replace(b"\n", b"\r\n"),
+    "carriage returns": PLAIN.replace(b"\n", b"\r"),
+    "UTF-16 without a mark, from compose": prefixed(b"n1-1  | ").decode().encode("utf-16-le"),
     "blank lines": b"\n" + prefixed(b"", b"\n  \n"),
     "docker compose logs": prefixed(b"n1-1  | "),
     "docker compose logs, in colour": prefixed(b"\x1b[36mn1-1  | \x1b[0m"),

@@ -130,6 +130,15 @@ class TestFormats:
         assert "threw" not in said
         assert "not JSON" not in said
 
+    def test_run_description_in_utf16_is_read(self) -> None:
+        run = {"run.json": '{"members": ["n1", "n2", "n3"]}'.encode("utf-16")}
+        assert dropped("events.jsonl", PLAIN, **run) == dropped("events.jsonl", PLAIN)
+
+    def test_legacy_code_page_is_rejected_but_a_replacement_character_is_a_value(self) -> None:
+        assert "not valid UTF-8" in dropped("a.jsonl", PLAIN.decode().encode("cp1252"))["said"]
+        valid = PLAIN.decode().replace("Ä", "\ufffd")
+        assert dropped("a.jsonl", valid.encode())["text"] == valid
+
     def test_lines_of_several_nodes_are_put_in_order(self) -> None:
         """A tool that reads one container after another prints them node by node."""
         rows = PLAIN.splitlines(keepends=True)
