@@ -5,6 +5,8 @@ from dataclasses import dataclass, field
 from itertools import groupby
 from typing import Final
 
+from rich.console import Console
+from rich.table import Table
 from rich.text import Text
 
 from orchestrator.console._multi.facts import REPLACEMENT, UPKEEP, Facts
@@ -21,6 +23,8 @@ from paxos.events._multi.slots import slot_name
 _MAX_ROW_COUNT: Final = 12
 """With more rows than this, consecutive slots share a row if their cells are the same."""
 _MAX_KEY_COUNT: Final = 10
+_UNLIMITED_WIDTH: Final = 10_000
+"""A table is laid out at this width, so that no cell is wrapped or cut."""
 
 
 @dataclass(slots=True)
@@ -128,16 +132,22 @@ def _aligned(rows: list[list[str]], nodes: list[str], width: int) -> Iterator[Te
     """Yield the rows in columns. If they are too wide, nodes with equal columns share one."""
     slots, batches, *cells = zip(*rows, strict=True)
     fixed = [("slot", *slots), ("batch", *batches)]
-    columns = [*fixed, *((node, *own) for node, own in zip(nodes, cells, strict=True))]
-    if sum(max(map(len, column)) + 2 for column in columns) > width:
+    lines = _table_lines([*fixed, *((node, *own) for node, own in zip(nodes, cells, strict=True))])
+    if max(line.cell_len for line in lines) > width:
         alike: dict[tuple[str, ...], list[str]] = {}
         for node, own in zip(nodes, cells, strict=True):
             alike.setdefault(own, []).append(node)
-        columns = [*fixed, *((names(group), *own) for own, group in alike.items())]
-    widths = [max(map(len, column)) for column in columns]
-    for number, row in enumerate(zip(*columns, strict=True)):
-        text = "".join(f"  {cell:<{size}}" for cell, size in zip(row, widths, strict=True))
-        yield Text(text.rstrip(), "" if number else "dim")
+        lines = _table_lines([*fixed, *((names(group), *own) for own, group in alike.items())])
+    lines[0].style = "dim"
+    yield from lines
+
+
+def _table_lines(columns: list[tuple[str, ...]]) -> list[Text]:
+    table = Table.grid(padding=(0, 0, 0, 2), pad_edge=True)
+    for row in zip(*columns, strict=True):
+        table.add_row(*map(Text, row))
+    lines = Console(width=_UNLIMITED_WIDTH).render_lines(table, pad=False)
+    return [Text("".join(segment.text for segment in line).rstrip()) for line in lines]
 
 
 def _stores(nodes: dict[str, _Node], applied: dict[int, object], facts: Facts) -> Iterator[str]:

@@ -4,6 +4,7 @@ import json
 
 import pytest
 from click.testing import CliRunner
+from rich.cells import cell_len
 
 from orchestrator.cli.main import app
 from orchestrator.console._multi import labels
@@ -82,6 +83,14 @@ def test_long_values_are_shortened():
     text = transcript_of(run)
     assert_transcript("multi-flow/long-value", text)
     assert max(map(len, text.splitlines())) <= 80
+
+
+def test_closing_table_aligns_wide_characters():
+    puts = ({"put": {"key": "k", "value": value}} for value in ("李明", "abcd"))
+    table = transcript_of(run_of(scenario_of(*puts))).partition("Replicated log")[2]
+    starts = [row.partition("applied")[0] for row in table.splitlines() if "applied" in row]
+    assert any("李明" in start for start in starts)
+    assert len(set(map(cell_len, starts))) == 1
 
 
 def test_long_run_leaves_out_routine_slots_and_says_so():
