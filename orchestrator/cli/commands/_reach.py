@@ -1,10 +1,11 @@
 """The ``reach`` command, implemented in :mod:`paxos._reach`."""
 
+import os
 import re
 import shlex
 import sys
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
 import click
 
@@ -14,6 +15,9 @@ from orchestrator.utils.json_io import indented
 from orchestrator.utils.wrapping import text_width, wrapped
 from paxos._reach.answer import Answer, answer
 from paxos._reach.question import QuestionError
+from paxos._text import EncodingError, decode_text
+
+_INPUT_LIMIT_BYTES: Final = 1 << 16
 
 
 class _ReachCommand(click.Command):
@@ -45,7 +49,8 @@ def reach_command(entries: tuple[str, ...], save: Path | None, *, as_json: bool)
     """Decide whether Paxos can reach given acceptor states.
 
     Give an ENTRY for each of 2 to 5 acceptors: the ballot and the value that it has accepted, or
-    'none'. If you know its promise, add it after '@'.
+    'none'. If you know its promise, add it after '@'. A single '-' reads the entries from standard
+    input.
 
     \b
     paxos-lab reach 1:x 2:y none
@@ -59,7 +64,7 @@ def reach_command(entries: tuple[str, ...], save: Path | None, *, as_json: bool)
     if save:
         check_output("--save", save, SCENARIO)
     try:
-        result = answer(" ".join(entries))
+        result = answer(_from_input() if entries == ("-",) else _from_arguments(entries))
     except QuestionError as error:
         raise LabError(str(error)) from error
     if save and result.scenario:
@@ -71,6 +76,28 @@ def reach_command(entries: tuple[str, ...], save: Path | None, *, as_json: bool)
     elif save:
         click.echo("\nNothing was saved, because there is no such run.", err=as_json)
     sys.exit(0 if result.possible else 1)
+
+
+def _from_input() -> str:
+    data = sys.stdin.buffer.read(_INPUT_LIMIT_BYTES + 1)
+    if len(data) > _INPUT_LIMIT_BYTES:
+        raise LabError(
+            f"standard input is larger than {_INPUT_LIMIT_BYTES >> 10} KiB; give only the table"
+        )
+    try:
+        return decode_text(data)
+    except EncodingError as error:
+        raise LabError(f"standard input:{error.line}: {error}") from error
+
+
+def _from_arguments(entries: tuple[str, ...]) -> str:
+    # An argument cannot hold the zero bytes of UTF-16, so such a table arrives incomplete.
+    try:
+        return os.fsencode(" ".join(entries)).decode()
+    except UnicodeError as error:
+        raise LabError(
+            "the entries are not valid UTF-8; for a file in UTF-16, use `paxos-lab reach - < FILE`"
+        ) from error
 
 
 def _save(path: Path, scenario: dict[str, Any]) -> None:

@@ -1,6 +1,8 @@
 """Questions about acceptor states: their forms, their answers, the evidence, and the command."""
 
+import io
 import json
+import os
 import random
 
 import pytest
@@ -140,6 +142,25 @@ def test_command_never_drops_two_dashes_silently(capsys, arguments, code, has_no
     with pytest.raises(SystemExit) as end:
         run(["reach", "--json", *arguments.split()])
     assert (end.value.code, "'--'" in capsys.readouterr().err) == (code, has_note)
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be"])
+@pytest.mark.parametrize("line_end", ["\n", "\r\n", "\r"])
+def test_command_reads_a_table_from_standard_input(capsys, monkeypatch, encoding, line_end):
+    data = line_end.join(["A: 1:é", "B: 2:y", "C: none", ""]).encode(encoding)
+    monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(data)))
+    with pytest.raises(SystemExit):
+        run(["reach", "--json", "-"])
+    assert json.loads(capsys.readouterr().out) == answer("A: 1:é B: 2:y C: none").as_json()
+
+
+@pytest.mark.parametrize("argument", ["-", os.fsdecode(b"\xff\xfe1:x 2:y")])
+def test_command_names_the_encoding_of_an_undecodable_table(capsys, monkeypatch, argument):
+    monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO("1:é 2:y".encode("cp1252"))))
+    with pytest.raises(SystemExit) as end:
+        run(["reach", argument])
+    assert end.value.code == 2
+    assert "not valid UTF-8" in capsys.readouterr().err
 
 
 def test_state_that_only_the_paper_allows_is_marked_before_its_history(capsys):
