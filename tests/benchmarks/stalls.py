@@ -1,7 +1,7 @@
 """Search for clients of Multi-Paxos that wait too long under lasting faults.
 
-Run it as ``python -m tests.benchmarks.stalls``. It exits with 1 if a run within the guarantee is
-late, or if any run fails a check of safety. See docs/internals/fuzzer.md.
+Run it as ``python -m tests.benchmarks.stalls``. It exits with 1 if a run violates the guarantee,
+or if any run fails a check of safety. See docs/internals/fuzzer.md.
 """
 
 import argparse
@@ -31,6 +31,9 @@ GROUPS = {True: "within the guarantee", False: "outside the guarantee"}
 ROWS = {
     "Runs": len,
     "Late runs": lambda runs: sum(run.is_late for run in runs),
+    "Late runs whose syncs are shorter than the timeout": lambda runs: sum(
+        run.is_late and run.has_time_bound for run in runs
+    ),
     f"Runs with no answer in {GIVE_UP_MS // 1000} s": lambda runs: sum(
         run.has_no_answer for run in runs
     ),
@@ -66,9 +69,10 @@ def show(line):
 
 def outcome_text(outcome):
     passed = f"passed for {outcome.passed_ms} ms, " if outcome.passed_ms else ""
+    slow = "" if outcome.has_time_bound else " (its syncs are too slow for the limit to apply)"
     return (
         f"{outcome.wait_ms} ms, limit {outcome.limit_ms} ms, {passed}"
-        f"{outcome.ballot_count} ballots, {GROUPS[outcome.is_within_guarantee]}"
+        f"{outcome.ballot_count} ballots, {GROUPS[outcome.is_within_guarantee]}{slow}"
     )
 
 
@@ -98,7 +102,7 @@ def search(kind, seeds, release, job_count):
         cells = [str(figure(runs)) if runs else "-" for runs in groups.values()]
         show(f"| {title} | {' | '.join(cells)} |")
     show(f"\nRuns that failed a check of safety or raised an error: {error_count}")
-    return not error_count and not any(run.is_late for run in groups[True])
+    return not error_count and not any(run.violates_guarantee for run in groups[True])
 
 
 def replay(kind, seed, release):
@@ -110,7 +114,7 @@ def replay(kind, seed, release):
     if outcome is None:
         return True
     show(f"{'Late' if outcome.is_late else 'In time'}: {outcome_text(outcome)}")
-    return not (outcome.is_late and outcome.is_within_guarantee)
+    return not outcome.violates_guarantee
 
 
 def main(arguments=None):

@@ -9,6 +9,7 @@ from itertools import combinations, permutations
 
 FAST_ROUND_TRIP_MS = 1
 FAST_SYNC_MS = 2
+ELECTION_TIMEOUT_MS = 500
 VOTING_KINDS = ("Prepare", "Promise", "Accept", "Accepted", "Nack")
 OTHER_KINDS = ("Commit", "Have", "Entries", "PreVote", "Route")
 LOST_KINDS = (*VOTING_KINDS, "Accept", "Forward", "Forward", *OTHER_KINDS)
@@ -78,6 +79,11 @@ class Plan:
     def is_within_guarantee(self):
         """Whether the manual promises progress under these faults."""
         return not self.lost and not self.flapping
+
+    @property
+    def has_time_bound(self):
+        """Whether the guarantee includes ``limit_ms``. With a slower disk it promises an answer."""
+        return self.sync_ms < ELECTION_TIMEOUT_MS
 
     @property
     def limit_ms(self):

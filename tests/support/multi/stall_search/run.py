@@ -33,6 +33,7 @@ class Outcome:
     ballot_count: int
     passed_ms: int = 0
     sent_bytes: int = 0
+    has_time_bound: bool = True
 
     @property
     def is_late(self):
@@ -45,6 +46,11 @@ class Outcome:
     @property
     def has_no_answer(self):
         return self.wait_ms >= GIVE_UP_MS
+
+    @property
+    def violates_guarantee(self):
+        is_too_late = self.is_late and (self.has_time_bound or self.has_no_answer or self.is_passed)
+        return self.is_within_guarantee and is_too_late
 
 
 class Client:
@@ -122,7 +128,13 @@ def run_plan(plan, replica_class=Replica, trace=None):
     }
     wait_ms = _longest_wait_ms(cluster, [clients[node] for node in covered_nodes])
     assert_invariants(cluster)
-    return Outcome(plan.is_within_guarantee, round(wait_ms), plan.limit_ms, cluster.ballot_count)
+    return Outcome(
+        plan.is_within_guarantee,
+        round(wait_ms),
+        plan.limit_ms,
+        cluster.ballot_count,
+        has_time_bound=plan.has_time_bound,
+    )
 
 
 def elect_leader(cluster):

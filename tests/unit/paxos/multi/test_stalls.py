@@ -11,7 +11,7 @@ from tests.benchmarks.stalls import main
 from tests.support.multi.stall_search.load_plan import LoadPlan, SingleWrite, Writer, draw_load_plan
 from tests.support.multi.stall_search.load_run import run_load_plan
 from tests.support.multi.stall_search.plan import Flapping, Plan, draw_plan
-from tests.support.multi.stall_search.run import replica_of, run_plan
+from tests.support.multi.stall_search.run import GIVE_UP_MS, replica_of, run_plan
 from tests.support.multi.stall_search.timed_cluster import TimedCluster
 from tests.support.thorough import THOROUGH
 
@@ -191,6 +191,14 @@ def test_trace_does_not_change_a_run():
 def test_command_fails_only_with_the_election_that_stalls(mode):
     assert main([*mode, "--release", "0.10.0"]) == 1
     assert main(mode) == 0
+
+
+def test_sync_that_outlasts_the_timeout_may_delay_an_answer_but_not_prevent_it():
+    outcome = run_plan(draw_plan(3262))
+    assert outcome.is_late
+    assert not outcome.violates_guarantee
+    assert replace(outcome, has_time_bound=True).violates_guarantee
+    assert replace(outcome, wait_ms=GIVE_UP_MS).violates_guarantee
 
 
 @pytest.mark.parametrize("stall", STALLS_UNDER_LOAD)
