@@ -32,6 +32,7 @@ from node.state._identity_file import read_identity, write_identity
 from node.state._multi.disk_swap import new_disk, restore_disk, with_replace_advice
 from node.state.formatting import DiskLost, format_all, format_one, make_ready, read_directory
 from node.state.inspection import survey
+from node.state.outdated import allow_outdated, need_unlisted, write_outdated_list
 from node.state.recovery import INCARNATION_LIMIT, replace_disk
 from paxos.protocol import NodeId, node_name
 from paxos.storage import Damaged, NotFormatted, StorageError
@@ -49,6 +50,7 @@ USAGE = """usage: python -m node COMMAND …
   recover      replace a lost or damaged state directory with a non-voting one
   new-disk     Multi-Paxos: set a node's disk aside, and format one that can be admitted
   restore-disk Multi-Paxos: put back the disk that was set aside last, as a fault
+  allow-older  UNSAFE: let nodes start on older copies of their disks
 
 Run `python -m node COMMAND --help` for a command's flags.
 docs/reference/settings.md lists the settings and the exit codes.
@@ -98,6 +100,8 @@ def _command(arguments: list[str]) -> int:
             return _new_disk(rest)
         case ["restore-disk", *rest]:
             return _restore_disk(rest)
+        case ["allow-older", *rest]:
+            return _allow_older(rest)
         case ["--help" | "-h"]:
             print(USAGE, end="")
             return 0
@@ -123,6 +127,8 @@ def _serve(arguments: list[str]) -> int:
     gc.freeze()
     gc.set_threshold(COLLECTION_THRESHOLD_COUNT)
     try:
+        if config.identity_file:
+            need_unlisted(Path(config.identity_file), config.node, Path(config.state_dir))
         return run_event_loop(serve(config, parts))
     except (NotFormatted, Damaged) as error:
         if config.protocol == "multi":
@@ -202,6 +208,7 @@ def _format_all(arguments: list[str]) -> int:
             disks = make_ready(root, cluster, members, protocol=_protocol(given))
             if given.identity_file:
                 write_identity(Path(given.identity_file), disks.identity)
+                write_outdated_list(Path(given.identity_file), root, disks)
         except StorageError as error:
             # Flush, so that the message is last where both outputs are shown together.
             print(json.dumps({"error": _failure_code(error)}), flush=True)
@@ -225,6 +232,12 @@ def _failure_code(error: StorageError) -> FailureCode:
 def _survey(arguments: list[str]) -> int:
     given = _cluster_parser("survey").parse_args(arguments)
     print(json.dumps(asdict(survey(*_disks(given), protocol=_protocol(given)))))
+    return 0
+
+
+def _allow_older(arguments: list[str]) -> int:
+    given = _cluster_parser("allow-older").parse_args(arguments)
+    print(json.dumps({"nodes": allow_outdated(*_disks(given), protocol=_protocol(given))}))
     return 0
 
 

@@ -214,7 +214,7 @@ class Config:
     identity_file: str = _setting(
         _text(".+", "a file"),
         "File with the expected cluster identity, written by `node format-all`. "
-        "It is ignored if it is missing or `--identity` is set.",
+        "The identity in it is ignored if `--identity` is set. It may be missing.",
         default="",
     )
     state_dir: str = _setting(

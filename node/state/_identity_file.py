@@ -14,7 +14,12 @@ from paxos.storage import StorageFailed
 
 
 def write_identity(path: Path, identity: str) -> None:
-    """Replace the file atomically, because a node may be starting at the same time.
+    """Write the identity file; see :func:`replace_text`."""
+    replace_text(path, f"{identity}\n")
+
+
+def replace_text(path: Path, text: str) -> None:
+    """Replace a file atomically, because a node may be starting at the same time.
 
     Raises:
         StorageFailed: the file cannot be written.
@@ -22,7 +27,7 @@ def write_identity(path: Path, identity: str) -> None:
     draft = path.with_name(f".{path.name}.{secrets.token_hex(4)}")
     try:
         with draft.open("w", encoding="utf-8") as file:
-            file.write(f"{identity}\n")
+            file.write(text)
             file.flush()
             sync_content(file.fileno())
         draft.replace(path)

@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Final
 
 from node.state._directory import InDirectory
-from node.state._file_names import PENDING_RULES
+from node.state._file_names import PENDING_RULES, START_RECORD_PREFIX
 from node.state.fsync import sync_content, sync_names
 from paxos.storage import StorageError
 
@@ -311,7 +311,11 @@ class RealFiles(InDirectory):
     def names(self) -> list[str]:
         """Return the names of all directory entries except those that are not state."""
         others = {LOCK, PENDING_RULES, "lost+found"}
-        return [name for name in self._directory.names() if name not in others]
+        return [
+            name
+            for name in self._directory.names()
+            if name not in others and not name.startswith(START_RECORD_PREFIX)
+        ]
 
     def read(self, name: str) -> bytes:
         """Return the content of a file."""

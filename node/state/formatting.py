@@ -10,6 +10,7 @@ from typing import Any
 from node.state._failure_codes import DisksInaccessible
 from node.state.files import RealFiles, sync_folder
 from node.state.inspection import Health, Survey, read_steadily, survey
+from node.state.start_records import delete_records
 from paxos._multi.records import Pairs, recover
 from paxos.protocol import NodeId, node_name
 from paxos.recorder import stored_fields
@@ -149,6 +150,8 @@ def _format(
             sync_folder(root)
             identity = secrets.token_hex(IDENTITY_DIGIT_COUNT // 2)
             for node, files in disks.items():
+                # A directory counts as empty even if it has the records of an earlier cluster.
+                delete_records(root, members, node)
                 prepare_directory(
                     files, original_format(cluster, node, members, identity, protocol)
                 )

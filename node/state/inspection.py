@@ -1,7 +1,8 @@
 """Health survey of all the state directories of a cluster.
 
 The directories must be examined together. Only a comparison with the other directories shows
-whether an empty directory is new or lost, and whether a valid one belongs to this cluster.
+whether an empty directory is new or lost, and whether a valid one belongs to this cluster
+and is up to date.
 """
 
 import os
@@ -15,8 +16,9 @@ from pathlib import Path
 from typing import Any, Final, Self
 
 from node.state._foreign import wrong_identity, wrong_owner
-from node.state._multi.voting_disks import Claim, voters_among
+from node.state._multi.voting_disks import Claim, unnamed_among, voters_among
 from node.state.files import LOCK, RealFiles
+from node.state.start_records import StartRecord, missed_starts, read_records
 from paxos import storage
 from paxos._pickles import loads_pickles_without
 from paxos._protocols import protocol_info
@@ -41,6 +43,7 @@ class Health(StrEnum):
     UNSUPPORTED = "unsupported"
     UNREADABLE = "unreadable"
     UNWRITABLE = "unwritable"
+    OUTDATED = "outdated"
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,8 +117,12 @@ def survey(
     protocol_info(protocol)  # Reject an unknown name.
     claims: dict[NodeId, Claim] = {}
     denied: list[NodeId] = []
+    incarnations: dict[NodeId, int] = {}
+    # Read these first, or a node that starts meanwhile could seem to have missed its own start.
+    records = read_records(root, members)
+    collected = claims, incarnations, denied
     findings = [
-        _inspect(root / node_name(member), (cluster, member, members), protocol, claims, denied)
+        _inspect(root / node_name(member), (cluster, member, members), protocol, *collected)
         for member in members
     ]
     counts = Counter(disk.identity for disk in findings if disk.identity)
@@ -125,10 +132,26 @@ def survey(
             reason = wrong_identity(finding.identity, identity)
             findings[place] = replace(finding, health=Health.FOREIGN, reason=reason, votes=False)
             claims.pop(finding.node_id, None)
+            incarnations.pop(finding.node_id, None)
     if protocol == "multi":
         voters = voters_among(claims)
         findings = [replace(disk, votes=disk.node_id in voters) for disk in findings]
+        without_vote = unnamed_among(claims)
+    else:
+        without_vote = [disk.node_id for disk in findings if not disk.votes]
+    for node_id, record in missed_starts(records, incarnations).items():
+        # A disk without a vote has no promises to keep.
+        if node_id not in without_vote:
+            reason = _outdated_reason(record, incarnations[node_id])
+            findings[members.index(node_id)] = Finding(node_id, Health.OUTDATED, reason, identity)
     return Survey(identity, tuple(findings), permission_denied=tuple(denied))
+
+
+def _outdated_reason(record: StartRecord, stored: int) -> str:
+    return (
+        f"its disk is an older copy, which may lack promises (it ends at incarnation {stored}, but "
+        f"{node_name(record.peer)} has seen incarnation {record.incarnation})"
+    )
 
 
 def read_steadily(files: RealFiles) -> storage.Recovered:
@@ -156,11 +179,13 @@ def _inspect(
     whose: tuple[str, NodeId, tuple[NodeId, ...]],
     protocol: str,
     claims: dict[NodeId, Claim],
+    incarnations: dict[NodeId, int],
     denied: list[NodeId],
 ) -> Finding:
     """Examine one disk.
 
-    Add a healthy Multi-Paxos disk to ``claims``, and a disk with a permission error to ``denied``.
+    Add a healthy disk to ``incarnations``, and in Multi-Paxos to ``claims``. Add a disk with a
+    permission error to ``denied``.
     """
     node_id = whose[1]
     try:
@@ -194,6 +219,7 @@ def _inspect(
         return Finding(node_id, Health.UNWRITABLE, "its disk is full", disk.identity)
     if protocol == "multi":
         claims[node_id] = Claim.of(disk)
+    incarnations[node_id] = disk.incarnation
     return Finding(node_id, Health.SOUND, "", disk.identity, disk.votes)
 
 

@@ -23,6 +23,7 @@ from node.state._aside import ASIDE as ASIDE  # noqa: PLC0414
 from node.state._aside import swap_disk, why_not_replaceable
 from node.state.formatting import names_of, owned
 from node.state.inspection import Health, Survey, survey
+from node.state.start_records import recorded_incarnation
 from paxos.protocol import NodeId, node_name
 from paxos.storage import StorageError
 from paxos.storage.damage import starts_of
@@ -70,7 +71,7 @@ def replace_disk(
         # Check again under the lock. The first check only avoids creating a needless directory.
         disks = survey(root, cluster, members)
         need_replacement(disks, node_id)
-        starts = max(above, starts_of(files))
+        starts = max(above, starts_of(files), recorded_incarnation(root, members, node_id))
         record = FormatRecord(cluster, node_id, members, disks.identity, votes=False, starts=starts)
         aside = swap_disk(files, record)
     return Replacement(starts + 1, aside, tuple(disks.voters))

@@ -6,7 +6,7 @@ knows nothing about Paxos, scenario steps or how faults are logged;
 their names in the log (``n1``).
 """
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from pathlib import Path
@@ -21,6 +21,7 @@ from paxos.events.rules import OWN_CLASSES
 from paxos.lab._outcomes import Exit
 
 if TYPE_CHECKING:
+    from orchestrator.backends.disk_guard import DiskGuard
     from paxos.scenario import Scenario
 
 Pair = tuple[str, str]
@@ -189,6 +190,7 @@ class Cluster(Protocol):
         cables: the real links, or ``None`` if only the message filter can cut a link.
         state_place: the location of the nodes' disks, for the final report.
         process_mechanism: how processes are killed and paused: ``signal`` or ``docker``.
+        disk_guard: keeps a node from starting on an outdated disk.
     """
 
     world: str
@@ -198,9 +200,13 @@ class Cluster(Protocol):
     cables: Cables | None
     state_place: str
     process_mechanism: str
+    disk_guard: "DiskGuard"
 
     def muster(self) -> Membership:
         """Determine which nodes can be started and which vote, without changing anything."""
+
+    def survey_disks(self) -> Membership:
+        """Return the membership that the disks show now, without updating :attr:`roster`."""
 
     def endpoints(self, node: str) -> Endpoints:
         """Return a node's addresses."""
@@ -249,6 +255,13 @@ class Cluster(Protocol):
 
         Raises:
             LabError: the disk cannot be read.
+        """
+
+    def write_files(self, node: str, contents: Mapping[str, bytes]) -> None:
+        """Write files that are not state into a node's state directory.
+
+        Raises:
+            LabError: a file cannot be written.
         """
 
     def hurt_disk(self, node: str, hurt: Callable[[Path], str]) -> str:

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from node.state.inspection import Survey
 
 NO_CONTAINER: Final = "no container"
+OLDER_DISK_FLAG: Final = "--unsafe-older-disk"
 _REPAIRED_BY_UP: Final = frozenset({NO_CONTAINER, "prepared"})
 """The causes of absence that `make up` repairs without loss of the node's vote."""
 
@@ -119,8 +120,12 @@ class Membership:
         lacking = [self.told(node) for node in self.members if node not in self.voters]
         return [*lacking, self.margin()] if lacking else []
 
-    def told(self, node: str) -> str:
-        """Explain why a node does not vote, and what to do about it."""
+    def told(self, node: str, *, starter: str = "up") -> str:
+        """Explain why a node does not vote, and what to do about it.
+
+        Args:
+            starter: the command that can start the node on an outdated disk.
+        """
         if node not in self.out and self.protocol != SINGLE.name:
             return (
                 f"{node} does not vote: its replacement is unfinished, or it has an old disk. "
@@ -129,7 +134,10 @@ class Membership:
         if node not in self.out:
             return f"{node} never votes: its disk was replaced."
         next_, sentence = self._remedy(node)
-        return f"{node} is unavailable: {self.out[node].reason}. {sentence.format(f'`{next_}`')}"
+        advice = sentence.format(f"`{next_}`")
+        if self.out[node].cause == "outdated":
+            advice += f" For an experiment, add {OLDER_DISK_FLAG} to `paxos-lab {starter}`."
+        return f"{node} is unavailable: {self.out[node].reason}. {advice}"
 
     def margin(self) -> str:
         """Describe how many more failures the cluster tolerates."""

@@ -46,6 +46,7 @@ def make_whole(cluster: Cluster, clients: Clients, *, keeps_cuts: bool = False) 
             cluster.resume(node)
             done.append(f"{node} was paused and was resumed")
         elif condition is Condition.EXITED:
+            cluster.disk_guard.need_current([node])
             cluster.start([node])
             done.append(f"{node} was down and was started")
     if cluster.cables is not None and not keeps_cuts:
@@ -60,6 +61,9 @@ def make_whole(cluster: Cluster, clients: Clients, *, keeps_cuts: bool = False) 
             cluster.start([node])
             await_serving(cluster, clients, [node], SERVE_LIMIT_S)
             done.append(f"{node} was crashing and was restarted")
+
+    incarnations = at_once(lambda node: clients.info(node).incarnation, roster.present)
+    cluster.disk_guard.record_starts(dict(zip(roster.present, incarnations, strict=True)))
 
     def clear(node: str) -> None:
         clients.set_gate(node, [])

@@ -47,6 +47,7 @@ def empty_directory(folder: Path) -> str:
     """
     try:
         kept = emptied(RealFiles(folder))
+        state_names = RealFiles(folder).names()
         # Subdirectories hold earlier disks, which were set aside.
         lost = sorted(path for path in folder.iterdir() if path.name != LOCK and path.is_file())
         for path in lost:
@@ -55,4 +56,5 @@ def empty_directory(folder: Path) -> str:
             (folder / name).write_bytes(content)
     except (OSError, StorageError) as error:
         raise LabError(f"the disk of {folder.name} cannot be emptied: {error}") from error
-    return f"its directory is empty; gone are {', '.join(path.name for path in lost)}"
+    gone = ", ".join(path.name for path in lost if path.name in state_names)
+    return f"its directory is empty; gone are {gone}"

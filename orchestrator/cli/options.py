@@ -18,6 +18,11 @@ REAL_WORLD: Final = click.option(
     help="Containers or local processes. Default: the current cluster.",
 )
 FORCE: Final = click.option("--force", is_flag=True, help="Do not ask for confirmation.")
+UNSAFE_OLDER_DISK_OPTION: Final = click.option(
+    "--unsafe-older-disk",
+    is_flag=True,
+    help="UNSAFE: start a node even on an older copy of its disk.",
+)
 JSON: Final = click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 
 

@@ -189,6 +189,8 @@ class RealWorld(WatchedWorld):
         self._launch(nodes)
         at_once(self._configure_after_start, nodes)
         infos = at_once(self._clients.info, nodes)
+        incarnations = {node: info.incarnation for node, info in zip(nodes, infos, strict=True)}
+        self._cluster.disk_guard.record_starts(incarnations)
         if self._replacer is not None:
             for node, info in zip(nodes, infos, strict=True):
                 self._replacer.note_start(node, info.incarnation)
@@ -198,8 +200,12 @@ class RealWorld(WatchedWorld):
         return [info.incarnation for info in infos]
 
     def _launch(self, nodes: Sequence[str]) -> None:
+        self._check_disks(nodes)
         self._network.prepare_to_run(nodes)
         self._cluster.start(nodes)
+
+    def _check_disks(self, nodes: Sequence[str]) -> None:
+        self._cluster.disk_guard.need_current(nodes)
 
     def _configure_after_start(self, node: str) -> None:
         # Each node is configured as soon as it serves, because it must apply the run's settings
@@ -211,6 +217,8 @@ class RealWorld(WatchedWorld):
     def catch_up(self, node: str, info: InfoReply, *, is_restarted: bool) -> list[str]:
         """Update a node that came back without a command, and return the faults that it lacked."""
         missed = self._network.catch_up(node, [rule.name for rule in info.gate])
+        if is_restarted:
+            self._cluster.disk_guard.record_starts({node: info.incarnation})
         if is_restarted or node in self._behind:
             self.give_settings(node)
         if self._replacer is not None:

@@ -1,11 +1,13 @@
 """Undoing the faults at the end of a live run, and describing those that remain."""
 
+import contextlib
 import sys
 import traceback
 from collections.abc import Callable, Mapping
 from typing import Final
 
 from orchestrator.backends.base import Condition
+from orchestrator.backends.disk_guard import OutdatedDiskError
 from orchestrator.backends.rpc import NodeSilent
 from orchestrator.live._recording.fault_record import KEEPS_DOWN
 from orchestrator.utils.errors import LabError
@@ -56,7 +58,9 @@ def _start_those_down(faults: Faults, conditions: Conditions, disks: Mapping[str
         if condition is not Condition.EXITED or disks.get(node) in KEEPS_DOWN:
             continue
         try:
-            faults.start([node])
+            # A node on an outdated disk stays down too, and `status` says why.
+            with contextlib.suppress(OutdatedDiskError):
+                faults.start([node])
         except (LabError, NodeSilent) as error:
             failures.append(f"{node} could not be started ({error})")
     if failures:

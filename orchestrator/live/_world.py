@@ -19,6 +19,7 @@ class LiveWorld(RealWorld):
     """A world that logs every refused start, with the node's error message."""
 
     allows_disk_faults = False
+    allows_older_disks = False
 
     @property
     def outlives_run(self) -> bool:
@@ -44,17 +45,21 @@ class LiveWorld(RealWorld):
     def _launch(self, nodes: Sequence[str]) -> None:
         # After a refusal, the run repeats the command for the nodes that did start, to record them.
         down = [node for node in nodes if self._cluster.condition(node) is Condition.EXITED]
-        if down:
-            at_once(self._check_disk, down)
         super()._launch(down)
+
+    def _check_disks(self, nodes: Sequence[str]) -> None:
+        if not self.allows_older_disks:
+            super()._check_disks(nodes)
+        at_once(self._avoid_used_incarnations, nodes)
 
     def log_older_disk(self, older: OlderDisk) -> None:
         """Log that a node starts on an older copy of its disk."""
         self.write(OLDER_DISK, **older._asdict())
 
-    def _check_disk(self, node: str) -> None:
-        own = self.watch.of_node(node)
-        if own and (older := find_older_disk(self._cluster, node, own[-1]["incarnation"])):
+    def _avoid_used_incarnations(self, node: str) -> None:
+        logged = [line["incarnation"] for line in self.watch.of_node(node)[-1:]]
+        last = max([self._cluster.disk_guard.last_incarnation(node), *logged])
+        if older := find_older_disk(self._cluster, node, last):
             skip_incarnations(self._cluster, older)
             self.log_older_disk(older)
 

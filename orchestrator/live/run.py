@@ -14,6 +14,7 @@ from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.backends.base import Cluster, Condition, Follower
+from orchestrator.backends.disk_guard import OutdatedDiskError
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.readiness import make_whole, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
@@ -67,7 +68,7 @@ from paxos._protocols import protocol_info
 from paxos.events import narrate
 from paxos.events._earlier import EARLIER_PREFIX, EARLIER_STATE
 from paxos.events._faults import DONE_OUTSIDE
-from paxos.events._older_disk import older_disk_sentence
+from paxos.events._older_disk import UNSAFE_OLDER_DISK, older_disk_sentence
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab._multi.replace_procedure import NoQuorum
@@ -317,8 +318,15 @@ class LiveRun(Runner):
         if self._situation.instances and (number := number_in(data)):
             data = with_instance(data, self._name_of(number) or self._add_used(number, data))
         data = with_leader_named(data, self._world)
+        allows_older_disks = data.get(UNSAFE_OLDER_DISK) is True and "start" in data
+        if allows_older_disks:
+            data = {key: value for key, value in data.items() if key != UNSAFE_OLDER_DISK}
         orders = read_orders(data, self._situation, self._known)
-        sentences = [self._carry_out(order, self._seen()) for order in orders]
+        self._world.allows_older_disks = allows_older_disks
+        try:
+            sentences = [self._carry_out(order, self._seen()) for order in orders]
+        finally:
+            self._world.allows_older_disks = False
         self._recorder.notes.name(data)
         if any(isinstance(order.step.action, do.Deliver) for order in orders):
             # Each reply lists the pending messages, and only the last list is still true.
@@ -537,6 +545,8 @@ class LiveRun(Runner):
         except StepFailed as failed:
             self._undo_unconfirmed(action)
             self._record_partial_start(order, seen)
+            if isinstance(failed.__cause__, OutdatedDiskError):
+                raise Refusal(409, typed(sentence(str(failed.__cause__)))) from failed
             if isinstance(failed.__cause__, NoQuorum):
                 reason = str(failed.__cause__)
                 raise Refusal(409, sentence(reason[0].upper() + reason[1:])) from failed

@@ -7,6 +7,8 @@ from paxos.events.lines import node_key
 from paxos.events.narration import show
 
 OLDER_DISK: Final = "older_disk"
+UNSAFE_OLDER_DISK: Final = "unsafe_older_disk"
+"""The key beside ``start`` with which a live command asks for a start on such a disk."""
 
 
 def older_disk_sentence(nodes: Iterable[str], *, is_violated: bool = False) -> str:

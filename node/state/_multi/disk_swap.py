@@ -22,6 +22,7 @@ from node.state.files import LOCK, RealFiles
 from node.state.formatting import names_of, owned
 from node.state.inspection import Health, Survey, survey
 from node.state.recovery import ASIDE, NotReplaced
+from node.state.start_records import recorded_incarnation
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import NodeId, node_name
 from paxos.storage import StorageError, open_storage, read_storage
@@ -91,7 +92,7 @@ def new_disk(
             members,
             disks.identity,
             votes=False,
-            starts=max(above, starts_of(files)),
+            starts=max(above, starts_of(files), recorded_incarnation(root, members, node_id)),
             protocol="multi",
             disk=disk,
             epoch=epoch,

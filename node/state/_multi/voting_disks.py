@@ -54,6 +54,14 @@ class Claim:
         return self.replacements.get(node_name(node_id), ORIGINAL_DISK)
 
 
+def unnamed_among(claims: Mapping[NodeId, Claim]) -> list[NodeId]:
+    """Return the nodes whose current disk is not their voting disk in the newest checkpoint."""
+    if not claims:
+        return []
+    newest = max(claims.values(), key=lambda claim: claim.slot)
+    return [node_id for node_id, own in claims.items() if own.disk != newest.voting_disk(node_id)]
+
+
 def voters_among(claims: Mapping[NodeId, Claim]) -> list[NodeId]:
     """Return the nodes whose current disk votes.
 
@@ -61,11 +69,9 @@ def voters_among(claims: Mapping[NodeId, Claim]) -> list[NodeId]:
     the newest checkpoint on any disk. A new disk fails the first test until its admission is
     durable. An old disk that has been replaced fails the second test.
     """
-    if not claims:
-        return []
-    newest = max(claims.values(), key=lambda claim: claim.slot)
+    unnamed = unnamed_among(claims)
     return [
         node_id
         for node_id, own in claims.items()
-        if own.disk == own.voting_disk(node_id) == newest.voting_disk(node_id)
+        if own.disk == own.voting_disk(node_id) and node_id not in unnamed
     ]

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from node.state._file_names import START_RECORD_PREFIX
 from node.state.files import LOCK
 from orchestrator.admin.discovery import FoundCluster, inside
 from orchestrator.backends._disk_owner import directory_problem
@@ -98,7 +99,8 @@ def files_in(folder: Path) -> dict[str, bytes]:
         for path in sorted(folder.iterdir()) if folder.exists() else ():
             # A running node may rename or remove a segment at any moment.
             with contextlib.suppress(FileNotFoundError):
-                if path.name not in {LOCK, "lost+found"}:
+                is_record = path.name.startswith(START_RECORD_PREFIX)
+                if path.name not in {LOCK, "lost+found"} and not is_record:
                     is_log = path.name.startswith("segment") and path.suffix == ".jsonl"
                     files[path.name] = _read_segment(path) if is_log else b""
     except OSError as error:

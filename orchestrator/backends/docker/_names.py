@@ -20,7 +20,7 @@ BEING_REPLACED: Final = re.compile("[0-9a-f]{12}_")
 def is_container_name(layout: Layout, name: str) -> bool:
     """Return whether Paxos Lab gives this name to a node or a helper container of a cluster."""
     node = f"n[1-{layout.node_count}]"
-    disk_command = "(survey|recover|new-disk|restore-disk)-[0-9a-f]{8}"
+    disk_command = "(survey|recover|new-disk|restore-disk|allow-older)-[0-9a-f]{8}"
     kinds = f"{node}|format|reader-{node}|{disk_command}"
     return bool(re.fullmatch(f"({BEING_REPLACED.pattern})?{layout.project}_({kinds})", name))
 

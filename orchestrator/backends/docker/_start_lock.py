@@ -7,6 +7,7 @@ import docker
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker._lock import NoImageForLock
 from orchestrator.backends.docker.cluster import own
+from orchestrator.backends.docker.compose_cli import find_compose, need_ports
 from orchestrator.backends.docker.images import Say, build_images
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._option_hints import local_processes
@@ -18,12 +19,14 @@ def own_for_start(places: Places, layout: Layout, say: Say) -> contextlib.ExitSt
     """Lock a cluster. The lock is a container, so on a new engine build the image first.
 
     Raises:
-        LabError: the engine cannot run the nodes, or another run holds the lock.
+        LabError: the engine cannot run the nodes, a port is in use, or another run holds the lock.
     """
     with engine.connect() as api:
         _need_supported_engine(api)
     with contextlib.suppress(NoImageForLock):
         return own(places, layout)
+    with engine.connect() as api:
+        need_ports(api, layout, find_compose())
     build_images(PROJECT, say, [layout.target])
     return own(places, layout)
 

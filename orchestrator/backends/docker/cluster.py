@@ -10,7 +10,7 @@ import socket
 import tarfile
 import tempfile
 import time
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
@@ -26,6 +26,7 @@ from orchestrator.backends._disk_owner import OWNER_PROBLEM, volume_problem
 from orchestrator.backends._multi.volume_swapper import VolumeSwapper
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
+from orchestrator.backends.disk_guard import DiskGuard
 from orchestrator.backends.docker import _lock, engine
 from orchestrator.backends.docker._containers import (
     as_named,
@@ -144,6 +145,7 @@ class DockerCluster:
             f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
         )
         self._disk_swapper = VolumeSwapper(self._api, self._layout, places)
+        self.disk_guard = DiskGuard(self)
 
     def muster(self) -> Membership:
         """Find out which nodes are available, and which of them vote.
@@ -156,8 +158,12 @@ class DockerCluster:
         if not is_temporary(self._layout):
             # A Multi-Paxos node does not serve the call that reports its identity.
             asked = self._by_nodes() if self._layout.protocol == SINGLE.name else None
-            self.roster = asked or membership_by_disks(self._api, self._layout, self._removed)
+            self.roster = asked or self.survey_disks()
         return self.roster
+
+    def survey_disks(self) -> Membership:
+        """Return the membership that the volumes show now."""
+        return membership_by_disks(self._api, self._layout, self._removed)
 
     def _by_nodes(self) -> Membership | None:
         if not all(at_once(lambda node: is_reachable(self, node), self.members)):
@@ -198,8 +204,13 @@ class DockerCluster:
 
     def write_pending_rules(self, node: str, request: bytes) -> None:
         """Leave a serialized ``SetGate`` request for a node that is down or paused."""
+        self.write_files(node, {PENDING_RULES: request})
+
+    def write_files(self, node: str, contents: Mapping[str, bytes]) -> None:
+        """Write files that are not state into a node's volume."""
         with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
-            Path(folder, PENDING_RULES).write_bytes(request)
+            for name, content in contents.items():
+                Path(folder, name).write_bytes(content)
             write_state(self._api, self._container(node), STATE_FOLDER, Path(folder))
 
     def pause(self, node: str) -> str:

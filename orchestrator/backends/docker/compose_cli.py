@@ -11,6 +11,7 @@ from typing import Final
 import docker
 
 from orchestrator.backends._timeouts import LabTimeout
+from orchestrator.backends.docker._containers import as_named
 from orchestrator.backends.docker._in_use import need_no_copies
 from orchestrator.backends.docker._names import BEING_REPLACED
 from orchestrator.backends.docker._override import override_in
@@ -27,6 +28,7 @@ from orchestrator.backends.topology import (
 from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT
+from paxos.events import node_key
 
 _COMPOSE_LIMIT_S: Final = 300.0
 _ASK_LIMIT_S: Final = 60.0
@@ -127,7 +129,7 @@ def _command(
 
 
 def need_ports(api: docker.APIClient, layout: Layout, compose: Compose) -> None:
-    """Check that no other program uses the ports of the nodes that are not running.
+    """Check that no other program uses the ports of the nodes that are down.
 
     If containers fail to start, they can leave behind a network that some engines cannot remove
     until the engine is restarted.
@@ -145,8 +147,10 @@ def need_ports(api: docker.APIClient, layout: Layout, compose: Compose) -> None:
             raise LabError(f"Compose cannot apply {override.name}{hint}:\n{last}")
         ports = merged_ports(done.stdout, layout.members, override)
     containers = containers_of(api, layout)
+    named = as_named(layout, containers)
     for node, needed in ports.items():
-        if containers.get(f"{layout.project}_{node}", {}).get("State") != "running":
+        state = containers.get(named.container_name(node_key(node)), {}).get("State")
+        if state not in {"running", "paused"}:
             for port in needed:
                 need_free(node, port, override)
 

@@ -15,7 +15,6 @@ from typing import Any, Final
 import docker
 from docker.errors import NotFound
 
-from orchestrator.backends import topology as names
 from orchestrator.backends.docker._lab.lab_service import own_home_on_host
 from orchestrator.backends.docker.engine import COUNT_LABEL, HOME_LABEL, LABEL, containers_of, doing
 from orchestrator.backends.topology import Layout
@@ -23,7 +22,7 @@ from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils._option_hints import local_processes
 from orchestrator.utils._permissions import owner_problem
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.utils.paths import Places
 
 _FOLDER_LABEL: Final = f"{HOME_LABEL}.folder"
 _MACHINE_LABEL: Final = f"{HOME_LABEL}.machine"
@@ -118,13 +117,11 @@ def _conflict_message(places: Places, layout: Layout, labels: dict[str, Any]) ->
     # The lab container has its own host name, and mounts the directory at another path.
     if IN_CONTAINER and folder == own_home_on_host():
         return None
+    elsewhere = "" if machine == socket.gethostname() else f" on {machine}"
     return (
-        f"the cluster {layout.project} belongs to the lab in {folder} on {machine}, so it was not "
-        f"changed. Use {local_processes()}; "
-        f"or work from that directory ({HOME_VARIABLE}={folder}); or set {names.PROJECT_VARIABLE}, "
-        f"{names.SUBNET_PREFIX_VARIABLE} and {names.PORT_BASE_VARIABLE} to get your own cluster; "
-        f"or take it over by setting {names.TAKE_OVER_VARIABLE}=1 for one `make up`, `make down` "
-        "or `make clean`"
+        f"the cluster {layout.project} belongs to the lab in {folder}{elsewhere}. If that is "
+        "yours, add --take-over to `paxos-lab up`, `down` or `clean`. Otherwise use "
+        f'{local_processes()}, or see "Several clusters" in docs/reference/clusters.md'
     )
 
 

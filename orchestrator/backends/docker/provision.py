@@ -15,7 +15,11 @@ from orchestrator.backends.docker._containers import (
     as_named,
     protocol_of,
 )
-from orchestrator.backends.docker._disk_commands import CommandFailed, parse_survey
+from orchestrator.backends.docker._disk_commands import (
+    CommandFailed,
+    parse_survey,
+    run_disk_command,
+)
 from orchestrator.backends.docker._override import override_notices
 from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker._throwaway import layout_for, settings_of_up, temporary_layout
@@ -36,6 +40,8 @@ from orchestrator.utils._protocol_errors import other_is_running
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
 from paxos._protocols import SINGLE
+from paxos.events._older_disk import older_disk_sentence
+from paxos.protocol import node_name
 
 _ANSWER_LIMITS_S: Final = (2.0, 15.0, 160.0)
 """The lengths of successive waits for the nodes. Between waits, their ports are checked."""
@@ -51,12 +57,19 @@ def bring_up(places: Places, node_count: int, say: Say) -> Layout:
 
 
 def start_majority(
-    places: Places, node_count: int, say: Say, *, protocol: str = SINGLE.name, unsafe: Unsafe = SAFE
+    places: Places,
+    node_count: int,
+    say: Say,
+    *,
+    protocol: str = SINGLE.name,
+    unsafe: Unsafe = SAFE,
+    allows_older_disks: bool = False,
 ) -> Membership:
     """Start the nodes that have usable disks, and wait until they and their links are ready.
 
     Args:
         unsafe: the settings of a separate cluster with throwaway disks, from ``Unsafe.live``.
+        allows_older_disks: start nodes on outdated disks too, which is unsafe.
 
     Raises:
         LabError: there is no engine or no image, too many disks are lost, or a node does not
@@ -70,7 +83,12 @@ def start_majority(
             _need_no_cluster_of_up(api, node_count)
             _remove_earlier_cluster(api, layout, say)
         _need_same_protocol(api, layout)
+        need_ports(api, layout, find_compose())
         build_images(PROJECT, say, [layout.target])
+        if allows_older_disks:
+            node_ids = run_disk_command(api, layout, layout.image, ["allow-older"])["nodes"]
+            if node_ids:
+                say(older_disk_sentence(map(node_name, node_ids)))
         try:
             return start_cluster(api, places, layout, say)
         except BaseException:
@@ -190,6 +208,7 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
     for notice in override_notices(PROJECT, layout, engine.missing_limits(api)):
         say(notice)
     compose = find_compose()
+    # An earlier check came before the build of the image, which can take minutes.
     need_ports(api, layout, compose)
     is_new = not engine.containers_of(api, layout) and not engine.volumes_of(api, layout)
     claim(api, places, layout)
@@ -271,6 +290,7 @@ class UnsafeDockerCluster(DockerCluster):
             self._held = held.pop_all()
         try:
             with engine.connect() as api:
+                need_ports(api, layout, find_compose())
                 build_images(PROJECT, say, [layout.target])
                 need_own(api, places, layout)
                 _remove_earlier_cluster(api, layout, say)

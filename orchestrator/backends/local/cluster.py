@@ -8,19 +8,21 @@ import signal
 import socket
 import subprocess
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Final
 
 from node.state._file_names import PENDING_RULES
 from node.state.files import OTHER_DISK, NoLock
 from node.state.formatting import DiskLost, make_ready
+from node.state.inspection import Survey, survey
 from orchestrator.backends import _own_files, base
 from orchestrator.backends._disk_owner import directory_problem
 from orchestrator.backends._multi.directory_swapper import DirectorySwapper
 from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends._throwaway_membership import ThrowawayMembership
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
+from orchestrator.backends.disk_guard import DiskGuard
 from orchestrator.backends.local._cluster_name import cluster_name
 from orchestrator.backends.local.fork_server import TETHER, Process
 from orchestrator.backends.log_files import FileFollower
@@ -101,6 +103,7 @@ class LocalCluster:
                 )
         self._ports = contextlib.ExitStack()
         self._lock: IO[bytes] | None = None
+        self.disk_guard = DiskGuard(self)
         self._name_cluster()
 
     @property
@@ -138,6 +141,10 @@ class LocalCluster:
     def muster(self) -> Membership:
         """Return the membership found by :meth:`open`. The lock on the disks keeps it current."""
         return self.roster
+
+    def survey_disks(self) -> Membership:
+        """Return the membership that the directories show now."""
+        return self._membership_of(survey(*self.disks, protocol=self._protocol))
 
     def endpoints(self, node: str) -> base.Endpoints:
         """Return a node's addresses."""
@@ -186,8 +193,17 @@ class LocalCluster:
     def write_pending_rules(self, node: str, request: bytes) -> None:
         """Leave a serialized ``SetGate`` request for a node that is down or paused."""
         # If the directory is missing or cannot be written, the node itself reports that.
-        with contextlib.suppress(OSError):
-            (self._folder / node / PENDING_RULES).write_bytes(request)
+        with contextlib.suppress(LabError):
+            self.write_files(node, {PENDING_RULES: request})
+
+    def write_files(self, node: str, contents: Mapping[str, bytes]) -> None:
+        """Write files that are not state into a node's directory."""
+        for name, content in contents.items():
+            path = self._folder / node / name
+            try:
+                path.write_bytes(content)
+            except OSError as error:
+                raise LabError(f"{path} cannot be written: {error.strerror}") from error
 
     def pause(self, node: str) -> str:
         """Send SIGSTOP and wait until the kernel shows the process as stopped."""
@@ -274,7 +290,7 @@ class LocalCluster:
 
     def _format(self) -> None:
         try:
-            survey = make_ready(*self.disks, protocol=self._protocol)
+            disks = make_ready(*self.disks, protocol=self._protocol)
         except NoLock as error:
             raise LabError(f"{error}, {_NAMED}") from error
         except DiskLost as error:
@@ -282,9 +298,12 @@ class LocalCluster:
         except StorageError as error:
             problems = (directory_problem(self._folder / node) for node in self.members)
             raise LabError(". ".join([str(error), *filter(None, problems)])) from error
+        self.roster = self._membership_of(disks)
+        self._identity = disks.identity
+
+    def _membership_of(self, disks: Survey) -> Membership:
         kind = ThrowawayMembership if self._unsafe else Membership
-        self.roster = kind.of(self.world, survey, protocol=self._protocol)
-        self._identity = survey.identity
+        return kind.of(self.world, disks, protocol=self._protocol)
 
     def _write_classes(self) -> None:
         """Store the user's classes beside the disks, so that a restart loads the same code."""

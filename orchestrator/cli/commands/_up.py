@@ -1,5 +1,6 @@
 """The parts of ``up``: its checks, the start of local processes, and its summary."""
 
+import contextlib
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
@@ -127,6 +128,29 @@ def _erased_disks_notice(places: Places, plan: live_client.DaemonPlan) -> list[s
         return []
     place = Places.shown(folder)
     return [f"An earlier cluster's throwaway disks in {place} were erased, with its decisions."]
+
+
+def allow_older_local_disks(places: Places, plan: live_client.DaemonPlan) -> None:
+    """Let local nodes start on outdated disks. A running cluster is restarted for that."""
+    from node.state.outdated import allow_outdated
+    from orchestrator.backends.local.cluster import LocalCluster
+    from paxos.events._older_disk import older_disk_sentence
+    from paxos.protocol import node_name
+    from paxos.storage import StorageError
+
+    if plan.unsafe:
+        # Throwaway disks are new at each start of the cluster.
+        return
+    cluster = LocalCluster(places, plan.node_count, protocol=plan.protocol)
+    free = live_session.borrowed(places, [("local", plan.node_count)], protocol=plan.protocol)
+    with free, contextlib.closing(cluster):
+        cluster.own()
+        try:
+            node_ids = allow_outdated(*cluster.disks, protocol=plan.protocol)
+        except StorageError as error:
+            raise LabError(str(error)) from error
+    if node_ids:
+        live_session.tell(older_disk_sentence(map(node_name, node_ids)), aside=True)
 
 
 def up_local(places: Places, plan: live_client.DaemonPlan) -> None:

@@ -20,12 +20,20 @@ from orchestrator.cli._confirm import confirm_removal
 from orchestrator.cli._slot_option import SLOT
 from orchestrator.cli.commands._kept_volumes import describe_kept_volumes
 from orchestrator.cli.commands._up import (
+    allow_older_local_disks,
     need_same_nodes,
     need_variant,
     print_docker_summary,
     up_local,
 )
-from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
+from orchestrator.cli.options import (
+    FORCE,
+    JSON,
+    NODES,
+    REAL_WORLD,
+    UNSAFE_OLDER_DISK_OPTION,
+    last_option,
+)
 from orchestrator.utils._classes_warning import classes_warning
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._container import REMOVE_ALL, need_host
@@ -107,6 +115,7 @@ class _Progress:
 @click.option("--manual", is_flag=True, help="Like --disk-faults, and messages wait for `deliver`.")
 @click.option("--variant", help="UNSAFE: like --disk-faults, with this broken Multi-Paxos variant.")
 @CLASSES
+@UNSAFE_OLDER_DISK_OPTION
 def up(
     nodes: str | None,
     *,
@@ -117,6 +126,7 @@ def up(
     protocol: str = SINGLE.name,
     variant: str | None = None,
     classes: str | None = None,
+    unsafe_older_disk: bool = False,
 ) -> None:
     """Start a live cluster, on containers or local processes.
 
@@ -138,12 +148,16 @@ def up(
         world or "docker", count, unsafe=flag, protocol=protocol, classes=snapshot
     )
     if world == "local":
+        if unsafe_older_disk:
+            allow_older_local_disks(places, plan)
         up_local(places, plan)
     else:
-        _up_docker(places, plan, take_over=take_over)
+        _up_docker(places, plan, take_over=take_over, allows_older_disks=unsafe_older_disk)
 
 
-def _up_docker(places: Places, plan: live_client.DaemonPlan, *, take_over: bool) -> None:
+def _up_docker(
+    places: Places, plan: live_client.DaemonPlan, *, take_over: bool, allows_older_disks: bool
+) -> None:
     """Create or repair a cluster of containers, and print how to use it."""
     from orchestrator.backends.base import Unsafe
     from orchestrator.backends.docker import provision, teardown
@@ -161,7 +175,12 @@ def _up_docker(places: Places, plan: live_client.DaemonPlan, *, take_over: bool)
         if take_over:
             teardown.take_over([count])
         roster = provision.start_majority(
-            places, count, progress.say, protocol=protocol, unsafe=unsafe
+            places,
+            count,
+            progress.say,
+            protocol=protocol,
+            unsafe=unsafe,
+            allows_older_disks=allows_older_disks,
         )
         if protocol == MULTI.name:
             # Normally the first lab command starts the live run. An external client such as etcdctl

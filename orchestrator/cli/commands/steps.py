@@ -25,7 +25,7 @@ from orchestrator.admin.live_client import LiveClient, ensure_daemon, run_owners
 from orchestrator.admin.live_session import tell
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli._slot_option import SLOT
-from orchestrator.cli.options import JSON, NODES, REAL_WORLD
+from orchestrator.cli.options import JSON, NODES, REAL_WORLD, UNSAFE_OLDER_DISK_OPTION
 from orchestrator.console.spinner import waiting
 from orchestrator.utils import json_io
 from orchestrator.utils._cluster_hints import ClusterHints
@@ -33,6 +33,7 @@ from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI, SINGLE, protocol_info
+from paxos.events._older_disk import UNSAFE_OLDER_DISK
 from paxos.scenario import shapes, steps
 from paxos.scenario._multi.actions import LEADER, LEADER_VERBS
 from paxos.scenario._multi.protocols import verbs_of, wrong_protocol
@@ -100,6 +101,8 @@ def command_of(verb: Verb) -> click.Command:
     if verb.name in {"start", "restart"}:
         help_text = "Also print each node's incarnation, which counts its starts."
         command.params.append(click.Option(["-v", "--verbose"], is_flag=True, help=help_text))
+    if verb.name == "start":
+        command = UNSAFE_OLDER_DISK_OPTION(command)
     return JSON(NODES(REAL_WORLD(command)))
 
 
@@ -347,10 +350,11 @@ def _run_step(
     *,
     as_json: bool,
     verbose: bool = False,
+    unsafe_older_disk: bool = False,
     **values: Any,
 ) -> None:
     try:
-        step = step_of(verb, values)
+        step = step_of(verb, values) | ({UNSAFE_OLDER_DISK: True} if unsafe_older_disk else {})
         with waiting(f"{verb.name} ..."):
             places = Places.from_environment()
             client = _connect(places, world, int(nodes) if nodes else None, verb, values)

@@ -70,7 +70,7 @@ class RealReplacing:
 
     def inspect_disk(self, node: str) -> DiskState | None:
         """Return what the node's disk holds, or ``None`` if the node cannot start from it."""
-        if node in self._cluster.roster.out:
+        if node in self._cluster.roster.out or self._cluster.disk_guard.is_outdated(node):
             return None
         try:
             disk = self._cluster.read_disk(node)

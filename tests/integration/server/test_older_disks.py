@@ -7,6 +7,7 @@ import shutil
 import pytest
 
 from node.state.formatting import make_ready
+from node.state.outdated import allow_outdated
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import Clients
 from orchestrator.live.feed import Bells
@@ -53,7 +54,10 @@ def test_verdict_names_the_node_that_restarted_on_an_older_disk(tmp_path, protoc
         live.command({"stop": "n2"})
         assert not live.older_disk_warning
         restore(tmp_path / "copy", disks / "n2")
-        live.command({"start": "n2"})
+        with pytest.raises(Refusal):
+            live.command({"start": "n2"})
+        assert not live.older_disk_warning
+        live.command({"start": "n2", "unsafe_older_disk": True})
         assert "n2" in live.older_disk_warning
         ended = live.end()
     assert "The likely cause is that n2 started on an older copy" in ended["sentence"]
@@ -78,6 +82,7 @@ def test_run_warns_of_one_restored_disk_but_not_of_all(tmp_path):
     for node in ("n1", "n2"):
         # A large log is rotated like this.
         (disks / f"{node}.log").rename(disks / f"{node}.log.old")
+    assert allow_outdated(disks, "paxos-lab-local-3", (1, 2, 3), protocol="single") == [2]
     assert older_disks_of_next_run(tmp_path) == ["n2"]
     assert older_disks_of_next_run(tmp_path) == []
 

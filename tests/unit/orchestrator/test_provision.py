@@ -218,6 +218,27 @@ def test_ports_come_from_the_merged_configuration(tmp_path, programs, monkeypatc
             bring_up(Places(tmp_path), 5, print)
 
 
+@pytest.mark.parametrize("has_image", [True, False])
+@pytest.mark.usefixtures("engine")
+def test_busy_port_is_reported_before_the_image_is_built(
+    tmp_path, programs, monkeypatch, has_image
+):
+    def own_without_image(*_):
+        raise _start_lock.NoImageForLock("no image")
+
+    builds = []
+    for module in (provision, _start_lock):
+        monkeypatch.setattr(module, "build_images", lambda *arguments: builds.append(arguments))
+    if not has_image:
+        monkeypatch.setattr(_start_lock, "own", own_without_image)
+    add_compose(programs, "exit 1")
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        port = server.getsockname()[1]
+        monkeypatch.setattr(Layout, "control_port", lambda *_: port)
+        assert f"port {port} " in refusal(tmp_path)
+    assert builds == []
+
+
 @pytest.mark.parametrize(
     ("host", "address"), [("", "127.0.0.1"), ("::", "[::1]"), ("127.0.0.2", "127.0.0.2")]
 )
@@ -530,9 +551,7 @@ def test_cluster_of_another_lab_directory_is_left_alone(
     tmp_path: Path, engine: Engine, strangers: Places
 ) -> None:
     ours = Places(tmp_path / "ours")
-    ways = (
-        rf"lab in {strangers.home} on .*--world local.* PAXOS_LAB_PROJECT.* PAXOS_LAB_TAKE_OVER=1"
-    )
+    ways = rf"lab in {strangers.home}.* --take-over .*--world local.* docs/reference/clusters.md"
     with pytest.raises(LabError, match=ways):
         bring_up(ours, 3, print)
     with pytest.raises(LabError, match=ways):
@@ -622,7 +641,7 @@ def test_a_cluster_can_be_taken_over(
 ) -> None:
     """It then has no owner record, like a cluster from an old release."""
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path / "ours"))
-    with pytest.raises(LabError, match="PAXOS_LAB_TAKE_OVER=1"):
+    with pytest.raises(LabError, match="--take-over"):
         app.main(["down", "--nodes", "3"], standalone_mode=False)
     assert len(engine.things["containers"]) == 4
     monkeypatch.setenv(TAKE_OVER_VARIABLE, "1")

@@ -40,7 +40,7 @@ THROWAWAY = "paxos-test-unsafe-3"
 TRIAL = "paxos-test_try-0123abcd"
 OWN_CONTAINERS = [
     *(f"{NAME}_{name}" for name in ("n1", "n2", "n3", "format", "reader-n1", "survey-0123abcd")),
-    *(f"{NAME}_{name}-0123abcd" for name in ("recover", "new-disk", "restore-disk")),
+    *(f"{NAME}_{name}-0123abcd" for name in ("recover", "new-disk", "restore-disk", "allow-older")),
     f"0123456789ab_{NAME}_n2",
 ]
 OWN_LAB_CONTAINERS = [
