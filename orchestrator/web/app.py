@@ -26,6 +26,7 @@ from orchestrator.utils.paths import Places
 from orchestrator.web import files, security
 from orchestrator.web._run_list import run_list
 from orchestrator.web._sandbox import ServerSandbox
+from orchestrator.web._solutions import json_without_source
 from orchestrator.web.derived import NAMES, CannotMake, Derived
 from orchestrator.web.generated import GeneratedContent, on_thread
 from orchestrator.web.live._scenarios import ScenarioRoutes
@@ -70,8 +71,8 @@ def create_app(
     app = Starlette(
         routes=[
             *_live_routes(controller, token, host_names, shared, relay),
-            *ScenarioRoutes(announcements_folder(places), controller).routes(),
-            *_run_routes(logs),
+            *ScenarioRoutes(announcements_folder(places), controller, token).routes(),
+            *_run_routes(logs, token),
             *content.routes(),
             sandbox.route(),
             *_page_routes(),
@@ -139,7 +140,7 @@ def _page_routes() -> list[Route]:
     ]
 
 
-def _run_routes(logs: Path) -> list[Route]:
+def _run_routes(logs: Path, token: str) -> list[Route]:
     derived = Derived()
 
     def run_file(request: Request) -> Response:
@@ -148,12 +149,21 @@ def _run_routes(logs: Path) -> list[Route]:
         if file in NAMES:
             return _derived_file(derived, files.find_run(logs, run), file)
         path = files.find_file(logs, run, file)
-        return files.missing() if path is None else files.file_response(path)
+        if path is None:
+            return files.missing()
+        if file == "run.json" and not security.has_token(request.headers, token):
+            return _without_source(files.small_file(path))
+        return files.file_response(path)
 
     return [
         Route("/runs.json", lambda _: JSONResponse(run_list(logs))),
         Route("/runs/{run}/{file}", run_file),
     ]
+
+
+def _without_source(response: Response) -> Response:
+    body = json_without_source(bytes(response.body))
+    return Response(body, response.status_code, media_type=response.headers["content-type"])
 
 
 def _derived_file(derived: Derived, folder: Path | None, file: str) -> Response:
@@ -180,7 +190,8 @@ def _live_routes(
         return None if relay is None or is_ours else await relay.answer(request, data)
 
     async def live(request: Request) -> Response:
-        return await relayed(request) or JSONResponse(await run_in_threadpool(controller.state))
+        state = await relayed(request) or JSONResponse(await run_in_threadpool(controller.state))
+        return state if security.has_token(request.headers, token) else _without_source(state)
 
     async def events(request: Request) -> Response:
         try:

@@ -13,6 +13,7 @@ able to use the server. Each of these defences stops most attacks on its own:
 - No response has CORS headers, and requests that the browser marks as cross-site are rejected.
 - The content security policy allows only the web UI's own files, and requires Trusted Types.
 
+A GET needs the token only to receive a user's source code (``_solutions``).
 A sandbox request (``_sandbox``) changes nothing, so it needs no token. It has its own limits.
 
 See ``docs/explanation/security.md``.
@@ -240,9 +241,14 @@ async def read_command(
     return command
 
 
-def _check_token(headers: Headers, token: str) -> None:
+def has_token(headers: Headers, token: str) -> bool:
+    """Return whether a request carries this server's token."""
     given = headers.get(TOKEN_HEADER, "")
-    if not token or not hmac.compare_digest(given.encode(), token.encode()):
+    return bool(token) and hmac.compare_digest(given.encode(), token.encode())
+
+
+def _check_token(headers: Headers, token: str) -> None:
+    if not has_token(headers, token):
         raise Refusal(
             403, "The token is missing or out of date: open the URL that `make web` printed."
         )

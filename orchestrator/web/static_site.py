@@ -28,6 +28,7 @@ from orchestrator.web._manual.build import write_manual
 from orchestrator.web._site_files.names import HASH_LENGTH, content_hash
 from orchestrator.web._site_files.names import MARK as MARK  # noqa: PLC0414 - a released name
 from orchestrator.web._site_files.replacement import claim, exported_files, replacing
+from orchestrator.web._solutions import json_without_source
 from orchestrator.web.assets import _bundler, stories
 from orchestrator.web.assets._algorithm import algorithm_json
 from orchestrator.web.assets._exercises import exercises_json
@@ -230,7 +231,11 @@ def _write_runs(out: Path, logs: Path, chosen: Sequence[Path]) -> None:
             click.echo(f"{folder.name}: {error}", err=True)
         for path in sorted(folder.iterdir()):
             if path.is_file() and not path.is_symlink() and not path.name.startswith("."):
-                shutil.copyfile(path, _place(out, f"runs/{folder.name}/{path.name}"))
+                copy = _place(out, f"runs/{folder.name}/{path.name}")
+                if path.name == "run.json":
+                    copy.write_bytes(json_without_source(path.read_bytes()))
+                else:
+                    shutil.copyfile(path, copy)
     entries = [entry for entry in list_runs(logs) if entry["run"] in names]
     _place(out, "runs.json").write_bytes(compact({"runs": entries}))
 

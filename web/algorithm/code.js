@@ -3,7 +3,7 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Bug, Handler, Rule} from "../state/algorithm.js" */
 
-import { ownFile, runsOwnCode } from "../recipe/own_code.js";
+import { ownFile, ownFileName, runsOwnCode } from "../recipe/own_code.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { printedRule, ruleLabel, ruleText } from "./rule_text.js";
 import { singleRules } from "./rule_words.js";
@@ -33,6 +33,7 @@ export function codeView(app, rule, bug, heading, act) {
   const { timeline } = app;
   const { sources, error } = app.algorithm;
   const file = ownFile(app.meta);
+  const fileName = ownFileName(app.meta);
   const select = (/** @type {Rule} */ one) => {
     scrollToRule(one);
     act.show(one);
@@ -50,7 +51,7 @@ export function codeView(app, rule, bug, heading, act) {
     </div>
     <div class="algorithm-sources" role="region" aria-label=${ruleLabel(singleRules[rule])} tabindex="0">
       ${bug?.rules.includes(rule) ? difference(bug) : nothing}
-      ${file === null && runsOwnCode(app) ? html`<p class="algorithm-bug">${words.notTheirs}</p>` : nothing}
+      ${file === null && runsOwnCode(app) ? html`<p class="algorithm-bug">${fileName === null ? words.notTheirs : words.withheld(fileName)}</p>` : nothing}
       ${
         file !== null
           ? ownSource(file)

@@ -69,6 +69,9 @@ export const algorithmWords = {
   ownFile: (name, empty) =>
     `This is ${name}, as it was when the nodes started. The lab's code does the rest${empty.length === 0 ? "" : `, including ${empty.join(", ")}`}.`,
   notTheirs: "This is the lab's code. The nodes ran a user's own code, which the log does not include.",
+  /** @param {string} name */
+  withheld: (name) =>
+    `This is the lab's code. The nodes ran ${name}, which is shown only at the URL that the lab's server printed, and never on a published site.`,
   correct: "The correct code",
   settings: "Settings",
 };

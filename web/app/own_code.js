@@ -6,7 +6,7 @@
 import { raisedError } from "../learn/failed_call.js";
 import { canRunCode } from "../learn/next_steps.js";
 import { errorButton, failingRunButton, isOutdated, runWithDrafts } from "../learn/write_sandbox.js";
-import { ownFile, runsOwnCode } from "../recipe/own_code.js";
+import { ownFile, ownFileName, runsOwnCode } from "../recipe/own_code.js";
 import { closed } from "../state/app.js";
 import { writing } from "../state/learn.js";
 import { prose } from "../utils/prose.js";
@@ -20,8 +20,8 @@ export function ownCodeNotices(app, acts) {
   if (app.learn.page !== null) return nothing;
   if (app.mode === "sandbox") return [linkNotice(app, acts), sandboxBar(app, acts), errorNotice(app, acts)];
   if (!runsOwnCode(app)) return nothing;
-  const file = ownFile(app.meta);
-  return file === null ? bar(texts.notRecorded) : bar(texts.ofFile(file.name), showButton(acts));
+  const name = ownFileName(app.meta);
+  return name === null ? bar(texts.notRecorded) : bar(texts.ofFile(name), showButton(acts));
 }
 
 /** @param {string} sentence @param {unknown[]} buttons */

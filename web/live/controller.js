@@ -16,6 +16,7 @@ import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.j
 import { isMulti, loadMulti } from "../open/protocol.js";
 import { getJson } from "../log/loader.js";
 import { folderOf } from "../log/source.js";
+import { withKnownSource } from "../recipe/own_code.js";
 import { sentenceOf } from "../state/actions.js";
 import * as change from "../state/app.js";
 import { skippedToNow } from "../state/cursor.js";
@@ -157,7 +158,8 @@ export function makeLive(acts, catalogue, togglePlayback) {
   /** @param {"live" | "verdict" | "why" | "ended"} name @param {any} content */
   function onMessage(name, content) {
     // An ended part reports no run, although the run may continue. `ended` follows, and asks the server.
-    if (name === "live") return content.run === null ? undefined : set({ info: content });
+    if (name === "live")
+      return content.run === null ? undefined : set({ info: withKnownSource(content, get().live.info) });
     if (name === "ended") return void (get().live.watched === null ? onEnded(content) : scenarioEnded(content));
     early = { ...early, [name]: content };
     update((now) => {
@@ -178,7 +180,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
 
   /** Apply the verdict of the saved run. @param {Announced} scenario */
   async function scenarioEnded(scenario) {
-    set({ watched: scenario, ended: scenario.run });
+    set({ watched: withKnownSource(scenario, get().live.watched), ended: scenario.run });
     if (!scenario.result) return;
     const folder = folderOf("run", scenario.run);
     const paths = [`${folder}/verdict.json`, `${folder}/why.json`, "runs.json"];

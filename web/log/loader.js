@@ -5,6 +5,7 @@
 // page gets the files of its own version, or none. See orchestrator/web/static_site.py.
 
 import { LogError } from "./files.js";
+import { keptToken } from "../utils/link.js";
 import { words } from "../words.js";
 
 /** The number of attempts per request, and the delay between them. */
@@ -12,6 +13,8 @@ const TRIES = 4;
 const TRY_AGAIN_MS = 250;
 /** A failure is reported even if the check for a new version gets no response. */
 const VERSION_CHECK_MS = 5000;
+/** The descriptions of runs. The server includes a user's source code in them only if it gets its token. */
+const NEEDS_TOKEN = /^(runs\/[^/]+\/run|live|live\/scenarios)\.json$/;
 
 /** A file could not be loaded, but another try may succeed. */
 export class LoadError extends LogError {
@@ -110,7 +113,10 @@ export function loadModule(what, load) {
 
 /** @param {string} path @param {RequestInit} [request] @param {number[]} [allowed] */
 async function fetchOnce(path, request, allowed = []) {
-  const response = await fetch(urlOf(path), request);
+  const token = NEEDS_TOKEN.test(path) ? keptToken() : null;
+  const headers = new Headers(request?.headers);
+  if (token !== null) headers.set("X-Paxos-Lab-Token", token);
+  const response = await fetch(urlOf(path), token === null ? request : { ...request, headers });
   if (response.ok || allowed.includes(response.status)) return response;
   // Status 422 means that the log is invalid, and the response body says why.
   if (response.status === 422) throw new LogError(await response.text());

@@ -20,15 +20,28 @@ export const withAnswers = (recipe, answers) =>
 /** @param {Recipe | null | undefined} recipe @returns {Answers | undefined} */
 export const answersOf = (recipe) => /** @type {any} */ (recipe)?.[ANSWERS];
 
+/** Return the name of a run's file, which is known even if its text is withheld. @param {any} meta @returns {string | null} */
+export function ownFileName(meta) {
+  const name = meta?.classes?.name;
+  return typeof name === "string" ? name.slice(0, NAME_LIMIT_CHARS) : null;
+}
+
 /** Return the file that a run has recorded. It is untrusted, and only ever displayed. @param {any} meta @returns {OwnFile | null} */
 export function ownFile(meta) {
-  const { name, text, empty } = meta?.classes ?? {};
-  if (typeof name !== "string" || typeof text !== "string") return null;
+  const name = ownFileName(meta);
+  const { text, empty } = meta?.classes ?? {};
+  if (name === null || typeof text !== "string") return null;
   const methods = Array.isArray(empty) ? empty.filter((one) => typeof one === "string") : [];
-  return { name: name.slice(0, NAME_LIMIT_CHARS), text, empty: methods };
+  return { name, text, empty: methods };
+}
+
+/** Complete a description from the event stream, which never has the file's text. @param {any} streamed @param {any} known */
+export function withKnownSource(streamed, known) {
+  const isSameFile = streamed.classes && streamed.classes.sha256 === known?.classes?.sha256;
+  return isSameFile ? { ...streamed, classes: known.classes } : streamed;
 }
 
 /** @param {Pick<App, "timeline" | "meta">} app */
 export function runsOwnCode({ timeline, meta }) {
-  return ownFile(meta) !== null || [meta?.variant, timeline?.run?.variant].includes(OWN_CLASSES);
+  return ownFileName(meta) !== null || [meta?.variant, timeline?.run?.variant].includes(OWN_CLASSES);
 }

@@ -4,7 +4,7 @@
 /** @import {Memory, Proposal, State, Value} from "../log/types.d.ts" */
 /** @import {Markup} from "./markup.js" */
 
-import { ownFile } from "../recipe/own_code.js";
+import { ownFileName } from "../recipe/own_code.js";
 import { diskCondition, isStateGone } from "../log/disk_conditions.js";
 import { withEarlierState } from "../log/earlier_state.js";
 import { standingOf } from "../log/verdict.js";
@@ -94,7 +94,7 @@ function facts({ name, timeline, cursor, meta }) {
     ["world", run?.world ?? meta?.world],
     ["seed", meta?.seed],
     ["variant", meta?.variant],
-    ["classes", ownFile(meta)?.name],
+    ["classes", ownFileName(meta) ?? undefined],
     ["members", base.joined(timeline.members)],
     ["quorums", sizesText(timeline)],
     ["slot", timeline.multi?.name],

@@ -88,7 +88,8 @@ class LiveClient:
         """
         host = f"127.0.0.1:{self.port}"
         if data is None:
-            return f"GET {path} HTTP/1.0\r\nHost: {host}\r\n\r\n".encode()
+            token = f"{TOKEN_HEADER}: {self.token}"
+            return f"GET {path} HTTP/1.0\r\nHost: {host}\r\n{token}\r\n\r\n".encode()
         body = json.dumps(data, ensure_ascii=False, separators=(",", ":"))
         content = body.encode(errors="backslashreplace")
         return (

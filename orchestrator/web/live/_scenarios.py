@@ -14,7 +14,9 @@ from orchestrator.live.controller import STREAM_LIMIT_COUNT, LiveController
 from orchestrator.live.feed import BATCH_BYTES
 from orchestrator.results._announcements import EVENTS_FILE, list_announcements, read_announcement
 from orchestrator.utils.json_io import compact
+from orchestrator.web._solutions import without_source
 from orchestrator.web.live.sse import BATCH_S, message
+from orchestrator.web.security import has_token
 
 _POLL_EVERY_S: Final = 0.1
 _CURSOR_DIGITS: Final = 15
@@ -23,9 +25,10 @@ _CURSOR_DIGITS: Final = 15
 class ScenarioRoutes:
     """Serves the list of the scenarios that are announced in a directory, and their events."""
 
-    def __init__(self, folder: Path, controller: LiveController) -> None:
+    def __init__(self, folder: Path, controller: LiveController, token: str) -> None:
         self._folder = folder
         self._controller = controller
+        self._token = token
         self._stream_count = 0
 
     def routes(self) -> list[Route]:
@@ -35,8 +38,11 @@ class ScenarioRoutes:
             Route("/live/scenario-events", self._events),
         ]
 
-    def _list(self, _request: Request) -> Response:
-        return JSONResponse({"scenarios": list_announcements(self._folder)})
+    def _list(self, request: Request) -> Response:
+        scenarios = list_announcements(self._folder)
+        if not has_token(request.headers, self._token):
+            scenarios = [without_source(scenario) for scenario in scenarios]
+        return JSONResponse({"scenarios": scenarios})
 
     def _events(self, request: Request) -> Response:
         name = request.query_params.get("epoch", "")
@@ -73,7 +79,7 @@ class ScenarioRoutes:
                     if description is None:
                         return
                     if not rows and description["state"] == "ended":
-                        yield message("ended", compact(description))
+                        yield message("ended", compact(without_source(description)))
                         return
                     await asyncio.sleep(BATCH_S if rows else _POLL_EVERY_S)
         finally:

@@ -17,6 +17,7 @@ from orchestrator.live.controller import Live, LiveController
 from orchestrator.live.feed import Bell
 from orchestrator.utils import json_io
 from orchestrator.utils._renamed import old_keywords
+from orchestrator.web._solutions import without_source
 
 BATCH_S: Final = 0.016
 HEARTBEAT_S: Final = 10.0
@@ -95,7 +96,8 @@ class EventStream(Response):
     def _next_batch(self) -> bytes:
         """Return the next batch of messages that this client has not received."""
         parts: list[bytes] = []
-        state = self._controller.state_of(self._live)
+        # A browser cannot send the token with its request for a stream.
+        state = without_source(self._controller.state_of(self._live))
         # line_count changes with every event, so ignore it when deciding whether to send the state.
         if self._has_changed("live", json_io.compact({**state, "line_count": 0})):
             parts.append(message("live", json_io.compact(state)))

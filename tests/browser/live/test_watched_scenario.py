@@ -116,6 +116,9 @@ def test_page_plays_the_decision_before_a_stop_and_then_follows_live_commands(te
         )
         watched, own_code = page.locator(".watched"), page.locator(".own-code")
         expect(own_code).to_contain_text("mine.py")
+        action(page, "show-own-code").click()
+        expect(page.locator(".own-source")).to_contain_text("class MyAcceptor")
+        page.keyboard.press("Escape")
 
         with stepping(terminal, f"{short} --classes {mine}") as run:
             expect(watched).to_contain_text("waits for Enter", timeout=LIMIT_MS)
@@ -159,6 +162,10 @@ def test_start_card_does_not_name_the_classes_of_the_previous_run(terminal, brow
         own_code = page.locator(".own-code")
         with stepping(terminal, f"{short} --classes {mine}") as run:
             expect(own_code).to_contain_text("mine.py", timeout=LIMIT_MS)
+            action(page, "show-own-code").click()
+            expect(page.locator(".algorithm-bug")).to_contain_text("mine.py")
+            expect(page.locator(".own-source")).to_have_count(0)
+            page.keyboard.press("Escape")
             run.stdin.write("\n")
             ended(run)
         expect(page.locator(".watched")).to_have_attribute("data-result", "ok")
