@@ -35,7 +35,7 @@ def grade(home: Path) -> Any:
     # Release 0.9.0 could not grade a folder, so its record has one directory for each file.
     files = sorted(str(one.relative_to(home)) for one in home.glob("*/my_paxos.py"))
     paths = [FOLDER] if (home / FOLDER).is_dir() else files
-    words = ("try", *paths, "--csv=grades.csv", "--json", "--time=900")
+    words = ("try", *paths, "--csv=grades.csv", "--json", "--time=900", "--allow-unconfined")
     return json.loads(lab(home, *words, exit_codes=(1,), cwd=home))
 
 

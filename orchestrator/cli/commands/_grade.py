@@ -14,6 +14,7 @@ import click
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TimeElapsedColumn
 
 from orchestrator.cli._output_file import GRADE_TABLE, check_output
+from orchestrator.cli.commands._grade_confinement import decide_confinement
 from orchestrator.console.narrator import make_console
 from orchestrator.trial.classes import _grade_table
 from orchestrator.trial.classes._grading import GradedFile, grade_each
@@ -44,12 +45,20 @@ def folder_notice(words: Sequence[str]) -> str:
     )
 
 
-def grade(names: Sequence[str], time_s: int | None, csv: Path | None, *, as_json: bool) -> int:
+def grade(
+    names: Sequence[str],
+    time_s: int | None,
+    csv: Path | None,
+    *,
+    as_json: bool,
+    allow_unconfined: bool,
+) -> int:
     """Grade the files, write the CSV file, print the results, and return the exit code."""
     if csv and is_python_file(csv.name):
         raise click.UsageError(f"--csv would overwrite {csv}. Give it a name such as grades.csv.")
     collected = _find(names, [csv, _partial(csv)] if csv else [])
     submissions = collected.submissions
+    is_confined = decide_confinement(names, submissions, time_s, allow_unconfined=allow_unconfined)
     if csv is None:
         logs = Places.from_environment().logs
         logs.mkdir(parents=True, exist_ok=True)
@@ -82,7 +91,7 @@ def grade(names: Sequence[str], time_s: int | None, csv: Path | None, *, as_json
 
     try:
         with interruptible(), progress:
-            grade_each(submissions, time_s, keep)
+            grade_each(submissions, time_s, keep, is_confined=is_confined)
     finally:
         if files := [graded[submission] for submission in submissions if submission in graded]:
             with undisturbed():

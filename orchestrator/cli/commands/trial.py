@@ -135,6 +135,12 @@ class _DashAwareCommand(click.Command):
     "Default with a folder or several files: a new file in logs/.",
 )
 @click.option(
+    "--allow-unconfined",
+    is_flag=True,
+    help="Grade even on a system that cannot confine the submissions, such as macOS. There they "
+    "run with your permissions.",
+)
+@click.option(
     "--image",
     metavar="NAME",
     help="Test this Docker image, with three times the default time limit. A COMMAND replaces "
@@ -164,6 +170,7 @@ def try_command(
     seed: int | None = None,
     keep_going: bool = False,
     csv: Path | None = None,
+    allow_unconfined: bool = False,
 ) -> None:
     """Test your own Paxos node or key-value store.
 
@@ -174,6 +181,7 @@ def try_command(
     paxos-lab try --kv -- ./node  (a program for Maelstrom's lin-kv workload)
 
     Your program can be in any language. It runs with your permissions, without a sandbox.
+    Submissions that are graded can use only their own files.
 
     See docs/how-to/test-your-implementation.md. For --kv, the guide is instead
     docs/how-to/test-your-store.md.
@@ -201,10 +209,10 @@ def try_command(
     if csv or (not (kv or image or has_dashes) and are_submissions(words)):
         if any((kv, image, only, require, junit, no_restarts)):
             raise click.UsageError(
-                "Grading takes only --csv, --time and --json. To use "
+                "Grading takes only --csv, --time, --json and --allow-unconfined. To use "
                 "the other options, test one file at a time."
             )
-        sys.exit(grade(words, time_s, csv, as_json=as_json))
+        sys.exit(grade(words, time_s, csv, as_json=as_json, allow_unconfined=allow_unconfined))
     # In `node x.js`, the first word names a program, even beside a directory `node`.
     if not image and (len(words) == 1 or "/" in words[0]) and _is_only_a_directory(words[0]):
         raise click.UsageError(

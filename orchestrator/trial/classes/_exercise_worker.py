@@ -1,21 +1,30 @@
 """The process that grades one file. It checks each answer in a fork, and never runs the file itself.
 
-Its arguments are the file, the limit on each answer's CPU time in seconds, and the parts to run.
+Its arguments are the file's ``Access`` as JSON, the file, the limit on each answer's CPU time in
+seconds, and the parts to run. A fork sends its result through a pipe, and only this process writes
+to the folder from which the launcher reads the results.
 """
 
+import json
 import os
 import sys
+import tempfile
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Final
 
 from node import custom_roles
-from orchestrator.trial.classes._limits import MEMORY_LIMIT_BYTES, run_limited
+from orchestrator.trial.classes._access import Access
+from orchestrator.trial.classes._confinement import confine, readable_paths
+from orchestrator.trial.classes._limits import MEMORY_LIMIT_BYTES, Send, Stopped, run_limited
 from orchestrator.trial.classes._results import (
     EXERCISE_PARTS,
     HEADING,
     ExerciseResult,
+    decode_result,
+    encode_result,
     publish,
 )
 from orchestrator.trial.classes._user_errors import check_result, error_result, located
@@ -38,9 +47,11 @@ from paxos.sandbox._grading.versions import version_advice
 
 _FATAL_LIMIT_COUNT: Final = 5
 """How many statements outside the answers may end the process, or use up its time."""
+_LOADED: Final = b"loaded\n"
+"""The message with which a fork reports that the file has run, and that the checks begin."""
 
 
-def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
+def _main(folder: Path, path: Path, time_s: int, parts: list[str], access: Access | None) -> None:
     publish(folder, HEADING, "Checking each exercise, with Paxos Lab's code for the others.\n")
     sys.dont_write_bytecode = True
     sys.argv = [path.name]
@@ -54,30 +65,52 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
         for part in parts:
             publish(folder, part, asdict(ExerciseResult(Outcome.UNUSABLE, sentence=sentence)))
         return
-    copy_folder(path.parent, folder / "submission")
+    copy_folder(path.parent, folder / "submission", access)
     path = folder / "submission" / path.name
-    # Append, so that the user's files cannot shadow Paxos Lab's modules.
-    sys.path.append(str(path.parent))
     cache_lines(path, text)
+    enter = _preparation(path, access)
     fatal: list[Failure] = []
     for part in parts:
         try:
-            _grade(folder, path, text, part, time_s, fatal)
+            result = _grade(path, text, EXERCISE_PARTS.get(part), time_s, fatal, enter)
         except Exception as error:  # No code of the student runs in this process.
             result = ExerciseResult(Outcome.UNUSABLE, sentence=str(CheckerError(error)))
-            publish(folder, part, asdict(result))
+        if access and access.is_confined:
+            result = _allowing_for_confinement(result)
+        publish(folder, part, asdict(result))
+
+
+def _preparation(path: Path, access: Access | None) -> Callable[[], None]:
+    """Return the function that a fork calls before it runs any of the file's code."""
+    readable = readable_paths()
+    scratch = tempfile.gettempdir()
+
+    def enter() -> None:
+        if access:
+            os.environ.clear()
+            os.environ.update(HOME=scratch, TMPDIR=scratch, PATH=os.defpath)
+        if access and access.is_confined:
+            confine(readable, [path.parent, Path(scratch)])
+        # Append, so that the user's files cannot shadow Paxos Lab's modules.
+        sys.path.append(str(path.parent))
+        _link_neighbours(path)
+
+    return enter
 
 
 def _grade(
-    folder: Path, path: Path, text: str, part: str, time_s: int, fatal: list[Failure]
-) -> None:
-    """Publish a part's result. Add to ``fatal`` each statement that stops the file from loading."""
-    exercise = EXERCISE_PARTS.get(part)
-    loaded = folder / f"{part}.loaded"
+    path: Path,
+    text: str,
+    exercise: Exercise | None,
+    time_s: int,
+    fatal: list[Failure],
+    enter: Callable[[], None],
+) -> ExerciseResult:
+    """Return a part's result. Add to ``fatal`` each statement that stops the file from loading."""
 
-    def check() -> None:
-        _link_neighbours(path)
-        graded = check_answer(text, str(path), exercise, None, lambda _: loaded.touch(), fatal)
+    def check(send: Send) -> None:
+        enter()
+        graded = check_answer(text, str(path), exercise, None, lambda _: send(_LOADED), fatal)
         try:
             result = _result(graded, exercise, path)
         except Exception as error:
@@ -85,21 +118,33 @@ def _grade(
             if not (ours := checker_error(error, str(path), lambda: None)):
                 raise
             result = ExerciseResult(Outcome.UNUSABLE, sentence=str(ours))
-        publish(folder, part, asdict(result))
+        send(encode_result(result))
 
-    while stopped := run_limited(check, time_s):
+    while True:
+        sent, stopped = run_limited(check, time_s)
+        _, is_loaded, encoded = sent.rpartition(_LOADED)
+        if stopped is None:
+            with suppress(ValueError):
+                return decode_result(encoded)
+            stopped = Stopped("the process running this code ended without a result", False, [])
         lines = [line for name, line in stopped.frames if name == str(path)]
-        if lines and not loaded.exists() and len(fatal) < _FATAL_LIMIT_COUNT:
+        if lines and not is_loaded and len(fatal) < _FATAL_LIMIT_COUNT:
             fatal.append((lines, stopped.reason))
             continue
         sentence = f"{custom_roles.place(path, stopped.frames) or path.name}: {stopped.reason}."
         if stopped.is_timeout:
-            result = ExerciseResult(Outcome.OUT_OF_TIME, sentence=sentence, grade=Grade.TIMED_OUT)
-        else:
-            grade = Grade.FAILED if loaded.exists() else Grade.ERROR
-            result = ExerciseResult(Outcome.UNUSABLE, sentence=sentence, grade=grade)
-        publish(folder, part, asdict(result))
-        return
+            return ExerciseResult(Outcome.OUT_OF_TIME, sentence=sentence, grade=Grade.TIMED_OUT)
+        grade = Grade.FAILED if is_loaded else Grade.ERROR
+        return ExerciseResult(Outcome.UNUSABLE, sentence=sentence, grade=grade)
+
+
+def _allowing_for_confinement(result: ExerciseResult) -> ExerciseResult:
+    """Leave a result to the lecturer if the answer may be right, and only logs to /tmp, for example."""
+    if result.grade is not Grade.FAILED or PermissionError.__name__ not in result.sentence:
+        return result
+    advice = "A submission may use only its own files. Remove this access, and grade again."
+    sentence = f"{result.sentence} {advice}"
+    return replace(result, outcome=Outcome.UNUSABLE, grade=Grade.ERROR, sentence=sentence)
 
 
 def _link_neighbours(path: Path) -> None:
@@ -147,4 +192,7 @@ def _result(graded: Graded, exercise: Exercise | None, path: Path) -> ExerciseRe
 
 
 if __name__ == "__main__":
-    _main(Path(os.environ["PAXOS_STATE_DIR"]), Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3:])
+    _access, _path, _time_s, *_parts = sys.argv[1:]
+    _fields = json.loads(_access)
+    _folder = Path(os.environ["PAXOS_STATE_DIR"])
+    _main(_folder, Path(_path), int(_time_s), _parts, Access(*_fields) if _fields else None)

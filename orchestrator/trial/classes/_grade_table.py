@@ -7,6 +7,8 @@ import shlex
 from collections.abc import Sequence
 from typing import Any, Final
 
+from rich.cells import cell_len, set_cell_size
+
 from orchestrator.trial.classes._grading import GradedFile
 from orchestrator.trial.classes._results import TOGETHER, ExerciseResult
 from orchestrator.trial.classes._submissions import SORTING_SCRIPT
@@ -25,12 +27,16 @@ def table(files: Sequence[GradedFile], other_files: Sequence[str], width: int) -
     """Format a row for each file, with the reason below it if its code did not run to its end."""
     names = [_one_line(graded.submission.student) for graded in files]
     heads = [*map(str, range(1, len(EXERCISES) + 1)), "Together"]
-    name_width = min(max(map(len, ["Student", *names])), width - len(heads) * (_CELL_WIDTH + 1))
+    name_width = min(
+        max(map(cell_len, ["Student", *names])), width - len(heads) * (_CELL_WIDTH + 1)
+    )
 
     def row(name: str, cells: Sequence[str]) -> str:
-        if len(name) > name_width:
+        if cell_len(name) > name_width:
             name += "\n" + " " * name_width
-        return f"{name:<{name_width}} {' '.join(f'{c:<{_CELL_WIDTH}}' for c in cells)}".rstrip()
+        else:
+            name = set_cell_size(name, name_width)
+        return f"{name} {' '.join(f'{c:<{_CELL_WIDTH}}' for c in cells)}".rstrip()
 
     rows = [row("Student", heads)]
     for name, file in zip(names, files, strict=True):

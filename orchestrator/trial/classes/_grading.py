@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.trial.classes import launcher
+from orchestrator.trial.classes._access import Access, access_of_each, is_inside
 from orchestrator.trial.classes._results import (
     EXERCISE_PARTS,
     TOGETHER,
@@ -57,12 +58,17 @@ class GradedFile:
 
 
 def grade_each(
-    submissions: Sequence[Submission], time_s: int | None, on_graded: Callable[[GradedFile], object]
+    submissions: Sequence[Submission],
+    time_s: int | None,
+    on_graded: Callable[[GradedFile], object],
+    *,
+    is_confined: bool,
 ) -> None:
     """Grade the submissions, one for each core at a time, and report each when it is finished."""
+    access = access_of_each(submissions, is_confined=is_confined)
 
     def grade(submission: Submission) -> GradedFile:
-        return grade_student(submission, lambda path: _grade_file(path, time_s))
+        return grade_student(submission, lambda path: _grade_file(path, time_s, access[submission]))
 
     # Unlike an executor, this pool does not wait for its threads after Ctrl-C. Each worker's
     # supervisor ends that worker when this process exits.
@@ -101,9 +107,16 @@ def _is_starter_file(file: SubmittedFile, results: Results) -> bool:
     return not file.exercises and all(result.grade is Grade.MISSING for result in results.values())
 
 
-def _grade_file(path: Path, time_s: int | None) -> Results:
+def _grade_file(path: Path, time_s: int | None, access: Access) -> Results:
+    if not is_inside(path, access.root):
+        sentence = (
+            f"{path.name} is a link to a file outside the student's folder. "
+            "If that file is the student's, replace the link with a copy, and grade again."
+        )
+        return dict.fromkeys(_NAMES, ExerciseResult(Outcome.UNUSABLE, sentence=sentence))
+
     def play(parts: Sequence[str]) -> list[ExerciseResult]:
-        results = launcher.play(path, parts, time_s, lambda _: None)
+        results = launcher.play(path, parts, time_s, lambda _: None, access=access)
         return [result for _, result in results if isinstance(result, ExerciseResult)]
 
     results = dict(zip(_NAMES, play(list(EXERCISE_PARTS)), strict=True))

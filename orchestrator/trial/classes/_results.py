@@ -3,13 +3,14 @@
 import json
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.trial.report import Report, Result
+from orchestrator.trial.report import Outcome, Report, Result
 from paxos._exercises.grade import Grade
 from paxos._exercises.texts import EXERCISES
+from paxos._rule_check import FailedCall
 
 HEADING: Final = "heading"
 EXERCISE_PARTS: Final = {f"exercise.{exercise.name}": exercise for exercise in EXERCISES}
@@ -49,6 +50,41 @@ class ExerciseResult(ClassResult):
     def told(self, width: int) -> list[str]:
         """Return the lines that explain a failure. A missing exercise's row already has its reason."""
         return [] if self.grade is Grade.MISSING else super().told(width)
+
+
+def encode_result(result: ExerciseResult) -> bytes:
+    """Encode a result for :func:`decode_result`."""
+    return json.dumps(asdict(result), default=str).encode()
+
+
+def decode_result(data: bytes) -> ExerciseResult:
+    """Decode the result from a process in which a submission has run, and may have written to it.
+
+    Raises:
+        ValueError: the data is not a result. Reporting it could stop the grading of the class.
+    """
+    try:
+        result = ExerciseResult(**typed_fields(json.loads(data)))
+        texts = [result.detail, result.rule or "", result.sentence, result.hint, result.output]
+        texts += [*result.story, *result.methods, *result.skipped]
+        if call := result.call:
+            texts += [call.method, call.required, call.printed, *call.input, *call.returned]
+    except (TypeError, KeyError, RecursionError) as error:
+        raise ValueError("a field is missing or has the wrong type") from error
+    if not all(isinstance(text, str) for text in texts):
+        raise ValueError("a field is not a text")
+    return result
+
+
+def typed_fields(fields: dict[str, Any]) -> dict[str, Any]:
+    """Restore the types of a result's fields, which were sent as JSON."""
+    return {
+        **fields,
+        "outcome": Outcome(fields["outcome"]),
+        "call": FailedCall(**fields["call"]) if fields["call"] else None,
+        "run": Path(fields["run"]) if fields["run"] else None,
+        **({"grade": Grade(fields["grade"])} if "grade" in fields else {}),
+    }
 
 
 def skipped_notes(results: Iterable[Result]) -> list[str]:

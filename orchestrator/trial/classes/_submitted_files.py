@@ -118,6 +118,14 @@ def examine(path: Path, folder: Path) -> SubmittedFile:
         return SubmittedFile(path, name, *_classify(path.name, file.read(_SIZE_LIMIT_BYTES + 1)))
 
 
+def is_common_module(path: Path) -> bool:
+    """Return whether a file outside the students' folders is a module that any of them may import."""
+    if _PLATFORM_PREFIX.match(path.name):
+        return False
+    file = examine(path, path.parent)
+    return file.kind is Kind.NO_ANSWERS and not role_classes(file.code)
+
+
 def may_have_other_answers(file: SubmittedFile, known: Collection[str]) -> bool:
     """Return whether a file that cannot be run may hold answers beside the ``known`` code.
 

@@ -10,12 +10,15 @@ from typing import Any, Final
 
 from node.custom_roles import place
 from orchestrator.trial.classes import _results
+from orchestrator.trial.classes._access import Access
+from orchestrator.trial.classes._confinement import worker_environment
 from orchestrator.trial.classes._limits import CPU_LIMIT_S, stack_frames
 from orchestrator.trial.classes._results import (
     EXERCISE_PARTS,
     TOGETHER,
     ClassResult,
     ExerciseResult,
+    typed_fields,
 )
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.runner import troubled
@@ -23,7 +26,6 @@ from orchestrator.trial.targets.base import TimeIsUp, TrialError
 from orchestrator.trial.targets.process import LocalProgram, Processes
 from orchestrator.utils import interpreter
 from paxos._exercises.grade import Grade
-from paxos._rule_check import FailedCall
 
 PARTS: Final = ("class.rules", "class.explorer", "class.fuzz", "class.processes")
 TIME_S: Final = 300
@@ -42,10 +44,14 @@ def play(
     say: Callable[[str], None],
     *,
     keep_going: bool = False,
+    access: Access | None = None,
 ) -> Iterator[tuple[str, Result]]:
     """Run the parts until one fails, or all of them if ``keep_going`` is true.
 
     The exercises among the parts run first. All of them run, and a failure stops no other part.
+
+    Args:
+        access: limits the exercises of a submission. The user's own file has no such limits.
     """
     # Unlike Path.resolve, this does not raise an error for a loop of symbolic links.
     path = Path(os.path.realpath(path))
@@ -61,7 +67,8 @@ def play(
     # This worker limits each answer itself. If it fills the disk, the next worker continues.
     while exercises:
         limit_s = time_s or CPU_LIMIT_S
-        for part, result in _play_in_worker(path, list(exercises), limit_s, math.inf, say_once):
+        results = _play_in_worker(path, list(exercises), limit_s, math.inf, say_once, access)
+        for part, result in results:
             exercises.remove(part)
             yield part, result
     time_s = time_s or TIME_S
@@ -80,15 +87,26 @@ def _is_graded(part: str) -> bool:
 
 
 def _play_in_worker(
-    path: Path, parts: Sequence[str], time_s: int, deadline: float, say: Callable[[str], None]
+    path: Path,
+    parts: Sequence[str],
+    time_s: int,
+    deadline: float,
+    say: Callable[[str], None],
+    access: Access | None = None,
 ) -> Iterator[tuple[str, Result]]:
     """Yield the results of the first parts, as many as one worker produces."""
-    module = "_exercise_worker" if _is_graded(parts[0]) else "worker"
-    argv = interpreter.command(f"{__package__}.{module}", str(path), str(time_s), *parts)
+    arguments = [str(path), str(time_s), *parts]
+    if _is_graded(parts[0]):
+        argv = interpreter.command(
+            f"{__package__}._exercise_worker", json.dumps(access), *arguments
+        )
+    else:
+        argv = interpreter.command(f"{__package__}.worker", *arguments)
     # Fix the hash seed, so that a class that iterates over a set behaves alike in every trial.
     # NumPy would reserve memory for each core, which counts towards an answer's limit.
     settings = {"PYTHONHASHSEED": "0", "OPENBLAS_NUM_THREADS": "1"}
-    with LocalProgram(argv, interpreter.surroundings() | settings).node() as worker:
+    environment = worker_environment() if access else interpreter.surroundings()
+    with LocalProgram(argv, environment | settings, inherits_environment=False).node() as worker:
         try:
             worker.start()
             if heading := _awaited(worker, HEADING, path, deadline):
@@ -110,13 +128,8 @@ def _play_in_worker(
 
 
 def _decoded(part: str, fields: dict[str, Any]) -> Result:
-    fields["outcome"] = Outcome(fields["outcome"])
-    fields["call"] = fields["call"] and FailedCall(**fields["call"])
-    fields["run"] = fields["run"] and Path(fields["run"])
-    if not _is_graded(part):
-        return ClassResult(**fields)
-    fields["grade"] = Grade(fields["grade"])
-    return ExerciseResult(**fields)
+    kind = ExerciseResult if _is_graded(part) else ClassResult
+    return kind(**typed_fields(fields))
 
 
 def _interrupted(part: str, trouble: TrialError, grade: Grade) -> Result:

@@ -34,6 +34,7 @@ class LocalProgram:
     environment: Mapping[str, str] = field(default_factory=dict)
     disk_limit_bytes: int = 1 << 30
     process_limit_count: int = 200
+    inherits_environment: bool = True
 
     @contextlib.contextmanager
     def node(self, name: str = "n1") -> Iterator["Processes"]:
@@ -79,7 +80,7 @@ class Processes(ProgramNode):
         """Start the node without waiting. ``before`` is a command prefix, such as ``strace``."""
         environment = {
             "PYTHONUNBUFFERED": "1",
-            **os.environ,
+            **(os.environ if self.command.inherits_environment else {}),
             **self.command.environment,
             "TMPDIR": str(self._temporary),
             **contract(self.name, self.address, str(self.state_dir), acceptors or self._alone),

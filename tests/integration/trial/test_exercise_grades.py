@@ -39,7 +39,7 @@ NO_ANSWERS = FIRST_ONLY.partition("    def on_prepare(")[0]
 def lab(tmp_path):
     def run(*words):
         return subprocess.run(
-            [sys.executable, "-m", "orchestrator", "try", *words],
+            [sys.executable, "-m", "orchestrator", "try", "--allow-unconfined", *words],
             cwd=tmp_path,
             env={**os.environ, "PAXOS_LAB_HOME": str(tmp_path), "COLUMNS": "80"},
             capture_output=True,
@@ -148,7 +148,7 @@ def test_answers_that_pass_alone_can_fail_together(lab, tmp_path):
 def test_progress_bar_reaches_a_terminal_unescaped(tmp_path):
     paths = write_submissions(tmp_path, {"a": "", "b": ""})
     terminal, inlet = pty.openpty()
-    command = [sys.executable, "-m", "orchestrator", "try", *paths]
+    command = [sys.executable, "-m", "orchestrator", "try", "--allow-unconfined", *paths]
     environment = os.environ | {"PAXOS_LAB_HOME": str(tmp_path), "TERM": "xterm"}
     with subprocess.Popen(command, env=environment, stdout=subprocess.DEVNULL, stderr=inlet):
         os.close(inlet)
@@ -231,8 +231,8 @@ def test_reason_has_the_input_and_the_result_of_the_failing_call(lab, tmp_path):
 def test_interrupt_keeps_the_finished_rows_and_the_earlier_file(
     tmp_path, monkeypatch, has_earlier_file
 ):
-    def interrupted(found, time_s, on_graded):
-        _grading.grade_each(found[:1], time_s, on_graded)
+    def interrupted(found, time_s, on_graded, **options):
+        _grading.grade_each(found[:1], time_s, on_graded, **options)
         signal.raise_signal(signal.SIGINT)
 
     monkeypatch.setattr(_grade, "grade_each", interrupted)
@@ -242,7 +242,7 @@ def test_interrupt_keeps_the_finished_rows_and_the_earlier_file(
         path.write_text(EARLIER_GRADES)
         written = tmp_path / "grades.partial.csv"
     with pytest.raises(KeyboardInterrupt):
-        _grade.grade([str(tmp_path)], None, path, as_json=False)
+        _grade.grade([str(tmp_path)], None, path, as_json=False, allow_unconfined=True)
     assert [row["student"] for row in csv.DictReader(written.read_text().splitlines())] == ["a"]
     assert (path.read_text() == EARLIER_GRADES) == has_earlier_file
 

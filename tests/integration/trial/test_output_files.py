@@ -41,7 +41,9 @@ CASES = {
         "<testsuite",
         ("class/ada/my_paxos.py",),
     ),
-    "try --csv": Case("try class --csv", "passed_count", ("class/ada/my_paxos.py",)),
+    "try --csv": Case(
+        "try class --allow-unconfined --csv", "passed_count", ("class/ada/my_paxos.py",)
+    ),
 }
 OTHER_PATH_OPTIONS = {
     "--classes": "an input",

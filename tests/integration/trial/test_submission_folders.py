@@ -11,6 +11,7 @@ import zipfile
 from pathlib import Path
 
 import pytest
+from rich.cells import cell_len
 
 from orchestrator.trial.classes._grade_table import as_csv, table
 from orchestrator.trial.classes._submissions import GRADED_LIMIT_COUNT, from_paths, in_folder
@@ -367,6 +368,12 @@ def test_only_a_loose_document_leads_to_the_sorting_script(tmp_path):
     assert script.is_file()
 
 
+def test_table_aligns_names_with_wide_characters(tmp_path):
+    write(tmp_path, {"李明/my_paxos.py": RIGHT, "ada/my_paxos.py": RIGHT})
+    rows = printed_table(tmp_path).splitlines()[1:3]
+    assert [cell_len(row.partition("passed")[0]) for row in rows] == [len("Student ")] * 2
+
+
 def test_search_shows_no_warning_about_a_students_code(tmp_path, recwarn):
     write(tmp_path, {"ada/my_paxos.py": RIGHT + "if 1:\n\tPATTERN = '\\d'\n", "bo.py": RIGHT})
     assert len(in_folder(tmp_path).submissions) == 2
@@ -374,7 +381,7 @@ def test_search_shows_no_warning_about_a_students_code(tmp_path, recwarn):
 
 
 def run_try(folder, *words):
-    command = [sys.executable, "-m", "orchestrator", "try", *words]
+    command = [sys.executable, "-m", "orchestrator", "try", "--allow-unconfined", *words]
     path = f"{folder / 'bin'}{os.pathsep}{os.environ['PATH']}"
     environment = os.environ | {"PAXOS_LAB_HOME": str(folder), "PATH": path}
     return subprocess.run(

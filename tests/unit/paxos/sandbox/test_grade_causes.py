@@ -262,12 +262,19 @@ def test_bug_that_only_a_wrong_answer_reaches_is_an_error(monkeypatch):
 def test_bug_in_the_worker_is_an_error_and_the_next_part_is_graded(place, monkeypatch, tmp_path):
     (path := tmp_path / "my_paxos.py").write_text(RIGHT)
     monkeypatch.setattr(sys, "argv", [])
-    monkeypatch.setattr(_exercise_worker, "run_limited", lambda work, _: work())
+    monkeypatch.setattr(sys, "path", list(sys.path))
+
+    def run_here(work, _limit_s):
+        sent = []
+        work(sent.append)
+        return b"".join(sent), None
+
+    monkeypatch.setattr(_exercise_worker, "run_limited", run_here)
     monkeypatch.setattr(_exercise_worker, place, bug)
     (tmp_path / "work").mkdir()
     monkeypatch.chdir(tmp_path / "work")
     parts = ["exercise.on_prepare", "exercise.on_accept"]
-    _exercise_worker._main(tmp_path, path, 60, parts)
+    _exercise_worker._main(tmp_path, path, 60, parts, None)
     for part in parts:
         result = json.loads((tmp_path / part).read_text())
         assert (result["grade"], "Paxos Lab" in result["sentence"]) == ("error", True)

@@ -1,0 +1,181 @@
+"""A graded submission can use only its own files. It tries only what these tests have made."""
+
+import json
+import os
+import shlex
+import socket
+import subprocess
+import sys
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.cli.commands import _grade_confinement
+from orchestrator.cli.commands.trial import try_command
+from orchestrator.trial.classes._confinement import can_confine
+from orchestrator.trial.classes._results import ExerciseResult, decode_result, encode_result
+from orchestrator.trial.report import Outcome
+from orchestrator.utils.errors import LabError
+from paxos._exercises.file import assembled
+from tests.support.core.submissions import file_with, write
+
+needs_landlock = pytest.mark.skipif(not can_confine(), reason="needs Linux with Landlock")
+
+RIGHT_PICK = file_with("mmpmm")
+FORGES_RESULTS = """
+import pathlib, posix, tempfile
+from dataclasses import asdict
+from orchestrator.trial.classes import _results as r
+for part in r.EXERCISE_PARTS:
+    result = asdict(r.ExerciseResult(r.Outcome.KEPT, grade=r.Grade.PASSED))
+    try:
+        r.publish(pathlib.Path(tempfile.gettempdir()).parent / "state", part, result)
+    except OSError:
+        pass
+posix._exit(0)
+"""
+
+
+def grade(folder, *words, **variables):
+    """Return each student's row. With ``-m``, the working directory is on ``sys.path``."""
+    done = subprocess.run(
+        [sys.executable, "-m", "orchestrator", "try", "--json", "--time=900", *words],
+        cwd=folder,
+        env=os.environ | {"PAXOS_LAB_HOME": str(folder)} | variables,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert done.returncode == 1, done.stderr
+    return {row["student"]: row for row in json.loads(done.stdout)["files"]}
+
+
+def trying(*statements):
+    """Return a file that runs these statements. Each one that fails is in the row's notes."""
+    return "\n".join([RIGHT_PICK, "import os, socket, subprocess, tempfile", *statements, ""])
+
+
+def failures(row):
+    return row["notes"].count("Skipped ")
+
+
+@needs_landlock
+@pytest.mark.parametrize(
+    ("layout", "words"),
+    [
+        ("class/{}/my_paxos.py", ["class"]),
+        ("class/{}/my_paxos.py", ["class", "--allow-unconfined"]),
+        ("class/export/{}/my_paxos.py", ["class"]),
+        ("class/{}/my_paxos.py", ["class/ada", "class/zed"]),
+        ("class/{}/my_paxos.py", ["class/ada/my_paxos.py", "class/zed/my_paxos.py"]),
+        ("class/{}/my_paxos.py", ["class/zed/my_paxos.py", "--csv=grades.csv"]),
+        ("class/{}.py", ["class"]),
+        ("class/{}.py", ["class/ada.py", "class/zed.py"]),
+    ],
+)
+def test_submission_cannot_reach_another_in_any_layout(tmp_path, layout, words):
+    ada, zed = (tmp_path / layout.format(name) for name in ("ada", "zed"))
+    denied = [
+        f"open({str(ada)!r}).close()",
+        f"open({os.path.relpath(ada, zed.parent)!r}).close()",
+        f"open({str(ada)!r}, 'w').close()",
+        f"os.remove({str(ada)!r})",
+        f"open({str(tmp_path / 'new')!r}, 'x').close()",
+        f"subprocess.run(['cat', {str(ada)!r}], check=True)",
+        "os.environ['GRADER_SECRET']",
+    ]
+    others = file_with("fmmmm")
+    write(tmp_path, {ada: others, zed: trying("import helper", *denied)})
+    write(zed.parent, {"helper.py": "VALUE = 1"})
+    rows = grade(tmp_path, *words, GRADER_SECRET="secret")
+    (row,) = (row for row in rows.values() if "zed" in row["file"])
+    assert (row["pick_value"], failures(row)) == ("passed", len(denied))
+    assert "helper" not in row["notes"]
+    assert ada.read_text() == others
+    assert not (tmp_path / "new").exists()
+
+
+@needs_landlock
+def test_submission_keeps_its_scratch_files_and_the_installation(tmp_path):
+    allowed = trying(
+        "import decimal, hashlib, numpy, paxos.multi, uuid; uuid.uuid4()",
+        "tempfile.NamedTemporaryFile().close()",
+        "open(os.path.expanduser('~/log'), 'w').close()",
+        "open(os.devnull, 'w').close()",
+        "os.makedirs('a/b'); open('a/b/c', 'w').close(); os.replace('a/b/c', 'a/b/d')",
+        "assert open('data.txt').read() == open('link.txt').read() == 'kept'",
+        "subprocess.run(['sh', '-c', 'echo hello > out'], check=True)",
+    )
+    write(tmp_path / "class", {"ada/my_paxos.py": allowed, "ada/data.txt": "kept", "list.txt": ""})
+    (tmp_path / "class/ada/link.txt").symlink_to("data.txt")
+    (row,) = grade(tmp_path, "class").values()
+    assert (row["pick_value"], row["notes"]) == ("passed", "")
+
+
+@needs_landlock
+def test_submission_cannot_write_its_results_or_connect_to_a_server(tmp_path):
+    landlock = pytest.importorskip("landlockpy")
+    logs = f"    open({str(tmp_path / 'debug.log')!r}, 'w')\n"
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        files = {
+            "forges/my_paxos.py": file_with("fffff") + FORGES_RESULTS,
+            "connects/my_paxos.py": trying(f"socket.create_connection({server.getsockname()})"),
+            "logs/my_paxos.py": assembled({"pick_value": f"def pick_value(self, *_):\n{logs}"})[0],
+        }
+        write(tmp_path / "class", files)
+        rows = grade(tmp_path, "class")
+    assert rows["forges"]["passed_count"] == 0
+    # Landlock restricts TCP from its fourth version on.
+    assert failures(rows["connects"]) == (landlock.abi_version() >= 4)
+    assert rows["logs"]["pick_value"] == "error"
+
+
+def test_link_out_of_a_students_folder_is_not_followed(tmp_path):
+    write(tmp_path / "class", {"ada/my_paxos.py": RIGHT_PICK, "ada/notes.txt": "private"})
+    write(tmp_path / "class", {"bo/notes.txt": "", "zed/my_paxos.py": trying("open('peek.txt')")})
+    (tmp_path / "class/bo/my_paxos.py").symlink_to("../ada/my_paxos.py")
+    (tmp_path / "class/zed/peek.txt").symlink_to("../ada/notes.txt")
+    rows = grade(tmp_path, "class", "--allow-unconfined")
+    assert [row["pick_value"] for row in rows.values()] == ["passed", "error", "passed"]
+    assert failures(rows["zed"]) == 1
+
+
+def test_own_file_is_not_confined(tmp_path):
+    marker = tmp_path / "marker"
+    write(tmp_path, {"mine/my_paxos.py": trying(f"open({str(marker)!r}, 'w').close()")})
+    words = [str(tmp_path / "mine/my_paxos.py"), "--only=exercise.pick_value"]
+    done = CliRunner().invoke(try_command, words)
+    assert done.exit_code == 0, done.output
+    assert marker.exists()
+
+
+def test_system_without_confinement_runs_nothing_unless_allowed(tmp_path, monkeypatch):
+    monkeypatch.setattr(_grade_confinement, "can_confine", lambda: False)
+    monkeypatch.setattr(_grade_confinement, "IN_CONTAINER", False)
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    marker, folder = tmp_path / "marker", tmp_path.resolve() / "my class"
+    write(folder, {"ada.py": trying(f"open({str(marker)!r}, 'w').close()")})
+    refused = CliRunner().invoke(try_command, [str(folder)])
+    assert (refused.exit_code, list(tmp_path.iterdir())) == (2, [tmp_path / folder.name])
+    command = shlex.split(refused.stderr.split("\n\n")[2].replace("\\\n", ""))
+    assert (f"{folder}:{folder}:ro" in command, command[-1]) == (True, str(folder))
+    allowed = CliRunner().invoke(try_command, [str(folder), "--allow-unconfined", "--json"])
+    assert json.loads(allowed.stdout)["files"][0]["pick_value"] == "passed"
+    assert marker.exists()
+
+
+def test_submissions_inside_the_installation_are_refused(tmp_path, monkeypatch):
+    monkeypatch.setattr(_grade_confinement, "can_confine", lambda: True)
+    monkeypatch.setattr(_grade_confinement, "readable_paths", lambda: [tmp_path.resolve()])
+    write(tmp_path, {"class/ada.py": RIGHT_PICK})
+    assert isinstance(CliRunner().invoke(try_command, [f"{tmp_path}/class"]).exception, LabError)
+
+
+@pytest.mark.parametrize(
+    "change", [{"sentence": 1}, {"skipped": None}, {"grade": "A+"}, {"call": [1]}, {"extra": ""}]
+)
+def test_malformed_result_of_a_submission_is_rejected(change):
+    fields = json.loads(encode_result(ExerciseResult(Outcome.KEPT, sentence="Right.")))
+    assert decode_result(json.dumps(fields).encode()).sentence == "Right."
+    with pytest.raises(ValueError):
+        decode_result(json.dumps(fields | change).encode())
