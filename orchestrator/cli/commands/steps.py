@@ -354,7 +354,9 @@ def _run_step(
     **values: Any,
 ) -> None:
     try:
-        step = step_of(verb, values) | ({UNSAFE_OLDER_DISK: True} if unsafe_older_disk else {})
+        step = step_of(verb, values)
+        if unsafe_older_disk:
+            step[UNSAFE_OLDER_DISK] = True
         with waiting(f"{verb.name} ..."):
             places = Places.from_environment()
             client = _connect(places, world, int(nodes) if nodes else None, verb, values)
