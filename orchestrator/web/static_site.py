@@ -20,10 +20,11 @@ from typing import Any, Final
 
 import click
 
+from orchestrator.results._run_files import is_run_file
 from orchestrator.results.index.file import ColumnsError, write_columns
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.json_io import compact
+from orchestrator.utils.json_io import compact, object_in
 from orchestrator.web._manual.build import write_manual
 from orchestrator.web._site_files.names import HASH_LENGTH, content_hash
 from orchestrator.web._site_files.names import MARK as MARK  # noqa: PLC0414 - a released name
@@ -229,15 +230,25 @@ def _write_runs(out: Path, logs: Path, chosen: Sequence[Path]) -> None:
             derived.find(folder, "why.json")
         except (CannotMake, ColumnsError) as error:
             click.echo(f"{folder.name}: {error}", err=True)
-        for path in sorted(folder.iterdir()):
-            if path.is_file() and not path.is_symlink() and not path.name.startswith("."):
-                copy = _place(out, f"runs/{folder.name}/{path.name}")
-                if path.name == "run.json":
-                    copy.write_bytes(json_without_source(path.read_bytes()))
-                else:
-                    shutil.copyfile(path, copy)
+        _copy_run(folder, out / "runs" / folder.name)
     entries = [entry for entry in list_runs(logs) if entry["run"] in names]
+    for entry in entries:
+        copy = out / "runs" / entry["run"]
+        entry["files"] = [name for name in entry["files"] if (copy / name).exists()]
     _place(out, "runs.json").write_bytes(compact({"runs": entries}))
+
+
+def _copy_run(folder: Path, copy: Path) -> None:
+    """Copy a run for publication, without the user's source code and added files."""
+    table = object_in(folder / "run.json")
+    for path in sorted(folder.iterdir()):
+        if path.is_symlink() or not path.is_file() or path.name.startswith("."):
+            continue
+        if path.name == "run.json":
+            _place(copy, path.name).write_bytes(json_without_source(path.read_bytes()))
+        # The log of another implementation may have any name.
+        elif is_run_file(path.name, table) or path.suffix == ".jsonl":
+            shutil.copyfile(path, _place(copy, path.name))
 
 
 def _write_stories(out: Path) -> int:

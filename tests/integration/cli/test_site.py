@@ -167,6 +167,18 @@ class TestBuild:
         monkeypatch.setattr(static_site, "CATALOGUE", {})
         assert build() - first == {folder_of(bare, "app").name}
 
+    def test_run_is_published_without_the_files_that_the_user_added(self, bare):
+        logs = bare.parent / "logs"
+        run = write_run(logs, "a-run", recorded("local-crash-after-promise"))
+        for name in ("grades.csv", "notes.json"):
+            (run / name).write_text("private", "utf-8")
+        static_site.make_site(bare, logs, ["a-run"])
+        runs = folder_of(bare, "runs")
+        files = [path for path in runs.rglob("*") if path.is_file()]
+        assert not [path for path in files if b"private" in path.read_bytes()]
+        (entry,) = json.loads((runs / "runs.json").read_bytes())["runs"]
+        assert {"events.jsonl", "verdict.json"} <= set(entry["files"]) <= {p.name for p in files}
+
     def test_rebuild_keeps_an_unchanged_folder_in_place_and_repairs_it(self, bare):
         static_site.make_site(bare, bare.parent / "logs")
         folder = folder_of(bare, "app")
