@@ -1,8 +1,8 @@
 """Checks of the arguments of :class:`paxos.simulator.World`'s commands.
 
 Calling a command only schedules it. Its arguments are checked at the call, so that an error points
-at the caller's line. Calls that earlier releases accepted, and that merely have no effect, get a
-warning instead of an error.
+at the caller's line. A call that cannot inject its fault is an error, because the verdict would then
+describe a run without that fault.
 """
 
 import warnings
@@ -38,7 +38,8 @@ def checked_roles(
     if problem := NOT_WITH_VARIANT if is_broken else problem_with(sizes, node_count):
         raise ValueError(problem)
     if warning := overlap_warning(quorums, node_count):
-        _warn(warning.removeprefix("Warning: "))
+        # Skip this function and the constructor, so that the warning names the caller's line.
+        warnings.warn(warning.removeprefix("Warning: "), stacklevel=3)
     return replace(roles, quorums=(sizes[0], sizes[1]))
 
 
@@ -48,11 +49,11 @@ def no_such_node(node: object, members: Sequence[NodeId]) -> str:
 
 
 def check_some_nodes(command: str, at_ms: int, nodes: Sequence[NodeId]) -> None:
-    """Warn if a command names no node, as in ``kill(2)``, where 2 is read as the time."""
+    """Raise ``ValueError`` if a command names no node, as in ``kill(2)``, where 2 is the time."""
     check_time(at_ms)
     if not nodes:
-        _warn(
-            f"{command}({at_ms!r}) does nothing: the first argument is the time in milliseconds, "
+        raise ValueError(
+            f"{command}({at_ms!r}) names no node: the first argument is the time in milliseconds, "
             f"and the nodes follow it, as in {command}(0, 2)"
         )
 
@@ -67,10 +68,12 @@ def checked_sides(
         if not _is_list(side):
             raise TypeError(f"each side must be a list of node numbers, {example}, not {side!r}")
     lists = [list(side) for side in sides]
-    if problem := _stray_node([node for side in lists for node in side], members):
-        _warn(problem)
-    if len(lists) <= 1:
-        _warn(f"this partition cuts no link: give at least two sides, {example}")
+    _check_members([node for side in lists for node in side], members)
+    filled = [side for side in lists if side]
+    if len(filled) <= 1 or len({node for side in filled for node in side}) == 1:
+        raise ValueError(
+            f"this partition cuts no link: give at least two sides with different nodes, {example}"
+        )
     return [sorted(side) for side in lists]
 
 
@@ -83,29 +86,21 @@ def check_cut(at_ms: int, name: object, ways: Sequence[object], members: Sequenc
         if isinstance(way, str) or not isinstance(way, Collection) or len(way) != 2:
             raise TypeError(f"each direction must be a pair of nodes, {example}, not {way!r}")
         nodes += way
-    if problem := _stray_node(nodes, members):
-        _warn(problem)
-    if not isinstance(name, str):
-        _warn(f"{name!r} is read as the cut's name: give a string first, {example}")
-    elif not ways:
-        _warn(f"this cut blocks nothing: give (sender, receiver) pairs, {example}")
+    _check_members(nodes, members)
+    if not isinstance(name, str) or not ways:
+        raise ValueError(
+            f"{name!r} is read as the cut's name: give a string first, and then (sender, receiver) "
+            f"pairs, {example}"
+        )
 
 
 def _is_list(given: object) -> bool:
     return isinstance(given, Iterable) and not isinstance(given, str)
 
 
-def _stray_node(nodes: Iterable[object], members: Sequence[NodeId]) -> str:
-    """Return a warning for a number that is not a member; raise ``KeyError`` for a non-number."""
-    problem = ""
+def _check_members(nodes: Iterable[object], members: Sequence[NodeId]) -> None:
+    """Raise ``ValueError`` for a number that is not a member, and ``KeyError`` for a non-number."""
     for node in nodes:
         if node not in members:
-            problem = no_such_node(node, members)
-            if not isinstance(node, Number):
-                raise KeyError(problem)
-    return problem
-
-
-def _warn(message: str) -> None:
-    # Skip this function, the check and the command, so that the warning names the caller's line.
-    warnings.warn(message, stacklevel=4)
+            error = ValueError if isinstance(node, Number) else KeyError
+            raise error(no_such_node(node, members))

@@ -96,18 +96,18 @@ def test_unknown_node_is_rejected_when_the_command_is_scheduled(wrong):
         *[(name, [2], "first argument is the time") for name in ("kill", "stop", "start")],
         ("power_loss", [2], "first argument is the time"),
         ("partition", [0, [1, 2]], "at least two sides"),
+        ("partition", [0, [1, 2], []], "at least two sides"),
+        ("partition", [0, [1], [1]], "different nodes"),
         ("partition", [0, [1], [4]], "there is no node 4"),
         ("cut", [0, (1, 2)], "read as the cut's name"),
-        ("cut", [0, "name"], "blocks nothing"),
+        ("cut", [0, "name"], "receiver. pairs"),
         ("cut", [0, "name", (1, 4)], "there is no node 4"),
     ],
 )
-def test_command_without_effect_warns_at_the_calling_line(command, arguments, message):
-    """Earlier releases accepted these calls, so they must not raise."""
+def test_command_that_cannot_inject_its_fault_raises(command, arguments, message):
     world = paxos.World(1, 3)
-    with pytest.warns(UserWarning, match=message) as caught:
+    with pytest.raises(ValueError, match=message):
         getattr(world, command)(*arguments)
-    assert [warning.filename for warning in caught] == [__file__]
     world.run()
     assert len(world.running()) == 3
 
