@@ -151,8 +151,9 @@ def find_scenario(name: str) -> Path:
     if advice := _meant(given):
         raise LabError(f"there is no scenario {name!r}{advice} `paxos-lab list --all` shows all")
     raise LabError(
-        f"there is no scenario {name!r}; choose from {', '.join(scenario_names())} "
-        "(or give the path of a .yaml file)"
+        f"there is no scenario {name!r}; choose from {', '.join(scenario_names())}; "
+        f"for Multi-Paxos, from {', '.join(multi_paths())}; or give the path of a .yaml file. "
+        "`paxos-lab list --all` also shows the scenarios of broken variants"
     )
 
 

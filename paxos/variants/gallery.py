@@ -40,6 +40,6 @@ def load(name: str) -> Variant:
         near = get_close_matches(name[:_NAME_CHARACTERS], VARIANTS, n=3, cutoff=0)
         raise UnknownVariant(
             f"unknown variant {name[:_NAME_CHARACTERS]!r}; the closest names are "
-            f"{', '.join(near)}, and docs/reference/variants.md lists all {len(VARIANTS)}"
+            f"{', '.join(near)}, and docs/reference/variants.md lists all of them"
         )
     return VARIANTS[name]

@@ -263,6 +263,8 @@ def test_broken_keeps_its_logs_but_not_its_disks(
     [
         (("scenario", "partitoin"), "no scenario 'partitoin'; did you mean partition?"),
         (("scenario", "moon"), "there is no scenario 'moon'; choose from basic, "),
+        (("scenario", "reconfiguration"), "multi-replace"),
+        (("variant", "joint"), "variants.md lists all of them"),
         (("scenario", "none.yaml"), "none.yaml cannot be read"),
         (("scenario", "basic", "--world", "local", "--nodes", "3"), "written for 5 nodes"),
         (("scenario", "basic", "--world", "moon"), "'moon' is not one of"),
