@@ -65,10 +65,7 @@ class Unsafe:
 
     @classmethod
     def of(cls, scenario: "Scenario") -> "Unsafe":
-        """Return the settings that a scenario needs.
-
-        A Multi-Paxos scenario that does not say whether it uses the pre-vote is simulated first.
-        """
+        """Return the settings that a scenario needs."""
         from paxos.scenario.model import DiskFault  # noqa: PLC0415 - slow to load
 
         faults = any(isinstance(step.action, DiskFault) for step in scenario.steps)
@@ -79,9 +76,9 @@ class Unsafe:
         unsafe = cls(variant, scenario.manual, faults, apart, protocol=protocol, quorums=quorums)
         if protocol != MULTI.name:
             return unsafe
-        from orchestrator.backends._election import needs_pre_vote  # noqa: PLC0415 - slow to load
+        from paxos.simulator._multi.election_choice import allows_pre_vote  # noqa: PLC0415 - slow
 
-        return replace(unsafe, pre_vote=needs_pre_vote(scenario))
+        return replace(unsafe, pre_vote=allows_pre_vote(scenario))
 
     @classmethod
     def live(cls, flag: str, *, protocol: str = SINGLE.name) -> "Unsafe":

@@ -59,7 +59,7 @@ groups of a partition: `partition n1,n2,n3 n4,n5`.
 `propose --instance new` starts the next one.
 - Without arguments, `start`, `resume` and `heal` apply to all nodes or faults.
 - After `--background`, `await` prints the reply.
-- `wait` takes patterns such as `value_learned node=n2`, or YAML as in a file. It [warns](scenario-format.md#warnings) about a pattern that cannot match.
+- `wait` takes patterns such as `value_learned node=n2`, or YAML as in a file. It [warns](scenario-format.md#warnings) about a pattern that cannot match, and refuses one that [tests nothing](scenario-format.md#checks-that-test-nothing).
 - `cas --absent KEY VALUE` sets the key only if it does not exist.
 - `restart` stops nodes and starts them again. With `-v`, it and `start` also print each node's \
 incarnation.

@@ -24,13 +24,12 @@ from orchestrator.harness.runner import Runner
 from orchestrator.results._announcements import Announcement, announcing
 from orchestrator.results._scenario_faults import sharing_faults
 from orchestrator.results._stopped import StoppedResult
-from orchestrator.results.writer import Result, collect, new_run_name
+from orchestrator.results.writer import Place, Result, collect, new_run_name
 from orchestrator.utils._classes_file import ClassesFile
 from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import UNDONE, braked
-from paxos._protocols import MULTI
 from paxos._renamed import RenamedMethods, old_method
 from paxos.events import Line
 from paxos.lab._timeouts import is_timeout
@@ -148,23 +147,10 @@ class Session(RenamedMethods):
                 "To mark one, add `look: SENTENCE` to a step."
             )
         with self._reporter.waiting(scenario):
-            scenario = self._with_election(scenario, world, node_count)
             result, record = self._run_and_save(scenario, world, node_count)
         self.results.append(result)
         self._reporter.on_run_end(scenario, record, result)
         return result
-
-    def _with_election(self, scenario: Scenario, world: str, node_count: int) -> Scenario:
-        """Decide which election a Multi-Paxos scenario uses, and say if it is the older one."""
-        if scenario.protocol != MULTI.name:
-            return scenario
-        from orchestrator.backends._election import decide_election  # noqa: PLC0415 - slow to load
-
-        seed = self.seed if world == "sim" else None
-        decided, notice = decide_election(scenario, node_count, seed)
-        if notice:
-            self._reporter.warn(notice)
-        return decided
 
     def _run_and_save(
         self, scenario: Scenario, world: str, node_count: int
@@ -196,7 +182,7 @@ class Session(RenamedMethods):
                 aborted = error
             finally:
                 self._is_interrupted = brake.is_on
-            result = collect(self.places, cluster, record, classes=self.classes)
+            result = self._save(cluster, record)
             announcement.set_result(result, is_interrupted=record.is_interrupted)
         if aborted or record.timed_out or (record.is_disturbed and record.failure):
             result = StoppedResult.of(result, timed_out=record.timed_out, aborted=bool(aborted))
@@ -213,6 +199,10 @@ class Session(RenamedMethods):
             # In a series, an unsafe run has its own disks, which no command reads.
             self.state_places.append(cluster.state_place + self._reading(world, node_count, unsafe))
         return result, record
+
+    def _save(self, place: Place, record: RunRecord) -> Result:
+        """Check a finished run, and write its directory."""
+        return collect(self.places, place, record, classes=self.classes)
 
     def _unsafe_for(self, scenario: Scenario, _node_count: int, /) -> Unsafe:
         """Return the settings of the cluster on which a scenario runs."""
@@ -249,7 +239,13 @@ class Session(RenamedMethods):
         place, record = play_sim(
             scenario, node_count, self.seed, run, on_stop=on_stop, classes=self.classes
         )
-        result = collect(self.places, place, record, classes=self.classes)
+        if (release := record.scenario.release) != scenario.release and scenario.sandbox is None:
+            self._reporter.warn(
+                f"{scenario.name} runs with the election of release {release}, because it waits "
+                f"for the event numbers of that release. To choose yourself, add `release: "
+                f"{release}` or another version to the file."
+            )
+        result = self._save(place, record)
         self._reporter.on_simulated(record)
         return result, record
 

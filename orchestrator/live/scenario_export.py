@@ -100,7 +100,7 @@ class Notes:
         }
         if self._protocol == MULTI.name:
             del data["instances"]
-            head = {"version": do.VERSION, "protocol": MULTI.name, "pre_vote": not self._manual}
+            head = {"version": do.VERSION, "protocol": MULTI.name}
             return head | data | _MULTI_TEXTS
         return data
 

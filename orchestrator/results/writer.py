@@ -109,6 +109,7 @@ def collect(
     tell: Callable[[str], None] = lambda _: None,
     *,
     classes: ClassesFile | None = None,
+    amend: Callable[[list[Finding]], list[Finding]] = list,
 ) -> Result:
     """Check a run, write its directory and point ``logs/latest`` at it.
 
@@ -117,11 +118,12 @@ def collect(
     Args:
         tell: receives a progress message before each stage, since a long run takes a while.
         classes: the user's role classes, if the nodes ran them.
+        amend: corrects the results of the expectations before they are logged.
     """
     clear_leftovers(places.logs)
     lines = merge(line for own in played.world.logs().values() for line in own)
     rows = {row: figures(operations, lines) for row, operations in played.rows.items()}
-    findings = _check_expectations(place, played, lines, rows)
+    findings = amend(_check_expectations(place, played, lines, rows))
     for finding in findings:
         played.world.write(
             "expectation_checked",

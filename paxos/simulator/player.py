@@ -1,6 +1,5 @@
 """Execution of a scenario in the simulator."""
 
-import warnings
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
@@ -75,9 +74,8 @@ def play(
 ) -> SimulatedRun:
     """Run a scenario in the simulator.
 
-    A Multi-Paxos scenario that has neither ``pre_vote`` nor ``release`` runs with the election that
-    it needs. The result's ``scenario`` says which. There is a warning if the pre-vote is turned
-    off, or if the scenario fails and would pass with an older election.
+    An old Multi-Paxos export runs with the election of the release that wrote it. The result's
+    ``scenario`` names that release.
 
     Args:
         parts: the implementation to run. If the scenario names a variant, pass that variant.
@@ -89,18 +87,11 @@ def play(
     if scenario.sandbox is not None:
         raise NotPossible(f"{scenario.name} has sandbox commands; run it with `paxos-lab scenario`")
     assert parts.name == scenario.variant, f"{scenario.name} needs variant {scenario.variant}"
-    trials: list[SimulatedRun] = []
 
-    def simulate(candidate: Scenario, its_seed: int) -> SimulatedRun:
-        trials.append(_play_as_written(candidate, node_count, its_seed, parts, conditions))
-        return trials[-1]
+    def completes(candidate: Scenario) -> bool:
+        return _play_as_written(candidate, node_count, seed, parts, conditions).failure is None
 
-    choice = election_choice.for_simulator(scenario, seed, simulate)
-    decided = choice.scenario
-    if choice.notice and decided.release is None:
-        warnings.warn(choice.notice, stacklevel=2)
-    if on_stop is None and (same := [run for run in trials if run.scenario is decided]):
-        return same[0]
+    decided = election_choice.with_release_of_export(scenario, completes)
     return _play_as_written(decided, node_count, seed, parts, conditions, on_stop)
 
 

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: The leader crashes and leaves a gap
 nodes: 3
 # The long timeout keeps a slow machine from causing further elections.

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: An old leader cannot answer with a stale value
 nodes: 3
 # The long timeout keeps a slow machine from causing further elections.

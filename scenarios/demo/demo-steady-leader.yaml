@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: A steady leader runs phase 1 only once
 nodes: 3
 # The long timeout keeps a slow machine from causing a second election.

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: A new leader fills a gap with a no-op
 predict: >-
   The leader n1 proposes slots 2 and 3, but only slot 3 reaches the other

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: A lock is not enough
 predict: >-
   Client A takes a lock, reads a balance of 100 and pauses. Its lease expires,

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: Three writes fill three slots of the log
 predict: >-
   Clients write x=1, y=2 and x=3, one after another. One Paxos instance chooses

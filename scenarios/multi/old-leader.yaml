@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: A partitioned leader cannot return a stale value
 predict: >-
   The leader n1 is cut off, and the majority changes fruit from apple to pear.

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: The only node that reaches a majority takes over
 predict: >-
   All links fail except those of n3. The leader n1 still reaches n3, but no

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: A node gets a new disk and votes again
 predict: >-
   n3 fails and its disk is out of reach, along with every promise on it. How can

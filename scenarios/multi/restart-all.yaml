@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: Acknowledged writes survive a power loss on all nodes
 predict: >-
   All nodes lose power. Their last checkpoint is at slot 3, and no node has

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: A retried write takes effect only once
 predict: >-
   A client writes apple, but its node crashes before it replies. A second client

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: A node that is far behind catches up from a snapshot
 predict: >-
   While n3 is down, the other nodes write checkpoints and discard the old slots

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-pre_vote: true
 title: A steady leader runs phase 1 only once
 predict: >-
   Clients send 46 requests to five nodes, and nothing fails. Single-decree

@@ -1,26 +1,32 @@
-"""The warnings about slips in the files of a series of runs."""
+"""The errors and warnings about slips in the files of a series of runs."""
 
 import contextlib
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 
 from orchestrator.cli.commands._scenario_cluster import PlacedSession
 from orchestrator.console._layout import whole
-from orchestrator.results.writer import Result
+from orchestrator.harness.session import BRIEF
+from orchestrator.results._stopped import StoppedResult
+from orchestrator.results.writer import Place, Result, collect
 from orchestrator.scenarios._multi_catalog import name_of
+from orchestrator.scenarios._slips.results import with_errors
 from orchestrator.scenarios._slips.search import slips_of_run
 from orchestrator.scenarios._slips.slip import ScenarioWarning
 from orchestrator.scenarios.files import find_scenario
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
+from paxos._protocols import MULTI
 from paxos.lab.run import RunRecord
 from paxos.scenario import Scenario
 
 
 @dataclass(eq=False, kw_only=True)
 class WarningSession(PlacedSession):
-    """A session that looks for slips in each scenario, once its run is saved.
+    """A session that looks for slips in each scenario, before its run is saved.
 
     Args:
         written: the scenarios as their files have them. A run may adapt their steps.
@@ -34,17 +40,38 @@ class WarningSession(PlacedSession):
     files: dict[str, Path]
     slips: dict[Path, list[ScenarioWarning]] = field(default_factory=dict, init=False)
 
-    def _run_and_save(
-        self, scenario: Scenario, world: str, node_count: int
-    ) -> tuple[Result, RunRecord]:
-        result, record = super()._run_and_save(scenario, world, node_count)
-        written = next((s for s in self.written if s.name == scenario.name), scenario)
-        self.slips[result.folder] = slips_of_run(written, record, self.files.get(scenario.name))
-        return result, record
+    def _save(self, place: Place, record: RunRecord) -> Result:
+        name = record.scenario.name
+        written = next((s for s in self.written if s.name == name), record.scenario)
+        file = self.files.get(name)
+        slips = slips_of_run(written, record, file)
+        amend = partial(with_errors, written, slips)
+        result = collect(self.places, place, record, classes=self.classes, amend=amend)
+        has_other_cause = (
+            record.is_interrupted or result.first_broken or any(slip.is_error for slip in slips)
+        )
+        if written.protocol == MULTI.name and result.unmet and not has_other_cause:
+            from orchestrator.harness.older_election import (  # noqa: PLC0415 - slow to load
+                older_election_advice,
+            )
+
+            if advice := older_election_advice(record.scenario, place.members, self.seed):
+                shown = None if file is None else Places.shown(file)
+                slips.append(ScenarioWarning((), advice, is_note=True, file=shown))
+        self.slips[result.folder] = slips
+        return result
 
     def show_slips(self) -> None:
         """Print each slip once, even if the runs of several cluster sizes have it."""
-        for warning in dict.fromkeys(w for warnings in self.slips.values() for w in warnings):
+        # The report of a complete run has printed each error with its expectation.
+        has_reports = self.detail >= BRIEF and not self.silent
+        slips = (
+            slip
+            for result in self.results
+            for slip in self.slips[result.folder]
+            if not (slip.is_error and has_reports) or isinstance(result, StoppedResult)
+        )
+        for warning in dict.fromkeys(slips):
             for row in wrapped(str(warning), self.console.width, later="  "):
                 whole(self.console, row, "" if warning.is_note else "yellow")
 

@@ -1,7 +1,6 @@
 # Only `title`, `protocol` and `steps` are required.
 version: 1
 protocol: multi
-pre_vote: true
 title: A write survives the crash of the leader
 predict: The leader n1 is killed after it acknowledges a write. What does a read at n2 return?
 nodes: 3  # They are called n1 to n3.

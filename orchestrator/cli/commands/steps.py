@@ -383,10 +383,16 @@ def _run_step(
 
 
 def _warn_about_slips(patterns: object, client: LiveClient) -> dict[str, Any]:
-    """Print the slips in a wait's patterns before it begins. Return their field of ``--json``."""
+    """Print the slips in a wait's patterns before it begins. Return their field of ``--json``.
+
+    Raises:
+        LabError: the wait could be met without testing what it says.
+    """
     from orchestrator.scenarios._slips.terminal import slips_of_wait  # noqa: PLC0415 - only for wait
 
     warnings = slips_of_wait(patterns, client.node_count, client.protocol)
+    if errors := [warning.text for warning in warnings if warning.is_error]:
+        raise LabError("; ".join(errors))
     tell(*map(str, warnings), aside=True)
     return {"warnings": [warning.as_json() for warning in warnings]}
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from orchestrator.scenarios._slips import field_types as types
-from orchestrator.scenarios._slips.slip import ScenarioWarning, quoted
+from orchestrator.scenarios._slips.slip import ScenarioWarning, passes_unmatched, quoted
 from paxos._protocols import MULTI, protocol_info
 from paxos.events import LONG_VALUE_BYTES, logged_value
 from paxos.events.lines import KINDS, NO_BALLOT
@@ -33,15 +33,24 @@ def impossible_patterns(sight: Sight, names: Names) -> Iterator[ScenarioWarning]
     """Yield the slips in a sequence of patterns. Each path begins with a pattern's position."""
     for position, pattern in enumerate(sight):
         if protocol := _other_protocol(pattern.event, names.protocol):
-            yield ScenarioWarning(
-                (position, "event"), f"this pattern never matches, because {protocol}"
-            )
+            text = f"this pattern never matches, because {protocol}"
+            yield ScenarioWarning((position, "event"), text, is_error=pattern.absent)
             continue
         for path, condition in pattern.conditions:
-            for reason in _reasons(pattern.event, path, condition, names):
-                yield ScenarioWarning((position, path), reason)
-        if text := _counting(pattern, names):
-            yield ScenarioWarning((position, "each" if pattern.each else "count"), text)
+            try:
+                kind = types.type_at(pattern.event, path)
+            except ValueError as error:
+                text = f"`{path}` of {pattern.event} does not exist, because {error}"
+                is_error = passes_unmatched(pattern, path)
+                yield ScenarioWarning((position, path), text, is_error=is_error)
+                continue
+            for reason in _reasons(pattern.event, path, kind, condition, names):
+                yield ScenarioWarning((position, path), reason, is_error=pattern.absent)
+        if problem := _counting(pattern, names):
+            # One event satisfies such an `each`, whereas the other slips make a pattern stricter.
+            is_error = pattern.count == 1 and not pattern.absent
+            place = (position, "each" if pattern.each else "count")
+            yield ScenarioWarning(place, problem, is_error=is_error)
     yield from _variables(sight)
 
 
@@ -57,13 +66,11 @@ def _other_protocol(event: str, protocol: str) -> str | None:
     return f"only {protocol_info(str(owner)).title} logs {event}{advice}"
 
 
-def _reasons(event: str, path: str, condition: fit.Condition, names: Names) -> Iterator[str]:
+def _reasons(
+    event: str, path: str, kind: str, condition: fit.Condition, names: Names
+) -> Iterator[str]:
     """Yield the reason why a condition, or one of its alternatives, never matches."""
-    try:
-        kind = types.type_at(event, path)
-    except ValueError as error:
-        yield f"`{path}` of {event} never matches, because {error}"
-        return
+    is_orchestrator = path == "node" and types.EVENTS[event]["by"] != "node"
     match condition:
         case fit.Is((None,)) if types.is_always_given(event, path):
             yield f'`{path}` of {event} is never null; write a value, or "*" for any'
@@ -73,6 +80,9 @@ def _reasons(event: str, path: str, condition: fit.Condition, names: Names) -> I
                 if value is not None and (advice := _advice(event, path, kind, value, names)):
                     yield f"`{path}` of {event} is never {quoted(value)}; {advice}"
                     break
+        case fit.Contains(part) if is_orchestrator and part not in _ORCHESTRATOR:
+            advice = _advice_on_writer(event, part if part in names.members else names.members[0])
+            yield f"`node` of {event} never contains {quoted(part)}; {advice}"
         case fit.Contains(part):
             if advice := _advice_on_contains(path, kind, part, names):
                 yield f"`{path}` of {event} never contains {quoted(part)}; {advice}"
@@ -92,7 +102,8 @@ def _advice(event: str, path: str, kind: str, value: Any, names: Names) -> str |
     if kind in types.ENTRIES or kind in types.OBJECTS:
         return f"it has nested fields, so write a condition on {types.example_paths(path, kind)}"
     if path == "node" and types.EVENTS[event]["by"] != "node":
-        return None if value == _ORCHESTRATOR else _advice_on_writer(event, value, names)
+        node = value if value in names.members else names.members[0]
+        return None if value == _ORCHESTRATOR else _advice_on_writer(event, node)
     if kind == "node":
         return None if value in names.members else _advice_on_node(value, names)
     return _advice_on_form(kind, value, names)
@@ -108,9 +119,9 @@ def _advice_on_form(kind: str, value: Any, names: Names) -> str | None:
     return None
 
 
-def _advice_on_writer(event: str, value: Any, names: Names) -> str:
-    node = value if value in names.members else names.members[0]
-    forms = {"node": node, "nodes": f"{{contains: {node}}}"}
+def _advice_on_writer(event: str, node: str) -> str:
+    """Name the field that has the affected node. ``node`` is a node's name or a variable."""
+    forms = {"node": node, "nodes": f"{{contains: {'NODE' if node[0] == '$' else node}}}"}
     for name, kind in types.fields_of(event).items():
         if name != "node" and kind in forms:
             return f"the orchestrator logs this event, so write `{name}: {forms[kind]}`"
@@ -147,7 +158,10 @@ def _counting(pattern: Pattern, names: Names) -> str | None:
     if field is None:
         return None
     if count == 1:
-        return f"`each: {field}` has no effect without a `count` above 1"
+        return (
+            f"one event satisfies `each: {field}`; add `count`, the number of events that must "
+            f"differ in {field}"
+        )
     try:
         kind = types.type_at(pattern.event, field)
     except ValueError as error:
@@ -183,17 +197,16 @@ def _variables(sight: Sight) -> Iterator[ScenarioWarning]:
             is_needed = not pattern.absent or isinstance(condition, fit.Above)
             if name in bound:
                 if kind != bound[name] and not {kind, bound[name]} & _UNKNOWN:
-                    yield ScenarioWarning(
-                        (position, path),
-                        f"`{path}` of {pattern.event} never matches ${name}, because its type is "
-                        f"{kind} and that of ${name} is {bound[name]}; use another field or variable",
-                    )
+                    reason = _mismatch(pattern.event, kind, name, bound[name])
+                    text = f"`{path}` of {pattern.event} never matches ${name}{reason}"
+                    yield ScenarioWarning((position, path), text, is_error=pattern.absent)
                 continue
             if name in only_in_absent and is_needed:
                 yield ScenarioWarning(
                     (position, path),
                     f"${name} has no value here, because `absent` sets no variable; "
                     "set it in a pattern before the `absent`",
+                    is_error=pattern.absent,
                 )
             if pattern.absent:
                 only_in_absent.add(name)
@@ -201,7 +214,26 @@ def _variables(sight: Sight) -> Iterator[ScenarioWarning]:
                 bound[name] = kind
 
 
+def _mismatch(event: str, kind: str, name: str, bound_kind: str) -> str:
+    """Explain why a field never equals a variable, and say what to write instead."""
+    if (kind, bound_kind) == (_ORCHESTRATOR, "node"):
+        return f"; {_advice_on_writer(event, f'${name}')}"
+    if bound_kind == _ORCHESTRATOR:
+        return (
+            ", which is `orchestrator`, the `node` of the event that sets it; set it from the "
+            "field that has the affected node, such as `of` or `to`"
+        )
+    return (
+        f", because its type is {kind} and that of ${name} is {bound_kind}; "
+        "use another field or variable"
+    )
+
+
 def _comparable_type(event: str, path: str) -> str:
+    if path == "node" and types.EVENTS[event]["by"] != "node":
+        return _ORCHESTRATOR
+    if path == "path":
+        return types.ANY  # A route of one hop equals a node's name.
     try:
         kind = types.type_at(event, path)
     except ValueError:

@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.scenarios._slips.absences import late_absences
+from orchestrator.scenarios._slips.absences import empty_absences, late_absences
 from orchestrator.scenarios._slips.conditions import impossible_patterns
 from orchestrator.scenarios._slips.idle_faults import idle_faults
 from orchestrator.scenarios._slips.leader_repairs import missed_repairs
@@ -38,10 +38,9 @@ def slips_of_run(scenario: Scenario, record: RunRecord, file: Path | None) -> li
         shown = None if file is None else Places.shown(file)
         log = Lines(record.instances)
         log.extend(merge(event for own in record.world.logs().values() for event in own))
-        if scenario.sandbox is None:
-            warnings = find_slips(scenario, record.world.members, log)
-        else:
-            warnings = _skipped_commands(record)
+        warnings = find_slips(scenario, record.world.members, log)
+        if scenario.sandbox is not None:
+            warnings += _skipped_commands(record)
         if file is not None and file.resolve().is_relative_to(FOLDER.resolve()):
             # A note is for a file's author, and the reader of a bundled scenario is not.
             warnings = [warning for warning in warnings if not warning.is_note]
@@ -51,7 +50,7 @@ def slips_of_run(scenario: Scenario, record: RunRecord, file: Path | None) -> li
         warnings = [failed_search(error)]
     # The repetitions of a step have the same line.
     distinct = list(dict.fromkeys(replace(warning, path=(), file=shown) for warning in warnings))
-    distinct.sort(key=lambda warning: (warning.is_note, warning.line or 0))
+    distinct.sort(key=lambda warning: (not warning.is_error, warning.is_note, warning.line or 0))
     if (more := len(distinct) - MOST_ERRORS) > 0:
         distinct[MOST_ERRORS:] = [
             ScenarioWarning((), f"{more} more are not shown", is_note=True, file=shown)
@@ -78,13 +77,10 @@ def find_slips(scenario: Scenario, members: tuple[str, ...], log: Lines) -> list
     node_count = max(len(members), *scenario.node_counts)
     largest = tuple(f"n{number + 1}" for number in range(node_count))
     names = Names(largest, scenario.instances, protocol=scenario.protocol)
-    warnings = []
+    warnings: list[ScenarioWarning] = []
     for path, sight in _sights(scenario):
-        own = list(impossible_patterns(sight, names)) or list(unknown_texts(sight, scenario, log))
-        if path[0] == "must_happen":
-            own += late_absences(sight, log)
-        warnings += [replace(warning, path=(*path, *warning.path)) for warning in own]
-    if _is_recording(scenario):
+        warnings += _pattern_slips(path, sight, scenario, names, log)
+    if scenario.sandbox is not None or _is_recording(scenario):
         return warnings
     warnings += network_slips(scenario, members)
     repairs = list(missed_repairs(scenario, members, log))
@@ -93,6 +89,31 @@ def find_slips(scenario: Scenario, members: tuple[str, ...], log: Lines) -> list
     warnings += repairs
     warnings += [slip for slip in node_slips(scenario, members, log) if slip.path not in explained]
     return [*warnings, *idle_faults(scenario, log), *stale_waits(scenario, log)]
+
+
+def _pattern_slips(
+    path: DataPath, sight: Sight, scenario: Scenario, names: Names, log: Lines
+) -> Iterator[ScenarioWarning]:
+    """Yield the slips in the sequence of patterns at this path."""
+    slips = list(impossible_patterns(sight, names))
+    # The spelling of a pattern is checked only if the catalogue allows its conditions.
+    impossible = {slip.path[0] for slip in slips if slip.path[1] not in {"count", "each"}}
+    possible = tuple(
+        replace(pattern, conditions=()) if position in impossible else pattern
+        for position, pattern in enumerate(sight)
+    )
+    slips += unknown_texts(possible, scenario, log)
+    slips += empty_absences(sight)
+    is_must_happen = path[0] == "must_happen"
+    if is_must_happen:
+        slips += late_absences(sight, log)
+    for slip in slips:
+        yield replace(
+            slip,
+            path=(*path, *slip.path),
+            is_error=slip.is_error and path[0] != "show",  # `show` checks nothing.
+            must_happen_index=int(path[1]) if is_must_happen else None,
+        )
 
 
 def _is_recording(scenario: Scenario) -> bool:

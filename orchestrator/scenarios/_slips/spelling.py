@@ -10,7 +10,7 @@ from difflib import get_close_matches
 from typing import Any, Final
 
 from orchestrator.scenarios._slips import field_types as types
-from orchestrator.scenarios._slips.slip import ScenarioWarning, quoted
+from orchestrator.scenarios._slips.slip import ScenarioWarning, passes_unmatched, quoted
 from paxos._protocols import MULTI
 from paxos.events import CATALOGUE, Line, failpoints
 from paxos.faults.scripted import rules_of
@@ -38,9 +38,9 @@ def unknown_texts(sight: Sight, scenario: Scenario, log: Lines) -> Iterator[Scen
             if path == "instance":
                 continue
             if meant := _path_meant(path, events):
-                yield ScenarioWarning(
-                    (position, path), f"{start} is not in the log, but {meant} is"
-                )
+                text = f"{start} is not in the log, but {meant} is"
+                is_error = passes_unmatched(pattern, path)
+                yield ScenarioWarning((position, path), text, is_error=is_error)
             elif isinstance(condition, fit.Is):
                 logged = [fit.look(event, path) for event in events]
                 for value in condition.values:
@@ -49,7 +49,12 @@ def unknown_texts(sight: Sight, scenario: Scenario, log: Lines) -> Iterator[Scen
                     if advice := _advice(pattern.event, path, value, logged, scenario):
                         text = f"{start} is never {quoted(value)}; {advice}"
                         is_note = _may_check_validity(pattern, path, value, scenario)
-                        yield ScenarioWarning((position, path), text, is_note)
+                        is_error = pattern.absent and not is_note
+                        yield ScenarioWarning((position, path), text, is_note, is_error=is_error)
+                    elif similar := _similar_sentence(value, logged, scenario):
+                        # A correct `absent` may name a sentence that resembles a logged one.
+                        text = f"{start} is never {quoted(value)}; {_most_similar(similar)}"
+                        yield ScenarioWarning((position, path), text)
 
 
 def _may_check_validity(pattern: Pattern, path: str, value: Any, scenario: Scenario) -> bool:
@@ -93,12 +98,22 @@ def _advice(event: str, path: str, value: Any, logged: list[Any], scenario: Scen
         return f"did you mean {quoted(meant)}?" if meant else f"write one of {_listed(choices)}"
     if value in _written_texts(scenario):
         return None
-    # The field's texts are open, so a correct `absent` may name one that resembles a logged one.
-    if similar := _nearly(value, texts):
-        return f"the most similar text in the log is {quoted(similar)}"
+    if " " not in value and (similar := _nearly(value, texts)):
+        return _most_similar(similar)
     if path in _SENTENCE_FIELDS and value and any(value in text for text in texts):
         return f"the log has a longer text, which {{contains: {quoted(value)}}} would match"
     return None
+
+
+def _similar_sentence(value: Any, logged: list[Any], scenario: Scenario) -> str | None:
+    """Return a logged text that resembles a value of several words."""
+    if not isinstance(value, str) or " " not in value or value in _written_texts(scenario):
+        return None
+    return _nearly(value, [text for text in logged if isinstance(text, str)])
+
+
+def _most_similar(text: str) -> str:
+    return f"the most similar text in the log is {quoted(text)}"
 
 
 def _listed(texts: Sequence[str]) -> str:
@@ -136,8 +151,8 @@ def _choices(event: str, path: str, scenario: Scenario) -> list[str]:
         choices = ("chosen", *do.OUTCOMES[1:]) if event == "propose_answered" else do.OUTCOMES
     elif path == "failpoint":
         choices = (*failpoints.WORDS.values(), *failpoints.SIMULATED_WORDS.values())
-    elif path == "rule" and not any(isinstance(step, do.Cut) for step in steps):
-        # On real nodes, a cut adds rules of its own.
+    elif path == "rule" and not (scenario.sandbox or any(isinstance(s, do.Cut) for s in steps)):
+        # Sandbox commands add rules of their own, and so does a cut on real nodes.
         filters = (step for step in steps if isinstance(step, do.GateRule))
         choices = [rule.name for step in filters for rule in rules_of(step, 0)]
     return list(dict.fromkeys(choices))
@@ -145,7 +160,7 @@ def _choices(event: str, path: str, scenario: Scenario) -> list[str]:
 
 def _proposed_values(event: str, path: str, scenario: Scenario) -> list[str]:
     """Return the values of the proposals, if a field has a value of single-decree Paxos."""
-    if scenario.protocol == MULTI.name or types.type_at(event, path) != "value":
+    if scenario.protocol == MULTI.name or scenario.sandbox or types.type_at(event, path) != "value":
         return []
     values = [step.action.value for step in scenario.steps if isinstance(step.action, do.Propose)]
     measured = [name for row in rows_of(scenario).values() for name in row]
@@ -158,6 +173,7 @@ def _written_texts(scenario: Scenario) -> set[str | None]:
     requests = [step for step in steps if isinstance(step, actions.Request)]
     filters = [step for step in steps if isinstance(step, do.GateRule)]
     return {
+        *(step.value for step in steps if isinstance(step, do.Propose)),
         *(text for op in requests for text in (op.key, op.value, op.expected, op.holder)),
         *(rule.name for step in filters for rule in rules_of(step, 0)),
     }

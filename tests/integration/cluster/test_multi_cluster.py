@@ -161,7 +161,7 @@ def test_scenario_leaves_a_running_cluster_alone(terminal):
 def test_wait_for_a_new_leader_ignores_an_election_that_is_logged_late(terminal, steps):
     file = terminal.home / "idle.yaml"
     file.write_text(
-        "{protocol: multi, pre_vote: true, title: A, nodes: 3, "
+        "{protocol: multi, title: A, nodes: 3, "
         f"steps: [{steps}, "
         "{wait: {event: leader_elected}, new: true, limit_s: 1}]}"
     )

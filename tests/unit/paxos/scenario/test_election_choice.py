@@ -1,26 +1,23 @@
 """The election of a Multi-Paxos scenario: ``pre_vote``, ``release``, and files with neither."""
 
 import json
-from dataclasses import replace
 
 import pytest
 
 from orchestrator.backends.base import Unsafe
 from orchestrator.cli.commands.scenario import run_scenarios
-from orchestrator.scenarios.files import find_scenario, read_scenario, read_with_data
+from orchestrator.scenarios.files import read_scenario, read_with_data
 from orchestrator.utils.paths import PROJECT
 from paxos import sandbox
 from paxos.checker import merge
 from paxos.events import encode
-from paxos.parts import parts_of
 from paxos.sandbox.recipe import MOST_LINES
 from paxos.scenario import ScenarioError, parse
-from paxos.simulator._multi.election_choice import for_real_nodes, for_simulator
 from paxos.simulator._multi.releases import EARLIER_ELECTIONS
 from paxos.simulator.player import play
 
 OLD_FILES = sorted((PROJECT / "tests/data/before_pre_vote").glob("*.yaml"))
-DUEL = read_scenario(PROJECT / "tests/data/before_pre_vote/duel.yaml")
+DUEL = PROJECT / "tests/data/before_pre_vote/duel.yaml"
 NO_PRE_VOTE = "PAXOS_UNSAFE_NO_PRE_VOTE"
 LEADER_CRASH = [
     {"put": {"key": "x", "value": "1", "at": "n1"}},
@@ -31,6 +28,20 @@ LEADER_CRASH = [
 ]
 COMMANDS = [{"after": MOST_LINES, "do": step} for step in LEADER_CRASH]
 INTERRUPTION = {"after": 5, "do": {"put": {"key": "y", "value": "1", "at": "n1"}}}
+
+
+@pytest.fixture
+def run_file(tmp_path, monkeypatch, capsys):
+    """Return a function that simulates a file with this text, and returns the printed JSON."""
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+
+    def run(text):
+        path = tmp_path / "mine.yaml"
+        path.write_text(text, encoding="utf-8")
+        run_scenarios([str(path)], "sim", [], None, 0, 1, as_json=True)
+        return json.loads(capsys.readouterr().out)[0]
+
+    return run
 
 
 def leader_crash(**fields):
@@ -53,17 +64,6 @@ def assert_same_node_events(run, lines):
     other = [json.loads(encode(e)) for e in merge(run.lines) if e["node"] != "orchestrator"]
     assert run.failure is None
     assert other[: len(own)] == own
-
-
-def test_every_bundled_multi_paxos_scenario_says_whether_it_uses_the_pre_vote():
-    template = PROJECT / "orchestrator/cli/commands/new_multi_scenario.yml"
-    paths = [template, *(PROJECT / "scenarios").rglob("*.yaml")]
-    paths = [path for path in paths if "protocol: multi" in path.read_text(encoding="utf-8")]
-    assert {"multi", "broken-multi", "demo"} <= {path.parent.name for path in paths}
-    for path in paths:
-        data = read_with_data(path)[1]
-        assert data.get("pre_vote") is not None, path
-        assert not (data["pre_vote"] and (data.get("variant") or data.get("manual"))), path
 
 
 @pytest.mark.parametrize(
@@ -100,65 +100,44 @@ def test_invalid_field_is_rejected(data, field):
 
 
 @pytest.mark.parametrize("path", OLD_FILES, ids=lambda path: path.stem)
-def test_old_file_runs_without_the_pre_vote_and_warns(path):
-    scenario = read_scenario(path)
-    with pytest.warns(UserWarning, match="pre_vote: false"):
-        run = play(scenario, scenario.node_counts[0], 1)
-    assert (run.failure, run.scenario.pre_vote) == (None, False)
-    with pytest.warns(UserWarning, match="pre_vote: false"):
-        assert NO_PRE_VOTE in Unsafe.of(scenario).environment
+def test_old_file_fails_until_it_has_the_line_that_the_note_names(path, run_file):
+    text = path.read_text(encoding="utf-8")
+    failed = run_file(text)
+    assert (failed["exit_code"], failed.get("election")) == (1, None)
+    assert NO_PRE_VOTE not in Unsafe.of(read_scenario(path)).environment
+    line = failed["warnings"][-1]["text"].split("`")[1]
+    assert run_file(f"{text}{line}\n")["exit_code"] == 0
 
 
-def test_notice_goes_to_stderr_with_json(tmp_path, monkeypatch, capsys):
-    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
-    assert run_scenarios([str(OLD_FILES[0])], "sim", [], None, 0, 1, as_json=True) == 0
-    output = capsys.readouterr()
-    assert json.loads(output.out)[0]["exit_code"] == 0
-    assert "pre_vote" in output.err
+@pytest.mark.parametrize(
+    "data",
+    [
+        leader_crash(must_happen=[{"fact": "f", "lines": {"event": "snapshot_installed"}}]),
+        {**read_with_data(DUEL)[1], "pre_vote": True},
+        {**read_with_data(DUEL)[1], "release": "0.10.0"},
+    ],
+)
+def test_no_line_is_named_if_it_would_not_help_or_the_file_has_chosen(data, run_file):
+    failed = run_file(json.dumps(data))
+    assert (failed["exit_code"], failed["warnings"]) == (1, [])
 
 
-@pytest.mark.parametrize("fields", [{"pre_vote": True}, {"release": "0.10.0"}])
-def test_file_that_chooses_its_election_never_falls_back(fields):
-    scenario = replace(DUEL, **fields)
-    assert play(scenario, 3, 1).failure is not None
-    assert NO_PRE_VOTE not in Unsafe.of(scenario).environment
+def test_written_wait_for_an_event_number_does_not_make_a_file_an_export():
+    data = read_with_data(DUEL)[1]
+    steps = [{"wait": {"event": "gate_changed", "seq": 10}}, *data["steps"]]
+    run = play(parse("duel", {**data, "steps": steps}), 3, 1)
+    assert run.scenario.release is None
+    assert run.failure is not None
 
 
-@pytest.mark.parametrize("value", ["2", "never written"])
-def test_file_keeps_the_pre_vote_if_both_elections_give_the_same_result(value):
-    steps = [*LEADER_CRASH, {"get": {"key": "x", "name": "read"}}]
-    data = leader_crash(steps=steps, expectations=[{"answer": {"of": "read", "value": value}}])
-    assert play(parse("crash", data), 3, 1).scenario.pre_vote is True
-
-
-def test_missing_event_alone_causes_the_fallback():
-    steps = [
-        *LEADER_CRASH[:2],
-        {"kill": "n2"},
-        {"put": {"key": "x", "value": "2", "at": "n3", "timeout_ms": 3000}},
-    ]
-    must_happen = [{"fact": "n3 tries", "lines": {"event": "multi_prepare_sent", "node": "n3"}}]
-    scenario = parse("alone", leader_crash(steps=steps, must_happen=must_happen))
-    assert play(replace(scenario, pre_vote=True), 3, 1).failure is None
-    with pytest.warns(UserWarning, match="pre_vote: false"):
-        assert play(scenario, 3, 1).scenario.pre_vote is False
-
-
-@pytest.mark.parametrize("unsafe_with_pre_vote", [True, False])
-def test_safety_violation_prevents_the_fallback(unsafe_with_pre_vote):
-    broken = read_scenario(find_scenario("no-sessions"))
-    parts = parts_of(broken.variant, protocol="multi")
-    violating = play(broken, broken.node_counts[0], 1, parts).lines
-
-    def simulate(scenario, seed):
-        run = play(scenario, 3, seed)
-        if scenario.pre_vote is not unsafe_with_pre_vote:
-            return run
-        run.lines, run.scenario = violating, replace(scenario, expectations=())
-        return run
-
-    assert for_simulator(DUEL, 1, simulate).scenario.pre_vote is True
-    assert for_real_nodes(DUEL, simulate).scenario.pre_vote is True
+def test_step_that_is_appended_to_an_export_selects_no_older_release():
+    data = sandbox_run("0.10.0", commands=COMMANDS[:1])[0]["scenario"]
+    del data["release"]
+    data["steps"] += read_with_data(DUEL)[1]["steps"][1:]
+    assert play(parse("export", {**data, "release": "0.9.0"}), 3, 7).failure is None
+    run = play(parse("export", data), 3, 7)
+    assert run.scenario.release == "0.10.0"
+    assert run.failure is not None
 
 
 @pytest.mark.parametrize("release", [*EARLIER_ELECTIONS, "7.0.0"])

@@ -21,7 +21,7 @@ def put(at, **fields):
 
 
 def run_steps(*steps):
-    return run_of(scenario_of(*steps, pre_vote=True))
+    return run_of(scenario_of(*steps))
 
 
 def faults_of(run, event="fault_applied"):

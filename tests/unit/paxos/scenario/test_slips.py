@@ -21,6 +21,7 @@ from tests.support.thorough import THOROUGH
 load = YAML(typ="safe").load
 PROPOSE, LEARNED = "propose: {at: n1, value: apple}", "learned: {by: all}"
 PUT, HEAL = "put: {key: fruit, value: apple, at: n1}", "heal: all"
+ELECTION = "{event: leader_elected, ballot: $b}"
 STEPS = {
     "single": (
         *("hold: {name: late, from: n1, to: [n4, n5], kinds: accept}", PROPOSE, HEAL),
@@ -68,6 +69,7 @@ def slips_of_absent(protocol, pattern):
         ("single", "value_learned, acceptors: {contains: N1}", "acceptors", "write n1"),
         ("single", "value_learned, count: 6", "count", "leave them out"),
         ("single", "node_exited, node: n2", "node", "`of: n2`"),
+        ("single", "node_exited, node: {contains: n2}", "node", "`of: n2`"),
         ("single", "node_exited, reason: KILL", "reason", "{contains: 'KILL'}"),
         ("single", "fault_applied, targets: n2", "targets", "{contains: n2}"),
         ("single", "fault_applied, fault: killed", "fault", "'kill'"),
@@ -87,9 +89,11 @@ def slips_of_absent(protocol, pattern):
     ],
     ids=lambda value: value[:40],
 )
-def test_condition_that_cannot_match_gets_warning_with_advice(protocol, pattern, field, advice):
+def test_absent_that_cannot_match_is_an_error_with_advice(protocol, pattern, field, advice):
     (slip,) = slips_of_absent(protocol, pattern)
-    assert (slip.level, slip.path) == ("warning", ("must_happen", 0, "lines", 1, field))
+    # An `absent` that ignores its `count` is stricter than it was meant to be.
+    level = "warning" if field == "count" else "error"
+    assert (slip.level, slip.path) == (level, ("must_happen", 0, "lines", 1, field))
     assert advice in slip.text
 
 
@@ -129,15 +133,35 @@ def test_no_logged_field_counts_as_impossible(protocol):
 @pytest.mark.parametrize(
     ("lines", "levels"),
     [
-        ("[{event: leader_elected}, absent: {event: leader_elected}]", ["warning"]),
+        ("[{event: leader_elected}, absent: {event: leader_elected}]", ["error"]),
         ("[{event: leader_elected, count: 2}, absent: {event: leader_elected}]", []),
         ("[{event: slot_applied, node: $n}, absent: {event: node_exited, of: $n}]", ["note"]),
         ("[{event: slot_applied, slot: $s}, {event: leader_elected, ballot: $s}]", ["warning"]),
         ("[{event: slot_applied, slot: $s}, {event: leader_elected, slot: {above: $s}}]", []),
         ("[absent: {event: leader_resigned, node: $n}, {event: link_down, node: $n}]", ["warning"]),
-        ("{event: slot_applied, each: node}", ["warning"]),
+        ("{event: slot_applied, each: node}", ["error"]),
         ("{event: slot_applied, each: node, count: 6}", ["warning"]),
         ("{event: slot_applied, each: node, count: 5}", []),
+        ("[event: slot_applied, absent: {event: node_exited}]", ["error"]),
+        ("[event: slot_applied, absent: {event: node_exited}, event: run_finished]", ["error"]),
+        (
+            "[event: leader_elected, absent: {event: leader_elected}, event: fault_undone]",
+            ["error"],
+        ),
+        (f"[{ELECTION}, absent: {{event: leader_elected, ballot: {{above: $b}}}}]", ["error"]),
+        ("[{event: slot_applied, node: $n}, absent: {event: node_exited, node: $n}]", ["error"]),
+        ("[{event: node_exited, node: $n}, absent: {event: node_started, node: $n}]", ["error"]),
+        ("[event: run_finished, absent: {event: node_exited}]", ["error"]),
+        ("[absent: {event: node_exited}, event: run_started]", ["error"]),
+        ("{event: slot_opened, commands.key: null}", ["error"]),
+        ("{event: leader_elected, node: [n1, n9]}", ["warning"]),
+        # "Some election was followed by a restart, with no exit in between" is true.
+        ("[event: leader_elected, absent: {event: node_exited}, event: fault_undone]", ["warning"]),
+        # So is "the last leader opened a slot".
+        (
+            f"[{ELECTION}, absent: {{event: leader_elected}}, {{event: slot_opened, ballot: $b}}]",
+            [],
+        ),
     ],
 )
 def test_sequence_is_checked_for_late_absence_variables_and_counts(lines, levels):
@@ -272,12 +296,17 @@ def test_value_that_nobody_proposes_is_a_note_only_in_an_absent():
         ("single", [PROPOSE, LEARNED, "hold: {name: guard, kinds: prepare}"], None),
         ("single", ["kill: n1", "failpoint: {node: n2, point: before_write}"], None),
         ("single", [PROPOSE, LEARNED, "disk_fault: {node: n2, fault: fail_sync}"], None),
-        ("multi", [PUT], "[event: run_started, absent: {event: command_invoked, key: fruits}]"),
+        (
+            "single",
+            ["{say: the first one, kill: n1}"],
+            "[event: run_started, absent: {event: step_started, say: the first ones}]",
+        ),
     ],
 )
 def test_file_that_may_be_correct_is_not_told_what_to_change(protocol, steps, lines):
     slips = slips_of(protocol, steps, lines)
     assert slips
+    assert not any(slip.is_error for slip in slips)
     advice = r"\b(write|swap|put|give|check|make|leave|add a|did you mean)\b"
     assert [slip.text for slip in slips if re.search(advice, slip.text)] == []
 

@@ -1,12 +1,10 @@
-"""The fallback to an older election hides no failure, and a run records the election it used."""
+"""No older election hides a failure, and a run records the election it used."""
 
 import json
-from dataclasses import replace
 
 import pytest
 from click.testing import CliRunner
 
-from orchestrator.backends._election import decide_election
 from orchestrator.cli.commands.scenario import run_scenarios
 from orchestrator.cli.main import app
 from paxos import sandbox
@@ -19,7 +17,6 @@ from paxos.judging import judge_path
 from paxos.sandbox.recipe import MOST_LINES
 from paxos.scenario import parse
 from paxos.simulator._multi import election_choice
-from paxos.simulator._multi.rehearsals import passes
 from paxos.simulator.player import play
 
 BUGS = {
@@ -71,58 +68,40 @@ def unnamed_export(release):
     return data
 
 
-def run_file(tmp_path, monkeypatch, data, *, as_json):
+def run_file(tmp_path, monkeypatch, data, *, as_json, seed=1, exit_code=0):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     path = tmp_path / "failover.yaml"
     path.write_text(json.dumps(data), encoding="utf-8")
-    assert run_scenarios([str(path)], "sim", [], None, 0, 1, as_json=as_json) == 0
+    assert run_scenarios([str(path)], "sim", [], None, 0, seed, as_json=as_json) == exit_code
 
 
 @pytest.mark.parametrize("name", FAILOVERS)
-def test_correct_election_passes_without_a_notice(name):
-    decided, notice = decide_election(parse("failover", file_data(**FAILOVERS[name])), 3, 1)
-    assert (decided.pre_vote, decided.release, notice) == (True, None, "")
-    assert passes(play(decided, 3, 1))
+def test_correct_election_passes(name, tmp_path, monkeypatch):
+    run_file(tmp_path, monkeypatch, file_data(**FAILOVERS[name]), as_json=True)
 
 
 @pytest.mark.parametrize("bug", BUGS)
 @pytest.mark.parametrize("name", FAILOVERS)
-def test_planted_bug_fails_the_file_and_the_notice_names_a_line_that_helps(name, bug, monkeypatch):
+def test_planted_bug_fails_the_file(name, bug, tmp_path, monkeypatch):
     monkeypatch.setattr(Elector, *BUGS[bug])
-    scenario = parse("failover", file_data(**FAILOVERS[name]))
-    decided, notice = decide_election(scenario, 3, 1)
-    assert (decided.pre_vote, decided.release) == (True, None)
-    assert not passes(play(decided, 3, 1))
-    field, value = notice.split("`")[1].split(": ")
-    edited = replace(scenario, **{field: False if value == "false" else value})
-    assert passes(play(edited, 3, 1))
+    run_file(tmp_path, monkeypatch, file_data(**FAILOVERS[name]), as_json=True, exit_code=1)
 
 
-def test_planted_bug_keeps_the_pre_vote_on_real_nodes(monkeypatch):
-    monkeypatch.setattr(Elector, *BUGS["no majority"])
-    decided, notice = decide_election(parse("failover", file_data(**FAILOVERS["expectation"])), 3)
-    assert decided.pre_vote is True
-    assert "`pre_vote: false`" in notice
-
-
-def test_export_with_an_added_expectation_keeps_its_release_unless_a_client_fails(monkeypatch):
-    scenario = parse("export", {**unnamed_export("0.9.0"), "expectations": ANSWERED})
-    assert decide_election(scenario, 3, 7)[0].release == "0.9.0"
-    monkeypatch.setattr(Elector, *BUGS["no majority"])
-    decided, notice = decide_election(scenario, 3, 7)
-    assert (decided.pre_vote, decided.release) == (True, None)
-    assert "`release: 0.9.0`" in notice
-
-
-def test_unnamed_export_gets_no_release_whose_exports_are_named():
-    scenario = parse("export", unnamed_export("0.10.0"))
-    decided, notice = decide_election(scenario, 3, 7)
-    assert decided.release == "0.10.0"
-    assert "`release: 0.10.0`" in notice
+@pytest.mark.parametrize("release", ["0.9.0", "0.10.0"])
+@pytest.mark.parametrize(("outcome", "exit_code"), [("ok", 0), ("failed", 1)])
+def test_export_keeps_its_release_whatever_it_expects(
+    release, outcome, exit_code, tmp_path, monkeypatch, capsys
+):
+    expectations = [{"answer": {"of": "second", "outcome": outcome}}]
+    data = {**unnamed_export(release), "expectations": expectations}
+    run_file(tmp_path, monkeypatch, data, as_json=True, seed=7, exit_code=exit_code)
+    output = capsys.readouterr()
+    assert json.loads(output.out)[0]["election"]["release"] == release
+    assert f"`release: {release}`" in " ".join(output.err.split())
 
 
 def test_run_has_the_number_of_the_failed_step():
-    scenario = parse("failover", file_data(steps=[*CRASH, {"wait": ELECTED}], pre_vote=True))
+    scenario = parse("failover", file_data(steps=[*CRASH, {"wait": ELECTED}]))
     assert play(scenario, 3, 1).failed_step == 4
 
 
