@@ -118,6 +118,7 @@ class Session(RenamedMethods):
                     raise
                 self._reporter.warn(f"Skipped: {unavailable.lack}")
                 ways_out.append(unavailable.way_out)
+                self._not_run.append(name)
             except LabError as error:
                 may_pass = is_timeout(error) or isinstance(error.__cause__, NodeSilent)
                 if len(plays) == 1 or self._is_interrupted or not (may_pass or self.results):

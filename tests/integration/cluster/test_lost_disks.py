@@ -210,7 +210,7 @@ def test_series_skips_and_reports_scenarios_that_cannot_run(lab, tmp_path, monke
     monkeypatch.setattr(
         "orchestrator.scenarios.catalog.scenario_names", lambda: ["partition", "basic"]
     )
-    said = lab("scenarios", "--json", nodes="5")
+    said = lab("scenarios", "--json", code=2, nodes="5")
     assert "Skipped: partition needs n3" in said
     assert "1 of 2 scenarios were skipped" in said
     assert "(without n3)" in said
