@@ -18,6 +18,7 @@ from typing import Final
 from node import custom_roles
 from orchestrator.trial.classes._access import Access
 from orchestrator.trial.classes._confinement import confine, readable_paths
+from orchestrator.trial.classes._helper_modules import allowing_for_encoding, convert_modules
 from orchestrator.trial.classes._limits import MEMORY_LIMIT_BYTES, Send, Stopped, run_limited
 from orchestrator.trial.classes._results import (
     EXERCISE_PARTS,
@@ -67,6 +68,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str], access: Acces
         return
     copy_folder(path.parent, folder / "submission", access)
     path = folder / "submission" / path.name
+    encoding_errors = convert_modules(path.parent)
     cache_lines(path, text)
     enter = _preparation(path, access)
     fatal: list[Failure] = []
@@ -75,6 +77,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str], access: Acces
             result = _grade(path, text, EXERCISE_PARTS.get(part), time_s, fatal, enter)
         except Exception as error:  # No code of the student runs in this process.
             result = ExerciseResult(Outcome.UNUSABLE, sentence=str(CheckerError(error)))
+        result = allowing_for_encoding(result, encoding_errors)
         if access and access.is_confined:
             result = _allowing_for_confinement(result)
         publish(folder, part, asdict(result))

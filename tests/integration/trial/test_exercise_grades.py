@@ -96,6 +96,27 @@ def only_accept(statement):
     return with_answers(on_prepare=answer).partition("class MyProposer")[0]
 
 
+def test_imported_module_is_decoded_as_the_submitted_file_is(lab, tmp_path):
+    right = "def same(value):\n    return value\n"
+    expected = {
+        "utf16": (right.encode("utf-16"), "passed"),
+        "comment": (f"# José\n{right}".encode("cp1252"), "passed"),
+        "name": (f"{right}число = 1".encode("cp1251"), "error"),
+        "wrong": (b"same = None", "failed"),
+    }
+    answer = submissions.RIGHT.replace(
+        "    def on_accept(self, source, message):\n",
+        "    def on_accept(self, source, message):\n        source = helper.same(source)\n",
+    ).partition("class MyProposer")[0]
+    for name, (helper, _) in expected.items():
+        files = {"my_paxos.py": f"import helper\n{answer}", "helper.py": helper}
+        submissions.write(tmp_path / "class" / name, files | {"unused.py": b"\xe9 = 1"})
+    lab("class", "--csv=grades.csv", "--time=900")
+    with (tmp_path / "grades.csv").open(encoding="utf-8-sig", newline="") as file:
+        grades = {row["student"]: row["on_accept"] for row in csv.DictReader(file)}
+    assert grades == {name: grade for name, (_, grade) in expected.items()}
+
+
 def test_every_file_of_a_class_gets_its_row(lab, tmp_path):
     p, f, m, e = "passed", "failed", "missing", "error"
     expected = {

@@ -1,0 +1,36 @@
+"""The encoding of the modules that a submission imports. Python reads those, and knows no UTF-16."""
+
+import warnings
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from orchestrator.trial.classes._results import ExerciseResult
+from orchestrator.trial.report import Outcome
+from paxos._exercises.grade import Grade
+from paxos._exercises.source import decoded
+from paxos._limits import shortened
+from paxos._text import EncodingError
+
+
+def convert_modules(copy: Path) -> list[str]:
+    """Convert the modules in a working copy to UTF-8. Return an error for each undecodable one."""
+    errors = []
+    for path in sorted(filter(Path.is_file, copy.rglob("*.py"))):
+        try:
+            with warnings.catch_warnings(
+                action="ignore"
+            ):  # They would be about the student's code.
+                path.write_bytes(decoded(path.read_bytes()).encode())
+        except EncodingError as error:
+            errors.append(f"{path.relative_to(copy)}, line {error.line}: {error}.")
+    return errors
+
+
+def allowing_for_encoding(result: ExerciseResult, errors: Sequence[str]) -> ExerciseResult:
+    """Change a failure to an error if Python has rejected a module because it is not UTF-8."""
+    is_rejected = any("utf-8" in text.lower() for text in (result.sentence, *result.skipped))
+    if result.grade is Grade.FAILED and errors and is_rejected:
+        sentence = shortened(" ".join(errors))
+        return replace(result, outcome=Outcome.UNUSABLE, grade=Grade.ERROR, sentence=sentence)
+    return result
