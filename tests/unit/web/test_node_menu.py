@@ -47,7 +47,7 @@ class TestOffers:
             # Only a disk that was replaced can be restored.
             replaced = [{"new_disk": "n2"}] if "restore_disk" in step else []
             steps = [*replaced, *SETUPS[condition], step]
-            commands = [(6, WRITES[protocol]), *((150, one) for one in steps)]
+            commands = [(6, WRITES[protocol]), *((150, step) for step in steps)]
             more = {"protocol": protocol} if protocol == "multi" else {}
             refused = played(*commands, nodes=3, **more)["refused"]
             assert is_offered == (not refused), (step, refused)
