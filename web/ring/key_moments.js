@@ -324,9 +324,15 @@ const captions = new WeakMap();
 /** @param {Pick<App, "timeline" | "instance" | "mode">} app @param {Turn} turn @returns {Caption} */
 export function captionOf(app, turn) {
   const known = captions.get(turn) ?? makeCaption(app, turn);
-  // In a long run, the event may still be loading.
-  if (turn.at < 0 || !app.timeline?.line(turn.at).pending) captions.set(turn, known);
+  // The first caption depends on more than the log. In a long run, the event may still be loading.
+  if (turn.at >= 0 && !app.timeline?.line(turn.at).pending) captions.set(turn, known);
   return known;
+}
+
+/** Return whether the user can give commands to the run that is shown. @param {Partial<App>} app */
+function takesCommands({ mode, live }) {
+  if (mode === "live") return live?.token === true && live.ended === null && live.watched === null;
+  return mode === "sandbox";
 }
 
 /** @param {Pick<App, "timeline" | "instance" | "mode">} app @param {Turn} turn @returns {Caption} */
@@ -334,7 +340,7 @@ function makeCaption(app, turn) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const facts = Object.assign(factsOf(timeline, turn), timeline.multi?.facts(turn));
   // A sandbox or a live cluster is idle until the user gives a command.
-  if (turn.at < 0) facts.idle = (app.mode === "sandbox" || app.mode === "live") && turnsOf(app).length === 1;
+  if (turn.at < 0) facts.idle = takesCommands(app) && turnsOf(app).length === 1;
   if (turn.at < 0 || opensLog(timeline, turn)) Object.assign(facts, earlierFacts(app));
   const { kinds, numbers } = timeline.catalogue.turns;
   const entry = kinds[turn.kind].find(({ when = {} }) =>

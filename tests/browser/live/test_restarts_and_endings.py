@@ -14,6 +14,7 @@ from orchestrator.utils.paths import Places
 from tests.support.terminal import UP, terminal
 from tests.support.web.page import action, choose, veil, visiting
 from tests.support.web.server import lab_web
+from tests.support.web.stage import say
 
 __all__ = ["terminal"]
 
@@ -70,6 +71,21 @@ def test_tab_that_was_hidden_or_elsewhere_reports_the_end_and_finds_the_next_run
         expect_end(page, run)
         action(page, "open-run").click()
         expect(page).to_have_url(re.compile(f"#run={run}"))
+
+
+def test_caption_invites_a_proposal_only_while_the_tab_can_give_one(terminal, open_live):
+    terminal.done(UP)
+    with lab_web(terminal.home) as (site, _):
+        expect(say(open_live(site.url))).to_contain_text("must agree")
+        page = open_live(site.opened)
+        expect(say(page)).to_contain_text("Click a node")
+        run = site.live()["run"]
+        # A hidden tab gets no closing events, so its log stays the same.
+        veil(page, hidden=True)
+        terminal.done("down")
+        veil(page, hidden=False)
+        expect_end(page, run)
+        expect(say(page)).to_contain_text("must agree")
 
 
 def test_tab_reports_a_run_that_ended_while_the_server_was_stopped(terminal, open_live):
