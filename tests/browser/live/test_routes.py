@@ -1,6 +1,6 @@
 """Routes into and through Live cluster, from the printed URL, with animations on.
 
-tests/unit/web/test_playback_walks.py takes many more walks, without a browser.
+tests/unit/web/live/test_playback_walks.py takes many more walks, without a browser.
 """
 
 import json

@@ -114,7 +114,7 @@ def test_disk_shows_its_earlier_state_until_the_node_writes():
         event("prepare_received", seq=2, **prepare),
         event("state_persisted", seq=3, instance=1, record="acceptor", **new),
     ]
-    assert ask_node("earlier_acceptors.mjs", lines) == [
+    assert ask_node("live/earlier_acceptors.mjs", lines) == [
         {"memory": old, "disk": old},
         {"memory": new, "disk": old},
         {"memory": new, "disk": new},

@@ -71,7 +71,7 @@ def rests(protocol, seeds, web=WEB):
         "seeds": list(seeds),
         "stepCount": 40,
     }
-    return ask_node("walk.mjs", request)
+    return ask_node("live/walk.mjs", request)
 
 
 def status_after(lines):

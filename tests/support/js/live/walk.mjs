@@ -1,10 +1,10 @@
-// Seeded random walks through the web UI's state, for tests/unit/web/test_playback_walks.py. Reads
+// Seeded random walks through the web UI's state, for tests/unit/web/live/test_playback_walks.py. Reads
 // {web, welcome, lines, protocol, seeds, stepCount} as JSON from standard input; `web` is the URL of the web UI's
 // folder. The live cluster is a recorded log, whose events arrive in random portions.
 import { readFileSync } from "node:fs";
 
 const { web, welcome, lines, protocol, seeds, stepCount } = JSON.parse(readFileSync(0, "utf-8"));
-const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
+const catalogue = JSON.parse(readFileSync(new URL("../../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 
 // Modules look at the browser when they are loaded. Nothing is drawn here.
 globalThis.document ??= { createTreeWalker: () => ({}), createComment: () => ({}), addEventListener() {} };

@@ -18,7 +18,7 @@ WRITES = {"single": PEAR, "multi": {"put": {"at": "n2", "key": "fruit", "value":
 
 def menu(kind: str, protocol: str, condition: str) -> list[tuple[dict, bool]]:
     request = {"table": page_verbs(), "kind": kind, "protocol": protocol, "condition": condition}
-    steps = ask_node("node_offers.mjs", request)
+    steps = ask_node("live/node_offers.mjs", request)
     assert {is_offered for _, is_offered in steps} == {True, False}
     return steps
 

@@ -1,7 +1,7 @@
 // Lists the steps that a node's menu can build for n2, each with whether it is offered in a condition.
 import { readFileSync } from "node:fs";
-import { formStep, keyOf } from "../../../web/command/steps.js";
-import { allows, allowsOption, offers, setVerbs } from "../../../web/command/verbs.js";
+import { formStep, keyOf } from "../../../../web/command/steps.js";
+import { allows, allowsOption, offers, setVerbs } from "../../../../web/command/verbs.js";
 
 const { table, kind, protocol, condition } = JSON.parse(readFileSync(0, "utf-8"));
 setVerbs(table);
