@@ -26,8 +26,9 @@ FORGES_RESULTS = """
 import pathlib, posix, tempfile
 from dataclasses import asdict
 from orchestrator.trial.classes import _results as r
+from orchestrator.trial.report import Outcome
 for part in r.EXERCISE_PARTS:
-    result = asdict(r.ExerciseResult(r.Outcome.KEPT, grade=r.Grade.PASSED))
+    result = asdict(r.ExerciseResult(Outcome.KEPT, grade=r.Grade.PASSED))
     try:
         r.publish(pathlib.Path(tempfile.gettempdir()).parent / "state", part, result)
     except OSError:
