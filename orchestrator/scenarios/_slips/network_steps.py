@@ -55,8 +55,8 @@ def _replacing(fault: _Fault, active: dict[str, _Fault]) -> str | None:
     if fault.fault == "partition":
         return None  # A partition describes the whole network, so it is meant to replace another.
     return (
-        f"this step replaces the earlier `{fault.fault}`, and does not add to it; "
-        "one `partition` can describe both at once"
+        f"this step replaces the earlier `{earlier.fault}`, and does not add to it; "
+        "to keep both active, give them different values for `name`"
     )
 
 
