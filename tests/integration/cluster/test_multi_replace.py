@@ -151,8 +151,11 @@ def test_interrupted_replacement_is_finished_by_running_it_again(terminal):
     terminal.done("isolate n3")
     assert suggests_replacing("n3", terminal.done("replace n3 --timeout-ms 1500", 3))
     kill_daemon()
-    assert suggests_replacing("n3", terminal.done(UP_MULTI))
+    # The restart ends the isolation, so n3 may learn of its admission before `up` reports.
+    is_unfinished = suggests_replacing("n3", terminal.done(UP_MULTI))
+    assert is_unfinished or terminal.json("state")["non_voting"] == []
     terminal.done("replace n3")
+    assert terminal.json("state")["non_voting"] == []
 
     terminal.done("stop n1")
     epoch = terminal.json("status")["epoch"]

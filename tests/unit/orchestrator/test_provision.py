@@ -661,6 +661,10 @@ def test_scenario_for_several_sizes_runs_on_those_that_exist(
     assert chosen.counts == [3]
     assert "Skipped: sizes with 5, 7, 9 nodes" in chosen.left_out
     monkeypatch.setattr(Session, "run_and_print", lambda *_: None)
+    # The fake engine's containers have no files to compare with the project's.
+    monkeypatch.setattr(
+        "orchestrator.backends.docker._container_code.containers_warning", lambda *_: ""
+    )
     for world in ("docker", None):
         engine.things["containers"][f"{NAME}_n1"]["State"] = "running"
         run_scenarios(["sizes"], world, [], None, 0, None, as_json=False)

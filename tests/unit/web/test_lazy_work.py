@@ -40,7 +40,9 @@ class TestPanels:
         """An ordinary live run is never throttled."""
         assert panels({"ms": 150, "lines": 1, "cursor": 1}) == ["drawn"]
 
-    @pytest.mark.parametrize("part", [{"playback": {"state": "paused"}}, {"live": {"feed": "lost"}}])
+    @pytest.mark.parametrize(
+        "part", [{"playback": {"state": "paused"}}, {"live": {"feed": "lost"}}]
+    )
     def test_rewinding_and_a_lost_connection_are_not_throttled(self, part: dict[str, Any]) -> None:
         assert panels({"ms": 16, "lines": 80, **part}) == ["drawn"]
 
