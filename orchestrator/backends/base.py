@@ -21,7 +21,6 @@ from paxos.events.rules import OWN_CLASSES
 from paxos.lab._outcomes import Exit
 
 if TYPE_CHECKING:
-    from orchestrator.backends.disk_guard import DiskGuard
     from paxos.scenario import Scenario
 
 Pair = tuple[str, str]
@@ -176,6 +175,22 @@ class Cables(Protocol):
         """Reconnect all disconnected links, and return them."""
 
 
+class DiskChecks(Protocol):
+    """The record of the nodes' starts, which reveals a disk that is an older copy."""
+
+    def record_starts(self, incarnations: Mapping[str, int]) -> None:
+        """Note the incarnations of nodes that have started."""
+
+    def last_incarnation(self, node: str) -> int:
+        """Return the incarnation of a node's last recorded start, or 0."""
+
+    def is_outdated(self, node: str) -> bool:
+        """Return whether a node that is down has an outdated disk."""
+
+    def need_current(self, nodes: Sequence[str]) -> None:
+        """Raise ``LabError`` if one of these nodes has an outdated disk."""
+
+
 class Cluster(Protocol):
     """A cluster of real nodes.
 
@@ -197,7 +212,7 @@ class Cluster(Protocol):
     cables: Cables | None
     state_place: str
     process_mechanism: str
-    disk_guard: "DiskGuard"
+    disk_guard: DiskChecks
 
     def muster(self) -> Membership:
         """Determine which nodes can be started and which vote, without changing anything."""

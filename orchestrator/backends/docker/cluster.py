@@ -25,7 +25,7 @@ from orchestrator.backends._disk_owner import NODE_USER as NODE_USER
 from orchestrator.backends._disk_owner import OWNER_PROBLEM, volume_problem
 from orchestrator.backends._multi.volume_swapper import VolumeSwapper
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
-from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
+from orchestrator.backends.base import Cables, Condition, DiskChecks, Endpoints, Sink
 from orchestrator.backends.disk_guard import DiskGuard
 from orchestrator.backends.docker import _lock, engine
 from orchestrator.backends.docker._containers import (
@@ -145,7 +145,7 @@ class DockerCluster:
             f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
         )
         self._disk_swapper = VolumeSwapper(self._api, self._layout, places)
-        self.disk_guard = DiskGuard(self)
+        self.disk_guard: DiskChecks = DiskGuard(self)
 
     def muster(self) -> Membership:
         """Find out which nodes are available, and which of them vote.

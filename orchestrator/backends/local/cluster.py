@@ -22,6 +22,7 @@ from orchestrator.backends._multi.directory_swapper import DirectorySwapper
 from orchestrator.backends._reused_disks import ReusedDisks
 from orchestrator.backends._throwaway_membership import ThrowawayMembership
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
+from orchestrator.backends.base import DiskChecks
 from orchestrator.backends.disk_guard import DiskGuard
 from orchestrator.backends.local._cluster_name import cluster_name
 from orchestrator.backends.local.fork_server import TETHER, Process
@@ -103,7 +104,7 @@ class LocalCluster:
                 )
         self._ports = contextlib.ExitStack()
         self._lock: IO[bytes] | None = None
-        self.disk_guard = DiskGuard(self)
+        self.disk_guard: DiskChecks = DiskGuard(self)
         self._name_cluster()
 
     @property
