@@ -475,7 +475,9 @@ class MustHappen:
     fact: str
 
 
-@loads_pickles_without("show", "protocol", "quorums", "pre_vote", "release")
+@loads_pickles_without(
+    "show", "protocol", "quorums", "pre_vote", "release", "world", "seed", "sandbox"
+)
 @dataclass(frozen=True, slots=True)
 class Scenario:
     """A parsed and validated scenario.

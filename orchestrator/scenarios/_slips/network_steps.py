@@ -56,7 +56,7 @@ def _replacing(fault: _Fault, active: dict[str, _Fault]) -> str | None:
         return None  # A partition describes the whole network, so it is meant to replace another.
     return (
         f"this step replaces the earlier `{earlier.fault}`, and does not add to it; "
-        "to keep both active, give them different values for `name`"
+        "faults with different values for `name` add up"
     )
 
 

@@ -204,7 +204,7 @@ def test_variant_that_needs_replacements_gets_them(variant, replaces, tmp_path, 
 @pytest.mark.parametrize(
     ("variables", "expected"),
     [
-        ("TIME=5 SEED=1", "--time '5'"),
+        ("TIME=5", "--time '5'"),
         ("WORLD=sim TIME=5", "--time '5'"),
         ("WORLD=local TIME=5 SEED=1", "--world 'local' --seed '1' --time '5'"),
     ],

@@ -388,6 +388,7 @@ def test_unknown_scenario_name_gets_a_suggestion() -> None:
 def test_missing_or_binary_file_gives_a_plain_error(tmp_path: Path) -> None:
     with pytest.raises(LabError, match="cannot be read"):
         read_scenario(tmp_path / "none.yaml")
-    (tmp_path / "binary.yaml").write_bytes(b"\xff\xfe\x00")
-    with pytest.raises(LabError, match=r"binary\.yaml:1: not valid UTF-8"):
-        read_scenario(tmp_path / "binary.yaml")
+    for data, encoding in [(b"\x89PNG", "UTF-8"), (b"\xff\xfe\x00", "UTF-16")]:
+        (tmp_path / "binary.yaml").write_bytes(data)
+        with pytest.raises(LabError, match=rf"binary\.yaml:1: not valid {encoding}"):
+            read_scenario(tmp_path / "binary.yaml")
