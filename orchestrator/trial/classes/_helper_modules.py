@@ -1,9 +1,11 @@
 """The encoding of the modules that a submission imports. Python reads those, and knows no UTF-16."""
 
+import re
 import warnings
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import Final
 
 from orchestrator.trial.classes._results import ExerciseResult
 from orchestrator.trial.report import Outcome
@@ -11,6 +13,9 @@ from paxos._exercises.grade import Grade
 from paxos._exercises.source import decoded
 from paxos._limits import shortened
 from paxos._text import EncodingError
+
+_DECLARATION: Final = re.compile(r"\A((?:.*\n)??[ \t\f]*#.*?coding[:=][ \t]*)[-\w.]+")
+"""A ``# coding:`` line (PEP 263). Python obeys it, so it must name the new encoding."""
 
 
 def convert_modules(copy: Path) -> list[str]:
@@ -21,7 +26,8 @@ def convert_modules(copy: Path) -> list[str]:
             with warnings.catch_warnings(
                 action="ignore"
             ):  # They would be about the student's code.
-                path.write_bytes(decoded(path.read_bytes()).encode())
+                text = decoded(path.read_bytes())
+            path.write_bytes(_DECLARATION.sub(r"\1utf-8", text).encode())
         except EncodingError as error:
             errors.append(f"{path.relative_to(copy)}, line {error.line}: {error}.")
     return errors

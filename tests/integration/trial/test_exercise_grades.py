@@ -101,6 +101,7 @@ def test_imported_module_is_decoded_as_the_submitted_file_is(lab, tmp_path):
     expected = {
         "utf16": (right.encode("utf-16"), "passed"),
         "comment": (f"# José\n{right}".encode("cp1252"), "passed"),
+        "declared": (f"# -*- coding: sjis -*-\n# 解答です\n{right}".encode("sjis"), "passed"),
         "name": (f"{right}число = 1".encode("cp1251"), "error"),
         "wrong": (b"same = None", "failed"),
     }
