@@ -91,7 +91,7 @@ def _preparation(path: Path, access: Access | None) -> Callable[[], None]:
     def enter() -> None:
         if access:
             os.environ.clear()
-            os.environ.update(HOME=scratch, TMPDIR=scratch, PATH=os.defpath)
+            os.environ.update(HOME=scratch, TMPDIR=scratch, PATH=os.defpath, USER="student")
         if access and access.is_confined:
             confine(readable, [path.parent, Path(scratch)])
         # Append, so that the user's files cannot shadow Paxos Lab's modules.
@@ -143,7 +143,11 @@ def _grade(
 
 def _allowing_for_confinement(result: ExerciseResult) -> ExerciseResult:
     """Leave a result to the lecturer if the answer may be right, and only logs to /tmp, for example."""
-    if result.grade is not Grade.FAILED or PermissionError.__name__ not in result.sentence:
+    # A statement that was skipped, such as the import of a helper, leaves its names undefined.
+    lacks_name = any(error.__name__ in result.sentence for error in (NameError, AttributeError))
+    causes = [result.sentence, *(result.skipped if lacks_name else ())]
+    is_denied = any(PermissionError.__name__ in cause for cause in causes)
+    if result.grade is not Grade.FAILED or not is_denied:
         return result
     advice = "A submission may use only its own files. Remove this access, and grade again."
     sentence = f"{result.sentence} {advice}"

@@ -100,6 +100,7 @@ def test_submission_cannot_reach_another_in_any_layout(tmp_path, layout, words):
 def test_submission_keeps_its_scratch_files_and_the_installation(tmp_path):
     allowed = trying(
         "import decimal, hashlib, numpy, paxos.multi, uuid; uuid.uuid4()",
+        "import getpass; assert getpass.getuser() == os.environ['USER']",
         "tempfile.NamedTemporaryFile().close()",
         "open(os.path.expanduser('~/log'), 'w').close()",
         "open(os.devnull, 'w').close()",
@@ -129,6 +130,19 @@ def test_submission_cannot_write_its_results_or_connect_to_a_server(tmp_path):
     # Landlock restricts TCP from its fourth version on.
     assert failures(rows["connects"]) == (landlock.abi_version() >= 4)
     assert rows["logs"]["pick_value"] == "error"
+
+
+@needs_landlock
+def test_only_an_answer_that_needs_a_denied_statement_gets_error(tmp_path):
+    helper = f"LOG = open({str(tmp_path / 'debug.log')!r}, 'w')\n"
+    answers = {
+        "pick_value": "def pick_value(self, *_):\n    print('picking', file=helper.LOG)",
+        "find_chosen": "def find_chosen(self, votes):\n    return None",
+    }
+    files = {"my_paxos.py": f"import helper\n{assembled(answers)[0]}", "helper.py": helper}
+    write(tmp_path / "ada", files)
+    (row,) = grade(tmp_path, "ada/my_paxos.py", "--csv=grades.csv").values()
+    assert (row["pick_value"], row["find_chosen"]) == ("error", "failed")
 
 
 def test_link_out_of_a_students_folder_is_not_followed(tmp_path):
