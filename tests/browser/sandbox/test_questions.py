@@ -87,11 +87,11 @@ class TestQuestions:
         reason = f"it proposes {strange}; ask `paxos-lab whatif`"
         told, codes, images, fits = page.evaluate(
             """async (reason) => {
-                const { exploration } = await import("./sandbox/explore.js");
+                const { boundsOf, exploration } = await import("./sandbox/explore.js");
                 const { render } = await import("./vendor/lit-html/lit-html.js");
                 const { FIRST } = await import("./state/app.js");
                 const answer = { verdict: "can go wrong", sentence: "", way: ["a step"], branch: null, no_branch: reason };
-                const app = { ...FIRST, sandbox: { ...FIRST.sandbox, engine: "ready", whatif: { at: 0, branch: 1, answer } } };
+                const app = { ...FIRST, sandbox: { ...FIRST.sandbox, engine: "ready", whatif: { bounds: boundsOf({}), at: 0, branch: 1, answer } } };
                 const place = document.createElement("div");
                 document.querySelector("#panel").append(place);
                 render(exploration(app, {}), place);

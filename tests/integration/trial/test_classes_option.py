@@ -165,7 +165,7 @@ def test_wrong_result_names_the_line_of_the_handler():
     [
         (None, "does not exist"),
         (b"\ndef (", "line 2: the file has a syntax error"),
-        (b"\x89PNG\xff", "syntax error"),
+        (b"\x89PNG\xff", "line 1: not valid UTF-8"),
         (b"#" * 70_000, "larger than"),
         (b"import my_helpers", "this one file"),
         (b"", "no subclass"),
