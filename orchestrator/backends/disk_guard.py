@@ -58,7 +58,8 @@ class DiskGuard:
         """
         for node, roster in zip(nodes, at_once(self._roster_if_outdated, nodes), strict=True):
             if roster is not None:
-                raise OutdatedDiskError(roster.told(node, starter="start").rstrip("."))
+                explanation = roster.told(node, starter="`paxos-lab start`")
+                raise OutdatedDiskError(explanation.rstrip("."))
 
     def _roster_if_outdated(self, node: str) -> Membership | None:
         try:

@@ -120,11 +120,11 @@ class Membership:
         lacking = [self.told(node) for node in self.members if node not in self.voters]
         return [*lacking, self.margin()] if lacking else []
 
-    def told(self, node: str, *, starter: str = "up") -> str:
+    def told(self, node: str, *, starter: str = "`paxos-lab up`") -> str:
         """Explain why a node does not vote, and what to do about it.
 
         Args:
-            starter: the command that can start the node on an outdated disk.
+            starter: the quoted command that can start the node on an outdated disk.
         """
         if node not in self.out and self.protocol != SINGLE.name:
             return (
@@ -136,7 +136,7 @@ class Membership:
         next_, sentence = self._remedy(node)
         advice = sentence.format(f"`{next_}`")
         if self.out[node].cause == "outdated":
-            advice += f" For an experiment, add {OLDER_DISK_FLAG} to `paxos-lab {starter}`."
+            advice += f" For an experiment, add {OLDER_DISK_FLAG} to {starter}."
         return f"{node} is unavailable: {self.out[node].reason}. {advice}"
 
     def margin(self) -> str:

@@ -209,7 +209,7 @@ def test_error_is_wrapped_on_a_terminal_and_is_one_line_in_a_pipe(monkeypatch, p
         main(["scenario", "zzz"])
     rows = errors.getvalue().splitlines()
     assert rows[0].startswith("error: there is no scenario 'zzz'")
-    assert rows[-1].endswith("file)")
+    assert rows[-1].endswith("broken variants")
     assert max(map(len, rows)) <= 80 if errors.isatty() else len(rows) == 1
 
 
