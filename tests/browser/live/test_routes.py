@@ -58,10 +58,14 @@ class User:
     def visit(self, section):
         """Open another section, while another user gives a command."""
         choose(self.page, section)
-        expect(self.page.locator(".chip.now, .go-live")).to_have_count(0, **SOON)
         live = self.site.live()
+        title = self.page.locator("header .title")
+        expect(title).not_to_have_attribute("data-run", live["run"], **SOON)
         verb = "resume" if live["paused"] else "start" if live["down"] else "kill"
-        self.site.command(**{verb: "n3"})
+        with Listener(self.site, after=live["line_count"]) as listener:
+            self.site.command(**{verb: "n3"})
+            listener.until("fault_applied" if verb == "kill" else "fault_undone")
+        settled(self.page)
         self.enter()
 
     def reload(self):
