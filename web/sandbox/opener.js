@@ -141,12 +141,6 @@ export function makeOpener({ store, runner, display, attempts, showError }) {
    * @param {Recipe} recipe @param {string | number} [at] @param {string} [slotName]
    */
   async function openOrResume(recipe, at, slotName) {
-    // A reload may lose the state of the history entry, which names the branch. The link still has its recipe.
-    const { branches, earlier } = get().sandbox;
-    const [latest] = earlier;
-    const latestRecipe = latest?.branches.find(({ id }) => id === latest.current)?.recipe;
-    if (branches.length === 0 && latest && "isSaved" in latest && equal(latestRecipe, recipe) && !answersOf(recipe))
-      return restore(latest);
     const resumed = attempts.withStoredMoves(recipe);
     if (resumed !== null) {
       await open(resumed);
@@ -156,6 +150,12 @@ export function makeOpener({ store, runner, display, attempts, showError }) {
       const isDownloadFailure = trouble === retry?.trouble;
       if (trouble === null || isDownloadFailure) return;
     }
+    // A reload may lose the state of the history entry, which names the branch. The link still has its recipe.
+    const { branches, earlier } = get().sandbox;
+    const [latest] = earlier;
+    const latestRecipe = latest?.branches.find(({ id }) => id === latest.current)?.recipe;
+    if (branches.length === 0 && latest && "isSaved" in latest && equal(latestRecipe, recipe) && !answersOf(recipe))
+      return restore(latest);
     await open(recipe, at, slotName);
   }
 
