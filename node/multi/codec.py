@@ -24,8 +24,8 @@ from node.wire.errors import WireError
 from paxos.multi_protocol import messages
 from paxos.multi_protocol.commands import READS, WRITES, decode_batch, encode_batch
 from paxos.multi_protocol.data import InvalidCommand, to_json
-from paxos.multi_protocol.limits import MAX_MESSAGE_BYTES
-from paxos.multi_protocol.messages import EPOCH_SLOT_COUNT, KINDS, Message, epoch_of
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT, LIMITS, MAX_MESSAGE_BYTES
+from paxos.multi_protocol.messages import KINDS, Message
 from paxos.protocol import Ballot, NodeId, Proposal
 
 MAX_NUMBER: Final = 2**52
@@ -310,7 +310,7 @@ def _flag(header: dict[str, Any], name: str) -> bool:
 
 
 def _check_lead(slot: int, applied: int, *, across_epochs: bool = False) -> None:
-    start = applied if across_epochs else max(applied, epoch_of(slot) * EPOCH_SLOT_COUNT)
+    start = applied if across_epochs else max(applied, LIMITS.epoch_of(slot) * EPOCH_SLOT_COUNT)
     if slot - start > MAX_LEAD_SLOT_COUNT:
         raise WireError(
             "too far ahead",

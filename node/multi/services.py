@@ -32,8 +32,8 @@ from paxos.multi_protocol.calls import CallRefused
 from paxos.multi_protocol.commands import Command, Status
 from paxos.multi_protocol.data import InvalidCommand, bytes_of
 from paxos.multi_protocol.kv.keys import entry_bytes
-from paxos.multi_protocol.kv.store import Store
-from paxos.multi_protocol.messages import KINDS, epoch_of
+from paxos.multi_protocol.messages import KINDS
+from paxos.multi_protocol.store import Store
 from paxos.protocol import Ballot, node_name
 
 ENTRIES_LIMIT_BYTES: Final = 1024 * 1024
@@ -101,11 +101,11 @@ class MultiControl(BaseControl):
             accepted_slots=[
                 slot for slot, _ in replica.acceptor.accepted_from(learner.applied + 1)
             ],
-            epoch=epoch_of(learner.applied),
+            epoch=learner.epoch,
             disk=replica.context.disk,
             votes=replica.learner.has_voting_disk,
             voters=sorted(learner.membership.voters),
-            voting_disks={name: store.voting_disk(name) for name in names},
+            voting_disks={name: store.configuration.voting_disk(name) for name in names},
             revision=store.revision,
             key_count=len(store.entries),
             store_bytes=store.byte_count,

@@ -14,12 +14,12 @@ from paxos.multi_protocol.data import (
     validate_lease_id,
 )
 from paxos.multi_protocol.limits import (
+    EPOCH_SLOT_COUNT,
     MAX_CLIENT_SESSION_COUNT,
     MAX_LEASE_COUNT,
     MAX_OPEN_CALL_COUNT,
     MAX_STORE_BYTES,
 )
-from paxos.multi_protocol.messages import EPOCH_SLOT_COUNT
 from paxos.protocol import NodeId, node_name
 
 _SESSION_BYTES: Final = 200

@@ -17,8 +17,8 @@ from orchestrator.harness.multi.initial_state import readable_disks
 from orchestrator.harness.runner import RealRun
 from paxos.events import Event, logged_value
 from paxos.multi_protocol.data import packed, to_json
-from paxos.multi_protocol.kv.store import Store
-from paxos.multi_protocol.messages import epoch_of
+from paxos.multi_protocol.limits import LIMITS
+from paxos.multi_protocol.store import Store
 
 # The result is sent to the web UI again with every change of ``live.json``, so it must be small.
 _MAX_PROPOSAL_COUNT: Final = 24
@@ -65,7 +65,7 @@ def before_next_part(before: Data, latest: Event | None) -> Data:
         slot, voters = before.get("slot"), before.get("voters")
     else:
         slot = latest["slot"]
-        voters = {epoch_of(slot): latest["voters"]} if "voters" in latest else None
+        voters = {LIMITS.epoch_of(slot): latest["voters"]} if "voters" in latest else None
     return {"slot": slot, "nodes": {}, "voters": voters} if voters else {}
 
 
@@ -73,10 +73,10 @@ def _voters_field(disks: Mapping[str, Data], store: Store, members: Sequence[str
     """Return the voters of each epoch on the disks, unless no epoch has spares."""
     checkpoints = filter(None, (disk["checkpoint"] for disk in disks.values()))
     voters_by_epoch = {
-        epoch_of(checkpoint["slot"]): (checkpoint["store"] or {}).get("voters")
+        LIMITS.epoch_of(checkpoint["slot"]): (checkpoint["store"] or {}).get("voters")
         for checkpoint in checkpoints
     }
-    voters_by_epoch[store.epoch] = store.voters
+    voters_by_epoch[store.configuration.epoch] = store.configuration.voters
     voters = {
         epoch: list(names) if names and len(names) < len(members) else None
         for epoch, names in voters_by_epoch.items()
@@ -101,9 +101,9 @@ def store_fields(slot: int, store: Store) -> Data:
         "sessions": {name: number for name, (number, _) in store.sessions.items()},
         "leases": {name: lease._asdict() for name, lease in store.leases.items()},
         "stamp": store.stamp,
-        "epoch": store.epoch,
-        "disks": store.disks,
-        **({"voters": store.voters} if store.voters else {}),
+        "epoch": store.configuration.epoch,
+        "disks": store.configuration.disks,
+        **({"voters": store.configuration.voters} if store.configuration.voters else {}),
     }
 
 

@@ -35,7 +35,7 @@ _QUESTION_COUNT: Final = 20
 
 def current_members(learner: Learner, routes: Routes) -> dict[int, str]:
     """Return each member's address. An added node knows none until it has applied a change."""
-    if addresses := learner.store.addresses:
+    if addresses := learner.store.configuration.addresses:
         return dict(sorted((node_number(name), address) for name, address in addresses.items()))
     return (
         {node: str(address) for node, address in routes.given.items()} if routes.is_founder else {}
@@ -93,7 +93,7 @@ class Change:
 
     @property
     def _epoch(self) -> int:
-        return self._learner.store.epoch
+        return self._learner.store.configuration.epoch
 
     @property
     def _members(self) -> dict[int, str]:

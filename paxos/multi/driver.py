@@ -39,7 +39,7 @@ from paxos.multi.voter_check import RollCall
 from paxos.multi_protocol import effects
 from paxos.multi_protocol.commands import CHANGES, Command
 from paxos.multi_protocol.context import CHECKPOINT_SLOT_COUNT, Context
-from paxos.multi_protocol.messages import Accept, Accepted, Commit, Message, Ping, Route, epoch_of
+from paxos.multi_protocol.messages import Accept, Accepted, Commit, Message, Ping, Route
 from paxos.multi_protocol.records import Checkpoint, Record, recover
 from paxos.protocol import AcceptorRecord, Ballot
 from paxos.rng import Rng
@@ -184,7 +184,7 @@ class ReplicaDriver:
         self._set_clock(now_ms)
         with self._guard:
             self._add_peer_if_new(received.source)
-            if epoch_of(received.message.slot):
+            if self._core.context.limits.epoch_of(received.message.slot):
                 # The members may have changed, so a snapshot may hold the sessions of nodes that
                 # this one does not know yet. A peer offers a large snapshot before it sends it, so
                 # the limit rises in time.

@@ -26,14 +26,15 @@ from typing import Any, ClassVar, Final, NamedTuple, Protocol, Self, cast
 from paxos.multi.packs import unpack
 from paxos.multi.requests import Reply
 from paxos.multi_protocol.commands import CHANGES, Command, Result, Status
+from paxos.multi_protocol.configuration import Configuration
 from paxos.multi_protocol.data import to_json, unpacked
 from paxos.multi_protocol.effects import Effect, Persist
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.limits import LIMITS, MAX_STORE_BYTES, Limits
 from paxos.multi_protocol.marker import ChosenMarkTracker
 from paxos.multi_protocol.records import Checkpoint, MarkedRecord
 from paxos.multi_protocol.replica import Replica
+from paxos.multi_protocol.store import Store
 from paxos.storage import ForeignDirectory
 
 _log: Final = logging.getLogger("paxos.multi")
@@ -271,13 +272,14 @@ class _MachineStore(Store):
             name: (number, *result.outputs)
             for name, (number, result) in sorted(self.sessions.items())
         }
-        voters = {"epoch": self.epoch, "disks": dict(sorted(self.disks.items()))}
-        if self.addresses:
-            voters["addresses"] = dict(sorted(self.addresses.items()))
+        configuration = self.configuration
+        voters = {"epoch": configuration.epoch, "disks": dict(sorted(configuration.disks.items()))}
+        if configuration.addresses:
+            voters["addresses"] = dict(sorted(configuration.addresses.items()))
         snapshot = self.machine.snapshot() if self._restored is None else self._restored
         fields = {"machine": snapshot, "sessions": sessions}
         origin = {"origin": self.origin} if self.origin else {}
-        text = to_json(fields | (voters if self.epoch else {}) | origin)
+        text = to_json(fields | (voters if configuration.epoch else {}) | origin)
         # The learner writes a large state less often.
         self.byte_count = len(text)
         return text
@@ -288,9 +290,7 @@ class _MachineStore(Store):
         if text:
             data = json.loads(text)
             store.byte_count = len(text)
-            store.epoch = data.get("epoch", 0)
-            store.disks = data.get("disks", {})
-            store.addresses = data.get("addresses", {})
+            store.configuration = Configuration.from_fields(data)
             store.origin = data.get("origin", "")
             snapshot = unpacked(data["machine"])
             # Each command leaves a session, but a backup has none.

@@ -403,9 +403,12 @@ class Node:
         network = self._network
         network.limit_bytes = max(network.limit_bytes, self._replica.max_message_bytes)
         learner = self._replica.learner
-        if not learner.store.addresses or learner.store.epoch == self._followed_epoch:
+        if (
+            not learner.store.configuration.addresses
+            or learner.store.configuration.epoch == self._followed_epoch
+        ):
             return
-        self._followed_epoch = learner.store.epoch
+        self._followed_epoch = learner.store.configuration.epoch
         members = current_members(learner, self._routes)
         addresses = {n: parse_address(address, "the log") for n, address in members.items()}
         self._routes.set_members(addresses, learner.membership.removed)

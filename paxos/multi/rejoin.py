@@ -27,9 +27,9 @@ from typing import Final
 
 from paxos.multi_protocol import effects
 from paxos.multi_protocol.commands import Command
+from paxos.multi_protocol.configuration import INVITED
 from paxos.multi_protocol.data import byte_count
 from paxos.multi_protocol.learner import Learner
-from paxos.multi_protocol.membership import INVITED
 from paxos.multi_protocol.records import ORIGINAL_DISK
 from paxos.protocol import node_name
 from paxos.storage.version_tags import REJOIN_SESSION
@@ -112,12 +112,12 @@ class Rejoin:
         if not (self._is_invited or (self._is_voter and not self._disk.startswith(JOIN_PREFIX))):
             return None
         session = f"{self._node}/{self._disk}/{REJOIN_SESSION}"
-        epoch = self._learner.store.epoch
+        epoch = self._learner.store.configuration.epoch
         return Command(session, epoch, "admit", self._node, self._disk, expected=epoch)
 
     @property
     def _is_invited(self) -> bool:
-        return self._learner.store.voting_disk(self._node) == INVITED
+        return self._learner.store.configuration.voting_disk(self._node) == INVITED
 
     @property
     def _is_voter(self) -> bool:
@@ -128,7 +128,7 @@ class Rejoin:
         return self._learner.context.node_id in self._learner.membership.removed
 
     def _has_successor(self, uptime_ms: float) -> bool:
-        voting_disk = self._learner.store.voting_disk(self._node)
+        voting_disk = self._learner.store.configuration.voting_disk(self._node)
         later_by_ms = (_formatted_ns(voting_disk) - _formatted_ns(self._disk)) / 1e6
         # At its first start, a disk knows its age. A time in the future then shows a wrong clock,
         # which must not keep every new disk out until that time.

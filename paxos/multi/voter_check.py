@@ -6,7 +6,7 @@ A connection does not show that a peer runs, or that its disk votes. So a node a
 
 from typing import Final
 
-from paxos.multi_protocol.messages import Message, PreVote, Route, epoch_of
+from paxos.multi_protocol.messages import Message, PreVote, Route
 from paxos.multi_protocol.replica import Replica
 
 _HOP_COUNT: Final = 1000
@@ -41,7 +41,5 @@ class RollCall:
             peer: route for peer, (at_ms, route) in self._answers.items() if at_ms >= since_ms
         }
         routes[self._core.context.node_id] = self._core.elector.route()
-        epoch = self._core.learner.store.epoch
-        return {
-            node for node, route in routes.items() if route.votes and epoch_of(route.slot) == epoch
-        }
+        is_in_epoch = self._core.learner.is_in_epoch
+        return {node for node, route in routes.items() if route.votes and is_in_epoch(route.slot)}

@@ -11,9 +11,10 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``leader``: phase 1 once, no-ops in gaps, batching and pipelining.
 - ``learner``: applies slots in order; catch-up, snapshots and checkpoints.
 - ``membership``: which nodes vote in an epoch, and so what a quorum is.
+- ``configuration``: the commands that change the voters or their disks, and end an epoch.
 - ``marker``: stores with each vote how far the log is chosen, which shortens a restart.
-- ``kv.store``: the state machine, with the sessions that make a write take effect at most once.
-- ``kv.keys``, ``kv.transactions``, ``data``: the store's entries, and atomic changes of several.
+- ``store``: the state machine, with the sessions that make a write take effect at most once.
+- ``kv.store``, ``kv.keys``, ``kv.transactions``, ``data``: its keys, and atomic changes of several.
 - ``kv.leases``, ``kv.lease_clock``: keys that are deleted when their client stops renewing them.
 - ``kv.history``, ``kv.watches``: a node's recent changes, and the clients that follow them.
 - ``election``: decides when to start an *election*, in which this node runs phase 1 as a

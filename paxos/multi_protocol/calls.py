@@ -7,8 +7,8 @@ from typing import Final, Generic, TypeVar
 
 from paxos.multi_protocol.commands import WRITES, Command, Name, validate
 from paxos.multi_protocol.data import InvalidCommand
-from paxos.multi_protocol.kv.store import session_owner
 from paxos.multi_protocol.limits import LIMITS, Limits
+from paxos.multi_protocol.store import session_owner
 
 NUMBERS_PER_INCARNATION: Final = 10**10
 

@@ -185,12 +185,13 @@ class Installed:
 
 @dataclass(frozen=True, slots=True)
 class EpochStarted:
-    """The node entered a new epoch (see ``messages``), and skipped ahead to ``slot``.
+    """The node entered a new epoch (see ``configuration``), and skipped ahead to ``slot``.
 
     ``disks`` has a (node, voting disk) pair for each node whose disk was replaced.
     """
 
     slot: int
+    epoch: int
     disks: tuple[tuple[str, str], ...]
     voters: tuple[NodeId, ...] = ()
 

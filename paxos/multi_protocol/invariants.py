@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 
 from paxos.multi_protocol.effects import Effect, Send, Timer
 from paxos.multi_protocol.flow_control.peer_progress import PeerProgress, State
-from paxos.multi_protocol.messages import Snapshot, epoch_of, payload_bytes
+from paxos.multi_protocol.messages import Snapshot, payload_bytes
 from paxos.multi_protocol.replica import Replica
 
 
@@ -35,7 +35,7 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
     )
     yield (
         "the acceptor holds only unapplied slots of the current epoch",
-        all(slot > applied and epoch_of(slot) == epoch_of(applied) for slot in acceptor.accepted),
+        all(slot > applied and learner.is_in_epoch(slot) for slot in acceptor.accepted),
     )
     yield (
         "the highest ballot that the node knows of is at least the ballot that it promised",
@@ -57,6 +57,7 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
             and list(leader.open) == list(range(applied + 1, leader.next_slot))
         ),
     )
+    yield "a leader's open slots are in its epoch", all(map(learner.is_in_epoch, leader.open))
     yield "the leader's queue is within its limit", len(leader.queue) <= limits.queued_command_count
     yield "only a leader proposes", leader.leads or not (leader.open or leader.backlog)
     yield (
@@ -69,7 +70,7 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
     )
     yield (
         "the store is in the epoch of the last applied slot",
-        learner.store.epoch == epoch_of(applied),
+        learner.store.configuration.epoch == learner.epoch,
     )
     yield (
         "the store is within its size limit",

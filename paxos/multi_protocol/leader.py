@@ -216,6 +216,8 @@ class Leader:
             self._open_slot(*self.backlog.popleft(), senders=set())
         max_open_count = _FULL_BATCH_WINDOW_FACTOR * settings.window_slot_count
         while self.queue and not self.backlog and len(self.open) < max_open_count:
+            if not self.has_free_slot():
+                break
             # A full batch cannot grow, so holding it back would only leave a long link idle.
             is_full = self._front_bytes >= limits.batch_bytes
             if len(self.open) >= settings.window_slot_count and not is_full:
@@ -223,6 +225,14 @@ class Leader:
             batch = self._next_batch()
             senders = self._dequeue(command.name for command in batch)
             self._open_slot(encode_batch(batch), Origin.CLIENTS, senders)
+
+    def has_free_slot(self) -> bool:
+        """Return whether the next slot is still in the epoch for which phase 1 ran.
+
+        The next epoch may have other voters, which have promised this ballot nothing. An Accept
+        there could displace a chosen value. So the commands wait until the epoch has ended.
+        """
+        return self.learner.is_in_epoch(self.next_slot)
 
     def _next_batch(self) -> list[Command]:
         """Return as many of the queue's first commands as fit in one slot."""

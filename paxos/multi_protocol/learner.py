@@ -13,10 +13,10 @@ from paxos.multi_protocol.commands import READS, Name, Result, decode_batch
 from paxos.multi_protocol.context import Context, ScaledSlotCount
 from paxos.multi_protocol.data import byte_count
 from paxos.multi_protocol.effects import Applied, EpochStarted, Installed
-from paxos.multi_protocol.kv.store import Store
-from paxos.multi_protocol.membership import Membership, membership_of
-from paxos.multi_protocol.messages import EPOCH_SLOT_COUNT, Entries, Snapshot, epoch_of
+from paxos.multi_protocol.membership import Membership
+from paxos.multi_protocol.messages import Entries, Snapshot
 from paxos.multi_protocol.records import Checkpoint
+from paxos.multi_protocol.store import Store
 from paxos.protocol import NodeId, node_name
 
 _CHECKPOINT_BYTES_PER_SLOT: Final = 4096
@@ -47,6 +47,15 @@ class Learner:
         self.bytes_since_checkpoint = 0
 
     @property
+    def epoch(self) -> int:
+        """The epoch of the last applied slot. The node votes and proposes in no other."""
+        return self.context.limits.epoch_of(self.applied)
+
+    def is_in_epoch(self, slot: int) -> bool:
+        """Return whether a slot belongs to the epoch that this node has reached."""
+        return self.context.limits.epoch_of(slot) == self.epoch
+
+    @property
     def votes(self) -> bool:
         """Whether this node may vote: it is not a spare, and it has its voting disk."""
         return self.has_voting_disk and self.context.node_id not in self.membership.spares
@@ -58,12 +67,11 @@ class Learner:
         Safety depends on this, because a new disk has forgotten the votes of the old one.
         """
         context = self.context
-        return self.store.voting_disk(node_name(context.node_id)) == context.disk
+        return self.store.configuration.voting_disk(node_name(context.node_id)) == context.disk
 
     def stored_membership(self) -> Membership:
         """Return the membership that the store records."""
-        store = self.store
-        return membership_of(self.context.founders, store.addresses, store.disks, store.voters)
+        return self.store.configuration.membership(self.context.founders)
 
     def apply(self, value: str, awaited: Container[Name]) -> list[tuple[Name, Result]]:
         """Run the batch of the next slot, and return the results of the awaited commands."""
@@ -80,18 +88,26 @@ class Learner:
         return results
 
     def has_epoch_ended(self) -> bool:
-        """Return whether the slot that was just applied admitted a disk or changed the voters."""
-        return self.store.epoch > epoch_of(self.applied)
+        """Return whether the last applied slot changed the configuration, or filled the epoch."""
+        return self.store.configuration.epoch > self.epoch or self.is_epoch_full()
+
+    def is_epoch_full(self) -> bool:
+        """Return whether the last applied slot is the last slot of its epoch."""
+        return (self.applied + 1) % self.context.limits.epoch_slot_count == 0
 
     def skip_to_next_epoch(self) -> None:
         """Skip the remaining slots of the epoch, even those in which a value was chosen.
 
         Nothing is lost: no node applies those slots, so no client has had a reply from one.
         """
-        self.applied = self.store.epoch * EPOCH_SLOT_COUNT
+        configuration = self.store.configuration
+        # A command that changed the configuration has already counted the new epoch.
+        configuration.epoch = max(configuration.epoch, self.epoch + 1)
+        self.applied = self.context.limits.start_of(configuration.epoch)
         self.membership = self.stored_membership()
-        disks = tuple(sorted(self.store.disks.items()))
-        self.context.emit(EpochStarted(self.applied, disks, self.membership.logged_voters))
+        disks = tuple(sorted(configuration.disks.items()))
+        voters = self.membership.logged_voters
+        self.context.emit(EpochStarted(self.applied, self.epoch, disks, voters))
 
     def catch_up(self, peer: NodeId, peer_applied: int) -> int:
         """Send a peer the slots after ``peer_applied``, or a snapshot if they were discarded.

@@ -16,6 +16,17 @@ MAX_MESSAGE_BYTES: Final = MAX_BATCH_BYTES
 MAX_OPEN_CALL_COUNT: Final = 1024
 MAX_LEASE_COUNT: Final = 1024
 
+EPOCH_SLOT_COUNT: Final = 1_000_000_000
+"""The length of an *epoch*, a range of slots with fixed voters, each on one fixed disk.
+
+Epoch e has the numbers from ``e * EPOCH_SLOT_COUNT`` up to the next epoch's. No value is proposed
+in the first of them: it stands for the state with which the epoch starts, as slot 0 does.
+
+A replacement disk lacks the old disk's promises and votes, so it may vote only in later slots. When
+the nodes apply the ``admit`` command for the new disk, they all skip ahead to the next epoch. They
+also move on after a change of members, and after the epoch's last slot.
+"""
+
 
 @dataclass(frozen=True, slots=True)
 class Limits:
@@ -38,6 +49,7 @@ class Limits:
         lease_count: the number of leases that exist at once.
         history_revision_count, history_bytes: how many changes a node keeps for watches.
         watch_reply_bytes: the size of the changes in one reply to a watch.
+        epoch_slot_count: the length of an epoch. It must be at least 2, so that an epoch has a slot.
     """
 
     store_bytes: int = MAX_STORE_BYTES
@@ -52,6 +64,15 @@ class Limits:
     history_revision_count: int = 10_000
     history_bytes: int = 16 * 1024 * 1024
     watch_reply_bytes: int = 1024 * 1024
+    epoch_slot_count: int = EPOCH_SLOT_COUNT
+
+    def epoch_of(self, slot: int) -> int:
+        """Return a slot's epoch. The slot determines the epoch, so no message has to carry one."""
+        return slot // self.epoch_slot_count
+
+    def start_of(self, epoch: int) -> int:
+        """Return the number before an epoch's first slot."""
+        return epoch * self.epoch_slot_count
 
     @property
     def batch_bytes(self) -> int:

@@ -26,8 +26,8 @@ from node.wire import kv_pb2 as wire
 from paxos.multi_protocol.calls import CallRefused
 from paxos.multi_protocol.commands import WRITES, Command, Result
 from paxos.multi_protocol.data import bytes_of, covers
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.kv.transactions import MAX_RANGE_COUNT
+from paxos.multi_protocol.store import Store
 
 MAX_RUNNING_RANGE_COUNT: Final = MAX_RANGE_COUNT
 """Enough for the ranges of any one transaction."""

@@ -13,10 +13,10 @@ from node.wire import control_pb2
 from orchestrator.backends.multi.reports import Data, leader_of, lease_fields
 from paxos.multi_protocol.commands import Entry, decode_batch
 from paxos.multi_protocol.data import InvalidCommand, bytes_of, packed
-from paxos.multi_protocol.kv.store import Store
+from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.marker import marked_values
-from paxos.multi_protocol.messages import epoch_of
 from paxos.multi_protocol.records import NO_MARK, ORIGINAL_DISK, Checkpoint
+from paxos.multi_protocol.store import Store
 from paxos.protocol import Proposal, majority
 from paxos.storage.fields import read_ballot, read_chosen_mark
 
@@ -125,13 +125,13 @@ def slots_on_disks(disks: Mapping[str, Mapping[str, Any]], member_count: int) ->
     # A node syncs a checkpoint of an epoch before it votes in that epoch.
     checkpoints = filter(None, (disk.get("checkpoint") for disk in disks.values()))
     voters_by_epoch = {
-        epoch_of(checkpoint["slot"]): _voters_in(checkpoint) for checkpoint in checkpoints
+        LIMITS.epoch_of(checkpoint["slot"]): _voters_in(checkpoint) for checkpoint in checkpoints
     }
     slots = []
     for slot in sorted(accepted.keys() | marked.keys()):
         proposals = accepted.get(slot, {})
         chosen = marked.get(slot)
-        voters = voters_by_epoch.get(epoch_of(slot))
+        voters = voters_by_epoch.get(LIMITS.epoch_of(slot))
         votes = Counter(
             proposal for node, proposal in proposals.items() if not voters or node in voters
         )
@@ -164,10 +164,10 @@ def rebuild_store(
     newest = _newest_checkpoint(disks)
     store = Store.load(json.dumps(newest["store"]) if newest["store"] else "")
     last = newest["slot"]
-    epoch = store.epoch
+    epoch = store.configuration.epoch
     chosen = {row["slot"]: row["chosen"] for row in slots if row["chosen"] is not None}
     # No slot is applied after the one that ends the epoch.
-    while last + 1 in chosen and store.epoch == epoch:
+    while last + 1 in chosen and store.configuration.epoch == epoch:
         try:
             commands = decode_batch(chosen[last + 1])
         except InvalidCommand:

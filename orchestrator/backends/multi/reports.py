@@ -5,7 +5,7 @@ from typing import Any
 
 from node.wire import control_pb2
 from orchestrator.backends.ballots import ballot_text
-from paxos.multi_protocol.messages import epoch_of
+from paxos.multi_protocol.limits import LIMITS
 
 Data = dict[str, Any]
 
@@ -39,7 +39,7 @@ def on_disk(report: Mapping[str, Any]) -> Data:
         "round": state["round"],
         "checkpoint_slot": state["slot"],
         "accepted_slots": [proposal["slot"] for proposal in state["accepted"]],
-        "epoch": epoch_of(state["slot"]),
+        "epoch": LIMITS.epoch_of(state["slot"]),
         "disk": report["disk"],
     }
 

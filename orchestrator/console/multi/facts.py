@@ -13,7 +13,7 @@ from orchestrator.console.multi.pre_votes import shown_pre_votes
 from orchestrator.console.multi.upkeep import is_upkeep
 from paxos.events import Event, event_id_of
 from paxos.events.multi.slots import slot_name
-from paxos.multi_protocol.messages import epoch_of
+from paxos.multi_protocol.limits import LIMITS
 from paxos.runner.multi.replace_interface import READ_KEY, VOTERS_READ_KEY
 from paxos.runner.multi.workload import CLIENT_PREFIX
 
@@ -72,7 +72,7 @@ class Facts:
             for event in reversed(self.of("epoch_started"))
         }
         self._voters_by_leader: dict[tuple[str, int], list[str]] = {
-            (event["ballot"], epoch_of(event["slot"])): event.get("voters", self.members)
+            (event["ballot"], LIMITS.epoch_of(event["slot"])): event.get("voters", self.members)
             for event in self.of("leader_elected", "slot_opened")
         }
         self.sent = {event_id_of(e): e for e in events if kind_of(e, "_sent")}
@@ -106,11 +106,11 @@ class Facts:
 
     def voters(self, slot: int, ballot: str) -> list[str]:
         """Return a slot's voters. If its epoch began before the log, take the leader's word."""
-        return self._voters_by_epoch.get(epoch_of(slot)) or self.counted_voters(slot, ballot)
+        return self._voters_by_epoch.get(LIMITS.epoch_of(slot)) or self.counted_voters(slot, ballot)
 
     def counted_voters(self, slot: int, ballot: str) -> list[str]:
         """Return the nodes that a ballot's leader takes for the voters of a slot."""
-        return self._voters_by_leader.get((ballot, epoch_of(slot)), self.members)
+        return self._voters_by_leader.get((ballot, LIMITS.epoch_of(slot)), self.members)
 
     def commands(self, value: object) -> list[Event] | None:
         """Return the commands of a logged batch, or ``None`` if it was not proposed in this run."""

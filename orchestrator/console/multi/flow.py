@@ -45,7 +45,7 @@ from paxos.events import Event, event_id_of, narrate
 from paxos.events.faults import LINK_FAULTS
 from paxos.events.multi.slots import slot_name
 from paxos.events.quorums import majority
-from paxos.multi_protocol.messages import EPOCH_SLOT_COUNT, epoch_of
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT, LIMITS
 from paxos.runner.backend import KILLED
 
 _REPLIES: Final = frozenset({"promise", "accepted", "nack", "route"})
@@ -517,7 +517,7 @@ class MultiFlow:
         slot = event["slot"]
         if event["event"] == "checkpoint_persisted":
             is_of_change = (
-                not slot % EPOCH_SLOT_COUNT and epoch_of(slot) in self._facts.changed_epochs
+                not slot % EPOCH_SLOT_COUNT and LIMITS.epoch_of(slot) in self._facts.changed_epochs
             )
             if slot in self._workload_slots or is_of_change:
                 return None

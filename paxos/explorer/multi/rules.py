@@ -15,6 +15,7 @@ from paxos.explorer.multi.models import Model, Request
 from paxos.multi_protocol import effects, messages
 from paxos.multi_protocol.commands import Command, Entry, Result, Status, decode_batch
 from paxos.multi_protocol.data import InvalidCommand
+from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
 from paxos.protocol import Ballot, NodeId, majority, node_name
 
@@ -68,7 +69,7 @@ def reached_by(effect: effects.Effect, disk_name: str) -> Iterator[str]:
             yield "checkpoint"
         case effects.Installed():
             yield "snapshot"
-        case effects.EpochStarted(_, disks, voters):
+        case effects.EpochStarted(_, _, disks, voters):
             yield "epoch"
             if voters:
                 yield "spare"
@@ -191,12 +192,12 @@ def _has_two_values(observations: Sequence[Observation], model: Model) -> bool:
     """Return whether two different values are chosen or learned in one slot."""
     voters: dict[tuple[int, Ballot, str], set[NodeId]] = defaultdict(set)
     for fact in observations:
-        if isinstance(fact, Vote) and fact.node in model.voters(messages.epoch_of(fact.slot)):
+        if isinstance(fact, Vote) and fact.node in model.voters(LIMITS.epoch_of(fact.slot)):
             voters[fact.slot, fact.ballot, fact.value].add(fact.node)
     values = {
         (slot, value)
         for (slot, _, value), nodes in voters.items()
-        if len(nodes) >= majority(len(model.voters(messages.epoch_of(slot))))
+        if len(nodes) >= majority(len(model.voters(LIMITS.epoch_of(slot))))
     }
     values |= {(seen.slot, seen.value) for seen in observations if isinstance(seen, Decided)}
     return len({slot for slot, _ in values}) < len(values)

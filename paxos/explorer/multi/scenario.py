@@ -115,7 +115,9 @@ class Script:
             if command.op == "admit":
                 step = {"admit": {"node": command.key, "at": name}}
             elif command.op == "voters":
-                step = self._change_step(self._replicas[move.node].learner.store.epoch, name)
+                step = self._change_step(
+                    self._replicas[move.node].learner.store.configuration.epoch, name
+                )
             elif command.op == "get":
                 step = {"get": {"key": KEY, "at": name}}
             elif command.value in self._written:

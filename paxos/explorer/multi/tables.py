@@ -21,6 +21,7 @@ from paxos.explorer.multi.models import (
 from paxos.multi_protocol import effects, messages
 from paxos.multi_protocol.effects import Timer
 from paxos.multi_protocol.invariants import broken_invariants
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
 from paxos.multi_protocol.replica import Replica
 from paxos.protocol import NodeId, node_name
@@ -210,7 +211,10 @@ class Tables:
         elif requests and self._request_needs[requests[0]] == needs:
             command = self._commands[requests[0]]
             # The steps `add` and `remove` also take the epoch from the node that they call.
-            if command.op != "voters" or command.expected == node.replica.learner.store.epoch:
+            if (
+                command.op != "voters"
+                or command.expected == node.replica.learner.store.configuration.epoch
+            ):
                 yield Move(node_id, (effects.Requested((command,)),), requests[0])
         if outside.old_disk is not None and needs == self._restore_need:
             yield Move(node_id, fault="restore_disk")
@@ -380,7 +384,7 @@ class Tables:
             or (isinstance(message, messages.Forward) and not model.forwards)
             or (
                 isinstance(message, messages.Accept)
-                and message.slot % messages.EPOCH_SLOT_COUNT > model.slots
+                and message.slot % EPOCH_SLOT_COUNT > model.slots
             )
         ):
             return 0

@@ -7,7 +7,7 @@ from typing import Final
 from paxos.events import Event
 from paxos.multi_protocol.commands import WRITES
 from paxos.multi_protocol.kv.lease_clock import EXPIRY_SESSION
-from paxos.multi_protocol.messages import epoch_of
+from paxos.multi_protocol.limits import LIMITS
 
 COUNTED: Final = {
     "slots": "slots applied",
@@ -138,7 +138,7 @@ def count_changes(events: Sequence[Event], members: frozenset[str]) -> Counter[s
     for event in events:
         if event["event"] not in {"epoch_started", "snapshot_installed", "multi_recovered"}:
             continue
-        epoch = epoch_of(event["slot"])
+        epoch = LIMITS.epoch_of(event["slot"])
         if event["event"] == "epoch_started" and epoch not in voters:
             # The first node to enter an epoch is the leader that has counted the votes.
             old = voters.get(epoch - 1, members)

@@ -22,8 +22,8 @@ from itertools import permutations
 from typing import Final
 
 from paxos.multi_protocol.context import Settings
-from paxos.multi_protocol.kv.store import session_owner
 from paxos.multi_protocol.replica import Replica
+from paxos.multi_protocol.store import session_owner
 from paxos.protocol import NodeId, majority, node_name
 from paxos.rng import Rng
 from paxos.runner.backend import MS, SECOND

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from paxos.events import node_key
 from paxos.multi_protocol.commands import Command, Result, Status
-from paxos.multi_protocol.kv.store import Store
+from paxos.multi_protocol.store import Store
 from paxos.protocol import node_name
 from paxos.runner.backend import SECOND
 from paxos.runner.errors import NotPossible
@@ -30,7 +30,9 @@ class SimulatedReplacing:
         except StorageError:
             return None
         store = Store.load(stored.checkpoint.store if stored.checkpoint else "")
-        return DiskState(stored.disk, stored.epoch, store.voting_disk(node) == stored.disk)
+        return DiskState(
+            stored.disk, stored.epoch, store.configuration.voting_disk(node) == stored.disk
+        )
 
     def install_new_disk(self, node: str, epoch: int) -> str:
         """Set the node's disk aside, format a new one, and return its name."""
@@ -74,9 +76,12 @@ class SimulatedReplacing:
         if (replica := self._process(node).replica) is None:
             return None
         store = replica.learner.store
-        disks = {name: store.voting_disk(name) for name in map(node_name, self._world.members)}
+        disks = {
+            name: store.configuration.voting_disk(name)
+            for name in map(node_name, self._world.members)
+        }
         voters = tuple(map(node_name, sorted(replica.learner.membership.voters)))
-        return NodeState(replica.context.disk, store.epoch, disks, voters)
+        return NodeState(replica.context.disk, store.configuration.epoch, disks, voters)
 
     def set_voters(
         self,

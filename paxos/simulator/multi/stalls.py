@@ -7,16 +7,8 @@ from collections import Counter
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
-from paxos.multi_protocol.messages import (
-    Accept,
-    Commit,
-    Entries,
-    Nack,
-    Prepare,
-    Route,
-    Snapshot,
-    epoch_of,
-)
+from paxos.multi_protocol.limits import LIMITS
+from paxos.multi_protocol.messages import Accept, Commit, Entries, Nack, Prepare, Route, Snapshot
 from paxos.protocol import NodeId
 from paxos.simulator.multi.moves import Stall
 from paxos.simulator.multi.node import MultiNode, Packet
@@ -156,7 +148,9 @@ class Stalls:
         packet = stalled.packet
         counts = self.counts
         if receiver.replica is not None:
-            epoch_count = epoch_of(receiver.replica.learner.applied) - epoch_of(packet.instance)
+            epoch_count = LIMITS.epoch_of(receiver.replica.learner.applied) - LIMITS.epoch_of(
+                packet.instance
+            )
             counts["late_messages"] += 1
             counts["late_own_messages"] += packet.source == receiver.node_id
             counts["messages_across_restarts"] += stalled.incarnation != receiver.incarnation

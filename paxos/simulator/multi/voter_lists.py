@@ -4,7 +4,7 @@ from collections.abc import Callable, Collection
 
 from paxos.events import node_key
 from paxos.multi_protocol.commands import Command
-from paxos.multi_protocol.messages import EPOCH_SLOT_COUNT
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.protocol import NodeId, majority, node_name
 from paxos.simulator.multi.world import MultiWorld
 
@@ -42,13 +42,16 @@ class VoterLists:
     def known_at(self, number: NodeId) -> frozenset[str]:
         """Return the voters in a node's store. Assume all nodes if the node is down."""
         replica = self._world.processes[number].replica
-        return frozenset(replica.learner.store.voters if replica else ()) or self.everyone
+        return (
+            frozenset(replica.learner.store.configuration.voters if replica else ())
+            or self.everyone
+        )
 
     def send(self, number: NodeId, voters: frozenset[str], note: Callable[[str], None]) -> None:
         """Ask a node to end its epoch with these voters, unless the node is down."""
         if (replica := self._world.processes[number].replica) is None:
             return
-        epoch = replica.learner.store.epoch
+        epoch = replica.learner.store.configuration.epoch
         names = " ".join(sorted(voters, key=node_key))
         note(f"client to {node_name(number)}: the voters after epoch {epoch} are {names}")
         self._sent.append((epoch, voters))

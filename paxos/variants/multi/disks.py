@@ -5,12 +5,12 @@ from dataclasses import replace
 from typing import ClassVar, Final
 
 from paxos.multi_protocol.data import to_json
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.marker import ChosenMarkTracker
 from paxos.multi_protocol.messages import Snapshot
 from paxos.multi_protocol.records import Checkpoint
 from paxos.multi_protocol.replica import Replica
+from paxos.multi_protocol.store import Store
 from paxos.protocol import Proposal
 from paxos.variants.multi.variant import MultiVariant
 

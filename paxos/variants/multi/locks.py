@@ -5,10 +5,10 @@ from typing import ClassVar, Final
 from paxos.multi_protocol.commands import Command
 from paxos.multi_protocol.kv.keys import Keys, Lease
 from paxos.multi_protocol.kv.lease_clock import LeaseClock
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.kv.watches import Watch
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.replica import Replica
+from paxos.multi_protocol.store import Store
 from paxos.variants.multi.variant import MultiVariant
 
 

@@ -5,9 +5,9 @@ from typing import ClassVar, Final
 
 from paxos.multi_protocol.clients import Clients
 from paxos.multi_protocol.commands import READS, Command, Result
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.replica import Replica
+from paxos.multi_protocol.store import Store
 from paxos.variants.multi.variant import MultiVariant
 
 

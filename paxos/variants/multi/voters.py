@@ -10,9 +10,10 @@ from typing import ClassVar, Final
 
 from paxos.multi_protocol import effects
 from paxos.multi_protocol.commands import Command, decode_batch
+from paxos.multi_protocol.configuration import Configuration
 from paxos.multi_protocol.data import to_json
 from paxos.multi_protocol.learner import Learner
-from paxos.multi_protocol.membership import Membership, membership_of
+from paxos.multi_protocol.membership import Membership
 from paxos.multi_protocol.messages import Accept, Prepare, Snapshot
 from paxos.multi_protocol.replica import Replica
 from paxos.protocol import NodeId
@@ -21,9 +22,9 @@ from paxos.variants.multi.variant import MultiVariant
 
 def _with_added_voters(learner: Learner, command: Command) -> Membership | None:
     """Return the membership that a command names, if it only adds voters in this epoch."""
-    if command.op != "voters" or not learner.store.is_current(command):
+    if command.op != "voters" or not learner.store.configuration.is_current(command):
         return None
-    named = membership_of(learner.context.founders, (), {}, str(command.value).split())
+    named = Configuration(voters=str(command.value).split()).membership(learner.context.founders)
     return named if named.voters > learner.membership.voters else None
 
 
@@ -77,8 +78,8 @@ class _LearnerWithOwnVoters(Learner):
         # The bug: the node takes the keys from a snapshot, but keeps its own list of voters.
         store = json.loads(snapshot.store)
         store.pop("voters", None)
-        if self.store.voters:
-            store["voters"] = self.store.voters
+        if self.store.configuration.voters:
+            store["voters"] = self.store.configuration.voters
         super().install(replace(snapshot, store=to_json(store)))
 
 

@@ -21,8 +21,8 @@ from orchestrator.live.kv_commands import _describe
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from paxos.checker.multi.labels import command_text
 from paxos.multi_protocol.commands import Command, encode_batch
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.kv.transactions import Operation, Txn
+from paxos.multi_protocol.store import Store
 from paxos.runner.multi.kv_interface import KvReply, KvRequest
 from paxos.scenario.multi.verbs import MULTI_VERBS
 

@@ -11,8 +11,8 @@ from node.wire import paxos_pb2
 from node.wire.peers_pb2 import OneWay, Parcel
 from paxos.multi_protocol.commands import MAX_BATCH_BYTES
 from paxos.multi_protocol.data import MAX_VALUE_BYTES
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.messages import Accept, Entries, Have, Prepare, Snapshot
+from paxos.multi_protocol.store import Store
 from paxos.protocol import Ballot
 from tests.support.multi.nodes import FakePeer, get, multi_cluster, put, putter, start_put, state
 

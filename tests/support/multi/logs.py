@@ -46,7 +46,7 @@ def run_with_disks(seed, replica_class=Replica, step_count=500):
             else:
                 cluster.replace_disk(3, f"disk{step}")
         elif draw < 0.10:
-            epoch = cluster[1].learner.store.epoch
+            epoch = cluster[1].learner.store.configuration.epoch
             cluster.request(1, "admit", "n3", cluster.disk_names[3], expected=epoch)
         elif draw < 0.11:
             cluster.start(node)

@@ -23,7 +23,7 @@ from paxos.conformance import inputs
 from paxos.multi.network.messages import MessageEncoder, decode_message
 from paxos.multi_protocol import commands
 from paxos.multi_protocol import messages as multi
-from paxos.multi_protocol.kv.store import Store
+from paxos.multi_protocol.store import Store
 from paxos.protocol import kinds
 from paxos.protocol import messages as single
 from paxos.storage.format import FormatRecord

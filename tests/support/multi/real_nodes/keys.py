@@ -12,6 +12,6 @@ def create_key_file(folder):
     if shutil.which("openssl") is None:
         missing_tool("openssl is not installed")
     folder.mkdir(parents=True, exist_ok=True)
-    command = HOW_TO_CREATE.partition(": ")[2].split()
-    subprocess.run(command, cwd=folder, check=True, capture_output=True, timeout=60)
+    command = HOW_TO_CREATE.partition(": ")[2]
+    subprocess.run(["sh", "-c", command], cwd=folder, check=True, capture_output=True, timeout=60)
     return folder / "cluster.pem"

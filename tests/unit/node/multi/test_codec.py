@@ -11,7 +11,7 @@ from node.multi.codec import MAX_NUMBER, MAX_VALUE_COUNT, Decoder, encode
 from node.multi.snapshots import snapshot_limit_bytes
 from node.rpc.outbox import BATCH_LIMIT_BYTES, OUTBOX_LIMIT_BYTES
 from node.wire.errors import WireError
-from paxos.multi_protocol import data, effects, recorder
+from paxos.multi_protocol import data, effects, recorder, store
 from paxos.multi_protocol import messages as m
 from paxos.multi_protocol.commands import (
     MAX_BATCH_BYTES,
@@ -23,9 +23,10 @@ from paxos.multi_protocol.commands import (
     encode_batch,
 )
 from paxos.multi_protocol.context import Context, Settings
-from paxos.multi_protocol.kv import keys, store
+from paxos.multi_protocol.kv import keys
 from paxos.multi_protocol.kv.transactions import Operation, Txn
 from paxos.multi_protocol.limits import (
+    EPOCH_SLOT_COUNT,
     MAX_CLIENT_SESSION_COUNT,
     MAX_LEASE_COUNT,
     MAX_OPEN_CALL_COUNT,
@@ -69,7 +70,7 @@ VALID = [
     m.Promise(1, OURS, ()),
     m.Promise(1, OURS, ((1, Proposal(THEIRS, BATCH)), (3, Proposal(OURS, "[]"))), last=3),
     m.Accept(2, THEIRS, BATCH, 1),
-    m.Accept(m.EPOCH_SLOT_COUNT + 1, THEIRS, BATCH, 0),
+    m.Accept(EPOCH_SLOT_COUNT + 1, THEIRS, BATCH, 0),
     m.Accepted(1, OURS),
     m.Nack(1, OURS, Ballot(3, 3)),
     m.Commit(2, THEIRS),

@@ -6,10 +6,10 @@ from node.multi import history_file
 from node.multi.history_file import NAME, restore_history, save_history
 from node.state.directory import Directory
 from paxos.multi_protocol.context import Context, Settings
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.messages import Snapshot
 from paxos.multi_protocol.records import Checkpoint
+from paxos.multi_protocol.store import Store
 from tests.support.multi.store import put, run, transact
 
 

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from node.multi.etcd_api.silence import BACKLOG_BYTES, Silence
-from paxos.multi_protocol.membership import membership_of
+from paxos.multi_protocol.configuration import Configuration
 from tests.support.multi.cluster import Cluster
 from tests.support.virtual_loop import VirtualLoop
 
@@ -90,7 +90,7 @@ def test_longer_election_timeout_lengthens_the_wait():
 
 def test_link_to_a_spare_and_its_answers_do_not_count():
     def spare_answers(driver):
-        driver.replica.learner.membership = membership_of((1, 2, 3), (), {}, ["n1", "n3"])
+        driver.replica.learner.membership = Configuration(voters=["n1", "n3"]).membership((1, 2, 3))
         majority_answers(driver)
 
     assert seconds_until_too_long(spare_answers, peers=(2,)) == 3

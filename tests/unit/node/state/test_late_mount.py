@@ -9,8 +9,8 @@ import pytest
 from node.state.formatting import format_all, format_one, owned
 from node.state.multi.disk_swap import new_disk, restore_disk
 from node.state.recovery import replace_disk
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.records import Checkpoint
+from paxos.multi_protocol.store import Store
 from paxos.storage import StorageError, open_storage
 from tests.support.core.disks import record
 from tests.support.late_mount import contents, mount_copy

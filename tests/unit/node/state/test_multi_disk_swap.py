@@ -16,9 +16,9 @@ from node.state.inspection import Health, survey
 from node.state.multi.disk_swap import new_disk, restore_disk
 from node.state.recovery import NotReplaced
 from paxos.multi_protocol.commands import Command
-from paxos.multi_protocol.kv.store import Store
-from paxos.multi_protocol.messages import EPOCH_SLOT_COUNT
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
+from paxos.multi_protocol.store import Store
 from paxos.protocol import AcceptorRecord, Ballot, Proposal
 from paxos.storage import Damaged, open_storage, read_storage
 from paxos.storage.damage import corrupt

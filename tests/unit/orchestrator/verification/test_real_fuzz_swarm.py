@@ -18,7 +18,7 @@ from orchestrator.verification.real_fuzz.runner import Outcome
 from orchestrator.verification.real_fuzz.summary import Summary
 from orchestrator.verification.real_fuzz.wire_audit import WireAudit
 from paxos.multi_protocol.commands import Command, Status
-from paxos.multi_protocol.kv.store import Store
+from paxos.multi_protocol.store import Store
 from paxos.runner.multi.kv_interface import KvReply, KvRequest
 
 NODES = ("n1", "n2", "n3", "n4", "n5")

@@ -17,7 +17,7 @@ from paxos.explorer.multi.scenario import Script
 from paxos.explorer.multi.search import Search
 from paxos.multi_protocol.commands import Entry, Result, Status
 from paxos.multi_protocol.learner import Learner
-from paxos.multi_protocol.messages import EPOCH_SLOT_COUNT
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
 from paxos.multi_protocol.replica import Replica
 from paxos.protocol import Ballot

@@ -10,7 +10,7 @@ import pytest
 from node.state.files import RealFiles
 from paxos import multi
 from paxos.multi_protocol.data import to_json
-from paxos.multi_protocol.kv.store import Store
+from paxos.multi_protocol.store import Store
 from paxos.storage import ForeignDirectory, Unsupported, format_directory
 from tests.support.paths import ROOT
 from tests.support.thorough import THOROUGH

@@ -5,16 +5,8 @@ import pytest
 from paxos.multi_protocol.calls import CallRefused
 from paxos.multi_protocol.commands import Status
 from paxos.multi_protocol.effects import Abandoned, Installed, Received, Timer
-from paxos.multi_protocol.messages import (
-    EPOCH_SLOT_COUNT,
-    Accept,
-    Accepted,
-    Commit,
-    Forward,
-    Have,
-    Prepare,
-    Promise,
-)
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
+from paxos.multi_protocol.messages import Accept, Accepted, Commit, Forward, Have, Prepare, Promise
 from paxos.multi_protocol.records import ORIGINAL_DISK
 from paxos.protocol import Ballot
 from tests.support.multi.cluster import Cluster
@@ -32,7 +24,7 @@ from tests.support.multi.schedules import (
 def replace(cluster, node, disk, via=1):
     """Give a node a new disk, admit it, and wait until the cluster is idle."""
     cluster.replace_disk(node, disk)
-    name = admit(cluster, via, node, disk, cluster[via].learner.store.epoch)
+    name = admit(cluster, via, node, disk, cluster[via].learner.store.configuration.epoch)
     cluster.settle()
     assert cluster.results[name].status is Status.OK
 
@@ -93,7 +85,7 @@ def test_an_old_disk_does_not_vote_in_the_next_epoch():
 
     cluster.flush()
     cluster.deliver(prepare)
-    assert cluster[3].learner.store.epoch == 1
+    assert cluster[3].learner.store.configuration.epoch == 1
     assert cluster.take(Promise) == []
 
 
@@ -129,7 +121,7 @@ def test_admitting_the_voting_disk_again_succeeds_without_a_new_epoch(epoch):
     name = admit(cluster, 2, 3, "new", epoch)
     cluster.settle()
     assert cluster.results[name].status is Status.OK
-    assert cluster[1].learner.store.epoch == 1
+    assert cluster[1].learner.store.configuration.epoch == 1
 
 
 def test_a_new_disk_votes_for_good_only_after_its_checkpoint():
@@ -197,7 +189,7 @@ def test_a_replacement_votes_on_later_replacements():
     cluster.request(1, "put", "a", "1")
     for node, disk, via in [(3, "c1", 1), (2, "b1", 3), (1, "a1", 2), (3, "c2", 1)]:
         replace(cluster, node, disk, via)
-    assert cluster[3].learner.store.disks == {"n1": "a1", "n2": "b1", "n3": "c2"}
+    assert cluster[3].learner.store.configuration.disks == {"n1": "a1", "n2": "b1", "n3": "c2"}
 
     cluster.kill(1)
     cluster.start(3)

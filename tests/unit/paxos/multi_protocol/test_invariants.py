@@ -6,8 +6,7 @@ from paxos.multi_protocol import invariants
 from paxos.multi_protocol.commands import NO_OP
 from paxos.multi_protocol.flow_control.peer_progress import State
 from paxos.multi_protocol.invariants import broken_invariants
-from paxos.multi_protocol.limits import MAX_STORE_BYTES
-from paxos.multi_protocol.messages import EPOCH_SLOT_COUNT
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT, MAX_STORE_BYTES
 from paxos.protocol import Ballot, Proposal
 from tests.support.multi.schedules import campaign, led_by_n1
 
@@ -37,7 +36,7 @@ DAMAGE = [
     ("only a leader proposes", LEADER, "leader.ballot", None),
     ("the leader applies", LEADER, "leader.open.2.acceptors", {1, 2}),
     ("the log has every slot", FOLLOWER, "learner.log", {}),
-    ("the store is in the epoch", FOLLOWER, "learner.store.epoch", 1),
+    ("the store is in the epoch", FOLLOWER, "learner.store.configuration.epoch", 1),
     ("the store is within", FOLLOWER, "learner.store.byte_count", -1),
     ("the store is within", FOLLOWER, "learner.store.byte_count", MAX_STORE_BYTES + 1),
     ("the lease timer runs", FOLLOWER, "learner.store.leases", {"7": (2, 1)}),

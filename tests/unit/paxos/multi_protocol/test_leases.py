@@ -5,9 +5,9 @@ import pytest
 from paxos.multi_protocol.commands import MAX_TTL_S, MIN_TTL_S, Command, Status, validate
 from paxos.multi_protocol.data import InvalidCommand
 from paxos.multi_protocol.effects import Timer
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.kv.transactions import Txn
 from paxos.multi_protocol.limits import MAX_LEASE_COUNT
+from paxos.multi_protocol.store import Store
 from tests.support.multi.cluster import Cluster
 from tests.support.multi.store import put, run, transact
 

@@ -49,7 +49,10 @@ class Run:
             self.has_lost_a_disk = True
             cluster.replace_disk(self.unlucky, f"disk{step}")
         elif draw < 0.09 and self.has_lost_a_disk:
-            disk, epoch = cluster.disk_names[self.unlucky], cluster[node].learner.store.epoch
+            disk, epoch = (
+                cluster.disk_names[self.unlucky],
+                cluster[node].learner.store.configuration.epoch,
+            )
             cluster.request(node, "admit", f"n{self.unlucky}", disk, expected=epoch)
         elif draw < 0.13 and self.delayed:
             cluster.deliver([rng.choice(self.delayed)])

@@ -5,9 +5,9 @@ import pytest
 from paxos.multi_protocol.commands import Command, Entry, Result, Status
 from paxos.multi_protocol.data import MAX_VALUE_BYTES, byte_count
 from paxos.multi_protocol.kv.keys import entry_bytes
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.limits import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
 from paxos.multi_protocol.records import ORIGINAL_DISK
+from paxos.multi_protocol.store import Store
 from tests.support.multi.store import run
 
 
@@ -152,7 +152,10 @@ def test_admit_needs_the_current_epoch_and_a_new_disk(store, disk, epoch, status
     """The disk ``first`` started epoch 1."""
     run(store, "admit", "n3", "first", expected=0)
     assert run(store, "admit", "n3", disk, expected=epoch).status is status
-    assert (store.voting_disk("n3"), store.epoch) == (voting, 2 if voting == "second" else 1)
+    assert (store.configuration.voting_disk("n3"), store.configuration.epoch) == (
+        voting,
+        2 if voting == "second" else 1,
+    )
 
 
 def test_admit_deletes_only_the_sessions_of_the_old_disk(store):

@@ -19,7 +19,6 @@ from paxos.multi_protocol.data import (
     byte_count,
 )
 from paxos.multi_protocol.kv.keys import entry_bytes
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.kv.transactions import (
     MAX_PART_COUNT,
     MAX_RANGE_COUNT,
@@ -29,6 +28,7 @@ from paxos.multi_protocol.kv.transactions import (
     Txn,
 )
 from paxos.multi_protocol.limits import Limits
+from paxos.multi_protocol.store import Store
 from tests.support.multi.store import put, run, transact
 
 BINARY = b"\xff\x00"

@@ -7,10 +7,11 @@ from node.wire.errors import WireError
 from paxos.multi.network.messages import MessageEncoder, decode_message
 from paxos.multi_protocol import commands, messages
 from paxos.multi_protocol.commands import Command, Status, decode_batch, encode_batch
+from paxos.multi_protocol.configuration import Configuration
 from paxos.multi_protocol.data import InvalidCommand
-from paxos.multi_protocol.kv.store import Store
-from paxos.multi_protocol.membership import membership_of
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.records import Checkpoint
+from paxos.multi_protocol.store import Store
 from paxos.protocol import AcceptorRecord, Ballot, Proposal
 from paxos.storage.format import FormatRecord
 from paxos.storage.version_tags import AcceptorRecordV10, version_tag, versioned
@@ -38,7 +39,7 @@ def messages_with(command):
         messages.Accept(1, BALLOT, batch, 0),
         messages.Promise(1, Ballot(1, 1), ((1, Proposal(BALLOT, batch)),)),
         messages.Entries(1, (batch,)),
-        messages.Snapshot(max(1, store.epoch * messages.EPOCH_SLOT_COUNT), store.dump()),
+        messages.Snapshot(max(1, store.configuration.epoch * EPOCH_SLOT_COUNT), store.dump()),
     ]
 
 
@@ -52,16 +53,16 @@ def test_command_takes_effect_only_in_the_epoch_that_it_names():
     store = store_after(voters("n1 n2"), voters("n2 n3", 1))
     assert store.run(voters("n1 n2")).status is Status.MISMATCH
     loaded = Store.load(store.dump())
-    assert (loaded.voters, loaded.epoch) == (["n2", "n3"], 2)
+    assert (loaded.configuration.voters, loaded.configuration.epoch) == (["n2", "n3"], 2)
     assert "voters" not in Store().dump()
 
 
 def test_spares_never_count_towards_a_quorum():
-    membership = membership_of(range(1, 6), (), {}, ["n1", "n2", "n3"])
+    membership = Configuration(voters=["n1", "n2", "n3"]).membership(range(1, 6))
     assert membership.is_quorum([1, 3])
     assert not membership.is_quorum([1, 4, 5])
     assert (membership.spares, membership.logged_voters) == ({4, 5}, (1, 2, 3))
-    assert membership_of([1, 2], (), {}, ["n1", "n2"]).logged_voters == ()
+    assert Configuration(voters=["n1", "n2"]).membership([1, 2]).logged_voters == ()
 
 
 def test_grpc_node_takes_only_its_members_as_voters():

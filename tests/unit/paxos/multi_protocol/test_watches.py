@@ -4,9 +4,9 @@ import pytest
 
 from paxos.multi_protocol.data import NO_END
 from paxos.multi_protocol.kv.keys import entry_bytes
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.kv.watches import Compacted, Watch
 from paxos.multi_protocol.limits import Limits
+from paxos.multi_protocol.store import Store
 from tests.support.multi.store import put, run, transact
 
 SIZE = entry_bytes("a", "1")

@@ -11,9 +11,9 @@ from itertools import count
 import pytest
 
 from paxos.multi_protocol.commands import Command, encode_batch
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.kv.transactions import Operation, Txn
 from paxos.multi_protocol.records import Checkpoint
+from paxos.multi_protocol.store import Store
 from paxos.protocol import Proposal
 from paxos.storage import format_directory, open_storage, read_storage
 from paxos.storage.virtual import Killed, VirtualFiles

@@ -4,7 +4,7 @@ import json
 
 from orchestrator.live.earlier_log import store_fields
 from paxos.multi_protocol.commands import decode_batch
-from paxos.multi_protocol.kv.store import Store
+from paxos.multi_protocol.store import Store
 from tests.support.web.nodejs import ask_node
 
 SCRIPT = "multi/earlier_state.mjs"

@@ -8,7 +8,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 
 from paxos.multi_protocol.commands import decode_batch
-from paxos.multi_protocol.messages import epoch_of
+from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
 from paxos.protocol import AcceptorRecord
 from tests.support.multi.node_simulation.checker import Checker
@@ -61,11 +61,13 @@ class MembershipChecker(Checker):
         return 2 * len(voters.items() & disks) > len(voters)
 
     def on_promise(self, context, request):
-        self._promises[epoch_of(request.slot), request.ballot].add((context.node_id, context.disk))
+        self._promises[LIMITS.epoch_of(request.slot), request.ballot].add(
+            (context.node_id, context.disk)
+        )
 
     def on_elected(self, slot, ballot):
-        disks = self._promises[epoch_of(slot), ballot]
-        is_quorum = self.is_majority(disks, epoch_of(slot))
+        disks = self._promises[LIMITS.epoch_of(slot), ballot]
+        is_quorum = self.is_majority(disks, LIMITS.epoch_of(slot))
         self.require(is_quorum, "a majority of the voters promised", ballot, disks, self.epochs)
 
     def on_sync(self, host, records):
@@ -84,9 +86,13 @@ class MembershipChecker(Checker):
         if slot not in self.chosen:
             self.chosen[slot] = value
             votes = self._votes[slot, value]
-            is_chosen = any(self.is_majority(disks, epoch_of(slot)) for disks in votes.values())
+            is_chosen = any(
+                self.is_majority(disks, LIMITS.epoch_of(slot)) for disks in votes.values()
+            )
             self.require(is_chosen, "a majority of the voters accepted", slot, votes, self.epochs)
-            self.require(epoch_of(slot) == self.epoch, "no slot follows its epoch's end", slot)
+            self.require(
+                LIMITS.epoch_of(slot) == self.epoch, "no slot follows its epoch's end", slot
+            )
             self.is_epoch_in_use = True
             for command in decode_batch(value):
                 if command.op in {"invite", "admit", "retire"}:

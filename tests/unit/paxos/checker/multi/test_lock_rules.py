@@ -22,9 +22,9 @@ from paxos.multi_protocol.commands import Command, Status, encode_batch
 from paxos.multi_protocol.effects import Answer, LeaseTimedOut, Timer
 from paxos.multi_protocol.kv.history import History
 from paxos.multi_protocol.kv.lease_clock import LeaseClock
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.kv.transactions import Operation, Txn
 from paxos.multi_protocol.replica import Replica
+from paxos.multi_protocol.store import Store
 from paxos.variants.multi import locks
 from tests.support.multi.lock_runs import WatchedCluster, random_command, random_lock_run
 from tests.support.multi.logs import check_part, edited, erased, last, table_of, violated

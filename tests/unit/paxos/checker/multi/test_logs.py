@@ -85,7 +85,7 @@ def test_a_run_that_begins_on_replaced_disks_is_not_taken_for_a_new_cluster():
     cluster = steady_run(checkpoint_slot_count=4)
     for node, via in (3, 1), (2, 1), (1, 2):
         cluster.replace_disk(node, f"new{node}")
-        admit(cluster, via, node, f"new{node}", cluster[via].learner.store.epoch)
+        admit(cluster, via, node, f"new{node}", cluster[via].learner.store.configuration.epoch)
         cluster.settle()
     cluster.request(2, "put", "fruit", "plum")
     cluster.settle()

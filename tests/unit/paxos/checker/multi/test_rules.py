@@ -9,10 +9,9 @@ import pytest
 from paxos.checker import check_lines
 from paxos.checker.multi import model
 from paxos.events import event_id_of
-from paxos.multi_protocol import limits, recorder
+from paxos.multi_protocol import limits, recorder, store
 from paxos.multi_protocol.commands import Command
 from paxos.multi_protocol.effects import Timer
-from paxos.multi_protocol.kv import store
 from paxos.multi_protocol.leader import Leader
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.messages import Accept, Prepare

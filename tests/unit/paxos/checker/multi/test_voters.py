@@ -28,7 +28,7 @@ SLOT = EPOCH_SLOT_COUNT + 1
 
 
 def name_voters(cluster, node, voters):
-    epoch = cluster[node].learner.store.epoch
+    epoch = cluster[node].learner.store.configuration.epoch
     cluster.request(node, "voters", "", " ".join(voters), expected=epoch)
 
 
@@ -57,7 +57,7 @@ def random_run(seed):
             name_voters(cluster, node, sorted(rng.sample(MEMBERS, rng.randint(1, 5))))
         elif 0.035 <= draw < 0.037:
             cluster.replace_disk(5, f"disk{step}")
-            epoch = cluster[1].learner.store.epoch
+            epoch = cluster[1].learner.store.configuration.epoch
             cluster.request(1, "admit", "n5", f"disk{step}", expected=epoch)
         elif draw < 0.042:
             cluster.start(node)
@@ -277,7 +277,7 @@ class TestKeptDisks:
         cluster = with_two_spares()
         cluster.events.clear()
         cluster.start(4)
-        cluster[4].learner.store.voters = MEMBERS
+        cluster[4].learner.store.configuration.voters = MEMBERS
         (verdict,) = check_in_parts([cluster.events], MEMBERS, start_of(cluster))
         assert violated(verdict) == {"L2"}
 

@@ -51,11 +51,11 @@ def test_repeated_calls_return_the_same_and_change_nothing(stage):
         await cluster.found()
         await cluster.join(4)
         await cluster.remove(1, at=2)
-        epoch = cluster[2]._replica.learner.store.epoch
+        epoch = cluster[2]._replica.learner.store.configuration.epoch
         assert (await cluster[3].add(4, cluster.addresses[4])).value == cluster.tickets[4]
         await cluster.remove(1, at=4)
         await cluster.check(2, voters=[2, 3, 4])
-        assert cluster[2]._replica.learner.store.epoch == epoch
+        assert cluster[2]._replica.learner.store.configuration.epoch == epoch
 
     stage(scenario)
 

@@ -9,8 +9,9 @@ from node.wire.errors import WireError
 from paxos.multi_protocol import messages
 from paxos.multi_protocol.commands import Command, Status, decode_batch, encode_batch
 from paxos.multi_protocol.data import InvalidCommand
-from paxos.multi_protocol.kv.store import Store
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.records import has_change
+from paxos.multi_protocol.store import Store
 from paxos.protocol import Ballot, Proposal
 
 
@@ -92,7 +93,7 @@ def test_grpc_node_refuses_each_message_with_a_change(command):
             messages.Accept(1, Ballot(2, 2), batch, 0),
             messages.Promise(1, Ballot(1, 1), ((1, Proposal(Ballot(2, 2), batch)),)),
             messages.Entries(1, (batch,)),
-            messages.Snapshot(store.epoch * messages.EPOCH_SLOT_COUNT, store.dump()),
+            messages.Snapshot(store.configuration.epoch * EPOCH_SLOT_COUNT, store.dump()),
         ]
 
     def decode(message):

@@ -73,7 +73,7 @@ def test_rejoined_disk_without_room_leaves_the_vote_with_the_old_disk(stage, sma
         small_volumes.add(cluster.path(3))
         await fail_for_lack_of_room(cluster, 3, rejoin=True)
         await cluster.write(1)
-        assert cluster[1]._replica.learner.store.epoch == 0
+        assert cluster[1]._replica.learner.store.configuration.epoch == 0
 
     stage(scenario)
 

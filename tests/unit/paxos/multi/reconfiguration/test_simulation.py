@@ -10,12 +10,13 @@ import pytest
 
 from paxos.multi.change import Change
 from paxos.multi_protocol.commands import CHANGES, decode_batch
-from paxos.multi_protocol.kv.store import Store
+from paxos.multi_protocol.configuration import INVITED, RETIRED, Configuration
 from paxos.multi_protocol.leader import Leader
 from paxos.multi_protocol.learner import Learner
-from paxos.multi_protocol.membership import INVITED, RETIRED, Membership, membership_of
+from paxos.multi_protocol.membership import Membership
 from paxos.multi_protocol.messages import Accept
 from paxos.multi_protocol.replica import Replica
+from paxos.multi_protocol.store import Store
 from paxos.protocol import majority
 from tests.support.multi.node_simulation.checker import Violation
 from tests.support.multi.node_simulation.reconfiguration.checker import MembershipChecker
@@ -137,10 +138,13 @@ def test_change_that_counts_once_it_is_accepted_is_caught(monkeypatch):
             return
         store = replica.learner.store
         for command in decode_batch(message.value):
-            if command.op in CHANGES and store.is_current(command):
-                disks = store.disks | {command.key: INVITED if command.op == "invite" else RETIRED}
+            if command.op in CHANGES and store.configuration.is_current(command):
+                disks = store.configuration.disks | {
+                    command.key: INVITED if command.op == "invite" else RETIRED
+                }
                 members = json.loads(command.value)
-                replica.learner.membership = membership_of(replica.context.founders, members, disks)
+                changed = Configuration(disks=disks, addresses=members)
+                replica.learner.membership = changed.membership(replica.context.founders)
 
     real = Replica.on_vote_request
     monkeypatch.setattr(Replica, "on_vote_request", on_vote_request)

@@ -8,12 +8,13 @@ from paxos.events import problems
 from paxos.multi_protocol import commands, recorder
 from paxos.multi_protocol.calls import Calls
 from paxos.multi_protocol.clients import Clients
+from paxos.multi_protocol.configuration import Configuration
 from paxos.multi_protocol.context import Context
 from paxos.multi_protocol.data import MAX_VALUE_BYTES
-from paxos.multi_protocol.kv.store import Store
 from paxos.multi_protocol.leader import Leader
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.limits import LIMITS
+from paxos.multi_protocol.store import Store
 from paxos.rng import Rng
 from paxos.simulator.multi import liveness
 from paxos.simulator.multi.fuzz import MultiTally, find, run_plan, run_seed, shrink
@@ -107,7 +108,7 @@ class TestCorrectProtocol:
 class TestPlantedMistakes:
     def test_a_node_that_gets_no_vote_back_violates_liveness(self, monkeypatch):
         """The other nodes would go on answering without it."""
-        monkeypatch.setattr(Store, "is_current", lambda *_: False)
+        monkeypatch.setattr(Configuration, "is_current", lambda *_: False)
         assert "did not finish" in find(SEEDS, replaces=True).problem
 
     def test_a_node_that_does_not_answer_violates_liveness(self, monkeypatch):

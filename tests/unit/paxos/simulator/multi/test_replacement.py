@@ -7,7 +7,7 @@ import pytest
 
 from paxos.checker import OK, check_lines
 from paxos.events import problems
-from paxos.multi_protocol.messages import EPOCH_SLOT_COUNT
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.records import ORIGINAL_DISK
 from paxos.runner.backend import SECOND
 from paxos.runner.errors import StepFailed

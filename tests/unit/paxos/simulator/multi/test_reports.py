@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from paxos.multi_protocol.kv.store import Store
+from paxos.multi_protocol.store import Store
 from paxos.simulator.multi.fuzz import run_plan, shrink
 from paxos.simulator.multi.moves import Move, MultiPlan, Request, Role, Target
 from paxos.variant_lookup import implementation_of

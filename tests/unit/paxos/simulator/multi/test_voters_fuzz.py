@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from paxos.multi_protocol.kv.store import Store
+from paxos.multi_protocol.configuration import Configuration
 from paxos.simulator.implementation import CORRECT
 from paxos.simulator.multi.coverage import COUNTED_CHANGES
 from paxos.simulator.multi.fuzz import MultiTally, find, run_plan, shrink
@@ -72,7 +72,7 @@ def test_run_ends_by_adding_all_nodes():
 
 
 def test_spare_that_cannot_be_added_again_violates_liveness(monkeypatch):
-    monkeypatch.setattr(Store, "is_current", lambda store, _command: store.epoch == 0)
+    monkeypatch.setattr(Configuration, "is_current", lambda self, _command: self.epoch == 0)
     outcome = run_plan(plan_of(ChangeVoters(N1, removed=(N4, N5))))
     assert "could not be added" in outcome.problem
 
