@@ -30,20 +30,22 @@ _MAX_TIME_MS: Final = 2**53
 def members_of(node_count: int) -> tuple[int, ...]:
     """Return the nodes of a cluster of this size."""
     if type(node_count) is not int or not 1 <= node_count <= MAX_NODE_COUNT:
-        raise ValueError(f"node_count must be from 1 to {MAX_NODE_COUNT}, not {node_count!r:.40}")
+        raise _not_in_range("node_count", MAX_NODE_COUNT, node_count)
     return tuple(range(1, node_count + 1))
 
 
 def check_node(node: object, members: tuple[int, ...]) -> None:
     """Reject anything but a member's number."""
     if type(node) is not int or node not in members:
-        raise ValueError(f"there is no node {node!r:.40}: give a number from 1 to {len(members)}")
+        raise ValueError(f"there is no node {node!r:.40}: give an int from 1 to {len(members)}")
 
 
 def check_time(name: str, time_ms: object) -> None:
     """Reject anything but a time or a duration."""
     if not isinstance(time_ms, (int, float)) or not 0 <= time_ms <= _MAX_TIME_MS:
-        raise ValueError(f"{name} must be from 0 to 2**53 milliseconds, not {time_ms!r:.40}")
+        raise ValueError(
+            f"{name} must be a number of milliseconds from 0 to 2**53, not {time_ms!r:.40}"
+        )
 
 
 def format_record_of(node: int, node_count: int, cluster: str) -> FormatRecord:
@@ -67,7 +69,12 @@ def check_settings(**settings: int) -> None:
             raise TypeError(f"there is no setting {name}; use {', '.join(_MAX_SETTINGS)}")
         limit = _MAX_SETTINGS[name]
         if type(number) not in (int, ScaledSlotCount) or not 1 <= number <= limit:
-            raise ValueError(f"{name} must be from 1 to {limit}, not {number!r:.40}")
+            raise _not_in_range(name, limit, number)
+
+
+def _not_in_range(name: str, limit: int, number: object) -> ValueError:
+    advice = "" if type(number) is int else f": give an int instead of a {type(number).__name__}"
+    return ValueError(f"{name} must be from 1 to {limit}, not {number!r:.40}{advice}")
 
 
 def settings_of(**settings: int) -> Settings:

@@ -68,6 +68,8 @@ class ReplicaDriver:
         may_send_early: whether the caller uses :meth:`take_early_messages`.
         command_number_offset: a random number that is added to this start's command numbers, so that
             two copies of a directory do not give their commands the same numbers.
+        trust_restore: as for ``backup_directory``. A running node never sets it, because nodes
+            that restore different checkpoints with a changed class can get different states.
 
     Attributes:
         holds_requests: while the caller sets this, requests stay queued, and can only time out.
@@ -83,6 +85,7 @@ class ReplicaDriver:
         may_batch_submits: bool = False,
         may_send_early: bool = False,
         command_number_offset: int = 0,
+        trust_restore: bool = False,
         seed: int = 0,
         variant: str | None = None,
         snapshot_limit_bytes: int = MAX_SNAPSHOT_BYTES,
@@ -94,7 +97,9 @@ class ReplicaDriver:
             raise ValueError("the broken variants run only the store; leave out variant or machine")
         check_settings(snapshot_limit_bytes=snapshot_limit_bytes)
         self._machine = (
-            None if machine is None else GuardedMachine(machine, node, snapshot_limit_bytes)
+            None
+            if machine is None
+            else GuardedMachine(machine, node, snapshot_limit_bytes, trust_restore=trust_restore)
         )
         self.max_message_bytes = max_message_bytes(node_count, snapshot_limit_bytes)
         self._reconfigured_message_bytes = max_message_bytes(MAX_NODE_COUNT, snapshot_limit_bytes)
@@ -170,7 +175,10 @@ class ReplicaDriver:
     def submit(self, now_ms: float, command: bytes, timeout_ms: float) -> int:
         """Queue a command of the machine, and return the request's number."""
         if not self._machine:
-            raise ValueError("submit needs a state machine: create the node with machine=")
+            raise ValueError(
+                "submit needs a state machine, but this node has the key-value store: use put, get, "
+                "delete or cas, or create a new cluster with machine="
+            )
         return self._queue(now_ms, encode_submit(command), timeout_ms)
 
     def start_requests(self) -> None:
@@ -237,6 +245,11 @@ class ReplicaDriver:
     def votes(self) -> bool:
         """Whether this node's disk votes, according to the slots that the node has applied."""
         return self._core.learner.votes
+
+    @property
+    def snapshot_bytes(self) -> int:
+        """The size of the machine's last snapshot, or 0 without a machine."""
+        return self._machine.size.last_bytes if self._machine else 0
 
     @property
     def has_voted(self) -> bool:

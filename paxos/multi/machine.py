@@ -2,29 +2,17 @@
 
 In the log, a machine's commands are in a ``put`` (see ``packs``). So the core and the store need
 no further operation. A machine's first checkpoint marks its records as a machine's.
-
-A node checks each restore: the machine must then hold the snapshot that it was given. Equal states
-may have different snapshots, so a difference alone proves nothing. A node stops only if a second
-sign shows the mistake, and otherwise it warns. There are three such signs:
-
-- the value that ``restore`` returned;
-- a snapshot that is still the initial one, although commands had led to a larger one;
-- at a start, the results of the commands after the checkpoint, if they differ from the results that
-  the same commands had before. The chosen mark stores a checksum of those.
-
-Other results alone prove nothing either, because the class may have been corrected meanwhile.
 """
 
 import json
 import logging
-import zlib
-from contextlib import suppress
-from dataclasses import dataclass, replace
-from types import CoroutineType
-from typing import Any, ClassVar, Final, NamedTuple, Protocol, Self, cast
+from dataclasses import replace
+from typing import ClassVar, Final, Protocol, Self, cast
 
 from paxos.multi.packs import unpack
-from paxos.multi.requests import Reply
+from paxos.multi.requests import Reply, refusal
+from paxos.multi.restore_check import Finding, ResultChecksum, restore_problem, try_snapshot
+from paxos.multi.snapshot_size import SnapshotSize, how_to_make_room
 from paxos.multi_protocol.commands import CHANGES, Command, Result, Status
 from paxos.multi_protocol.configuration import Configuration
 from paxos.multi_protocol.data import to_json, unpacked
@@ -42,12 +30,29 @@ _log: Final = logging.getLogger("paxos.multi")
 MAX_KEPT_RESULT_BYTES: Final = 1024
 """The largest result that a session keeps, for a node that skips the command by a snapshot."""
 MAX_SNAPSHOT_BYTES: Final = MAX_STORE_BYTES
-_FIX_THE_CODE: Final = "fix the machine's code on all nodes, and restart them from their records"
-_RESTART: Final = "restart it from them. If the machine exits or calls its replica, fix that first"
+_REFUSALS: Final = "docs/reference/library.md#when-a-node-refuses-its-machine"
+_FIX_THE_CODE: Final = (
+    "fix the machine's code without changing the effect of earlier commands, and start again with "
+    "that code on all nodes"
+)
+_RESTART: Final = "start again with a new machine. If it exits or calls its replica, fix that first"
+_KEEP_THE_STATE: Final = (
+    "make restore set the whole state, including empty parts such as a drained queue, and start "
+    f"again. If the stored state is in fact equal to the initial one, see {_REFUSALS}"
+)
+_OTHER_RESULTS: Final = (
+    "the state machine of node %d was refused: %s.restore %s, and the stored commands then gave "
+    "other results than before. Either restore loses a part of the state, or the class has changed "
+    "since those commands ran. The stored data is intact: test the class with "
+    "paxos.multi.verify_machine. If that fails, correct the class, and start again. If the new "
+    "results are right, save the data with backup_directory(..., trust_restore=True), and restore "
+    f"that file to a new cluster; see {_REFUSALS}"
+)
 _UNCERTAIN_RESTORE: Final = (
     "n%d may have lost its state: %s.restore %s. Unless you expect that, as with a timestamp in "
     "the snapshot or an older format, stop all nodes before their next checkpoint replaces the "
-    "stored state, and test the class with paxos.multi.verify_machine"
+    "stored state. Test the class with paxos.multi.verify_machine, correct what that finds, and "
+    "start the nodes again"
 )
 
 
@@ -65,7 +70,7 @@ class StateMachine(Protocol):
 
 
 class MachineError(RuntimeError):
-    """A state machine failed, so its replica has stopped. The synced records are intact."""
+    """A state machine failed or was refused, so its replica has stopped. No stored data is lost."""
 
 
 def check_machine(machine: StateMachine) -> None:
@@ -77,89 +82,31 @@ def check_machine(machine: StateMachine) -> None:
             raise ValueError(f"the machine {type(machine).__name__} needs a method {method}")  # noqa: TRY004
 
 
-class _RestoreProblem(NamedTuple):
-    """A sign that a restore has failed, and whether it is certainly a mistake."""
-
-    text: str
-    is_certain: bool = False
-
-
-@dataclass(slots=True)
-class ResultChecksum:
-    """A checksum of a machine's results since the last checkpoint.
+class GuardedMachine:
+    """Calls a user's machine, and remembers a failure, which may leave its state half changed.
 
     Attributes:
-        uncertainty: the sign, if any, that the restored state differs from that checkpoint.
+        trusts_restore: whether the operator has overruled the signs of a wrong restore that a
+            correct class can show too (see ``restore_check``).
     """
 
-    value: int = 0
-    uncertainty: str = ""
-
-    def add(self, results: tuple[bytes, ...]) -> None:
-        """Include the results of one command of the log."""
-        self.value = zlib.crc32(b"\n".join((*results, b"")), self.value)
-
-    @property
-    def to_store(self) -> int:
-        """The checksum, or 0 for uncertain results, which could lock out a corrected class."""
-        return 0 if self.uncertainty else self.value
-
-    def proves_loss(self, stored: int) -> bool:
-        """Return whether an uncertain restore was followed by other results than the stored ones."""
-        return bool(self.uncertainty) and stored not in {0, self.value}
-
-
-def _restore_problem(
-    machine: Any, data: bytes, returned: object, initial: bytes | None
-) -> _RestoreProblem | None:
-    """Return the sign, if any, that a machine has not restored ``data``.
-
-    Args:
-        returned: the value that the machine's ``restore`` has just returned.
-        initial: the machine's initial snapshot, unless ``data`` may be that state in an older format.
-    """
-    if isinstance(returned, CoroutineType):
-        returned.close()  # Otherwise Python would warn that it was never awaited.
-    snapshot = _try_snapshot(machine)
-    if snapshot == data:
-        return None
-    if isinstance(returned, CoroutineType):
-        return _RestoreProblem("is async, so it has not run", is_certain=True)
-    if snapshot is None:
-        return _RestoreProblem("returned, but snapshot then failed")
-    # The order of a set or a timestamp changes a snapshot's bytes, but rarely its size.
-    has_other_size = len(snapshot) != len(data)
-    is_other_machine = type(returned) is type(machine) and returned is not machine
-    if is_other_machine and _try_snapshot(returned) == data:
-        return _RestoreProblem("returned a new machine instead of changing self", has_other_size)
-    if snapshot == initial and len(data) > len(snapshot):
-        text = f"got {len(data):,} bytes, but left the machine in its initial state"
-        return _RestoreProblem(text, is_certain=True)
-    if has_other_size:
-        return _RestoreProblem(f"got {len(data):,} bytes, but snapshot then gave {len(snapshot):,}")
-    return None
-
-
-def _try_snapshot(machine: Any) -> bytes | None:
-    """Return a snapshot, or ``None`` if that fails. The node does not need it, so it runs on."""
-    with suppress(Exception):
-        if isinstance(snapshot := machine.snapshot(), bytes):
-            return snapshot
-    return None
-
-
-class GuardedMachine:
-    """Calls a user's machine, and remembers a failure, which may leave its state half changed."""
-
-    def __init__(self, machine: StateMachine, node: int, snapshot_limit_bytes: int) -> None:
+    def __init__(
+        self,
+        machine: StateMachine,
+        node: int,
+        snapshot_limit_bytes: int,
+        *,
+        trust_restore: bool = False,
+    ) -> None:
         check_machine(machine)
         self._machine = machine
         self._node = node
-        self._snapshot_limit_bytes = snapshot_limit_bytes
+        self.trusts_restore = trust_restore
+        self.size = SnapshotSize(node, snapshot_limit_bytes)
         # The method, its argument, what went wrong, and the remedy.
         self._failure: tuple[str, tuple[bytes, ...], str, str] | None = None
         self._has_warned = False
-        self._initial = _try_snapshot(machine)
+        self._initial = try_snapshot(machine)
         self.results = ResultChecksum()
 
     def check(self) -> None:
@@ -168,13 +115,17 @@ class GuardedMachine:
             raise self._error()
 
     def restore(self, data: bytes, *, may_be_initial: bool = False) -> None:
-        """Restore a snapshot. Stop if that has certainly failed, and warn once if it may have."""
+        """Restore a snapshot. Stop on two signs of a lost state, and warn once on a single one."""
         initial = None if may_be_initial else self._initial
-        problem = _restore_problem(self._machine, data, self._invoke("restore", data), initial)
-        if problem and problem.is_certain:
-            self._failure = "restore", (data,), problem.text, _FIX_THE_CODE
+        problem = restore_problem(self._machine, data, self._invoke("restore", data), initial)
+        if problem and self.trusts_restore and problem.finding is not Finding.MISTAKE:
+            problem = None
+        if problem and problem.finding is not Finding.UNCERTAIN:
+            remedy = _FIX_THE_CODE if problem.finding is Finding.MISTAKE else _KEEP_THE_STATE
+            self._failure = "restore", (data,), problem.text, remedy
             raise self._error()
         self._failure = None
+        self.size.on_restore(len(data))
         self.results = ResultChecksum(uncertainty=problem.text if problem else "")
         if problem and not self._has_warned:
             self._has_warned = True
@@ -182,14 +133,9 @@ class GuardedMachine:
 
     def check_replay(self, stored_checksum: int) -> None:
         """Raise :class:`MachineError` if the commands that a start has replayed show a lost state."""
-        if self.results.proves_loss(stored_checksum):
+        if self.results.suggests_loss(stored_checksum):
             name = type(self._machine).__name__
-            raise MachineError(
-                f"node {self._node} has not started, because {name}.restore {self.results.uncertainty}, "
-                "and the stored commands then gave other results than before. Its records are "
-                f"intact: set the whole state in {name}.restore, test the class with "
-                "paxos.multi.verify_machine, and start the node again"
-            )
+            raise MachineError(_OTHER_RESULTS % (self._node, name, self.results.uncertainty))
 
     def apply(self, commands: list[bytes]) -> tuple[bytes, ...]:
         """Apply commands in order, and return their results."""
@@ -199,6 +145,10 @@ class GuardedMachine:
             if not isinstance(result, bytes):
                 raise self._wrong_type("apply", (command,), result)
             results.append(result)
+        self.size.on_commands(commands)
+        if self.size.is_measurement_due:
+            snapshot = try_snapshot(self._machine)
+            self.size.on_snapshot(self.size.last_bytes if snapshot is None else len(snapshot))
         self._failure = None
         return tuple(results)
 
@@ -207,14 +157,12 @@ class GuardedMachine:
         result = self._invoke("snapshot")
         if not isinstance(result, bytes):
             raise self._wrong_type("snapshot", (), result)
-        if len(result) > (limit := self._snapshot_limit_bytes):
+        if len(result) > (limit := self.size.limit_bytes):
             problem = f"returned {len(result):,} bytes, but the limit is {limit:,}"
-            remedy = (
-                f"restart all nodes with a higher snapshot_limit_bytes, such as {2 * len(result)}"
-            )
-            self._failure = "snapshot", (), problem, remedy
+            self._failure = "snapshot", (), problem, how_to_make_room(len(result))
             raise self._error()
         self._failure = None
+        self.size.on_snapshot(len(result))
         return result
 
     def _wrong_type(self, method: str, data: tuple[bytes, ...], result: object) -> MachineError:
@@ -237,8 +185,8 @@ class GuardedMachine:
         method, data, problem, remedy = self._failure
         arguments = "".join(f"{part[:60]!r}{'...' if part[60:] else ''}" for part in data)
         return MachineError(
-            f"node {self._node} has stopped, because {type(self._machine).__name__}.{method}"
-            f"({arguments}) {problem}. Its records are intact: {remedy}"
+            f"the state machine of node {self._node} failed: {type(self._machine).__name__}."
+            f"{method}({arguments}) {problem}. The stored data is intact: {remedy}"
         )
 
 
@@ -295,7 +243,7 @@ class _MachineStore(Store):
             snapshot = unpacked(data["machine"])
             # Each command leaves a session, but a backup has none.
             cls.machine.restore(snapshot, may_be_initial=not (data["sessions"] or store.origin))
-            store._restored = snapshot
+            store._restored = None if cls.machine.trusts_restore else snapshot
             for name, (number, *kept) in data["sessions"].items():
                 outputs = tuple(map(unpacked, kept))
                 result = Result(Status.OK, store.revision, repeated=True, outputs=outputs)
@@ -348,11 +296,12 @@ def check_kind(stored: Checkpoint, *, has_machine: bool) -> None:
 def machine_reply(request: int, result: Result, index: int) -> Reply:
     """Return the reply to the submit at this index in its command, counted from 0."""
     if result.status is not Status.OK:
-        return Reply(request, "unknown", reason=f"the session replied {result.status}")
+        return refusal(request, result)
     if result.outputs[index] is None:
         reason = (
             "the command was applied, but this node skipped it by a snapshot, which keeps no "
-            f"result above {MAX_KEPT_RESULT_BYTES:,} bytes"
+            f"result above {MAX_KEPT_RESULT_BYTES:,} bytes. To see its effect, submit a command "
+            "that reads the state"
         )
         return Reply(request, "unknown", reason=reason)
     return Reply(request, "ok", result=result.outputs[index])

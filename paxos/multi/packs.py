@@ -24,12 +24,13 @@ def encode_submit(command: bytes) -> str:
     """Return the text of a submit, or raise ``ValueError``."""
     if not isinstance(command, bytes):
         raise ValueError(  # noqa: TRY004
-            f"invalid submit: the command must be bytes, not {type(command).__name__}"
+            f"invalid submit: the command must be bytes, not {type(command).__name__}; convert it "
+            "first, as with text.encode()"
         )
     if len(command) > MAX_COMMAND_BYTES:
         raise ValueError(
             f"invalid submit: the command has {len(command):,} bytes; "
-            f"the limit is {MAX_COMMAND_BYTES:,}"
+            f"the limit is {MAX_COMMAND_BYTES:,}, so split it into several commands"
         )
     return b2a_base64(command, newline=False).decode()
 

@@ -54,11 +54,26 @@ def reply_to(request: int, command: Command, result: Result) -> Reply:
         case Status.OK:
             value = result.entry.value if command.op == "get" and result.entry else None
             if isinstance(value, bytes):
-                return Reply(request, "failed", reason="the key's value is not text")
+                reason = "the key's value is not text: replace it with put, or delete the key"
+                return Reply(request, "failed", reason=reason)
             return Reply(request, "ok", value, result.found)
         case Status.MISMATCH:
             return Reply(request, "mismatch", found=result.found)
+        case _:
+            return refusal(request, result)
+
+
+def refusal(request: int, result: Result) -> Reply:
+    """Convert the result of a command that the store has not run."""
+    match result.status:
         case Status.STORE_FULL:
-            return Reply(request, "failed", reason="the store is full")
+            reason = "the store is full: delete keys or shorten values, and try again"
+            return Reply(request, "failed", reason=reason)
+        case Status.SUPERSEDED:
+            reason = (
+                "the write may have taken effect, but its result is gone, because this node's disk "
+                "has lost its vote or a copy of it has run. Read the state at another node"
+            )
+            return Reply(request, "unknown", reason=reason)
         case _:
             return Reply(request, "unknown", reason=f"the store replied {result.status}")

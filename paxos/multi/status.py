@@ -13,9 +13,12 @@ class Status:
         leader: the node that this one takes for the leader, if that is itself or a connected peer
             and ``has_majority`` holds. Otherwise ``None``. Only a request starts an election.
         applied_slot: the last slot of the log that this node has applied.
+        snapshot_bytes: the size of the last snapshot that the machine returned or restored, which
+            must stay within ``snapshot_limit_bytes``. It is 0 without a machine.
     """
 
     connected: tuple[int, ...]
     has_majority: bool
     leader: int | None
     applied_slot: int
+    snapshot_bytes: int = 0

@@ -5,7 +5,7 @@ def interruption_error(node: int, cause: BaseException | None) -> RuntimeError:
     """Return the error with which an interrupted node stops."""
     error = RuntimeError(
         f"node {node} has stopped, because an exception interrupted its work. Its records are "
-        "intact: start it again from them"
+        "intact: start a new Node or Replica from them, with a new machine if it has one"
     )
     error.__cause__ = cause
     return error

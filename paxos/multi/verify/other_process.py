@@ -30,8 +30,12 @@ _TIME_ZONE: Final = "XXX-23:17"
 """A POSIX time zone that is ahead of every real one."""
 _NOT_IMPORTABLE: Final = (
     "another process must be able to import the factory. Define it at the top level of a file, and "
-    "give it arguments with functools.partial. If that file is a script, call verify_machine under "
-    '`if __name__ == "__main__":`'
+    "give it only plain values as arguments, with functools.partial. If that file is a script, call "
+    'verify_machine under `if __name__ == "__main__":`'
+)
+_NOT_RUNNABLE: Final = (
+    "the factory must work in a second process, and the machine must neither exit nor wait for "
+    "anything outside it, such as a lock, a file or the clock"
 )
 _PLACE: Final = "in another process with a later clock"
 _DEPENDS_ON_PROCESS: Final = (
@@ -47,7 +51,9 @@ def check_importable(factory: Factory) -> None:
     try:
         pickle.dumps(factory)
     except (pickle.PicklingError, AttributeError, TypeError) as error:
-        raise ValueError(_NOT_IMPORTABLE) from error
+        raise ValueError(
+            f"the factory or one of its arguments cannot be pickled ({error}); {_NOT_IMPORTABLE}"
+        ) from error
     if _is_other_process:
         raise ValueError("verify_machine was called while the factory's file was being imported")
 
@@ -61,7 +67,22 @@ def check_in_other_process(sample: Sample, hash_seed: int, timeout_s: float) -> 
     with TemporaryDirectory() as folder:
         Path(folder, "module").write_bytes(pickle.dumps((name, package, file)))
         Path(folder, "sample").write_bytes(pickle.dumps(sample))
-        process = subprocess.run(
+        process = _run_process(folder, hash_seed, timeout_s)
+        report = Path(folder, "report")
+        if not report.exists():
+            output = process.stderr.decode(errors="replace")[-1000:]
+            raise ValueError(
+                f"{_advice(folder)}. The other process ended with code {process.returncode}:\n{output}"
+            )
+        if mistake := _read(report):
+            raise AssertionError(mistake)
+
+
+def _run_process(
+    folder: str, hash_seed: int, timeout_s: float
+) -> subprocess.CompletedProcess[bytes]:
+    try:
+        return subprocess.run(
             [sys.executable, "-c", _START, folder, *map(str, sys.path)],
             env=os.environ | {"PYTHONHASHSEED": str(hash_seed), "TZ": _TIME_ZONE},
             stdin=subprocess.DEVNULL,
@@ -69,12 +90,15 @@ def check_in_other_process(sample: Sample, hash_seed: int, timeout_s: float) -> 
             timeout=timeout_s,
             check=False,
         )
-        report = Path(folder, "report")
-        if not report.exists():
-            output = process.stderr.decode(errors="replace")[-1000:]
-            raise ValueError(f"{_NOT_IMPORTABLE}. The other process ended with:\n{output}")
-        if mistake := _read(report):
-            raise AssertionError(mistake)
+    except subprocess.TimeoutExpired:
+        raise ValueError(
+            f"{_advice(folder)}. The other process did not end in {timeout_s:.0f} s"
+        ) from None
+
+
+def _advice(folder: str) -> str:
+    """Return the advice for a process that wrote no report, according to how far it came."""
+    return _NOT_RUNNABLE if Path(folder, "imported").exists() else _NOT_IMPORTABLE
 
 
 def _read(path: Path) -> Any:
@@ -89,6 +113,7 @@ def run_sample(folder: str) -> None:
     advance_clocks()
     _import(*_read(Path(folder, "module")))
     sample: Sample = _read(Path(folder, "sample"))
+    Path(folder, "imported").touch()
     mistake = ""
     try:
         sample.check_new_machine(_PLACE, _DEPENDS_ON_PROCESS)

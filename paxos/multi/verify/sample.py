@@ -1,6 +1,7 @@
 """A sample of commands, and the situations in which a machine must give it the same results.
 
-Only results are compared. Equal states may have different snapshots, as with a set or a timestamp.
+Results are compared. Equal states may have different snapshots, as with a set or a timestamp, so a
+snapshot fails only if it would stop a node.
 Only one machine is in use at a time, as in a node's process.
 """
 
@@ -10,6 +11,7 @@ from types import CoroutineType
 from typing import Any, Final
 
 from paxos.multi.machine import StateMachine, check_machine
+from paxos.multi.restore_check import Finding, restore_problem, try_snapshot
 
 Factory = Callable[[], StateMachine]
 
@@ -17,12 +19,17 @@ _NOT_DETERMINISTIC: Final = (
     "apply uses randomness or the clock, or the machines share state, such as a class attribute"
 )
 _SNAPSHOT_CHANGES_STATE: Final = "snapshot changes the state"
+_UNREADABLE: Final = "it cannot read what snapshot wrote"
 _STATE_IS_LOST: Final = (
     "snapshot leaves out a part of the state, restore does not assign all of it to self, or the "
     "encoding changes it, as JSON does with integer keys and tuples"
 )
 _STATE_IS_KEPT: Final = (
     "restore adds to the old state or keeps a part of it, such as a cache, instead of replacing it"
+)
+_LOOKS_LOST: Final = (
+    "restore loses the state, or drops empty parts that snapshot writes, such as a drained queue. A "
+    "node cannot tell these apart, so let restore keep all that snapshot writes"
 )
 
 
@@ -58,6 +65,7 @@ class Sample:
         self.check_restarts()
         self._check_catch_ups()
         self._check_later_snapshots()
+        self._check_that_nodes_start()
 
     def shows_state(self) -> bool:
         """Return whether some result depends on an earlier command."""
@@ -110,6 +118,21 @@ class Sample:
             second = _snapshot(machine, "after a restore")
             self._check_restore(self.factory(), second, point, situation, cause)
 
+    def _check_that_nodes_start(self) -> None:
+        """Apply a node's own check to each restore, because it can fail although no result differs."""
+        for point, snapshot in self.snapshots.items():
+            machine = self.factory()
+            initial = try_snapshot(machine) if point else None
+            when = f"for the state after {_commands(point)}"
+            returned = _call(machine, "restore", [snapshot], when, _UNREADABLE)
+            problem = restore_problem(machine, snapshot, returned, initial)
+            if problem and problem.finding is not Finding.UNCERTAIN:
+                cause = _LOOKS_LOST if problem.finding is Finding.INITIAL_STATE else _STATE_IS_LOST
+                raise AssertionError(
+                    f"{_call_text(machine, 'restore', [snapshot])} {problem.text}. So no node "
+                    f"would start from the state after {_commands(point)}.\nLikely cause: {cause}."
+                )
+
     def _used_machine(self, applied_count: int) -> StateMachine:
         machine = self.factory()
         self._expect(machine, 0, applied_count, "on a further machine", _NOT_DETERMINISTIC)
@@ -120,7 +143,7 @@ class Sample:
         self, machine: StateMachine, snapshot: bytes, point: int, situation: str, cause: str
     ) -> None:
         when = f"for the state after {_commands(point)}"
-        returned = _call(machine, "restore", [snapshot], when, "it cannot read what snapshot wrote")
+        returned = _call(machine, "restore", [snapshot], when, _UNREADABLE)
         if isinstance(returned, CoroutineType):
             cause = "restore is async, so it does not run"
         elif returned is not None and returned is not machine:

@@ -3,7 +3,7 @@
 import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from itertools import cycle, islice
+from itertools import cycle, islice, permutations
 from random import Random
 from typing import Final
 
@@ -18,6 +18,7 @@ _PROCESS_TIMEOUT_FACTOR: Final = 10
 _SHUFFLE_COUNT: Final = 20
 _SHUFFLE_LENGTH: Final = 12
 _LONG_RUN_LENGTH: Final = 4000
+_PAIRED_COMMAND_COUNT: Final = 30
 _FURTHER_SAMPLES_BUDGET_S: Final = 5
 
 
@@ -26,8 +27,8 @@ def verify_machine(factory: Callable[[], StateMachine], commands: Iterable[bytes
 
     The commands run twice in a row: on several machines, with snapshots and restores between them,
     and in new processes with another hash seed and a later clock. They also run in other orders, and
-    many times over. Only a mistake that changes one of their results is found, so include commands
-    that write, delete and read each part of the state.
+    many times over. Only a mistake that changes one of their results or would stop a node is found,
+    so include commands that write, delete and read each part of the state.
 
     Args:
         factory: a class or function at the top level of a file, which returns a new machine.
@@ -35,7 +36,7 @@ def verify_machine(factory: Callable[[], StateMachine], commands: Iterable[bytes
     Raises:
         AssertionError: the machine has a mistake. The text names the command, both results and the
             likely cause.
-        ValueError: another process cannot import the factory, or the commands show no state.
+        ValueError: another process cannot run the factory, or the commands show no state.
     """
     __tracebackhide__ = True  # pytest then shows the user's call instead of this code.
     _check_factory(factory)
@@ -65,7 +66,8 @@ def _check(factory: Factory, commands: list[bytes]) -> None:
         timeout_s = _PROCESS_TIMEOUT_S + _PROCESS_TIMEOUT_FACTOR * (time.monotonic() - began_s)
         for hash_seed in _HASH_SEEDS:
             check_in_other_process(sample, hash_seed, timeout_s)
-    _check_further_samples(factory, commands)
+    _check_further_samples(_reordered_samples(factory, commands))
+    _check_further_samples(_pair_samples(factory, commands))
     if not sample.shows_state():
         raise ValueError(
             "no result depends on an earlier command, so a lost state would not show; "
@@ -73,10 +75,10 @@ def _check(factory: Factory, commands: list[bytes]) -> None:
         )
 
 
-def _check_further_samples(factory: Factory, commands: list[bytes]) -> None:
+def _check_further_samples(samples: Iterable[tuple[str, Sample]]) -> None:
     """Reach states that the given order does not, such as an empty one or one at a size limit."""
     end_s = time.monotonic() + _FURTHER_SAMPLES_BUDGET_S
-    for description, sample in _further_samples(factory, commands):
+    for description, sample in samples:
         if time.monotonic() > end_s:
             return
         try:
@@ -87,13 +89,21 @@ def _check_further_samples(factory: Factory, commands: list[bytes]) -> None:
             sample.check_in_this_process()
 
 
-def _further_samples(factory: Factory, commands: list[bytes]) -> Iterator[tuple[str, Sample]]:
+def _reordered_samples(factory: Factory, commands: list[bytes]) -> Iterator[tuple[str, Sample]]:
     random = Random(0)  # noqa: S311 - each call must test the same orders
     for _ in range(_SHUFFLE_COUNT):
         shuffled = random.choices(commands, k=_SHUFFLE_LENGTH)
         yield f"{shuffled!r:.1000}", Sample(factory, shuffled)
     repeated = list(islice(cycle(commands), _LONG_RUN_LENGTH))
     yield "the given ones, many times in a row", Sample(factory, repeated, restore_point_count=2)
+
+
+def _pair_samples(factory: Factory, commands: list[bytes]) -> Iterator[tuple[str, Sample]]:
+    """Yield pairs, in which one command may undo the other and leave an empty part behind."""
+    distinct = list(dict.fromkeys(commands))[:_PAIRED_COMMAND_COUNT]
+    for first, second in permutations(distinct, 2):
+        pair_twice = [first, second] * 2
+        yield f"{pair_twice!r:.1000}", Sample(factory, pair_twice)
 
 
 @contextmanager

@@ -56,3 +56,9 @@ def test_example_imports_only_the_public_package(root, name):
     source = (root / "examples" / name).read_text(encoding="utf-8")
     imports = set(re.findall(r"(?m)^(?:from|import) paxos.*", source))
     assert imports - {"from paxos.storage import StorageError"} == {"from paxos import multi"}
+
+
+def test_guide_shows_the_class_of_its_example(root):
+    guide = (root / "docs/how-to/replicate-a-service.md").read_text(encoding="utf-8")
+    (shown,) = re.findall(r"(?s)```python\n(.*?)```", guide)
+    assert f"\n\n{shown}\n\n" in (root / "examples/tickets.py").read_text(encoding="utf-8")

@@ -2,6 +2,7 @@
 
 import json
 import logging
+import os
 import pickle
 import random
 import re
@@ -17,7 +18,10 @@ import pytest
 
 from paxos import multi
 from paxos.multi.machine import GuardedMachine
+from paxos.multi.verify.other_process import check_in_other_process
+from paxos.multi.verify.sample import Sample
 from tests.support.library_scripts import SCRIPTS
+from tests.support.multi.queue_machines import DropsEmptyQueues, Queues
 
 COMMANDS = [b"join ann", b"join bo", b"join cleo", b"join dirk", b"join eve", b"pick", b"list"]
 
@@ -248,6 +252,36 @@ def test_mistake_that_needs_another_order_or_many_commands_is_named(kind, comman
         multi.verify_machine(kind, commands)
 
 
+@pytest.mark.parametrize("queue_count", [1, 15])
+def test_class_that_a_node_would_refuse_after_its_queues_are_drained_is_rejected(queue_count):
+    """With many queues, neither the given order nor a random one drains all that are in use."""
+    commands = [b"push %d job" % number for number in range(queue_count)] * 2
+    commands += [b"pop %d" % number for number in range(queue_count)]
+    with pytest.raises(AssertionError, match=r"(?s)DropsEmptyQueues\.restore.*drained queue"):
+        multi.verify_machine(DropsEmptyQueues, commands)
+
+
+def test_class_that_keeps_its_drained_queues_passes():
+    multi.verify_machine(Queues, [b"push a 1", b"push b 2", b"pop a", b"pop b"])
+
+
+class ExitsElsewhere(Club):
+    def __init__(self, process_id):
+        super().__init__()
+        if os.getpid() != process_id:
+            sys.exit(3)
+
+
+def test_factory_that_fails_in_the_other_process_is_not_blamed_for_its_import():
+    with pytest.raises(ValueError, match=r"must work in a second process.*code 3"):
+        multi.verify_machine(partial(ExitsElsewhere, os.getpid()), COMMANDS)
+
+
+def test_other_process_that_does_not_end_raises_the_documented_error():
+    with pytest.raises(ValueError, match="did not end"):
+        check_in_other_process(Sample(Club, COMMANDS), hash_seed=1, timeout_s=0)
+
+
 def test_order_in_which_apply_raises_is_skipped():
     multi.verify_machine(NeedsAJoinFirst, [b"join ann", b"pick"])
 
@@ -268,6 +302,7 @@ def test_correct_machine_with_arguments_passes():
     [
         (Club(), COMMANDS, "not an instance"),
         (lambda: Club("ada"), COMMANDS, "top level"),
+        (partial(Club, iter(name for name in ())), COMMANDS, "arguments cannot be pickled"),
         (dict, COMMANDS, "needs a method"),
         (Club, b"list", "list of bytes"),
         (Club, ["list"], "list of bytes"),
