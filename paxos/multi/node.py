@@ -7,7 +7,8 @@ A node that runs on an outdated copy of its directory may have forgotten promise
 (see ``copy_detection``) guards against that. A node sends its *position* with its messages: a random
 token for this start, and the number of its last durable record. Peers remember the position, and
 refuse a later start whose directory lacks that record. So a starting node ignores its links until
-it has tried to connect to every member, or for two seconds at most.
+it has tried to connect to every member, or for two seconds at most. A refusal is stored, so a restart
+does not undo it.
 """
 
 import asyncio
@@ -229,9 +230,14 @@ class Node:
             )
             origin_check = OriginCheck(self._replica.learner)
             self._handshake.add("origin", origin_check.introduce, origin_check.check)
-            start_file, presence = self._disk.start_file, self._handshake.presence
             start_check = StartCheck(
-                start_token, start_file, self._replica, self._routes, presence, self._stop
+                start_token,
+                self._disk.start_file,
+                self._replica,
+                self._routes,
+                self._handshake.presence,
+                self._syncer,
+                self._stop,
             )
             self._start_check = start_check
             self._handshake.add(
@@ -254,12 +260,13 @@ class Node:
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
         if self._runner and os.getpid() != self._pid:
             return  # A forked process shares the node's sockets, and lacks its thread for syncs.
-        self._stop(None)
+        self._stop(self._start_check.failure)
         last_write = None
         # After a failure, or a step that was interrupted, the replica's state may be half changed.
         with suppress(RuntimeError):
             last_write = None if self._failure else self._replica.last_write()
-        store_starts = None if self._failure else self._start_check.take_write()
+        # No failure of this node makes its memories of its peers wrong.
+        store_starts = self._start_check.take_write()
         # The disk stays locked until a sync in progress has ended, even if this is cancelled.
         closed = self._syncer.run(self._close_disk, last_write, store_starts)
         self._syncer.close()
@@ -278,7 +285,8 @@ class Node:
 
         After a rejoin, this is false until the disk is admitted, and requests wait for that.
         """
-        return bool(self._runner) and not self._has_stopped.is_set() and not self._why_no_vote
+        is_running = bool(self._runner) and not self._has_stopped.is_set()
+        return is_running and not self._why_no_vote and not self._start_check.is_refused
 
     @property
     def members(self) -> dict[int, str]:

@@ -1,4 +1,4 @@
-"""The file in which a :class:`Node` stores its own starts and its memories of its peers."""
+"""The files in which a :class:`Node` stores its starts, its memories of peers, and refusals."""
 
 from typing import Final
 
@@ -7,10 +7,11 @@ from paxos.storage.recovery import located
 from paxos.storage.segments import make_segment
 
 _NAME: Final = "starts"
+_REFUSALS_NAME: Final = "refusals"
 
 
 class StartFile:
-    """That file in an open directory, with the facts of the present start.
+    """The files ``starts`` and ``refusals`` in an open directory, with the facts of this start.
 
     Attributes:
         durable_record: the number of the directory's last durable record. The disk updates it.
@@ -35,3 +36,18 @@ class StartFile:
         """Replace the content atomically and durably, or raise ``StorageError``."""
         with located(self._files):
             make_segment(self._files, _NAME, content)
+
+    def read_refusals(self) -> bytes | None:
+        """Return the refusals, or ``None`` if there is no such file, or raise ``StorageError``."""
+        with located(self._files):
+            exists = _REFUSALS_NAME in self._files.names()
+            return self._files.read(_REFUSALS_NAME) if exists else None
+
+    def write_refusals(self, content: bytes | None) -> None:
+        """Replace the refusals durably, or raise ``StorageError``. ``None`` removes the file."""
+        with located(self._files):
+            if content is not None:
+                make_segment(self._files, _REFUSALS_NAME, content)
+            elif _REFUSALS_NAME in self._files.names():
+                self._files.remove(_REFUSALS_NAME)
+                self._files.sync_directory()

@@ -15,22 +15,21 @@ A correct node is never refused, because of these rules:
 4. Clocks, paths and addresses play no part in a lasting refusal.
 """
 
-import json
-import zlib
 from collections.abc import Iterable, Mapping
 from typing import Any, Final, NamedTuple, TypeVar
 
+from paxos.multi.copy_detection.checksummed import decode_line, encode_line
 from paxos.storage import StorageError
 
 POSITION_PREFIX: Final = b"#"
 """The start of a position. A protocol message starts with a hexadecimal digit."""
+RECOVERY_GUIDE: Final = "docs/how-to/back-up-a-service.md#recover-after-a-copy-has-run"
 
 _FILE_VERSION: Final = 1
 _KEPT_START_COUNT: Final = 100
 _MAX_START_COUNT: Final = 200
 _MAX_DISK_COUNT: Final = 10
 _REJOIN: Final = "move this one aside, and start the node once on an empty one with rejoin=True"
-_RECOVERY: Final = "docs/how-to/back-up-a-service.md#recover-after-a-copy-has-run"
 
 
 class Start(NamedTuple):
@@ -86,13 +85,16 @@ class Witness:
 
     def content(self) -> bytes:
         """Return what to store. This start must be stored before the node meets a peer."""
-        fields = self._own_fields() | {"version": _FILE_VERSION, "memories": self._memories}
-        text = json.dumps(fields).encode()
-        return b"%08x %b\n" % (zlib.crc32(text), text)
+        fields = self.own_fields() | {"version": _FILE_VERSION, "memories": self._memories}
+        return encode_line(fields)
+
+    def own_fields(self) -> dict[str, Any]:
+        """Return this directory's names and starts, as the file and each introduction have them."""
+        return {"disk": self._disk, "directory_id": self._directory_id, "starts": self._starts}
 
     def introduction(self, peer: int) -> dict[str, Any]:
         """Return what a peer needs for :meth:`why_refuse`."""
-        return self._own_fields() | {"memories": self._memories.get(peer, {})}
+        return self.own_fields() | {"memories": self._memories.get(peer, {})}
 
     def why_refuse(
         self, peer: int, introduction: Mapping[str, Any], *, has_voted: bool, durable_record: int
@@ -112,14 +114,15 @@ class Witness:
         # This comes first, because a peer that is wrong itself must not stop this node.
         if memory_of_peer and memory_of_peer.directory_id != directory_id:
             return (
-                f"n{peer} runs on another directory than n{self._node} remembers. It was created "
-                "again, or belongs to another cluster of the same name: switch it off"
+                f"n{peer} runs on another directory than n{self._node} remembers. If it belongs to "
+                "another cluster of the same name, switch it off. If it was created again, start it "
+                "on its earlier directory, or if that is lost, once on an empty one with rejoin=True"
             )
         if memory_of_peer and _contradicts(starts, memory_of_peer):
             return (
                 f"n{peer} lacks records that n{self._node} remembers. Either it runs on a copy of "
                 f"its directory, or n{self._node} has talked to such a copy, as in a drill. Keep "
-                f"all directories, and follow {_RECOVERY}"
+                f"all directories, and follow {RECOVERY_GUIDE}"
             )
         if memory_of_this_node is None:
             return ""
@@ -135,7 +138,8 @@ class Witness:
                 f"n{peer} remembers records of n{self._node} that this directory lacks. Either this "
                 f"directory is a copy, or n{peer} has talked to a copy of it, as in a drill or after "
                 "a second start. Any directory may hold writes that the others lack, so keep them "
-                f"all. Before you start any node again, even with rejoin=True, follow {_RECOVERY}"
+                "all. Before you start any node again, even with rejoin=True, follow "
+                f"{RECOVERY_GUIDE}"
             )
         return ""
 
@@ -175,23 +179,19 @@ class Witness:
         if has_voted:
             # A node that is left from an earlier cluster must not stop a working one.
             return (
-                f"n{peer} remembers another directory of n{self._node}. If it is left from an "
-                "earlier cluster of the same name, switch it off"
+                f"n{peer} remembers another directory of n{self._node}. If n{peer} is left from an "
+                f"earlier cluster of the same name, switch it off. If n{self._node} was created "
+                f"again, it has voted in a second cluster: follow {RECOVERY_GUIDE}"
             )
         raise StorageError(
-            f"n{peer} remembers another directory of n{self._node}, so create=True was a mistake. "
-            f"If that directory exists, start the node on it. If it is lost, {_REJOIN}. For a new "
-            "cluster, choose a fresh name"
+            f"n{peer} remembers another directory of n{self._node}, so this one was created by "
+            f"mistake, or n{peer} is left from an earlier cluster of the same name. If that "
+            f"directory exists, start the node on it. If it is lost, {_REJOIN}. For a new "
+            "cluster, create all nodes on empty directories, with a fresh name"
         )
 
-    def _own_fields(self) -> dict[str, Any]:
-        return {"disk": self._disk, "directory_id": self._directory_id, "starts": self._starts}
-
     def _load(self, stored: bytes, start: Start) -> None:
-        checksum, text = stored.strip().split(b" ", 1)
-        if int(checksum, 16) != zlib.crc32(text):
-            raise ValueError("the checksum is wrong")
-        fields = json.loads(text)
+        fields = decode_line(stored)
         identity = fields["version"], fields["disk"], fields["directory_id"]
         if identity != (_FILE_VERSION, self._disk, self._directory_id):
             raise ValueError("it is another directory's")
@@ -220,6 +220,16 @@ def why_refuse_second_start(
             f"Otherwise n{peer} runs twice, as in a drill on a copy of its directory: stop the copy"
         )
     return ""
+
+
+def last_start_in(fields: Mapping[str, Any]) -> Memory:
+    """Return the first position of the present start in a valid introduction."""
+    return Memory(fields["directory_id"], *_starts_in(fields)[-1])
+
+
+def rules_out(fields: Mapping[str, Any], memory: Memory) -> bool:
+    """Return whether the starts in a valid introduction show that it never had this position."""
+    return _contradicts(_starts_in(fields), memory)
 
 
 def _contradicts(starts: list[Start], memory: Memory) -> bool:

@@ -119,7 +119,7 @@ class CopyCluster(Cluster):
         self.checker.require(condition(), rule)
 
     @asynccontextmanager
-    async def other_history(self, *, is_copy):
+    async def other_history(self, *, is_copy, restarts_afterwards=True):
         """Switch all nodes off, and run a copy of them, or else a new cluster of the same name."""
         checker, hosts = self.checker, self.hosts
         for host in hosts.values():
@@ -139,4 +139,5 @@ class CopyCluster(Cluster):
             await host.stop()
             host.is_correct = False
         self.checker, self.hosts = checker, hosts
-        await self.calm()
+        if restarts_afterwards:
+            await self.calm()

@@ -10,6 +10,7 @@ from tests.support.multi.node_simulation.reconfiguration.host import MemoryFiles
 _LEFTOVER = 9
 """The number of a node that only another history has added."""
 _STORE_INTERVAL_S = 5.2
+_STOP_LIMIT_S = 3
 
 
 async def roll_back(cluster):
@@ -25,6 +26,8 @@ async def start_twin(cluster):
     write = cluster.spawn(cluster.write(host, 2000))
     await _start_until_stopped(cluster, copy, "twin")
     await write
+    cluster.sockets.partition(host.number, closes_connections=True)
+    await _restart_refused(cluster, [copy], "twin")
     await cluster.calm()
 
 
@@ -67,6 +70,29 @@ async def boot_node_of_a_drill(cluster):
     await _run_leftover(cluster, leftover, "node of a drill")
 
 
+async def meet_node_of_a_drill_first(cluster):
+    """Let a drill's node stop a real one. The real peer must end that refusal, for good."""
+    await cluster.let_all_witness()
+    async with cluster.other_history(is_copy=True, restarts_afterwards=False):
+        leftover = cluster.rng.choice(list(cluster.hosts.values()))
+    peer = cluster.hosts[leftover.number]
+    host = cluster.rng.choice([other for other in cluster.hosts.values() if other is not peer])
+    await leftover.start()
+    await _start_until_stopped(cluster, host, "original")
+    leftover.cut_power()
+    await _restart_refused(cluster, [host], "original")
+    host.is_correct, host.must_be_silent = True, False
+    await peer.start()
+    await host.start()
+    await cluster.calm()
+    await peer.stop()
+    host.cut_power()
+    await host.start()
+    await asyncio.sleep(_STOP_LIMIT_S)
+    cluster.checker.seen["refusal ended by the real peer"] += host.node.votes
+    await cluster.calm()
+
+
 async def boot_node_of_an_earlier_cluster(cluster):
     """Start an added node of an earlier cluster that had the same name and addresses."""
     async with cluster.other_history(is_copy=False):
@@ -91,9 +117,10 @@ async def restore_all(cluster):
     cluster.checker.seen["restored nodes stopped"] += 1
     leftover.cut_power()
     await asyncio.sleep(0.1)
+    await _restart_refused(cluster, hosts, "restored nodes")
     for host in hosts:
-        host.cut_power()
-        host.is_correct = True
+        _replace_file(host, "refusals", None)  # The recovery guide has this step.
+        host.is_correct, host.must_be_silent = True, False
     await cluster.calm()
 
 
@@ -108,7 +135,7 @@ async def spoil_file_of_starts(cluster):
     await host.stop()
     kind = rng.choice(["missing", "damaged", "older"])
     damaged = host.files.read("starts").replace(b"[[", b"[[1")
-    _replace_starts(host, {"missing": None, "damaged": damaged, "older": older}[kind])
+    _replace_file(host, "starts", {"missing": None, "damaged": damaged, "older": older}[kind])
     cluster.checker.seen[f"{kind} file of starts"] += 1
     await cluster.calm()
 
@@ -119,6 +146,7 @@ MISTAKES = (
     start_idle_twin,
     create_again,
     boot_node_of_a_drill,
+    meet_node_of_a_drill_first,
     boot_node_of_an_earlier_cluster,
     restore_all,
     spoil_file_of_starts,
@@ -159,13 +187,19 @@ async def _start_instead(cluster, host, wrong, name, witnesses=None):
     for other in behind:
         if other is not witness:
             await other.stop()
-            _replace_starts(other, None)
+            _replace_file(other, "starts", None)
             await other.start()
             cluster.checker.seen["peer without memories"] += 1
     cluster.sockets.partition(*(other.number for other in absent), closes_connections=True)
     write = cluster.spawn(cluster.write(rng.choice(behind), 1000))
     await _start_until_stopped(cluster, wrong, name)
     await write
+    await witness.stop()
+    if rng.random() < 0.3:
+        _replace_file(witness, "starts", None)
+        await witness.start()
+        cluster.checker.seen["witness has forgotten its refusal"] += 1
+    await _restart_refused(cluster, [wrong], name)
     if rng.random() < 0.4:
         host.lose_disk()
         cluster.checker.seen["rejoin afterwards"] += 1
@@ -193,9 +227,25 @@ async def _start_until_stopped(cluster, wrong, name):
             await wrong.start_with_power_cut()
         await wrong.start()
         cluster.spawn(cluster.write(wrong, 3000))
-        await cluster.wait_until(lambda: not wrong.node, "an outdated node stops", limit_s=3)
+        await cluster.wait_until(lambda: not wrong.node, "an outdated node stops", _STOP_LIMIT_S)
         wrong.cut_power()
     cluster.checker.seen[f"{name} stopped"] += 1
+
+
+async def _restart_refused(cluster, hosts, name):
+    """Restart stopped nodes as a supervisor would, now that no reachable peer can refuse them."""
+    for _ in range(cluster.rng.choice([1, 2])):
+        for host in hosts:
+            host.must_be_silent = True
+            if cluster.rng.random() < 0.3:
+                await host.start_with_power_cut()
+            await host.start()
+            cluster.checker.require(not host.node.votes, "a refusal survives a restart", name)
+            cluster.spawn(cluster.write(host, 3000))
+        await cluster.wait_until(
+            lambda: not any(host.node for host in hosts), "an outdated node stops", _STOP_LIMIT_S
+        )
+    cluster.checker.seen[f"{name} stopped again without a witness"] += 1
 
 
 async def _run_leftover(cluster, leftover, name):
@@ -208,6 +258,6 @@ async def _run_leftover(cluster, leftover, name):
     await cluster.calm()
 
 
-def _replace_starts(host, content):
-    files = host.contents() | {"starts": content}
+def _replace_file(host, file_name, content):
+    files = host.contents() | {file_name: content}
     host.files = MemoryFiles({name: data for name, data in files.items() if data is not None})

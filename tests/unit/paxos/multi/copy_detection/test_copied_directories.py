@@ -104,6 +104,9 @@ def test_node_that_was_added_after_a_restored_copy_replaces_no_write(stage):
             with pytest.raises(StorageError):
                 await cluster.stop(number)
         await cluster.stop(4)
+        for number in (1, 2):
+            await error_of_start(cluster, number)
+            (cluster.path(number) / "refusals").unlink()
         await cluster.start(1, 2)
         await cluster.check(1, 2, 3, voters=[1, 2, 3])
 

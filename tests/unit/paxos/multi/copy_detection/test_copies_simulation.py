@@ -6,7 +6,9 @@ from functools import cache
 import pytest
 
 from paxos.multi.copy_detection import start_check
+from paxos.multi.copy_detection.refusals import Refusals
 from paxos.multi.copy_detection.start_check import StartCheck
+from paxos.multi.copy_detection.start_file import StartFile
 from paxos.multi.copy_detection.witness import Witness
 from paxos.multi.driver import ReplicaDriver
 from paxos.storage import StorageError
@@ -24,6 +26,11 @@ SITUATIONS = {
     *(f"{kind} file of starts" for kind in ("missing", "damaged", "older")),
     *(f"power cut during a {step}" for step in ("start", "sync", "stop")),
     *("power cut while the starts are stored", "idle twin kept out"),
+    *(
+        f"{refused} stopped again without a witness"
+        for refused in ("older copy", "twin", "founder created again", "restored nodes", "original")
+    ),
+    *("witness has forgotten its refusal", "refusal ended by the real peer"),
 }
 
 
@@ -113,6 +120,23 @@ def accept_a_second_start(patch):
     patch.setattr(start_check, "why_refuse_second_start", lambda *_: "")
 
 
+def store_no_refusal(patch):
+    patch.setattr(StartFile, "write_refusals", lambda *_: None)
+
+
+def let_any_acceptance_end_a_refusal(patch):
+    patch.setattr(Refusals, "on_accepted_by", lambda own, peer, _: own._by_peer.pop(peer, None))
+
+
+def let_no_refusal_end(patch):
+    patch.setattr(Refusals, "on_accepted_by", lambda *_: False)
+
+
+def keep_the_file_of_an_ended_refusal(patch):
+    real = StartFile.write_refusals
+    patch.setattr(StartFile, "write_refusals", lambda file, data: data and real(file, data))
+
+
 def remember_nothing(patch):
     patch.setattr(Witness, "on_position", lambda *_: False)
 
@@ -131,6 +155,11 @@ def remember_nothing(patch):
         (store_no_memories_on_a_timer, mistakes.roll_back, "an outdated node"),
         (name_a_record_that_is_not_durable, mistakes.roll_back, "no correct node is"),
         (take_an_unknown_start_for_a_conflict, mistakes.spoil_file_of_starts, "no correct node is"),
+        (store_no_refusal, mistakes.roll_back, "a refusal survives a restart"),
+        (store_no_refusal, mistakes.create_again, "a refusal survives a restart"),
+        (let_any_acceptance_end_a_refusal, mistakes.roll_back, "an outdated node"),
+        (let_no_refusal_end, mistakes.meet_node_of_a_drill_first, "no correct node is"),
+        (keep_the_file_of_an_ended_refusal, mistakes.meet_node_of_a_drill_first, "no correct node"),
     ],
 )
 def test_planted_bug_is_caught(monkeypatch, plant, mistake, rule):
@@ -144,7 +173,9 @@ def test_rollback_without_witnesses_loses_a_write(monkeypatch):
 
     async def roll_back_unseen(cluster):
         def require(condition, rule, *evidence):
-            real_require(condition or rule.startswith("an outdated node"), rule, *evidence)
+            real_require(
+                condition or rule.startswith(("an outdated node", "a refusal")), rule, *evidence
+            )
 
         real_require, cluster.checker.require = cluster.checker.require, require
         await mistakes.roll_back(cluster)

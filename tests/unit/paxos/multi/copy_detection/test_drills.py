@@ -87,6 +87,7 @@ def test_recovery_in_the_manual_keeps_each_write_after_a_node_has_joined_a_drill
         with pytest.raises(StorageError, match=r"n4 remembers.*#recover-after-a-copy-has-run"):
             await cluster.stop(1)
         await cluster.wipe(4)
+        (cluster.path(1) / "refusals").unlink()
         await cluster.start(1, 2, 3)
         await cluster.start(4, rejoin=True)
         await cluster.check(1, 2, 3, 4, voters=[1, 2, 3, 4])
