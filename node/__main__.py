@@ -233,7 +233,8 @@ def _failure_code(error: StorageError) -> FailureCode:
 
 def _survey(arguments: list[str]) -> int:
     options = _cluster_parser("survey").parse_args(arguments)
-    print(json.dumps(asdict(survey(*_disks(options), protocol=_protocol(options)))))
+    disks = survey(*_disks(options), protocol=_protocol(options), keeps_records=True)
+    print(json.dumps(asdict(disks)))
     return 0
 
 

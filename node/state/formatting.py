@@ -137,7 +137,7 @@ def _format(
     No directory is committed until all are prepared. So if n1 is committed and n2 is empty,
     n2 has lost its disk: an interrupted format cannot leave that combination.
     """
-    surveyed = survey(root, cluster, members, protocol=protocol)
+    surveyed = survey(root, cluster, members, protocol=protocol, keeps_records=True)
     is_new = len(surveyed.having(Health.LOST, Health.PREPARED)) == len(members)
     due = members if is_new else surveyed.having(Health.PREPARED)
     if not due:

@@ -18,7 +18,7 @@ from typing import Any, Final, Self
 from node.state.files import LOCK, RealFiles
 from node.state.foreign import wrong_identity, wrong_owner
 from node.state.multi.voting_disks import Claim, spares_among, unnamed_among, voters_among
-from node.state.start_records import StartRecord, missed_starts, read_records
+from node.state.start_records import StartRecord, keep_record, missed_starts, read_records
 from paxos import storage
 from paxos.protocol import NodeId, majority, node_name
 from paxos.protocols import protocol_info
@@ -109,11 +109,20 @@ class Survey:
 
 
 def survey(
-    root: Path, cluster: str, members: tuple[NodeId, ...], *, protocol: str = "single"
+    root: Path,
+    cluster: str,
+    members: tuple[NodeId, ...],
+    *,
+    protocol: str = "single",
+    keeps_records: bool = False,
 ) -> Survey:
-    """Read ``root/n1``, ``root/n2``, … one at a time, without changing them.
+    """Read ``root/n1``, ``root/n2``, … one at a time, without changing their state.
 
     A disk that was formatted for another protocol is ``FOREIGN``.
+
+    Args:
+        keeps_records: whether to store in each outdated directory why it is outdated, so that it
+            stays refused if its peers' disks are lost. A survey that decides on a start sets this.
     """
     protocol_info(protocol)  # Reject an unknown name.
     claims: dict[NodeId, Claim] = {}
@@ -140,10 +149,14 @@ def survey(
         without_vote = unnamed_among(claims)
     else:
         without_vote = [disk.node_id for disk in findings if not disk.votes]
-    for node_id, record in missed_starts(records, incarnations).items():
+    missed = missed_starts(records, incarnations)
+    for node_id, incarnation in incarnations.items():
         # A disk without a vote has no promises to keep.
-        if node_id not in without_vote:
-            reason = _outdated_reason(record, incarnations[node_id])
+        record = None if node_id in without_vote else missed.get(node_id)
+        if keeps_records:
+            keep_record(root, node_id, record)
+        if record:
+            reason = _outdated_reason(record, incarnation)
             findings[members.index(node_id)] = Finding(node_id, Health.OUTDATED, reason, identity)
     spares = spares_among(members, claims)
     return Survey(identity, tuple(findings), permission_denied=tuple(denied), spares=spares)

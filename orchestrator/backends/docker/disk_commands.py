@@ -75,7 +75,7 @@ def membership_by_disks(
 
 
 def survey_volumes(api: docker.APIClient, layout: Layout, image: str) -> Survey:
-    """Report the health of all disks, without changing them.
+    """Report the health of all disks, without changing their state.
 
     If the image is missing or has no ``survey`` command, every disk is reported as unreadable.
 

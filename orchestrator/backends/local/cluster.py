@@ -143,7 +143,7 @@ class LocalCluster:
 
     def survey_disks(self) -> Membership:
         """Return the membership that the directories show now."""
-        return self._membership_of(survey(*self.disks, protocol=self._protocol))
+        return self._membership_of(survey(*self.disks, protocol=self._protocol, keeps_records=True))
 
     def endpoints(self, node: str) -> base.Endpoints:
         """Return a node's addresses."""

@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from node.__main__ import main
-from node.state.formatting import make_ready, owned
+from node.state.formatting import DiskLost, make_ready, owned
 from node.state.inspection import Health, survey
 from node.state.multi.disk_swap import new_disk
 from node.state.outdated import OutdatedDisk, allow_outdated, check_not_outdated
@@ -111,6 +111,28 @@ def test_records_of_an_earlier_cluster_do_not_count(disks):
 @pytest.mark.parametrize("content", [b"", b"99", b"\0" * 8, b"9" * 5000 + b" 1\n"])
 def test_damaged_record_is_ignored(disks, content):
     (disks.root / "n1" / "started-n2").write_bytes(content)
+    assert disks.outdated() == []
+
+
+def test_refused_disks_stay_outdated_after_the_only_witness_is_lost(disks, backup):
+    latest = disks.back_up("latest")
+    disks.restore(backup, "n1", "n2")
+    for _ in range(3):
+        with pytest.raises(DiskLost):
+            make_ready(*disks.arguments, protocol=disks.protocol)
+        shutil.rmtree(disks.root / "n3", ignore_errors=True)
+    assert disks.outdated() == [1, 2]
+    shutil.copytree(latest / "n1", disks.root / "n1", dirs_exist_ok=True)
+    assert allow_outdated(*disks.arguments, protocol=disks.protocol) == [2]
+    assert make_ready(*disks.arguments, protocol=disks.protocol).having(Health.SOUND) == [1, 2]
+
+
+def test_refused_disk_is_valid_for_good_once_the_others_are_restored_too(disks, backup):
+    disks.restore(backup, "n2")
+    assert make_ready(*disks.arguments, protocol=disks.protocol).having(Health.OUTDATED) == [2]
+    disks.restore(backup, "n1", "n3")
+    assert not make_ready(*disks.arguments, protocol=disks.protocol).out
+    disks.start("n1", "n3", running=("n1", "n3"))
     assert disks.outdated() == []
 
 
