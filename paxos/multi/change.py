@@ -4,12 +4,12 @@
 2. Refuse a change that makes no sense for these members.
 3. Ask the peers whether they can vote (a *roll call*, see ``voter_check``), and refuse a change that
    would leave too few live voters.
-4. Send the change. It names the epoch, so it has no effect if another change came first.
+4. Send the change. It names the epoch, so it has no effect if that epoch has ended first.
 5. Start again at step 1, which ends with ``ok`` if the change has been applied. That probe was chosen
    in the new epoch, so a majority of the new voters has stored the change. Only then can the cluster
    do without a removed node.
 
-``paxos/multi_protocol/membership.py`` explains why a change is safe.
+``paxos/multi_protocol/configuration.py`` explains why a change is safe.
 """
 
 from collections.abc import Awaitable, Callable, Iterable

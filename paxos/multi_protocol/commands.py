@@ -38,7 +38,7 @@ WITHOUT_KEY: Final = frozenset(
 )
 """The commands whose ``key`` is empty."""
 CHANGES: Final = frozenset({"invite", "retire"})
-"""The commands that change the members; see ``membership``."""
+"""The commands that change the members; see ``configuration``."""
 COMPARED: Final = ("value", "created", "modified", "version")
 """The fields of an :class:`Entry` that ``cas`` can compare."""
 

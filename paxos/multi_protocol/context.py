@@ -97,6 +97,11 @@ class Context:
         self.timers.add(timer)
         self.effects.append(SetTimer(timer, least_ms, most_ms))
 
+    def take_effects(self) -> list[Effect]:
+        """Return the effects of the current step, and begin the next step with none."""
+        effects, self.effects = self.effects, []
+        return effects
+
     def batches(self, commands: Iterable[Command]) -> Iterator[tuple[Command, ...]]:
         """Split commands into groups that each fit in one slot."""
         max_count = self.settings.batch_command_count

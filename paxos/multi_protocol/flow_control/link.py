@@ -8,8 +8,8 @@ A node counts the bytes that it sends to a peer. A ``Ping`` carries that count, 
 the peer's ``Pong`` confirms it: on a link that keeps the order, everything before the Ping has
 arrived or is lost. A network that reorders messages merely causes some needless retransmissions.
 
-An *item* names what a message carries: a slot's number, a command's name, or a word such as
-``"snapshot"``. The link remembers two kinds of item, and an item can be of both kinds at once:
+An *item* names what a message carries (see ``items``). The link remembers two kinds of item, and an
+item can be of both kinds at once:
 
 - *in flight*: it was sent, and its first transmission is not confirmed yet. ``try_send`` allows a
   retransmission only if it is small.
@@ -18,10 +18,10 @@ An *item* names what a message carries: a slot's number, a command's name, or a 
 An item that is not in flight may be sent unless the link is full.
 """
 
-from collections.abc import Hashable
 from dataclasses import dataclass, field
 from typing import Final
 
+from paxos.multi_protocol.flow_control.items import Item
 from paxos.multi_protocol.limits import Limits
 from paxos.multi_protocol.messages import Entries, Message, payload_bytes
 
@@ -59,8 +59,8 @@ class Link:
     sent_offset: int = 0
     confirmed_offset: int = 0
     pinged_offset: int = 0
-    end_offsets: dict[Hashable, int] = field(default_factory=dict)
-    withheld: dict[Hashable, None] = field(default_factory=dict)
+    end_offsets: dict[Item, int] = field(default_factory=dict)
+    withheld: dict[Item, None] = field(default_factory=dict)
     repeated_bytes: int = 0
     wants_ping: bool = False
     may_repeat_ping: bool = False
@@ -78,13 +78,13 @@ class Link:
         """The bytes that were sent and are not confirmed yet."""
         return self.sent_offset - self.confirmed_offset
 
-    def is_in_flight(self, item: Hashable) -> bool:
+    def is_in_flight(self, item: Item) -> bool:
         """Return whether an item was sent, and its first transmission is not confirmed yet."""
         return item in self.end_offsets
 
     # --- sending ----------------------------------------------------------------------
 
-    def try_send(self, item: Hashable, size_bytes: int, *, withheld_as: Hashable) -> bool:
+    def try_send(self, item: Item, size_bytes: int, *, withheld_as: Item) -> bool:
         """Return whether an item may be sent now. Count it as in flight, or else as withheld.
 
         ``withheld_as`` is the item to remember if the message must wait. Several messages can share
@@ -117,7 +117,7 @@ class Link:
         self.pinged_offset = self.sent_offset
         self.on_entries_sent(entries)
 
-    def withhold(self, item: Hashable) -> None:
+    def withhold(self, item: Item) -> None:
         """Remember an item until the next Pong, and ask for that Pong."""
         self.request_ping()
         self.withheld[item] = None
@@ -125,7 +125,7 @@ class Link:
             # Forgetting an item is like losing its message, which the roles repeat.
             del self.withheld[next(iter(self.withheld))]
 
-    def take_withheld(self) -> dict[Hashable, None]:
+    def take_withheld(self) -> dict[Item, None]:
         """Return the withheld items, and forget them."""
         withheld, self.withheld = self.withheld, {}
         return withheld

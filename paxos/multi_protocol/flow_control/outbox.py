@@ -33,8 +33,9 @@ from paxos.multi_protocol.effects import (
     TimerFired,
 )
 from paxos.multi_protocol.election import Phase
+from paxos.multi_protocol.flow_control.items import MessageKind, PromisePart
 from paxos.multi_protocol.flow_control.link import Link, message_bytes
-from paxos.multi_protocol.flow_control.peer_progress import CATCH_UP, PeerProgress
+from paxos.multi_protocol.flow_control.peer_progress import PeerProgress
 from paxos.multi_protocol.flow_control.poll import CatchUpPoll
 from paxos.multi_protocol.flow_control.source import CatchUpSource
 from paxos.multi_protocol.leader import Leader
@@ -175,7 +176,7 @@ class Outbox:
         candidate repeats its Prepare. So is a command relayed for another node, which repeats it.
         """
         withheld = self.peers[peer].link.take_withheld()
-        if CATCH_UP in withheld:
+        if MessageKind.CATCH_UP in withheld:
             self.learner.catch_up(peer, peer_applied)
         for accept in self.leader.unanswered_accepts(peer):
             if accept.slot in withheld:
@@ -191,14 +192,13 @@ class Outbox:
 
         ``step_input`` is the input that caused the effects, if there was one.
         """
-        context = self.context
         is_resend = type(step_input) is TimerFired and step_input.timer is Timer.RESEND
-        effects, context.effects = context.effects, []
+        leaving: list[Effect] = []
         # For each peer that the roles have a message for: whether its back-off lets any leave.
         may_send: dict[NodeId, bool] = {}
-        for effect in effects:
+        for effect in self.context.take_effects():
             if type(effect) is not Send or effect.to not in self.peers:
-                context.effects.append(effect)
+                leaving.append(effect)
                 if type(effect) is SetTimer:
                     self._on_timer_set(effect)
                 continue
@@ -206,15 +206,15 @@ class Outbox:
             if peer not in may_send:
                 may_send[peer] = not is_resend or self.peers[peer].try_resend()
             if may_send[peer] and (message := self._allowed_part(peer, effect.message, step_input)):
-                context.effects.append(effect if message is effect.message else Send(peer, message))
+                leaving.append(effect if message is effect.message else Send(peer, message))
         for peer, progress in self.peers.items():
             if peer in may_send and progress.link.end_step():
-                context.send(peer, progress.ping())
+                leaving.append(Send(peer, progress.ping()))
             is_catching_up = peer in self.poll.targets or peer == self.source.peer
-            if is_catching_up or progress.snapshot_back_off.delay_ms:
-                self._keep_resend_timer_running()
-        effects, context.effects = context.effects, []
-        return effects
+            needs_clock = is_catching_up or progress.snapshot_back_off.delay_ms
+            if needs_clock and Timer.RESEND not in self.context.timers:
+                leaving.append(self._start_resend_timer())
+        return leaving
 
     def _allowed_part(
         self, peer: NodeId, message: Message, step_input: Input | None
@@ -238,8 +238,9 @@ class Outbox:
                     return replace(message, commands=allowed) if allowed else None
                 passes = True
             case Promise(slot):
-                item = "promise", slot
-                passes = link.try_send(item, message_bytes(message), withheld_as="promise")
+                passes = link.try_send(
+                    PromisePart(slot), message_bytes(message), withheld_as=MessageKind.PROMISE
+                )
                 # A candidate that hears nothing keeps asking for the first part.
                 if progress.continues_promise(message):
                     self.has_long_report = message.last is not None
@@ -270,9 +271,9 @@ class Outbox:
         elif effect.timer is Timer.RESEND:
             self._resend_delay_ms = effect.least_ms
 
-    def _keep_resend_timer_running(self) -> None:
+    def _start_resend_timer(self) -> SetTimer:
         """Start the timer even at a follower, because the core has no other clock for its delays."""
-        if Timer.RESEND not in self.context.timers:
-            interval_ms = self.context.settings.resend_interval_ms
-            self.context.set_timer(Timer.RESEND, interval_ms, interval_ms)
-            self._resend_delay_ms = interval_ms
+        interval_ms = self.context.settings.resend_interval_ms
+        self.context.timers.add(Timer.RESEND)
+        self._resend_delay_ms = interval_ms
+        return SetTimer(Timer.RESEND, interval_ms, interval_ms)

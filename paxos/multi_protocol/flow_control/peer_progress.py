@@ -39,15 +39,12 @@ from enum import Enum, auto
 from typing import Final
 
 from paxos.multi_protocol.flow_control.back_off import ResendBackOff, SnapshotBackOff
+from paxos.multi_protocol.flow_control.items import MessageKind
 from paxos.multi_protocol.flow_control.link import Link, message_bytes
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.messages import Entries, Message, Ping, Pong, Promise, Snapshot
 from paxos.protocol import Ballot, NodeId
 
-CATCH_UP: Final = "catch-up"
-"""The item that stands for any withheld ``Entries`` or ``Snapshot``."""
-_SNAPSHOT: Final = "snapshot"
-"""The item that stands for a snapshot in flight."""
 _LARGE_CATCH_UP_BYTES: Final = 4096
 """A peer that lacks at most this much simply gets a reply to each request, without an offer.
 
@@ -160,7 +157,7 @@ class PeerProgress:
         """Handle a Pong's answer to the offer, and stop a transfer if the peer has another source."""
         self.has_other_source = source not in (None, self.learner.context.node_id)
         if self.has_other_source and self.state is State.TRANSFER:
-            self.link.withhold(CATCH_UP)
+            self.link.withhold(MessageKind.CATCH_UP)
         if self.has_other_source or self.state is State.STAND_BY:
             self._become_replicate()
         if self.state is not State.TRANSFER:
@@ -171,7 +168,8 @@ class PeerProgress:
         """Go back after a loss. Otherwise enlarge the window, once the first message has arrived."""
         link = self.link
         has_all = peer_applied >= self.sent_slot
-        is_next_in_flight = link.is_in_flight(_SNAPSHOT) or link.is_in_flight(peer_applied + 1)
+        is_snapshot_in_flight = link.is_in_flight(MessageKind.SNAPSHOT)
+        is_next_in_flight = is_snapshot_in_flight or link.is_in_flight(peer_applied + 1)
         has_first_message_arrived = has_all or self.transfer_window_bytes > 0
         if not has_all and not is_next_in_flight:
             # A message was lost, so the peer cannot use the later ones either.
@@ -225,7 +223,7 @@ class PeerProgress:
                 self._offer(message_bytes(entries))
                 return None
         size_bytes = message_bytes(entries)
-        if not link.try_send(first, size_bytes, withheld_as=CATCH_UP):
+        if not link.try_send(first, size_bytes, withheld_as=MessageKind.CATCH_UP):
             return None
         link.on_entries_sent(entries)
         if is_large and entries.more:
@@ -244,7 +242,7 @@ class PeerProgress:
     def _needs_offer(self, _entries: Entries, *, is_source: bool) -> bool:
         """Return whether large values must be offered first.
 
-        The simulator overrides this in ``releases/v0_8.py``, to replay the recipes of that release.
+        The simulator overrides this in ``old_elections/v0_8.py``, to replay the recipes of that release.
         """
         return not is_source
 
@@ -254,14 +252,14 @@ class PeerProgress:
         size_bytes = message_bytes(snapshot)
         is_large = size_bytes + self.learner.bytes_since_checkpoint > _LARGE_CATCH_UP_BYTES
         if self.state is State.TRANSFER:
-            link.withhold(CATCH_UP)
+            link.withhold(MessageKind.CATCH_UP)
             return False
         if is_large and not is_source:
             self._offer(size_bytes)
             return False
         if self.snapshot_back_off.delay_ms:
             return False  # The snapshot is dropped. The peer keeps asking, as after any loss.
-        if not link.try_send(_SNAPSHOT, size_bytes, withheld_as=CATCH_UP):
+        if not link.try_send(MessageKind.SNAPSHOT, size_bytes, withheld_as=MessageKind.CATCH_UP):
             return False
         if size_bytes > link.limits.small_bytes:
             interval_ms = self.learner.context.settings.resend_interval_ms
@@ -273,7 +271,7 @@ class PeerProgress:
 
     def _offer(self, size_bytes: int) -> None:
         """Withhold a large message, and offer it in the next Ping."""
-        self.link.withhold(CATCH_UP)
+        self.link.withhold(MessageKind.CATCH_UP)
         if self.has_other_source:
             self._become_stand_by()
         elif not self.offered_bytes:
