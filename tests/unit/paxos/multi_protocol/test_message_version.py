@@ -50,6 +50,8 @@ VOCABULARIES[4] = VOCABULARIES[3] | {
 VOCABULARIES[5] = VOCABULARIES[4] | {"ops": f"{VOCABULARIES[4]['ops']} invite retire"}
 # Releases 1.0.0 and 1.1.0 accept version 4, and 1.1.0 also version 5.
 VOCABULARIES[6] = VOCABULARIES[5] | {"ops": f"{VOCABULARIES[5]['ops']} voters"}
+# The messages are the same, but a leader of 2.0.0 can propose beyond the end of its epoch.
+VOCABULARIES[7] = VOCABULARIES[6]
 
 FIRST_MESSAGES = {
     1: b'0d8adc6c[1,"5296451d9379a821",2,1,{"type":"Have","slot":0,"lacks":true}]',

@@ -8,7 +8,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 
 from paxos.multi_protocol.commands import decode_batch
-from paxos.multi_protocol.limits import LIMITS
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
 from paxos.protocol import AcceptorRecord
 from tests.support.multi.node_simulation.checker import Checker
@@ -33,8 +33,9 @@ class MembershipChecker(Checker):
             then stored the change that started this epoch.
     """
 
-    def __init__(self, founder_count):
+    def __init__(self, founder_count, epoch_slot_count=EPOCH_SLOT_COUNT):
         super().__init__()
+        self.epoch_slot_count = epoch_slot_count
         self.founders = range(1, founder_count + 1)
         self.epochs = [dict.fromkeys(self.founders, ORIGINAL_DISK)]
         self.invited, self.removed, self.changes = set(), set(), []
@@ -55,19 +56,22 @@ class MembershipChecker(Checker):
     def members(self):
         return sorted({*self.voters, *self.invited})
 
+    def epoch_of(self, slot):
+        return slot // self.epoch_slot_count
+
     def is_majority(self, disks, epoch):
         """Return whether these pairs of a node and a disk include most of an epoch's voting disks."""
         voters = self.epochs[epoch] if epoch <= self.epoch else {}
         return 2 * len(voters.items() & disks) > len(voters)
 
     def on_promise(self, context, request):
-        self._promises[LIMITS.epoch_of(request.slot), request.ballot].add(
+        self._promises[self.epoch_of(request.slot), request.ballot].add(
             (context.node_id, context.disk)
         )
 
     def on_elected(self, slot, ballot):
-        disks = self._promises[LIMITS.epoch_of(slot), ballot]
-        is_quorum = self.is_majority(disks, LIMITS.epoch_of(slot))
+        disks = self._promises[self.epoch_of(slot), ballot]
+        is_quorum = self.is_majority(disks, self.epoch_of(slot))
         self.require(is_quorum, "a majority of the voters promised", ballot, disks, self.epochs)
 
     def on_sync(self, host, records):
@@ -87,17 +91,27 @@ class MembershipChecker(Checker):
             self.chosen[slot] = value
             votes = self._votes[slot, value]
             is_chosen = any(
-                self.is_majority(disks, LIMITS.epoch_of(slot)) for disks in votes.values()
+                self.is_majority(disks, self.epoch_of(slot)) for disks in votes.values()
             )
             self.require(is_chosen, "a majority of the voters accepted", slot, votes, self.epochs)
-            self.require(
-                LIMITS.epoch_of(slot) == self.epoch, "no slot follows its epoch's end", slot
-            )
+            self.require(self.epoch_of(slot) == self.epoch, "no slot follows its epoch's end", slot)
             self.is_epoch_in_use = True
             for command in decode_batch(value):
                 if command.op in {"invite", "admit", "retire"}:
                     self._on_change(command, hosts)
+            if self.epoch_of(slot + 1) > self.epoch_of(slot):
+                self._on_last_slot(slot)
         self.require(self.chosen[slot] == value, "each slot has one value", slot)
+
+    def _on_last_slot(self, slot):
+        if self.epoch > self.epoch_of(slot):
+            self.seen["change in an epoch's last slot"] += 1
+            return
+        self.seen["full epoch"] += 1
+        self.seen["full epoch during a change"] += any(not call.status for call in self.changes)
+        self.seen["full epoch during an invitation"] += bool(self.invited)
+        self.epochs.append(self.voters)
+        self.is_epoch_in_use = False
 
     def on_change_reply(self, call, reply):
         call.status, call.last_epoch = reply.status, self.epoch

@@ -3,14 +3,17 @@
 import asyncio
 import logging
 import random
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
 
 from paxos.multi import Disk
 from paxos.multi_protocol.acceptor import Acceptor
+from paxos.multi_protocol.context import Context
 from paxos.multi_protocol.leader import Leader
 from paxos.multi_protocol.learner import Learner
+from paxos.multi_protocol.limits import LIMITS
 from tests.support.multi.node_simulation.checker import Call
 from tests.support.multi.node_simulation.disks import SyncThread
 from tests.support.multi.node_simulation.reconfiguration.checker import (
@@ -41,16 +44,21 @@ def simulate(scenario, seed, *, cluster_class=None, **options):
 class Cluster:
     host_class = Host
 
-    def __init__(self, seed, *, founder_count, longest_sync_s, checkpoint_slot_count):
+    def __init__(
+        self, seed, *, founder_count, longest_sync_s, checkpoint_slot_count, limits=LIMITS
+    ):
         self.rng, self.loop = random.Random(seed), asyncio.get_running_loop()
         self.longest_sync_s, self.checkpoint_slot_count = longest_sync_s, checkpoint_slot_count
-        self.checker, self.sockets = MembershipChecker(founder_count), Sockets(self.rng)
+        self.limits = limits
+        self.checker = MembershipChecker(founder_count, limits.epoch_slot_count)
+        self.sockets = Sockets(self.rng)
         self.hosts = {number: self.host_class(self, number) for number in self.checker.founders}
         self.power_cut_rate, self._tasks = 0, []
 
     def replace_environment(self, patch):
         tokens = random.Random(0)
         for name, replacement in {
+            "driver.Context": partial(Context, limits=self.limits),
             "node.Network": lossy_network,
             "node.Worker": lambda *_: SyncThread(HOST.get().on_sync),
             "network.tcp.connect": self.sockets.connect,

@@ -3,6 +3,7 @@
 import asyncio
 import random
 
+from paxos.multi_protocol.limits import LIMITS
 from tests.support.multi.node_simulation.reconfiguration.cluster import simulate
 from tests.support.multi.node_simulation.reconfiguration.host import Host
 
@@ -10,7 +11,7 @@ _STEP_COUNT = 16
 _MOST_MEMBER_COUNT = 5
 
 
-def run_seed(seed):
+def run_seed(seed, limits=LIMITS):
     """Return the checker of a seed's run, or raise ``Violation``."""
     rng = random.Random(~seed)
     return simulate(
@@ -19,6 +20,7 @@ def run_seed(seed):
         founder_count=rng.choice([1, 2, 3, 3, 3, 3, 5]),
         longest_sync_s=rng.choice([0.002, 0.01, 0.05]),
         checkpoint_slot_count=rng.choice([3, 8, 50]),
+        limits=limits,
     ).checker
 
 
