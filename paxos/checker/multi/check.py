@@ -24,6 +24,7 @@ from paxos.checker.multi.log_facts import LogFacts
 from paxos.checker.multi.projection import Placed, Slot, project, slots_named
 from paxos.checker.multi.rules import client_rules, expiry_rule, store_rules, watch_rule
 from paxos.checker.multi.rules.client_rules import ClientRules
+from paxos.checker.multi.rules.epoch_rules import EpochRules
 from paxos.checker.multi.rules.expiry_rule import ExpiryRule
 from paxos.checker.multi.rules.history_rule import REAL_TIME, RETRIES, HistoryRule
 from paxos.checker.multi.rules.node_rules import NodeRules
@@ -192,13 +193,17 @@ class _Check:
         self._start = start
         self._earlier = list(enumerate(start.events, -len(start.events)))
         self._begins = first_positions(log) | dict(start.begins)
-        self._log_facts = LogFacts(self._begins, has_past=start.has_past)
+        self._log_facts = LogFacts(self._begins, _limits(start, order), has_past=start.has_past)
+        epochs = self._log_facts.epochs
         self._tally = Tally(log, order, gaps, self._earlier)
-        self._voters = Voters(self._tally, gaps.members, start)
+        self._voters = Voters(self._tally, gaps.members, start, epochs)
         self._slot_context = SlotContext(log, self._tally, gaps, self._log_facts, self._voters)
-        self._calls = CallLog()
-        self._store = StoreRules(self._tally, self._log_facts, self._calls, start, self._voters)
-        self._nodes = NodeRules(self._tally, self._log_facts, start.carried)
+        self._calls = CallLog(epochs)
+        self._epoch_rules = EpochRules(self._tally, epochs)
+        self._store = StoreRules(
+            self._tally, self._log_facts, self._calls, start, self._voters, self._epoch_rules
+        )
+        self._nodes = NodeRules(self._tally, self._log_facts, start.carried, self._epoch_rules)
         self._recovery = RecoveryRules(self._tally, self._log_facts, start)
         shared = self._tally, self._nodes, self._store, start.carried
         self._expiries = ExpiryRule(*shared)
@@ -340,8 +345,13 @@ class _Check:
             self._tally.add_uncertainty(reason, *ALL_RULES)
         return shards
 
-    def _check_shard(self, numbers: range, events: list[Placed]) -> list[tuple[int, list[Placed]]]:
-        """Apply the single-decree rules to a shard, and return each slot's events for the model."""
+    def _check_shard(
+        self, numbers: range, events: list[Placed]
+    ) -> Iterator[tuple[int, list[Placed]]]:
+        """Apply the single-decree rules to each slot of a shard, and yield its events for the model.
+
+        The model must run a slot before the next is checked, because it may determine the voters.
+        """
         mentioned_slots: set[int] = set()
         lowest = max(self._lowest_shared, self._start.first_slot)
         by_slot: defaultdict[int, list[Placed]] = defaultdict(list)
@@ -355,12 +365,15 @@ class _Check:
             if event["event"] in store_rules.EVENTS and event["slot"] in numbers:
                 by_slot[event["slot"]].append(placed)
         slots = project(events, filter(numbers.__contains__, mentioned_slots), self._log_facts)
-        for slot in slots:
-            slot.began_earlier |= slot.number < self._start.first_slot
-            self._check_slot(slot)
+        projected = {slot.number: slot for slot in slots}
+        for number in sorted(projected.keys() | by_slot.keys()):
+            if (slot := projected.get(number)) is not None:
+                slot.began_earlier |= number < self._start.first_slot
+                self._check_slot(slot)
+            if number in by_slot:
+                yield number, by_slot[number]
         if self._on_shard is not None:
             self._on_shard(slots, self._explained)
-        return sorted(by_slot.items())
 
     def _check_slot(self, slot: Slot) -> None:
         tally = self._tally
@@ -433,9 +446,12 @@ class _Check:
     def _next_start(self, handover: Handover, first: int, stores: Start) -> Start:
         """Add the events and the rules' state to what ``StoreRules.stores_before`` returned."""
         start = self._start
+        limits = self._log_facts.limits
         if not self._tally.is_complete:
             # The rules would take a missing event for proof that something did not happen.
-            return replace(stores, has_past=True, voters=self._voters.for_next_part())
+            return replace(
+                stores, has_past=True, voters=self._voters.for_next_part(), limits=limits
+            )
         events, has_all_writes = handover.events(self._merged(), first)
         ends = {
             node: (max(spans), spans[max(spans)].last)
@@ -453,6 +469,7 @@ class _Check:
             stores.changes,
             self._watches.carry(self._expiries.carry(self._nodes.carry(CarriedState()))),
             voters=self._voters.for_next_part(),
+            limits=limits,
         )
 
     def _all_uncertainties(self) -> list[Uncertainty]:
@@ -487,6 +504,15 @@ class _Check:
                 end = event_id_at(node, node_log.ends_at)
                 reason = f"the disk of {node}, which went down at {end} and did not restart"
                 yield Omission(("R6",), reason)
+
+
+def _limits(start: Start, order: Order) -> dict[str, int]:
+    """Return the lowered limits. They are needed first, because one is the length of an epoch."""
+    limits = dict(start.limits)
+    for event in chain(start.events, order.of_event("node_started")):
+        if event["event"] == "node_started":
+            limits.update(event.get("limits", {}))
+    return limits
 
 
 def _is_misplaced(event: Event) -> bool:

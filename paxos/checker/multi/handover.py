@@ -13,7 +13,7 @@ from typing import Final
 from paxos.checker.history import order_of
 from paxos.checker.multi.calls import Call, CallLog, name_of
 from paxos.checker.multi.commands import WRITES
-from paxos.checker.multi.kinds import OF_ONE_SLOT, PHASE_1, PHASE_2, WHOLE_DISK, epoch_of
+from paxos.checker.multi.kinds import OF_ONE_SLOT, PHASE_1, PHASE_2, WHOLE_DISK
 from paxos.checker.multi.log_facts import LogFacts, Process, process_of
 from paxos.checker.multi.projection import Placed, slots_named
 from paxos.events import Event, event_id_of
@@ -81,15 +81,15 @@ class Handover:
             self._checkpoints[node] = event["slot"]
             self._latest[event_type, self._disk(event)] = place
         elif event_type == "slot_opened":
-            ballot = _ballot_of(event)
+            ballot = self._ballot_of(event)
             self._last_slots[ballot] = max(event["slot"], self._last_slots.get(ballot, 0))
         elif event_type == "multi_prepare_sent":
-            self._ballots["own", self._disk(event)] = _ballot_of(event)
+            self._ballots["own", self._disk(event)] = self._ballot_of(event)
         elif event_type == "multi_prepare_received":
             # The record and the Promise that follow from it may be in the next part.
-            self._ballots["received", self._disk(event)] = _ballot_of(event)
+            self._ballots["received", self._disk(event)] = self._ballot_of(event)
         elif event_type == "multi_promise_sent":
-            self._ballots["promised", self._disk(event)] = _ballot_of(event)
+            self._ballots["promised", self._disk(event)] = self._ballot_of(event)
         elif event_type == "command_invoked":
             self._invoked[event["operation"]] = event_id_of(event)
         elif event_type == "command_completed":
@@ -177,12 +177,12 @@ class Handover:
                 or (event_type in OF_ONE_SLOT and event["slot"] >= first)
                 or (event_type in WHOLE_DISK and max([event["slot"], *slots_named(event)]) >= first)
                 or (place in self._promise_changes and event["promised"] in promised)
-                or (event_type in _ELECTION_EVENTS and _ballot_of(event) in ballots)
+                or (event_type in _ELECTION_EVENTS and self._ballot_of(event) in ballots)
                 or (event_type == "command_abandoned" and name_of(event) in unanswered)
                 or (event_type == "command_invoked" and event_id_of(event) in invoked)
             ):
                 yield place, event
 
-
-def _ballot_of(event: Event) -> _Ballot:
-    return epoch_of(event["slot"]), event.get("ballot") or f"{event['round']}.{event['node']}"
+    def _ballot_of(self, event: Event) -> _Ballot:
+        ballot = event.get("ballot") or f"{event['round']}.{event['node']}"
+        return self._facts.epochs.of(event["slot"]), ballot

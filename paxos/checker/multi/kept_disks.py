@@ -11,16 +11,21 @@ from typing import Any
 
 from paxos.checker.multi.commands import can_run
 from paxos.checker.multi.data import compact, sha256
-from paxos.checker.multi.kinds import epoch_of
 from paxos.checker.multi.model import Model
 from paxos.checker.multi.start import Start, StoreComparison
-from paxos.events.multi.slots import EPOCH_SLOT_COUNT
+from paxos.events.multi.epochs import Epochs
 
 
 class KeptDisks:
-    """The checkpoints and the chosen values that the disks of a cluster have shown."""
+    """The checkpoints and the chosen values that the disks of a cluster have shown.
 
-    def __init__(self, member_count: int) -> None:
+    Args:
+        limits: the cluster's lowered limits, as in ``node_started``.
+    """
+
+    def __init__(self, member_count: int, limits: Mapping[str, int] | None = None) -> None:
+        self._limits = dict(limits or {})
+        self._epochs = Epochs.from_limits(self._limits)
         self._member_count = member_count
         self._checkpoints = {0: ""}
         self._marked: dict[int, str] = {}
@@ -40,7 +45,7 @@ class KeptDisks:
         if checkpoint["slot"]:
             self._checkpoints.setdefault(checkpoint["slot"], compact(checkpoint["store"]))
             voters = tuple(checkpoint["store"].get("voters", ()))
-            self._lists[epoch_of(checkpoint["slot"])].add(voters)
+            self._lists[self._epochs.of(checkpoint["slot"])].add(voters)
         votes = {record["slot"]: record for record in stored["accepted"]}
         for slot, vote in votes.items():
             self._votes[node][slot] = vote["value"]
@@ -54,8 +59,8 @@ class KeptDisks:
         """Return the values that a disk marks as chosen, or that a majority of voters accepted."""
         chosen = dict(self._marked)
         for (slot, _, value), acceptors in sorted(self._acceptors.items()):
-            lists = self._lists[epoch := epoch_of(slot)]
-            if not lists and (store := self._store_after(epoch * EPOCH_SLOT_COUNT, chosen)):
+            lists = self._lists[epoch := self._epochs.of(slot)]
+            if not lists and (store := self._store_after(self._epochs.start_of(epoch), chosen)):
                 lists.add(tuple(Model.load(store).voters))
             # If the checkpoints of an epoch disagree, nothing shows which of them is right.
             if len(lists) == 1:
@@ -89,20 +94,23 @@ class KeptDisks:
                 memories[node] = StoreComparison(slot, checkpoint_slot, difference)
         del stores[0]
         chosen = {slot: sha256(value) for slot, value in sorted(values.items())}
-        return Start(stores, chosen=chosen, memories=memories)
+        return Start(stores, chosen=chosen, memories=memories, limits=self._limits)
 
     def _store_after(self, last: int, values: Mapping[int, str]) -> str | None:
         """Run the slots from the nearest checkpoint to ``last``; ``None`` if one is unknown."""
         slot = max(saved for saved in self._checkpoints if saved <= last)
-        model = Model.load(self._checkpoints[slot])
-        while slot < last and slot + 1 in values:
-            commands = json.loads(values[slot + 1])
-            if not all(map(can_run, commands)):
-                return None
-            for command in commands:
-                model.run(command)
-            # A slot that admits a disk or names the voters is the last of its epoch.
-            slot = max(slot + 1, model.epoch * EPOCH_SLOT_COUNT)
+        model = Model.load(self._checkpoints[slot], self._limits)
+        while slot < last:
+            if self._epochs.is_last(slot):
+                model.epoch = self._epochs.of(slot + 1)
+            else:
+                commands = json.loads(values.get(slot + 1, "null"))
+                if commands is None or not all(map(can_run, commands)):
+                    return None
+                for command in commands:
+                    model.run(command)
+            # A slot that admits a disk or names the voters ends its epoch early.
+            slot = max(slot + 1, self._epochs.start_of(model.epoch))
         return model.dump() if slot == last else None
 
 

@@ -1,11 +1,13 @@
 """The facts about a whole Multi-Paxos log that the projection of any slot needs."""
 
+from collections.abc import Mapping
 from functools import cached_property
 
 from paxos.checker.history import order_of
-from paxos.checker.multi.kinds import NO_PROMISE, ORIGINAL_DISK, epoch_of
+from paxos.checker.multi.kinds import NO_PROMISE, ORIGINAL_DISK
 from paxos.checker.order.keys import Key, key_at, parse_event_id
 from paxos.events import Event
+from paxos.events.multi.epochs import Epochs
 
 Process = tuple[str, int]
 """A node and one of its incarnations."""
@@ -21,22 +23,29 @@ class LogFacts:
 
     Args:
         begins: the incarnation and ``seq`` of each node's first event in the log.
+        limits: the limits that the fuzzer has lowered for this cluster.
         has_past: whether the cluster is known to have had a history before the log.
 
     Attributes:
         starts: the ``node_started`` of each process.
-        limits: the limits that the fuzzer has lowered for this cluster.
         joined_late: the processes that were already running when the log began.
         has_past: whether a node may have voted or served clients before the log began.
         begun: (epoch, ballot) for each ballot whose phase 1 began in this log.
         proposing: (epoch, ballot) for each ballot that was used in phase 2.
     """
 
-    def __init__(self, begins: dict[str, tuple[int, int]], *, has_past: bool = False) -> None:
+    def __init__(
+        self,
+        begins: dict[str, tuple[int, int]],
+        limits: Mapping[str, int],
+        *,
+        has_past: bool = False,
+    ) -> None:
         self._begins: dict[str, Key] = {node: key_at(*begin) for node, begin in begins.items()}
         self._first_processes = {(node, begin[0]) for node, begin in begins.items()}
         self.starts: dict[Process, Event] = {}
-        self.limits: dict[str, int] = {}
+        self.limits = limits
+        self.epochs = Epochs.from_limits(limits)
         self.joined_late = {(node, begin[0]) for node, begin in begins.items() if begin[1] > 1}
         self.has_past = has_past or bool(self.joined_late)
         self.begun: set[tuple[int, str]] = set()
@@ -51,10 +60,10 @@ class LogFacts:
         """Take the next event of the merged log, or one that an earlier part passed on."""
         match event["event"]:
             case "multi_accept_sent" | "multi_accept_received":
-                self.proposing.add((epoch_of(event["slot"]), event["ballot"]))
+                self.proposing.add((self.epochs.of(event["slot"]), event["ballot"]))
                 self._reach(event["slot"], event["ballot"])
             case "multi_persisted" | "multi_accepted_sent":
-                self._votes[process_of(event), epoch_of(event["slot"])] = None
+                self._votes[process_of(event), self.epochs.of(event["slot"])] = None
             case "multi_prepare_sent" | "multi_prepare_received":
                 self._reach(event["slot"], event["ballot"], last=0)
             case "multi_promise_sent" | "multi_promise_received":
@@ -62,24 +71,23 @@ class LogFacts:
                 for pair in event["accepted"]:
                     self._reach(pair["slot"], pair["ballot"])
                 if "to" in event:
-                    self._votes[process_of(event), epoch_of(event["slot"])] = None
+                    self._votes[process_of(event), self.epochs.of(event["slot"])] = None
             case "multi_round_persisted":
-                self.begun.add((epoch_of(event["slot"]), f"{event['round']}.{event['node']}"))
+                self.begun.add((self.epochs.of(event["slot"]), f"{event['round']}.{event['node']}"))
             case "node_started":
                 self._add_start(event)
             case "multi_recovered":
                 self._add_recovery(event, is_earlier=is_earlier)
             case "epoch_started" if isinstance(event["disks"], dict):
-                self._admitted.setdefault(epoch_of(event["slot"]), event["disks"])
+                self._admitted.setdefault(self.epochs.of(event["slot"]), event["disks"])
 
     def _reach(self, slot: int, ballot: str, last: int | None = None) -> None:
-        key = epoch_of(slot), ballot
+        key = self.epochs.of(slot), ballot
         self._last_slots[key] = max(self._last_slots.get(key, 0), slot if last is None else last)
 
     def _add_start(self, event: Event) -> None:
         process = process_of(event)
         self.starts[process] = event
-        self.limits.update(event.get("limits", {}))
         # A new disk is blank, but the node may have voted with the disk that it replaces.
         if process in self._first_processes and self._named_disk(process) != ORIGINAL_DISK:
             self.has_past = True
@@ -93,7 +101,7 @@ class LogFacts:
         self._disks_read.add(disk)
         for pair in event["accepted"]:
             self._reach(pair["slot"], pair["ballot"])
-            self._votes[process_of(event), epoch_of(pair["slot"])] = None
+            self._votes[process_of(event), self.epochs.of(pair["slot"])] = None
 
     @cached_property
     def last_slots(self) -> dict[tuple[int, str], int]:

@@ -81,8 +81,9 @@ class Model:
         limits: the limits that the fuzzer has lowered, as in ``node_started``.
 
     Attributes:
-        epoch: how many ``admit`` and ``voters`` commands have taken effect.
-        voters: the nodes that the last such ``voters`` command named; none before the first.
+        epoch: how many epochs have ended. An ``admit`` or ``voters`` that takes effect ends one.
+            The model knows no slots, so its user advances this after an epoch's last slot.
+        voters: the nodes that the last effective ``voters`` command named; none before the first.
         disks: the admitted disk of each node that has one.
         entries: each key's value, version, revisions of creation and last change, and any lease.
         changes: what the latest revision changed, if this model made it.

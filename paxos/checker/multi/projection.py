@@ -13,10 +13,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from paxos.checker.history import order_of
-from paxos.checker.multi.kinds import NO_PROMISE, PHASE_1, PHASE_2, WHOLE_DISK, epoch_of
+from paxos.checker.multi.kinds import NO_PROMISE, PHASE_1, PHASE_2, WHOLE_DISK
 from paxos.checker.multi.log_facts import LogFacts, Process, process_of
 from paxos.events import Event
-from paxos.events.multi.slots import EPOCH_SLOT_COUNT
 
 Placed = tuple[int, Event]
 """An event's index in the merged log, and the event."""
@@ -172,10 +171,11 @@ class _Projection:
         isolated node starts many elections.
         """
         first = event["slot"]
-        epoch = epoch_of(event["slot"])
+        epochs = self._log_facts.epochs
+        epoch = epochs.of(first)
         ballot = epoch, event["ballot"]
         last: int = max(first, self._log_facts.last_slots[ballot], *reported)
-        last = min(last, event.get("last", last), (epoch + 1) * EPOCH_SLOT_COUNT - 1)
+        last = min(last, event.get("last", last), epochs.start_of(epoch + 1) - 1)
         numbers = self._numbers[
             bisect_left(self._numbers, first) : bisect_right(self._numbers, last)
         ]

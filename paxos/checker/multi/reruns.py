@@ -15,6 +15,7 @@ from paxos.checker.multi.data import compact, sha256
 from paxos.checker.multi.labels import lease_text, quoted_key
 from paxos.checker.multi.model import Model
 from paxos.events import Event
+from paxos.events.multi.epochs import Epochs
 
 _TRIED_COUNT: Final = 4
 """How many of the latest repeats are tried one by one. All are also tried together."""
@@ -39,6 +40,7 @@ class RecentSlots:
 
     def __init__(self, slot: int, store: str, limits: Mapping[str, int]) -> None:
         self._limits = limits
+        self._epochs = Epochs.from_limits(limits)
         self._stores = [(slot, store)]
         self._batches: list[Event] = []
         self.repeats: list[Repeat] = []
@@ -55,10 +57,13 @@ class RecentSlots:
             self._batches = [batch for batch in self._batches if batch["slot"] > first]
             self.repeats = [repeat for repeat in self.repeats if repeat.opened["slot"] > first]
 
-    def find(self, explains: Callable[[Model, list[Event]], bool]) -> tuple[Repeat, Model] | None:
+    def find(
+        self, slot: int, explains: Callable[[Model, list[Event]], bool]
+    ) -> tuple[Repeat, Model] | None:
         """Return the first repeat that a node ran, and the store that resulted, or ``None``.
 
         Args:
+            slot: the slot whose store or results the node showed.
             explains: takes a store and the results of the last slot, and returns whether they are
                 what the node showed.
         """
@@ -68,11 +73,13 @@ class RecentSlots:
             model = Model.load(self._stores[0][1], self._limits)
             results = []
             for opened in self._batches:
+                model.epoch = self._epochs.of(opened["slot"])
                 results = [
                     {"session": command["session"], "number": command["number"]}
                     | (model.write(command) if id(command) in again else model.run(command))
                     for command in opened["commands"]
                 ]
+            model.epoch = self._epochs.of(slot)
             if explains(model, results):
                 return repeats[0], model
         return None

@@ -10,7 +10,6 @@ from paxos.checker.facts import FactSink
 from paxos.checker.gaps import Gaps
 from paxos.checker.history import Durable, History, InstanceHistory, value_key
 from paxos.checker.log import Log
-from paxos.checker.multi.kinds import epoch_of
 from paxos.checker.multi.labels import with_batch_labels
 from paxos.checker.multi.log_facts import LogFacts
 from paxos.checker.multi.projection import Slot
@@ -90,7 +89,7 @@ class SlotHistory(History):
         self._context = context
         self._slot = slot
         self._is_partial = is_partial
-        self._epoch = epoch_of(slot.number)
+        self._epoch = context.log_facts.epochs.of(slot.number)
         self.other_implementations = frozenset()
         self.logs_requests = True
         self.internal_senders = set()
@@ -194,7 +193,7 @@ def _has_no_source(learned: Event) -> bool:
 
 def has_earlier_ballot(slot: Slot, log_facts: LogFacts) -> bool:
     """Return whether a value was proposed at a ballot whose phase 1 began before the log."""
-    epoch = epoch_of(slot.number)
+    epoch = log_facts.epochs.of(slot.number)
     return log_facts.has_past and any((epoch, b) not in log_facts.begun for b in slot.proposed)
 
 

@@ -58,6 +58,7 @@ class Start:
         memories: by node, the comparison with the kept disks, unless an earlier part reported it.
         voters: by epoch, the voters that the earlier parts derived, if there has been a spare.
             An empty list means that the slot which named them was disputed.
+        limits: the limits that the fuzzer has lowered, as in ``node_started``.
     """
 
     stores: Mapping[int, str] = field(default_factory=dict)
@@ -72,6 +73,7 @@ class Start:
     chosen: Mapping[int, str] = field(default_factory=dict)
     memories: Mapping[str, StoreComparison] = field(default_factory=dict)
     voters: Mapping[int, Sequence[str]] = field(default_factory=dict)
+    limits: Mapping[str, int] = field(default_factory=dict)
 
     def leads_to(self, log: Log) -> bool:
         """Return whether each node's log continues exactly where the earlier parts ended."""
@@ -152,6 +154,19 @@ def _parsed(data: Any) -> Start:
     first = int(data["first_slot"])
     # Releases up to 1.1.0 did not write this.
     voters = {int(epoch): list(map(str, nodes)) for epoch, nodes in data.get("voters", {}).items()}
+    # Releases up to 2.0.0 did not write this.
+    limits = dict(data.get("limits", {}))
     return Start(
-        stores, ends, begins, events, first, *flags, changes, carried, chosen, memories, voters
+        stores,
+        ends,
+        begins,
+        events,
+        first,
+        *flags,
+        changes,
+        carried,
+        chosen,
+        memories,
+        voters,
+        limits,
     )

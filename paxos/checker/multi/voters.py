@@ -10,12 +10,12 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from paxos.checker.multi.commands import can_run
-from paxos.checker.multi.kinds import epoch_of
 from paxos.checker.multi.model import Model
 from paxos.checker.multi.projection import Placed
 from paxos.checker.multi.start import Start
 from paxos.checker.multi.tally import Tally
 from paxos.events import Event, event_id_of, show
+from paxos.events.multi.epochs import Epochs
 from paxos.events.multi.slots import slot_name
 
 MAX_EPOCH_COUNT: Final = 100
@@ -31,7 +31,8 @@ class Voters:
         disputed: the slots in which a node learned a value that may not be chosen.
     """
 
-    def __init__(self, tally: Tally, members: Nodes, start: Start) -> None:
+    def __init__(self, tally: Tally, members: Nodes, start: Start, epochs: Epochs) -> None:
+        self._epochs = epochs
         self._tally = tally
         self._members = members
         self.disputed: set[int] = set()
@@ -44,8 +45,11 @@ class Voters:
         )
         self._unchanged_until = 0
         stored: defaultdict[int, set[Nodes]] = defaultdict(set)
-        for model in map(Model.load, start.stores.values()):
+        for slot, store in start.stores.items():
+            model = Model.load(store)
             stored[model.epoch].add(self._listed(model.voters))
+            if epochs.is_last(slot):
+                stored[epochs.of(slot + 1)].add(self._listed(model.voters))
             # A store keeps its list for good, so one without a list has never seen a change.
             if not model.voters:
                 self._unchanged_until = max(self._unchanged_until, model.epoch)
@@ -66,12 +70,12 @@ class Voters:
         """Take the next event."""
         event = placed[1]
         if event["event"] in {"epoch_started", "slot_opened"}:
-            claim = epoch_of(event["slot"]), self._listed(event.get("voters", ()))
+            claim = self._epochs.of(event["slot"]), self._listed(event.get("voters", ()))
             self._claims[claim].setdefault((event["node"], event["event"]), placed)
 
     def add_applied(self, slot: int, commands: Sequence[Event], model: Model | None) -> None:
         """Take the next applied slot, with the model if that has just run the slot."""
-        epoch = epoch_of(slot)
+        epoch = self._epochs.of(slot)
         if model is None:
             # A change of voters depends only on the epoch, so a gap before it does not matter.
             # But an ``admit`` may have ended the epoch first, and that depends on the store.
@@ -79,15 +83,20 @@ class Voters:
                 return
             model = Model()
             model.epoch = epoch
+            model.voters = list(self.of(epoch))
             for command in commands:
                 if command["op"] == "voters" and can_run(command):
                     model.run(command)
-        is_first = model.epoch > epoch and model.epoch not in self._derived
+            if not model.voters:
+                return
+        # A full epoch passes its voters on.
+        following = max(model.epoch, self._epochs.of(slot + 1))
+        is_first = following > epoch and following not in self._derived
         if is_first and slot in self.disputed:
-            self._doubted.add(model.epoch)
+            self._doubted.add(following)
         elif is_first:
-            self._derived.add(model.epoch)
-            self._known[model.epoch] = self._listed(model.voters)
+            self._derived.add(following)
+            self._known[following] = self._listed(model.voters)
 
     @property
     def has_changed(self) -> bool:
@@ -118,7 +127,9 @@ class Voters:
 
     def check_claims(self) -> None:
         """Report the nodes that used a wrong list. Call this after all other rules."""
-        violated_epochs = {epoch_of(violation.instance) for violation in self._tally.violations}
+        violated_epochs = {
+            self._epochs.of(violation.instance) for violation in self._tally.violations
+        }
         for (epoch, claimed), claims in self._claims.items():
             voters = self._known.get(epoch)
             if not voters or claimed == voters:

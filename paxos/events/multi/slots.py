@@ -3,15 +3,17 @@
 import re
 from typing import Final
 
-EPOCH_SLOT_COUNT: Final = 1_000_000_000
-"""The slot numbers of an epoch start after ``epoch * EPOCH_SLOT_COUNT``."""
+from paxos.events.multi.epochs import EPOCH_SLOT_COUNT
 
 _NAME: Final = re.compile(r"(?:e([0-9]{1,9}):|([0-9]{1,9})\.)([0-9]{1,9})|([0-9]{1,18})")
 _IN_TEXT: Final = re.compile(r"\b(slot|is at) ([0-9]{10,15})\b")
 
 
 def slot_name(slot: int) -> str:
-    """Return a slot's number, or after a replacement its epoch and number, such as ``e2:17``."""
+    """Return a slot's number, or after epoch 0 its epoch and number, such as ``e2:17``.
+
+    The fuzzer's short epochs have short numbers, so their slots need no other name.
+    """
     epoch, number = divmod(slot, EPOCH_SLOT_COUNT)
     return f"e{epoch}:{number}" if epoch > 0 else str(slot)
 

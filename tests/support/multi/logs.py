@@ -7,6 +7,7 @@ from paxos.checker import check_lines
 from paxos.checker.multi.calls import CallLog
 from paxos.checker.multi.causal_order import order_by_messages
 from paxos.checker.multi.operations import ANYTHING, search
+from paxos.events.multi.epochs import Epochs
 from paxos.multi_protocol.calls import CallRefused
 from paxos.multi_protocol.effects import Timer
 from paxos.multi_protocol.replica import Replica
@@ -121,7 +122,7 @@ def without_clock(events):
 
 def searched(lines, *, starts_empty=True):
     """Return what the search alone finds, with the calls ordered by happened-before."""
-    log = CallLog()
+    log = CallLog(Epochs())
     for placed in enumerate(lines):
         log.add(placed)
     order_by_messages(log.moments, lines)

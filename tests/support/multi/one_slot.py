@@ -4,12 +4,11 @@ from collections import Counter
 from collections.abc import Iterable
 from operator import itemgetter
 
-from paxos.checker.multi.kinds import epoch_of
 from paxos.checker.multi.log_facts import LogFacts, Process, process_of
 from paxos.checker.multi.projection import Placed, project
 from paxos.checker.order.happened_before import merge
 from paxos.events import SCHEMA_VERSION, Event, event_id_of
-from paxos.events.multi.slots import EPOCH_SLOT_COUNT
+from paxos.events.multi.epochs import EPOCH_SLOT_COUNT
 
 
 def project_slot(events: Iterable[Event], slot: int) -> tuple[list[Event], dict[str, str]]:
@@ -27,7 +26,9 @@ def project_slot(events: Iterable[Event], slot: int) -> tuple[list[Event], dict[
     """
     merged = merge(events)
     begins = {e["node"]: (e["incarnation"], e["seq"]) for e in reversed(merged)}
-    log_facts = LogFacts({node: begin for node, begin in begins.items() if node != "orchestrator"})
+    log_facts = LogFacts(
+        {node: begin for node, begin in begins.items() if node != "orchestrator"}, {}
+    )
     for event in merged:
         log_facts.add(event)
     (projected,) = project(list(enumerate(merged)), [slot], log_facts)
@@ -65,7 +66,9 @@ def _lifecycle(merged: list[Event], log_facts: LogFacts, slot: int) -> list[Plac
     that covers the slot.
     """
     placed: list[Placed] = []
-    voters = {voter for voter in log_facts.starts if log_facts.may_vote(voter, epoch_of(slot))}
+    voters = {
+        voter for voter in log_facts.starts if log_facts.may_vote(voter, log_facts.epochs.of(slot))
+    }
     without_slot = log_facts.starts.keys() - voters
     for place, event in enumerate(merged):
         process, event_type = process_of(event), event["event"]

@@ -7,15 +7,20 @@ from paxos.checker.multi.carried import CarriedState
 from paxos.checker.multi.kinds import NO_PROMISE
 from paxos.checker.multi.log_facts import LogFacts, Process, process_of
 from paxos.checker.multi.projection import Placed
+from paxos.checker.multi.rules.epoch_rules import EpochRules
 from paxos.checker.multi.tally import Tally
 from paxos.events import Event, event_id_of
-from paxos.events.multi.slots import EPOCH_SLOT_COUNT, slot_name
+from paxos.events.multi.slots import slot_name
 
 
 class NodeRules:
     """A reader of the merged log that knows how far each process has applied the slots."""
 
-    def __init__(self, tally: Tally, facts: LogFacts, carried: CarriedState) -> None:
+    def __init__(
+        self, tally: Tally, facts: LogFacts, carried: CarriedState, epoch_rules: EpochRules
+    ) -> None:
+        self._epochs = facts.epochs
+        self._epoch_rules = epoch_rules
         self._tally = tally
         self._joined_late = facts.joined_late
         # For each process that is older than the log: the first slot that it reached in the log.
@@ -30,6 +35,8 @@ class NodeRules:
     def add(self, placed: Placed) -> None:
         """Take the next event."""
         event = placed[1]
+        if (position := self._positions.get(process_of(event))) is not None:
+            self._epoch_rules.add(placed, position)
         match event["event"]:
             case "slot_applied" | "snapshot_installed" | "epoch_started":
                 self._advance(placed)
@@ -99,7 +106,7 @@ class NodeRules:
             and tally.is_complete_until(event)
         ):
             case = "skipped a slot"
-        elif event_type == "epoch_started" and slot != event["epoch"] * EPOCH_SLOT_COUNT:
+        elif event_type == "epoch_started" and slot != self._epochs.start_of(event["epoch"]):
             case = "started an epoch in the wrong slot"
         else:
             return

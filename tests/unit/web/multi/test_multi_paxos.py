@@ -61,7 +61,7 @@ def essentials(events):
 
 @pytest.mark.parametrize("name", LOGS)
 def test_the_port_agrees_with_the_checkers_projection(name):
-    lines, survey = log(name), LogFacts({})
+    lines, survey = log(name), LogFacts({}, {})
     for line in lines:
         survey.add(line)
     ported = ask("projected", lines)

@@ -12,7 +12,7 @@ from paxos.checker.multi.incremental import IncrementalCheck
 from paxos.checker.multi.kept_disks import KeptDisks
 from paxos.checker.multi.start import Start, read_start
 from paxos.checker.run_description import Run
-from paxos.events.multi.slots import EPOCH_SLOT_COUNT
+from paxos.events.multi.epochs import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.replica import Replica
 from paxos.variants.multi import VARIANTS
