@@ -4,7 +4,7 @@ An invalid value raises ``ValueError``, and the name of an unknown setting raise
 """
 
 from dataclasses import replace
-from typing import Final
+from typing import Final, SupportsIndex
 
 from paxos.multi_protocol.context import ScaledSlotCount, Settings
 from paxos.multi_protocol.replica import Replica
@@ -48,6 +48,12 @@ def check_time(name: str, time_ms: object) -> None:
         )
 
 
+def check_seed(seed: object) -> None:
+    """Reject anything but an integer."""
+    if not isinstance(seed, SupportsIndex):
+        raise ValueError(f"seed must be an int, not {seed!r:.40}")  # noqa: TRY004
+
+
 def format_record_of(node: int, node_count: int, cluster: str) -> FormatRecord:
     """Return the first record of a node's disk, which identifies the node and its cluster."""
     check_node(node, members := members_of(node_count))
@@ -73,7 +79,7 @@ def check_settings(**settings: int) -> None:
 
 
 def _not_in_range(name: str, limit: int, number: object) -> ValueError:
-    advice = "" if type(number) is int else f": give an int instead of a {type(number).__name__}"
+    advice = "" if type(number) is int else ": give an int"
     return ValueError(f"{name} must be from 1 to {limit}, not {number!r:.40}{advice}")
 
 

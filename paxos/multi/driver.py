@@ -15,6 +15,7 @@ from typing import Final
 from paxos.multi.arguments import (
     MAX_NODE_COUNT,
     NODE_NUMBERS,
+    check_seed,
     check_settings,
     check_time,
     members_of,
@@ -95,6 +96,7 @@ class ReplicaDriver:
         node_count = len(owner.members)
         if machine is not None and variant is not None:
             raise ValueError("the broken variants run only the store; leave out variant or machine")
+        check_seed(seed)
         check_settings(snapshot_limit_bytes=snapshot_limit_bytes)
         self._machine = (
             None

@@ -5,7 +5,7 @@ from functools import partial
 from typing import Final
 
 from paxos.checker import Verdict
-from paxos.multi.arguments import check_node, check_time, members_of, replica_class_of
+from paxos.multi.arguments import check_node, check_seed, check_time, members_of, replica_class_of
 from paxos.multi.requests import TIMEOUT_MS, Reply, command_of, reply_to
 from paxos.multi_protocol.commands import Command, Result
 from paxos.protocol import node_name
@@ -37,6 +37,9 @@ class World:
         conditions: Conditions = CALM,
         variant: str | None = None,
     ) -> None:
+        check_seed(seed)
+        if not isinstance(conditions, Conditions):
+            raise ValueError(f"conditions must be a paxos.Conditions, not {conditions!r:.40}")  # noqa: TRY004
         self._members = members_of(node_count)
         implementation = MultiImplementation(name=variant, replica=replica_class_of(variant))
         self._world = MultiWorld(seed, node_count, implementation, conditions=conditions)

@@ -40,7 +40,7 @@ def verify_machine(factory: Callable[[], StateMachine], commands: Iterable[bytes
     """
     __tracebackhide__ = True  # pytest then shows the user's call instead of this code.
     _check_factory(factory)
-    command_list = list(commands)
+    command_list = list(commands) if hasattr(commands, "__iter__") else []
     if not command_list or not all(isinstance(command, bytes) for command in command_list):
         raise ValueError('commands must be a list of bytes, such as [b"add 5", b"get"]')
     try:
@@ -52,8 +52,9 @@ def verify_machine(factory: Callable[[], StateMachine], commands: Iterable[bytes
 
 def _check_factory(factory: object) -> None:
     if not callable(factory):
-        kind = type(factory).__name__
-        raise ValueError(f"factory must create machines: pass the class {kind}, not an instance")  # noqa: TRY004
+        raise ValueError(  # noqa: TRY004
+            f"factory must create machines, but is {factory!r:.60}: pass a class, not an instance"
+        )
     check_importable(factory)
 
 

@@ -248,3 +248,12 @@ def test_delete_makes_room_in_a_full_store():
     replica.put(0, "new", value)
     replies = [(reply.status, reply.found) for reply in flush(replica).replies]
     assert replies == [("ok", True), ("ok", False), ("ok", False)]
+
+
+@pytest.mark.parametrize(
+    "wrong", [{"seed": None}, {"node_count": 3.0}, {"snapshot_limit_bytes": 2e7}]
+)
+def test_replica_asks_for_an_int_instead_of_blaming_the_range(wrong):
+    (name,) = wrong
+    with pytest.raises(ValueError, match=f"{name} .*an int"):
+        multi.Replica(**{"node": 1, "node_count": 3, "records": [], "cluster": "shop"} | wrong)

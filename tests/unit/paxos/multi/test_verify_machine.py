@@ -306,6 +306,7 @@ def test_correct_machine_with_arguments_passes():
         (dict, COMMANDS, "needs a method"),
         (Club, b"list", "list of bytes"),
         (Club, ["list"], "list of bytes"),
+        (Club, None, "list of bytes"),
         (Club, [], "list of bytes"),
         (Club, [b"list"], "no result depends"),
     ],

@@ -80,3 +80,10 @@ def test_deleted_key_is_missing():
     replies = [(reply.status, reply.found) for reply in map(world.reply, requests)]
     assert replies == [("ok", True), ("ok", False)]
     assert world.verdict().ok
+
+
+@pytest.mark.parametrize("wrong", [{"seed": "1"}, {"seed": 1.5}, {"conditions": "calm"}])
+def test_world_names_an_argument_of_the_wrong_type(wrong):
+    (name,) = wrong
+    with pytest.raises(ValueError, match=name):
+        multi.World(**{"seed": 1} | wrong)

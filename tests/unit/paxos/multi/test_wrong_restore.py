@@ -1,4 +1,4 @@
-"""A ``restore`` that loses the state stops the start, and no correct class is locked out."""
+"""A ``restore`` that loses the state stops the start, and each refusal leaves a way to the data."""
 
 import json
 
@@ -8,6 +8,7 @@ from paxos import multi
 from paxos.multi.arguments import format_record_of
 from paxos.multi.records import read_records
 from paxos.multi_protocol.records import recover
+from tests.support.multi.queue_machines import DropsEmptyQueues, Queues
 from tests.support.multi.real_nodes.loopback_cluster import PATIENT, run_cluster
 
 
@@ -68,6 +69,35 @@ class Padded(Tickets):
 class Reworded(Tickets):
     def apply(self, command):
         return b"number " + super().apply(command)
+
+
+class Counting(Tickets):
+    """It also counts its commands, but leaves that count out of its snapshot."""
+
+    count = 0
+
+    def apply(self, command):
+        self.count += 1
+        return b"%s after %d" % (super().apply(command), self.count)
+
+
+class CorrectedCounting(Counting):
+    def snapshot(self):
+        return json.dumps([self.numbers, self.count]).encode()
+
+    def restore(self, data):
+        state = json.loads(data)
+        self.numbers, self.count = state if isinstance(state, list) else (state, 0)
+
+
+class OmitsEmptyQueues(Queues):
+    def snapshot(self):
+        return json.dumps({name: jobs for name, jobs in self.queues.items() if jobs}).encode()
+
+
+class AsyncRestore(Tickets):
+    async def restore(self, data):
+        super().restore(data)
 
 
 class Service:
@@ -156,6 +186,67 @@ def test_check_resumes_with_the_first_checkpoint_after_a_doubtful_restore(servic
     service.run(Padded, "ijklm")
     with pytest.raises(multi.MachineError):
         service.run(Forgetful)
+
+
+DRAINING = ["push mail 1", *["pop mail"] * 4]
+"""These commands end at a checkpoint."""
+
+
+def test_refused_drained_queue_starts_once_restore_keeps_it(service):
+    service.run(DropsEmptyQueues, [*DRAINING, "push mail 2"])
+    with pytest.raises(multi.MachineError, match="drained queue"):
+        service.run(DropsEmptyQueues)
+    assert service.run(Queues, ["pop mail"]) == [b"2"]
+
+
+@pytest.mark.parametrize(
+    ("old", "commands", "new", "command", "result"),
+    [
+        (Counting, "abcdefgh", CorrectedCounting, b"h", b"8 after 4"),
+        (Queues, DRAINING, OmitsEmptyQueues, b"push mail 2", b"1"),
+        (Queues, [*DRAINING, "push mail 2"], OmitsEmptyQueues, b"pop mail", b"2"),
+    ],
+)
+def test_refused_correct_class_gets_its_data_only_by_the_operators_decision(
+    service, tmp_path, old, commands, new, command, result
+):
+    service.run(old, commands)
+    before = service.stored()
+    backup = tmp_path / "shop.backup"
+    with pytest.raises(multi.MachineError):
+        multi.backup_directory(service.path, backup, machine=new())
+    assert not backup.exists()
+
+    multi.backup_directory(service.path, backup, machine=new(), trust_restore=True)
+    with pytest.raises(multi.MachineError):
+        service.run(new)
+    assert service.stored() == before
+
+    async def scenario(cluster):
+        addresses = [cluster.addresses[1]]
+        options = {"cluster": "shop-2", "machine": new(), "create": True, "backup": backup}
+        async with multi.Node(1, addresses, tmp_path / "restored", **options) as node:
+            assert (await node.submit(command, **PATIENT)).result == result
+
+    run_cluster(scenario, tmp_path, has_machine=True)
+
+
+def test_trusted_restore_never_replaces_a_backup(service, tmp_path):
+    service.run(Tickets, "abcdefgh")
+    backup = tmp_path / "shop.backup"
+    multi.backup_directory(service.path, backup, machine=Tickets())
+    before = backup.read_bytes()
+    with pytest.raises(FileExistsError):
+        multi.backup_directory(service.path, backup, machine=WithoutSelf(), trust_restore=True)
+    assert backup.read_bytes() == before
+
+
+def test_trust_does_not_cover_a_certain_mistake(service, tmp_path):
+    service.run(Tickets, "abcdefgh")
+    with pytest.raises(multi.MachineError):
+        multi.backup_directory(
+            service.path, tmp_path / "shop.backup", machine=AsyncRestore(), trust_restore=True
+        )
 
 
 def test_followers_and_added_nodes_check_their_restores_too(tmp_path):
