@@ -6,7 +6,10 @@ from weakref import WeakValueDictionary
 
 # The keys are IDs, because a subclass of Node need not be hashable.
 _nodes: Final[WeakValueDictionary[int, object]] = WeakValueDictionary()
-_CALLS: Final = ("submit", "put", "get", "delete", "cas", "add", "remove", "serve_forever")
+_CALLS: Final = (
+    *("submit", "put", "get", "delete", "cas"),
+    *("add", "remove", "backup", "serve_forever"),
+)
 
 
 def raise_fork_error(*_args: object, **_kwargs: object) -> NoReturn:

@@ -67,6 +67,8 @@ class Connection(asyncio.Protocol):
 
 def reason_of(error: OSError | EOFError) -> str:
     """Return why a connection or a listener has failed, in a few words."""
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return f"certificate verify failed: {error.verify_message}"
     if isinstance(error, ssl.SSLError):
         return str(error.reason or error).lower().replace("_", " ")
     if isinstance(error, EOFError) or (isinstance(error, ConnectionError) and not error.args):

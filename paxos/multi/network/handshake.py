@@ -9,6 +9,7 @@
 
 import hashlib
 import json
+import ssl
 from collections.abc import Callable
 from typing import Any, Final
 
@@ -144,10 +145,18 @@ class Handshake:
         if self._key:
             try:
                 await connection.start_tls(self._key.client if is_dialer else self._key.server)
-            except OSError as error:
+            except ssl.SSLError as error:
                 direction = "to" if is_dialer else "from"
                 raise RefusedError(
                     f"TLS failed on the connection {direction} n{peer}: {reason_of(error)}. {advice}"
+                ) from None
+            except OSError as error:
+                if is_dialer:
+                    raise  # The peer has died or stalled, which is an outage.
+                # The dialer may have died, or have rejected this node: asyncio sends no TLS alert.
+                raise RefusedError(
+                    f"n{peer} did not finish the TLS handshake: {reason_of(error)}. If n{peer} still "
+                    "runs and does not connect, its log says why"
                 ) from None
 
     async def _exchange_introductions(self, connection: Connection, peer: int) -> Any:

@@ -91,11 +91,14 @@ def _decode(receiver: FormatRecord, data: bytes) -> Received:
             "it is from another cluster; compare the nodes' cluster, node_count and machine"
         )
     if to != receiver.node_id:
-        raise ValueError(f"it is addressed to node {to!r:.40}")
+        raise ValueError(f"it is addressed to node {to!r:.40}; deliver it to that node")
     check_node(sender, receiver.members)
     message = _from_data(content, attachments)
     if _names_voters(message):
-        raise ValueError("only the lab's nodes can follow the command voters")
+        raise ValueError(
+            "only the lab's nodes can follow the command voters; use only the library's nodes in "
+            "this cluster"
+        )
     return Received(sender, message)
 
 

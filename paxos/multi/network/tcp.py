@@ -93,7 +93,8 @@ class Network:
                 "Stop the process that has the port. That may be a worker that was forked while a "
                 'Node ran: start workers with the "spawn" method'
                 if error.errno == errno.EADDRINUSE
-                else "Pass listen= with an address of this machine that the node may use"
+                else "Check the node's number and that address. If peers reach the node there through "
+                "a proxy or a port mapping, pass listen= with an address that this process may use"
             )
             text = f"n{self._node} cannot listen on {address}: {reason_of(error)}. {advice}"
             raise type(error)(error.errno or errno.EADDRNOTAVAIL, text) from None
@@ -283,7 +284,10 @@ class Network:
         while len(data) >= LENGTH_BYTES and not transport.is_closing():
             size_bytes = int.from_bytes(data[:LENGTH_BYTES])
             if size_bytes > self.limit_bytes:
-                self._warn("a message is too large: give all nodes the same snapshot_limit_bytes")
+                self._warn(
+                    f"a message is too large for this node's limit of {self.limit_bytes:,} bytes: "
+                    "give all nodes the largest snapshot_limit_bytes that any of them has"
+                )
                 transport.abort()
                 return
             if len(data) < (end := LENGTH_BYTES + size_bytes):

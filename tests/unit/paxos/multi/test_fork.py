@@ -15,6 +15,7 @@ CALLS = {
     "get": ["key"],
     "delete": ["key"],
     "cas": ["key", None, "value"],
+    "backup": ["unused.backup"],
     "serve_forever": [],
 }
 

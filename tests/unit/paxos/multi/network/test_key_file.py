@@ -5,11 +5,14 @@ import re
 import socket
 import ssl
 import subprocess
+from pathlib import Path
 
 import pytest
 
 from paxos import multi
 from paxos.multi.network.addresses import Address
+from paxos.multi.network.connection import Connection
+from paxos.multi.network.key import HOW_TO_CREATE, load_key
 from paxos.multi.ticket import Ticket
 from tests.support.multi.library_nodes import reserved_addresses
 from tests.support.multi.real_nodes.keys import create_key_file
@@ -57,7 +60,8 @@ def test_nodes_without_the_same_key_refuse_each_other(keys, tmp_path, caplog, fi
     for node in (1, 2):
         warnings = warnings_of(node, caplog)
         assert 1 <= len(warnings) <= 2, "at most once for each direction"
-        assert all("key_file" in text for text in warnings)
+        assert any("key_file" in text for text in warnings)
+        assert all("key_file" in text or "its log says why" in text for text in warnings)
 
 
 @pytest.mark.parametrize("presented", ["foreign", None])
@@ -161,6 +165,71 @@ def test_unusable_key_file_is_rejected(keys, tmp_path):
             new_node(wrong)
         assert key[40:60] not in str(caught.value)
     assert list(tmp_path.iterdir()) == [path]
+
+
+@pytest.mark.parametrize(
+    ("options", "cause"),
+    [
+        ("-newkey rsa:1024", "at least 2048 bits.*key too small"),
+        ("-newkey rsa:2048 -addext extendedKeyUsage=serverAuth", "clientAuth.*purpose"),
+        ("-newkey rsa:2048 -addext extendedKeyUsage=clientAuth", "serverAuth.*purpose"),
+    ],
+)
+def test_error_names_the_fault_of_a_self_signed_key(keys, tmp_path, options, cause):
+    path = tmp_path / "cluster.pem"
+    command = f"openssl req -x509 {options} -nodes -subj /CN=paxos".split()
+    subprocess.run([*command, "-keyout", path, "-out", path], check=True, capture_output=True)
+    with pytest.raises(ValueError, match=cause) as caught:
+        load_key(path)
+    assert "self-signed" not in str(caught.value)
+
+
+def test_command_in_the_errors_is_the_guides_and_keeps_an_existing_key(keys):
+    guide = Path(__file__).parents[5] / "docs/how-to/deploy-a-service.md"
+    assert HOW_TO_CREATE.partition(": ")[2] in guide.read_text("utf-8").replace("\\\n  ", "")
+    content = keys["own"].read_bytes()
+    assert create_key_file(keys["own"].parent).read_bytes() == content
+    assert keys["own"].stat().st_mode & 0o777 == 0o600
+
+
+@pytest.mark.parametrize("fate", ["dies", "stalls"])
+def test_peer_that_fails_during_tls_is_not_blamed_on_the_key(keys, tmp_path, caplog, fate):
+    async def fail(connection, _context):
+        attempts.append(connection)
+        if fate == "stalls":
+            await asyncio.sleep(60)
+        raise ConnectionError
+
+    async def start_tls(connection, context):
+        await (fail if context in cluster_key else real_start_tls)(connection, context)
+
+    async def scenario(cluster):
+        cluster.founders = [cluster.addresses[1], cluster.addresses[2]]
+        failing = cluster.new_node(2, create=True, key_file=keys["own"])
+        cluster_key.extend(failing._handshake._key)
+        async with failing:
+            await cluster.start(1, create=True, key_file=keys["own"])
+            await asyncio.sleep(12 if fate == "stalls" else 1)
+
+    attempts, cluster_key, real_start_tls = [], [], Connection.start_tls
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Connection, "start_tls", start_tls)
+        run_cluster(scenario, tmp_path, has_machine=False)
+    assert attempts
+    assert not any("key_file" in text for text in caplog.messages)
+
+
+def test_added_node_with_a_wrong_key_points_to_the_peer_that_names_the_key(keys, tmp_path, caplog):
+    async def scenario(cluster):
+        cluster.settings = {"key_file": keys["own"]}
+        await cluster.found(1)
+        await cluster.invite(2)
+        await cluster.start(2, key_file=keys["foreign"])
+        await asyncio.sleep(3)
+
+    run_cluster(scenario, tmp_path, has_machine=False)
+    assert any("key_file" in text for text in warnings_of(1, caplog))
+    assert any("n1" in text and "TLS" in text for text in warnings_of(2, caplog))
 
 
 def test_node_whose_start_has_failed_cannot_be_entered_again(tmp_path):
