@@ -45,6 +45,7 @@ from paxos.explorer.multi.models import DEFAULT_MODELS, EXPOSED_BY, MODELS, Mode
 from paxos.explorer.multi.rules import ALWAYS, SOMETIMES
 from paxos.explorer.multi.scenario import Script
 from paxos.explorer.multi.search import Explored, Search
+from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.replica import Replica
 from paxos.scenario import parse
 from paxos.simulator.player import play
@@ -258,13 +259,17 @@ def _report_counterexample(
         hanging(console, f"{number:4}  ", sentence)
     paragraph(console, f"Violation: {'; '.join(evidence)}.", "red")
     console.print()
-    data = script.scenario(f"Shortest counterexample to {name}", options.variant)
     report = {
         "first_broken": first,
         "played": name,
         "moves": script.sentences,
         "evidence": evidence,
     }
+    if explored.model.limits != LIMITS:
+        reason = "A scenario cannot shorten the epochs, as this model does."
+        paragraph(console, f"The run is not replayed or saved. {reason}", "yellow")
+        return report | {"confirmed": False, "not_played": reason}
+    data = script.scenario(f"Shortest counterexample to {name}", options.variant)
     report |= _replay(console, f"{options.variant or 'counterexample'}-shortest", data)
     for label, key in ("Counterexample", "scenario"), ("Log", "folder"):
         if key in report:

@@ -6,6 +6,7 @@ from typing import Final, NamedTuple
 
 from paxos.explorer.model import ModelError
 from paxos.multi_protocol.commands import Command
+from paxos.multi_protocol.limits import LIMITS, Limits
 from paxos.protocol import NodeId, node_name
 
 MEMBERS: Final = (1, 2, 3)
@@ -52,6 +53,8 @@ class Model:
         delays_own: whether a node's messages to itself can be delayed, repeated and lost too.
             Otherwise the node handles them at once.
         settings: the replicas' settings that differ from the defaults.
+        limits: the replicas' limits. With a short epoch, a change of voters must be the first
+            command of its epoch, because :meth:`voters` takes for granted that the change succeeds.
     """
 
     name: str
@@ -69,6 +72,7 @@ class Model:
     forwards: bool = False
     delays_own: bool = False
     settings: Mapping[str, int] = field(default_factory=dict)
+    limits: Limits = LIMITS
 
     def __post_init__(self) -> None:
         for name, least in ("ballots", 1), ("crashes", 0):
@@ -94,6 +98,10 @@ class Model:
         lists = self._lists()[:epoch]
         return tuple(node for node in MEMBERS if not lists or node_name(node) in lists[-1].split())
 
+    def voters_in_slot(self, slot: int) -> tuple[NodeId, ...]:
+        """Return the voters of a slot's epoch."""
+        return self.voters(self.limits.epoch_of(slot))
+
     @property
     def bounds(self) -> str:
         """The bounds in words."""
@@ -107,6 +115,8 @@ class Model:
             for call in self.requests
         )
         parts = [calls, _counted(self.ballots, "ballot"), _counted(self.slots, "slot")]
+        if self.limits.epoch_slot_count != LIMITS.epoch_slot_count:
+            parts.append(f"epochs of {_counted(self.limits.epoch_slot_count - 1, 'slot')}")
         if self.crashes:
             nodes = " or ".join(map(node_name, self.crashing))
             nodes = "any node" if self.crashing == MEMBERS else nodes
@@ -150,6 +160,8 @@ _READ_BACK: Final = _put("apple", 1), _get(2, "apple")
 _N1_ALONE: Final = _voters("n1", 1), _put("apple", 1, "n1")
 _ALL: Final = "n1 n2 n3"
 _CHECKPOINTS: Final = {"checkpoint_slot_count": 1}
+_ONE_SLOT_EPOCHS: Final = Limits(epoch_slot_count=2)
+"""Epoch 0 has only slot 1, epoch 1 has only slot 3, and so on."""
 _APART: Final = 1, 2
 """With this link cut, every quorum of n1 or n2 includes n3. That removes most interleavings."""
 
@@ -276,6 +288,30 @@ _SMALL: Final = (
         reaches=("spare", "write", "growth"),
         timeouts=1,
         forces_elections=False,
+    ),
+    Model(
+        "roll-over",
+        _RIVALS,
+        ballots=4,
+        slots=1,
+        reaches=("roll-over", "write", "reported", "snapshot"),
+        timeouts=0,
+        forces_elections=False,
+        limits=_ONE_SLOT_EPOCHS,
+    ),
+    # If n2 left its epoch, its third Accept would land in the slot in which n1 alone votes.
+    Model(
+        "last-slot",
+        (_voters("n1", 2), _put("apple", 2), _put("plum", 2), _put("pear", 1, "n1")),
+        ballots=3,
+        slots=1,
+        reaches=("spare", "roll-over", "write"),
+        timeouts=0,
+        cut=(1, 3),
+        delays_own=True,
+        forces_elections=False,
+        settings={"window_slot_count": 3},
+        limits=_ONE_SLOT_EPOCHS,
     ),
 )
 _LARGE: Final = (

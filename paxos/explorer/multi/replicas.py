@@ -7,6 +7,7 @@ from typing import Any, Final
 
 from paxos.explorer.multi.models import MEMBERS, Model
 from paxos.multi_protocol import effects
+from paxos.multi_protocol.configuration import Configuration
 from paxos.multi_protocol.context import Context, Settings
 from paxos.multi_protocol.effects import Timer
 from paxos.multi_protocol.election_mixins import without_pre_vote
@@ -31,7 +32,8 @@ _ROLES: Final = (
     "marker",
 )
 _REFERENCE_FIELDS: Final = frozenset({"context", "store", "outbox", *_ROLES})
-_CONTAINERS: Final = frozenset({dict, set, deque, list, Election, OpenSlot})
+_MUTABLE_DATACLASSES: Final = frozenset({Election, OpenSlot, Configuration})
+_CONTAINERS: Final = frozenset({dict, set, deque, list, *_MUTABLE_DATACLASSES})
 _ORDERED: Final = frozenset({"waiting", "queue", "open", "_unanswered"})
 """The dictionaries whose order can affect a step."""
 
@@ -59,7 +61,7 @@ def started(
     replica_class: type[Replica], model: Model, node: NodeId, disk_name: str, disk: Checkpoint
 ) -> Replica:
     """Return a replica that has just started from a disk, and has yet to apply its marked slots."""
-    context = Context(node, MEMBERS, Settings(**model.settings), disk_name)
+    context = Context(node, MEMBERS, Settings(**model.settings), disk_name, model.limits)
     return without_pre_vote(replica_class)(context, disk)
 
 
@@ -139,7 +141,7 @@ def _copy(value: Any) -> Any:
     kind = type(value)
     if kind is dict:
         return {key: _copy(member) for key, member in value.items()} if value else {}
-    if kind in (Election, OpenSlot):
+    if kind in _MUTABLE_DATACLASSES:
         return kind(*(_copy(getattr(value, name)) for name in kind.__slots__))
     return kind(value) if kind in _CONTAINERS else value
 
@@ -198,6 +200,6 @@ def _frozen(value: Any, *, is_ordered: bool = False) -> object:
     if kind is dict:
         items = [(key, _frozen(member)) for key, member in value.items()]
         return tuple(items) if is_ordered else frozenset(items)
-    if kind in (Election, OpenSlot):
+    if kind in _MUTABLE_DATACLASSES:
         return tuple(_frozen(getattr(value, name)) for name in kind.__slots__)
     return frozenset(value) if kind is set else tuple(value)

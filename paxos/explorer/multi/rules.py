@@ -15,7 +15,6 @@ from paxos.explorer.multi.models import Model, Request
 from paxos.multi_protocol import effects, messages
 from paxos.multi_protocol.commands import Command, Entry, Result, Status, decode_batch
 from paxos.multi_protocol.data import InvalidCommand
-from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
 from paxos.protocol import Ballot, NodeId, majority, node_name
 
@@ -44,11 +43,12 @@ SOMETIMES: Final = {
     "new-vote": "a new disk votes",
     "spare": "an epoch starts with a spare",
     "growth": "a spare becomes a voter again",
+    "roll-over": "a full epoch ends by itself",
     "old-disk": "a replaced disk returns",
 }
 
 
-def reached_by(effect: effects.Effect, disk_name: str) -> Iterator[str]:
+def reached_by(effect: effects.Effect, disk_name: str, model: Model) -> Iterator[str]:
     """Yield the reachability properties that an effect shows."""
     match effect:
         case effects.Send(_, messages.Nack()):
@@ -69,13 +69,14 @@ def reached_by(effect: effects.Effect, disk_name: str) -> Iterator[str]:
             yield "checkpoint"
         case effects.Installed():
             yield "snapshot"
-        case effects.EpochStarted(_, _, disks, voters):
+        case effects.EpochStarted(_, epoch, disks, voters):
             yield "epoch"
             if voters:
                 yield "spare"
-            # If no disk was admitted, a change has ended the last epoch, and now all nodes vote.
-            elif not disks:
+            if set(model.voters(epoch)) > set(model.voters(epoch - 1)):
                 yield "growth"
+            if model.voters(epoch) == model.voters(epoch - 1) and not disks:
+                yield "roll-over"
         case effects.Answer(_, results) if any(result.repeated for _, result in results):
             yield "repeat"
         case _:
@@ -192,12 +193,12 @@ def _has_two_values(observations: Sequence[Observation], model: Model) -> bool:
     """Return whether two different values are chosen or learned in one slot."""
     voters: dict[tuple[int, Ballot, str], set[NodeId]] = defaultdict(set)
     for fact in observations:
-        if isinstance(fact, Vote) and fact.node in model.voters(LIMITS.epoch_of(fact.slot)):
+        if isinstance(fact, Vote) and fact.node in model.voters_in_slot(fact.slot):
             voters[fact.slot, fact.ballot, fact.value].add(fact.node)
     values = {
         (slot, value)
         for (slot, _, value), nodes in voters.items()
-        if len(nodes) >= majority(len(model.voters(LIMITS.epoch_of(slot))))
+        if len(nodes) >= majority(len(model.voters_in_slot(slot)))
     }
     values |= {(seen.slot, seen.value) for seen in observations if isinstance(seen, Decided)}
     return len({slot for slot, _ in values}) < len(values)

@@ -21,7 +21,6 @@ from paxos.explorer.multi.models import (
 from paxos.multi_protocol import effects, messages
 from paxos.multi_protocol.effects import Timer
 from paxos.multi_protocol.invariants import broken_invariants
-from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
 from paxos.multi_protocol.replica import Replica
 from paxos.protocol import NodeId, node_name
@@ -302,7 +301,7 @@ class Tables:
                     outside = outside._replace(disk=replicas.written(outside.disk, effect.record))
                     write_count += 1
                 added |= self._facts_of(effect, core_input, node_id, reached)
-                reached.update(rules.reached_by(effect, disk_name))
+                reached.update(rules.reached_by(effect, disk_name, self.model))
         after, state_facts = self._number(replica, outside)
         yield Step(after, added | state_facts, cost, frozenset(reached), needs, move)
 
@@ -384,7 +383,7 @@ class Tables:
             or (isinstance(message, messages.Forward) and not model.forwards)
             or (
                 isinstance(message, messages.Accept)
-                and message.slot % EPOCH_SLOT_COUNT > model.slots
+                and message.slot % model.limits.epoch_slot_count > model.slots
             )
         ):
             return 0

@@ -11,6 +11,7 @@ from orchestrator.verification import explore_output
 from orchestrator.verification.multi import explore as command
 from paxos.explorer.multi.models import MODELS
 from paxos.multi_protocol.acceptor import Acceptor
+from paxos.multi_protocol.leader import Leader
 from paxos.multi_protocol.learner import Learner
 
 
@@ -59,6 +60,15 @@ def test_exception_of_the_core_is_a_violation_without_a_log(explore, monkeypatch
     assert "ZeroDivisionError" in report["evidence"][0]
     assert "ZeroDivisionError" in report["not_played"]
     assert Path(report["scenario"]).exists()
+
+
+def test_counterexample_with_short_epochs_is_printed_but_not_saved(explore, monkeypatch):
+    monkeypatch.setattr(Leader, "has_free_slot", lambda _self: True)
+    code, output = explore("last-slot --json")
+    (report,) = objects(output)
+    assert (code, report["first_broken"], report["confirmed"]) == (1, "invariants", False)
+    assert report["moves"]
+    assert "scenario" not in report
 
 
 def test_saved_counterexample_of_a_variant_runs_as_a_scenario(explore, lab):

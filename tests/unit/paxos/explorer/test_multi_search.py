@@ -16,6 +16,7 @@ from paxos.explorer.multi.models import DEFAULT_MODELS, EXPOSED_BY, MEMBERS, MOD
 from paxos.explorer.multi.scenario import Script
 from paxos.explorer.multi.search import Search
 from paxos.multi_protocol.commands import Entry, Result, Status
+from paxos.multi_protocol.leader import Leader
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
@@ -44,6 +45,8 @@ STATE_COUNTS = {
     "voters": 82_298,
     "grow-retry": 3_605,
     "grow": 98_057,
+    "roll-over": 19_136,
+    "last-slot": 17_486,
     "old-disk": 180_983,
     "forward": 536_009,
     "duel": 207_230,
@@ -111,6 +114,28 @@ def test_search_reports_a_broken_invariant(monkeypatch):
     monkeypatch.setattr(Replica, "restart_outdated_election", lambda _self: None)
     (evidence,) = Search(MODELS["election"]).run().counterexamples["invariants"].evidence
     assert evidence.endswith("a candidate has not applied the first slot of its Prepare")
+
+
+def test_search_finds_two_chosen_values_if_a_leader_leaves_its_epoch():
+    """A subclass is exempt from the invariants, so the bug must really do harm."""
+
+    class UnboundedLeader(Leader):
+        def has_free_slot(self):
+            return True
+
+    class UnboundedReplica(Replica):
+        leader_class = UnboundedLeader
+
+    assert list(Search(MODELS["last-slot"], UnboundedReplica).run().counterexamples) == [
+        "agreement"
+    ]
+
+
+def test_roll_over_is_not_reached_if_a_full_epoch_does_not_end(monkeypatch):
+    """A change of voters still ends its epoch, which must not count."""
+    monkeypatch.setattr(Learner, "is_epoch_full", lambda _self: False)
+    verdicts = Search(MODELS["last-slot"]).run().verdicts
+    assert (verdicts["spare"], verdicts["roll-over"]) == ("seen", "never")
 
 
 def test_model_in_which_nothing_is_chosen_does_not_pass(monkeypatch):
