@@ -29,6 +29,7 @@ from paxos.checker.multi.rules.expiry_rule import ExpiryRule
 from paxos.checker.multi.rules.history_rule import REAL_TIME, RETRIES, HistoryRule
 from paxos.checker.multi.rules.node_rules import NodeRules
 from paxos.checker.multi.rules.recovery_rules import MEMORIES, RecoveryRules
+from paxos.checker.multi.rules.round_rule import RoundRule
 from paxos.checker.multi.rules.store_rules import StoreRules
 from paxos.checker.multi.rules.watch_rule import WatchRule
 from paxos.checker.multi.shards import Shards, SpooledOrder
@@ -321,7 +322,8 @@ class _Check:
         """Split the merged log into shards, and apply the rules that span slots on the way."""
         shards = Shards(file)
         rule_readers = shards, self._nodes, self._calls, self._expiries, self._watches, self._api
-        adds = [reader.add for reader in (*rule_readers, self._recovery, self._voters, *readers)]
+        disk_readers = self._recovery, RoundRule(self._tally, self._log_facts)
+        adds = [reader.add for reader in (*rule_readers, *disk_readers, self._voters, *readers)]
         misplaced: Event | None = None
         for placed in self._merged():
             place, event = placed
