@@ -10,8 +10,8 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from paxos.checker.order.keys import Key, key_at
-from paxos.checker.run_description import TOO_LARGE, OpenRun, Piece, Run
+from paxos.checker.order.keys import TOO_LARGE, Key, key_at
+from paxos.checker.run_description import OpenRun, Piece, Run
 
 _FIRST_EVER: Final = Piece(1, 1, None)
 _NEVER: Final = key_at(TOO_LARGE, 0)

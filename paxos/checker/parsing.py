@@ -7,7 +7,7 @@ from typing import Any, Final
 from paxos import events
 from paxos.checker.log import ORCHESTRATOR
 from paxos.checker.multi.kinds import is_other_timer
-from paxos.checker.run_description import TOO_LARGE
+from paxos.checker.order.keys import TOO_LARGE
 from paxos.events.event_format import KINDS
 from paxos.limits import shortened
 

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, fields, replace
 from typing import Any, Final
 
-from paxos.checker.order.keys import Key, event_id_at, key_at
+from paxos.checker.order.keys import TOO_LARGE, Key, event_id_at, key_at
 from paxos.events import Event, LogFormatError, event_id_of, node_key, problems
 from paxos.events.election import OtherElection, recorded_election
 from paxos.events.quorums import recorded_sizes
@@ -25,8 +25,6 @@ CLOSED: Final = "log_closed"
 SIMULATED: Final = "sim"
 
 _MAX_MEMBERS: Final = 1_000
-TOO_LARGE: Final = 1 << 40
-"""The smallest incarnation or sequence number that is rejected as too large."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,7 +8,9 @@ from paxos.events import Event
 Key = int
 """An event's position in its writer's log: incarnation and ``seq`` packed into one integer."""
 
-_SEQ_BITS: Final = 40
+_SEQ_BITS: Final = 53
+TOO_LARGE: Final = 1 << _SEQ_BITS
+"""The smallest incarnation or sequence number that is rejected as too large."""
 
 START: Final[Key] = 0
 """A key that precedes every event."""

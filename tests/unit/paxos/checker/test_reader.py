@@ -1,6 +1,7 @@
 """Tests of reading directories and files, and of detecting missing events."""
 
 import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -33,6 +34,23 @@ class TestFolders:
         assert verdict.verdict == "ok", verdict.as_text()
         assert (verdict.scenario, verdict.world) == ("basic", "local")
         assert list(verdict.chosen) == [1]
+
+    def test_node_may_have_logged_nearly_2_to_the_53_events(self, tmp_path: Path) -> None:
+        earlier_count = 2**53 - 1000
+        events = build(RUN)
+        text = json.dumps([events, table(events)])
+        text = re.sub(r'"n1/1/(\d+)', lambda old: f'"n1/1/{int(old[1]) + earlier_count}', text)
+        events, description = json.loads(text)
+        for event in events:
+            if event["node"] == "n1":
+                event["seq"] += earlier_count
+        for piece in description["pieces"]["n1"]:
+            piece["first"] += earlier_count
+            piece["last"] += earlier_count
+        write(tmp_path, events)
+        (tmp_path / "run.json").write_text(json.dumps(description))
+        verdict = check_path(tmp_path)
+        assert (verdict.verdict, list(verdict.chosen)) == ("ok", [1]), verdict.as_text()
 
     def test_other_instances_are_counted_at_the_highest_incarnation(self, tmp_path: Path) -> None:
         events = build(f"{RUN}\ninstance 2\nn1 accept 1.n1 plum to n2")
@@ -164,7 +182,7 @@ class TestNoLogs:
         event = {
             **build(RUN)[0],
             "event": "timer_set",
-            "seq": 1 << 50,
+            "seq": 1 << 53,
             "instance": 1,
             "timer": "ask",
             "token": 0,
