@@ -82,8 +82,11 @@ class RealReplacing:
         if "disk" not in disk or disk["node"] != node or set(identities) - {disk["identity"]}:
             return None
         store = (disk["checkpoint"] or {}).get("store") or {}
-        has_vote = store.get("disks", {}).get(node, ORIGINAL_DISK) == disk["disk"]
-        return DiskState(disk["disk"], disk["epoch"], has_vote)
+        members = self._cluster.members
+        voting = {member: store.get("disks", {}).get(member, ORIGINAL_DISK) for member in members}
+        voters = tuple(store.get("voters", members))
+        stored = NodeState(disk["disk"], store.get("epoch", 0), voting, voters) if store else None
+        return DiskState(disk["disk"], disk["epoch"], voting[node] == disk["disk"], stored)
 
     def install_new_disk(self, node: str, epoch: int) -> str:
         """Set the node's disk aside, format a new one, and return its name."""

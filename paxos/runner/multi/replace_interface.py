@@ -4,9 +4,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Final, Protocol
 
-# The step runner does not import the protocol, so it repeats these two. A test compares the copies.
+# The step runner does not import the protocol, so it repeats this. A test compares the copies.
 ORIGINAL_DISK: Final = "original"
-EPOCH_SLOT_COUNT: Final = 10**9
 
 READ_KEY: Final = "paxos-lab/replace"
 """The key that a replacement reads to test the cluster. Its value does not matter."""
@@ -15,23 +14,8 @@ VOTERS_READ_KEY: Final = "paxos-lab/voters"
 
 
 @dataclass(frozen=True, slots=True)
-class DiskState:
-    """The state of a healthy disk.
-
-    Attributes:
-        epoch: the epoch that was recorded when the disk was formatted.
-        has_vote: whether the store in the disk's checkpoint names it as its node's voting disk.
-            This is true of an original disk without a checkpoint.
-    """
-
-    name: str
-    epoch: int
-    has_vote: bool
-
-
-@dataclass(frozen=True, slots=True)
 class NodeState:
-    """A running node's disk, and what its store says about the cluster.
+    """A node's disk, and what its store says about the cluster.
 
     Attributes:
         voting_disks: the name of the voting disk of every member.
@@ -44,6 +28,23 @@ class NodeState:
     voting_disks: Mapping[str, str]
     voters: tuple[str, ...]
     knows_spares: bool = True
+
+
+@dataclass(frozen=True, slots=True)
+class DiskState:
+    """The state of a healthy disk.
+
+    Attributes:
+        epoch: the epoch that was recorded when the disk was formatted.
+        has_vote: whether the store in the disk's checkpoint names it as its node's voting disk.
+            This is true of an original disk without a checkpoint.
+        stored: the state with which the node would start, if the disk has a checkpoint.
+    """
+
+    name: str
+    epoch: int
+    has_vote: bool
+    stored: NodeState | None = None
 
 
 class ReplacementActions(Protocol):

@@ -30,7 +30,7 @@ from paxos.runner.multi.replace_interface import (
     NodeState,
     ReplacementActions,
 )
-from paxos.runner.multi.voters import able_to_vote, current_voters, newest
+from paxos.runner.multi.voters import able_to_vote, newest, stopped_disks, stored_states
 from paxos.scenario.multi.actions import Replace
 from paxos.scenario.verb import DOWN, PAUSED, RUNNING
 
@@ -185,7 +185,8 @@ class Replacement:
         current, and that the node has synced the checkpoint that gave it its vote.
         """
         backend = self._backend
-        known = current_voters(backend)
+        states = [*self._replacing.own_states().values(), *stored_states(stopped_disks(backend))]
+        known = newest(states).voters if states else backend.members
         others = [member for member in known if member not in (self._node, *backend.absent)]
         running = [member for member in others if backend.condition(member) == RUNNING]
         if len(running) < majority(len(known)):
@@ -257,7 +258,7 @@ class Replacement:
                 self.end("ok")
                 return
             # If the old disk still votes, the new one was never admitted. It is then safe to try
-            # again in a later epoch, which the replacement of another node may have begun.
+            # again in a later epoch, which another change or a full epoch may have begun.
             self._is_admitted |= voting == self.disk
             self._epoch = max(self._epoch, state.epoch)
         self._replacing.call_later(RETRY_DELAY_S, self._guarded(self._continue))

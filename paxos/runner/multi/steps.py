@@ -3,11 +3,11 @@
 from typing import Final
 
 from paxos.events import Event, event_id_of, node_key
+from paxos.events.multi.epochs import Epochs
 from paxos.runner.backend import SECOND, Backend
 from paxos.runner.errors import StepFailed, StepTimedOut
 from paxos.runner.multi.kv_operations import KvOperations
 from paxos.runner.multi.leader import no_leader_hint
-from paxos.runner.multi.replace_interface import EPOCH_SLOT_COUNT
 from paxos.runner.multi.replace_procedure import Replacement, replacing_of
 from paxos.runner.multi.voters_procedure import VotersChange
 from paxos.scenario import IndexedEvents
@@ -62,8 +62,9 @@ def send_admit(backend: Backend, admit: Admit, limit_s: float) -> None:
 
 def logged_epoch(backend: Backend) -> int:
     """Return the highest epoch that the run's events show. The cluster may be in a later one."""
-    slots = (event["slot"] for event in backend.events().of(*_ADVANCING))
-    return max(slots, default=0) // EPOCH_SLOT_COUNT
+    events = backend.events()
+    slots = (event["slot"] for event in events.of(*_ADVANCING))
+    return Epochs.from_events(events.of("node_started")).of(max(slots, default=0))
 
 
 class _Progress:

@@ -5,8 +5,9 @@ from collections.abc import Iterable, Mapping
 from paxos.events import node_key
 from paxos.events.quorums import majority
 from paxos.runner.backend import Backend
-from paxos.runner.multi.replace_interface import NodeState
+from paxos.runner.multi.replace_interface import DiskState, NodeState
 from paxos.scenario.multi.actions import ChangeVoters
+from paxos.scenario.verb import DOWN
 
 
 def current_voters(backend: Backend) -> tuple[str, ...]:
@@ -17,6 +18,22 @@ def current_voters(backend: Backend) -> tuple[str, ...]:
     multi = backend.multi
     states = {} if multi is None else multi.replacing.own_states()
     return newest(states.values()).voters if states else backend.members
+
+
+def stopped_disks(backend: Backend) -> dict[str, DiskState | None]:
+    """Return the disk of each node that is down, or ``None`` for a disk that is unusable."""
+    if (multi := backend.multi) is None:
+        return {}
+    disks: dict[str, DiskState | None] = dict.fromkeys(backend.absent)
+    for node in backend.members:
+        if node not in disks and backend.condition(node) == DOWN:
+            disks[node] = multi.replacing.inspect_disk(node)
+    return disks
+
+
+def stored_states(disks: Mapping[str, DiskState | None]) -> list[NodeState]:
+    """Return the states on these disks. They may be newer than those of all running nodes."""
+    return [disk.stored for disk in disks.values() if disk and disk.stored]
 
 
 def why_no_effect(change: ChangeVoters, voters: tuple[str, ...]) -> str:
@@ -42,6 +59,11 @@ def few_voters_warning(voters: tuple[str, ...]) -> str:
 def newest(states: Iterable[NodeState]) -> NodeState:
     """Return the state with the highest epoch."""
     return max(states, key=lambda state: state.epoch)
+
+
+def has_same_voters(one: NodeState, other: NodeState) -> bool:
+    """Return whether the same nodes vote with the same disks. A full epoch passes both on."""
+    return (one.voters, one.voting_disks) == (other.voters, other.voting_disks)
 
 
 def able_to_vote(

@@ -1,7 +1,9 @@
 """The steps ``add`` and ``remove``, for the simulator and for real nodes.
 
-1. Read through the nodes that would vote. Refuse the change unless a majority of them answers.
-2. Send ``voters`` with the whole new list and the current epoch.
+1. Read through the nodes that would vote. Refuse the change unless a majority of them answers,
+   or if a new voter is known to lack its voting disk.
+2. Send ``voters`` with the whole new list and the current epoch. If that epoch ends first, the
+   command has no effect, and the procedure starts again.
 3. Read again. That read is chosen by the new voters, so a majority of them has stored the change.
 
 Any list of voters is safe. The check is about progress: only the new voters could undo the change.
@@ -18,9 +20,17 @@ from paxos.runner.backend import MS, SECOND, Backend
 from paxos.runner.errors import NotPossible
 from paxos.runner.multi.kv_operations import KvOperation
 from paxos.runner.multi.read_round import ReadRound, States
-from paxos.runner.multi.replace_interface import NodeState
+from paxos.runner.multi.replace_interface import DiskState, NodeState
 from paxos.runner.multi.replace_procedure import CALL_TIMEOUT_S, RETRY_DELAY_S, replacing_of
-from paxos.runner.multi.voters import able_to_vote, few_voters_warning, newest, why_no_effect
+from paxos.runner.multi.voters import (
+    able_to_vote,
+    few_voters_warning,
+    has_same_voters,
+    newest,
+    stopped_disks,
+    stored_states,
+    why_no_effect,
+)
 from paxos.scenario.multi.actions import ChangeVoters
 
 _LAST: Final = "that would remove the last voter. Add another node first"
@@ -50,6 +60,9 @@ class VotersChange:
         self._actions = replacing_of(backend)
         self._until_ns = backend.now_ns() + action.timeout_ms * MS
         self._epochs: dict[str, int] = {}  # The epoch of each node that has answered.
+        # What ``begin`` found: the states of the running nodes, and the disks of the stopped ones.
+        self._first_states: States = {}
+        self._stopped_disks: dict[str, DiskState | None] = {}
         self._sent_epoch = -1  # The epoch that the last command named; -1 before the first.
         self._is_applied = False
 
@@ -59,14 +72,17 @@ class VotersChange:
         Raises:
             ChangeRefused: the nodes' own states rule the change out.
         """
-        states = self._actions.own_states()
-        if problem := self._problem_at_start(states):
-            self._refuse(problem)
-            raise ChangeRefused(self.operation.reason)
+        states = self._first_states = self._actions.own_states()
+        self._raise_refusal(self._problem_at_start(states))
         if self._action.at:
             self._send_unchecked(states)
             return
-        self._cluster = newest(states.values())
+        self._stopped_disks = stopped_disks(self._backend)
+        cluster = self._cluster = newest([*states.values(), *stored_states(self._stopped_disks)])
+        self._raise_refusal(
+            _lack_of_majority("are", cluster.voters, states, cluster)
+            or self._problem(states, cluster)
+        )
         self._epochs = {node: state.epoch for node, state in states.items()}
         self._read()
 
@@ -89,7 +105,7 @@ class VotersChange:
     # --- the checks -------------------------------------------------------------------
 
     def _problem_at_start(self, states: States) -> str:
-        """Return why the change is impossible, as far as that shows without a read."""
+        """Return why the change is impossible, as far as that shows before the voters are known."""
         if old := [node for node, state in states.items() if not state.knows_spares]:
             return f"the release on {_names(old)} has no spares. Restart with this release first"
         if silent := [node for node in self._action.at if node not in states]:
@@ -98,11 +114,7 @@ class VotersChange:
             return "" if all(self._wanted(states[node]) for node in self._action.at) else _LAST
         if self._backend.manual:
             return "with manual delivery, name the node that gets the request with `at`"
-        if not states:
-            return "no node is running. Start the nodes first"
-        cluster = newest(states.values())
-        lack = _lack_of_majority("are", cluster.voters, states, cluster)
-        return lack or self._problem(states, cluster)
+        return "" if states else "no node is running. Start the nodes first"
 
     def _problem(self, states: States, cluster: NodeState) -> str:
         """Return why the new voters could not go on, given the nodes that have answered."""
@@ -112,7 +124,24 @@ class VotersChange:
                 "Start or connect them first"
             )
         wanted = self._wanted(cluster)
-        return _lack_of_majority("would be", wanted, states, cluster) if wanted else _LAST
+        if not wanted:
+            return _LAST
+        added = set(wanted).difference(cluster.voters)
+        if unfit := [node for node in added if self._lacks_voting_disk(node, states, cluster)]:
+            return (
+                f"{_names(unfit)} could not vote, because of an old or unusable disk, or an "
+                f"unfinished replacement. Replace {_names(unfit)} first"
+            )
+        return _lack_of_majority("would be", wanted, states, cluster)
+
+    def _lacks_voting_disk(self, node: str, states: States, cluster: NodeState) -> bool:
+        """Return whether a node is known to have another disk than its voting disk, or none."""
+        if state := states.get(node) or self._first_states.get(node):
+            return state.disk != cluster.voting_disks[node]
+        if node not in self._stopped_disks:
+            return False
+        disk = self._stopped_disks[node]
+        return disk is None or disk.name != cluster.voting_disks[node]
 
     def _is_enough(self, states: States) -> bool:
         """Return whether more reads would make no difference."""
@@ -162,14 +191,14 @@ class VotersChange:
     def _on_reads(self, states: States) -> None:
         if self.operation.outcome:
             return
-        epoch_before = self._cluster.epoch
+        before = self._cluster
         cluster = self._cluster = newest([self._cluster, *states.values()])
         self._epochs |= {node: state.epoch for node, state in states.items()}
         if states and self._is_in_force(cluster):
-            if cluster.epoch == epoch_before:
+            if has_same_voters(cluster, before):
                 self._succeed(cluster)
             else:
-                # The read may have been chosen in an earlier epoch.
+                # The read may have been chosen by earlier voters.
                 self._read()
         elif not (problem := self._problem(states, cluster)):
             self._sent_epoch = cluster.epoch
@@ -205,6 +234,11 @@ class VotersChange:
         else:
             self.end("ok", few_voters_warning(self._wanted(cluster)))
 
+    def _raise_refusal(self, problem: str) -> None:
+        if problem:
+            self._refuse(problem)
+            raise ChangeRefused(self.operation.reason)
+
     def _refuse(self, problem: str) -> None:
         self.end("failed", f"cannot {self._step}: {problem}. The voters were not changed")
 
@@ -227,11 +261,17 @@ def _lack_of_majority(
     quorum = majority(len(voters))
     if len(able) >= quorum:
         return ""
+    # Only a majority of the current voters can admit a new disk.
+    remedy = "Start, connect or replace" if _has_majority(states, cluster) else "Start or connect"
     return (
         f"the voters {verb} {_names(voters)}, and a majority is {quorum}, but "
         f"{f'only {_names(able)}' if able else 'none'} can vote now. "
-        f"Start, connect or replace {_names(set(voters).difference(able))} first"
+        f"{remedy} {_names(set(voters).difference(able))} first"
     )
+
+
+def _has_majority(states: States, cluster: NodeState) -> bool:
+    return len(able_to_vote(cluster.voters, states, cluster)) >= majority(len(cluster.voters))
 
 
 def _names(nodes: Iterable[str]) -> str:

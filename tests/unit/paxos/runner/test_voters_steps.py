@@ -6,10 +6,12 @@ import pytest
 
 from orchestrator.scenarios.slips.search import find_slips
 from paxos.events import problems
+from paxos.multi_protocol.limits import LIMITS, Limits
 from paxos.runner.backend import SECOND
 from paxos.runner.errors import StepFailed
 from paxos.runner.multi.leader import _may_lack_quorum
 from paxos.runner.multi.replace_interface import VOTERS_READ_KEY
+from paxos.runner.multi.steps import logged_epoch
 from paxos.runner.multi.voters import current_voters
 from paxos.runner.step_executor import StepExecutor
 from paxos.simulator.multi.backend import MultiSimulatedBackend
@@ -28,8 +30,8 @@ def put(at, value="apple"):
 class Lab:
     """A cluster with one write and the leader n1, whose steps a test gives one at a time."""
 
-    def __init__(self, *steps, has_pre_vote=True):
-        self.world = MultiWorld(1, 5)
+    def __init__(self, *steps, has_pre_vote=True, limits=LIMITS):
+        self.world = MultiWorld(1, 5, limits=limits)
         self.world.has_pre_vote = has_pre_vote
         self.backend = MultiSimulatedBackend(self.world)
         self.executor = StepExecutor(self.backend, {})
@@ -212,3 +214,79 @@ def test_hint_about_a_cut_off_leader_counts_only_voters():
     lab = Lab(SHRINK, {"partition": [["n1", "n4", "n5"], ["n2", "n3"]]})
     assert _may_lack_quorum(lab.backend, lab.executor.faults, "n1")
     assert not _may_lack_quorum(lab.backend, lab.executor.faults, "n2")
+
+
+OLD_DISK = [{"replace": "n5"}, {"kill": "n5"}, {"restore_disk": "n5"}]
+
+
+@pytest.mark.parametrize(
+    "before",
+    [
+        [*OLD_DISK, {"start": "n5"}],
+        OLD_DISK,
+        [{"new_disk": "n5"}],
+        [{"new_disk": "n5"}, {"kill": "n5"}],
+        [{"kill": "n5"}, {"disk_fault": {"node": "n5", "fault": "lose"}}],
+    ],
+    ids=["old", "old-and-down", "not-admitted", "not-admitted-and-down", "lost"],
+)
+def test_spare_without_its_voting_disk_is_added_only_after_a_replacement(before):
+    lab = Lab(SHRINK, *before)
+    sent = lab.sent_changes()
+    with pytest.raises(StepFailed, match="Replace n5"):
+        lab.do({"add": ["n4", "n5"]})
+    assert lab.sent_changes() == sent
+    lab.do({"replace": "n5"}, {"add": ["n4", "n5"]})
+    assert lab.voters == ALL
+    lab.assert_safe()
+
+
+def test_stopped_spare_with_its_voting_disk_can_be_added():
+    assert Lab(SHRINK, {"kill": "n5"}, {"add": "n5"}).voters == ALL[:3] + ALL[4:]
+
+
+@pytest.mark.parametrize("slot_count", [2, 3, 4, 5])
+def test_changes_and_replacements_succeed_while_full_epochs_end(slot_count):
+    lab = Lab(limits=Limits(epoch_slot_count=slot_count))
+    for step, voters in (
+        (SHRINK, ALL[:3]),
+        ({"replace": "n2"}, ALL[:3]),
+        ({"add": ["n4", "n5"]}, ALL),
+        ({"replace": "n2"}, ALL),
+    ):
+        assert lab.do(step).outcome == "ok"
+        assert lab.voters == voters
+    assert lab.world.processes[2].replica.learner.votes
+    assert lab.events("epoch_started")[-1]["epoch"] > 4
+    lab.assert_safe()
+
+
+@pytest.mark.parametrize(("step", "action"), [(SHRINK, "set_voters"), ({"replace": "n2"}, "admit")])
+def test_command_that_a_full_epoch_outdates_is_sent_again(step, action, monkeypatch):
+    lab = Lab(limits=Limits(epoch_slot_count=12))
+    send, replies = getattr(SimulatedReplacing, action), []
+
+    def send_after_the_epoch(actions, via, *arguments):
+        *subject, epoch, timeout_s, answer = arguments
+
+        def on_reply(has_effect):
+            replies.append(has_effect)
+            answer(has_effect)
+
+        def on_state(state):
+            if state.epoch == 0:
+                actions.read_through(via, timeout_s, on_state)
+            else:
+                send(actions, via, *subject, epoch, timeout_s, on_reply)
+
+        actions.read_through(via, timeout_s, on_state)
+
+    monkeypatch.setattr(SimulatedReplacing, action, send_after_the_epoch)
+    assert lab.do(step).outcome == "ok"
+    assert replies == [False, True]
+    lab.assert_safe()
+
+
+def test_admit_step_names_the_current_one_of_short_epochs():
+    lab = Lab(put("n1"), put("n1"), {"new_disk": "n2"}, limits=Limits(epoch_slot_count=3))
+    assert logged_epoch(lab.backend) == lab.world.processes[1].replica.learner.epoch == 1

@@ -7,7 +7,6 @@ import pytest
 
 from paxos.checker import OK, check_lines
 from paxos.events import problems
-from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.records import ORIGINAL_DISK
 from paxos.runner.backend import SECOND
 from paxos.runner.errors import StepFailed
@@ -66,7 +65,6 @@ class Lab:
 def test_step_runner_repeats_the_constants_of_the_protocol():
     """It may not import them."""
     assert replace_interface.ORIGINAL_DISK == ORIGINAL_DISK
-    assert replace_interface.EPOCH_SLOT_COUNT == EPOCH_SLOT_COUNT
 
 
 class TestInterruptions:
