@@ -24,7 +24,7 @@ from node.wire.errors import WireError
 from paxos.multi_protocol import messages
 from paxos.multi_protocol.commands import READS, WRITES, decode_batch, encode_batch
 from paxos.multi_protocol.data import InvalidCommand, to_json
-from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT, LIMITS, MAX_MESSAGE_BYTES
+from paxos.multi_protocol.limits import LIMITS, MAX_MESSAGE_BYTES, Limits
 from paxos.multi_protocol.messages import KINDS, Message
 from paxos.protocol import Ballot, NodeId, Proposal
 
@@ -34,6 +34,8 @@ MAX_NUMBER: Final = 2**52
 Log readers may parse numbers as doubles, which are exact only up to 2^53. This limit is lower,
 so that a node can still increment a number that it has received.
 """
+MAX_OFFSET_BYTES: Final = 2**62
+"""The highest count of the bytes sent on a link. A busy link could pass ``MAX_NUMBER`` in years."""
 MAX_VALUE_COUNT: Final[int] = BOUNDS["message_value_count"][1]
 MAX_HEADER_BYTES: Final = 256 * 1024
 """Enough for the slots and ballots of a Promise with ``MAX_VALUE_COUNT`` proposals."""
@@ -122,6 +124,7 @@ class Decoder:
 
     node_id: NodeId
     members: tuple[NodeId, ...]
+    limits: Limits = LIMITS
 
     def decode(self, source: NodeId, data: bytes, applied: int) -> Message:
         """Return the message that a member sent, or raise ``WireError``.
@@ -135,7 +138,8 @@ class Decoder:
         message: Message
         match kind:
             case "accept":
-                _check_lead(slot, applied)
+                # A node that has yet to reach the slot's epoch will skip to that epoch's start.
+                _check_lead(slot, max(applied, self.limits.start_of(self.limits.epoch_of(slot))))
                 ballot = self._ballot(header["ballot"], source)
                 chosen = header["chosen"]
                 message = messages.Accept(
@@ -168,11 +172,11 @@ class Decoder:
                     slot, tuple(map(self._batch, lines)), _flag(header, "more")
                 )
             case "ping":
-                offset = _number(header["offset"], "offset", least=0)
+                offset = _offset(header)
                 offered_bytes = _number(header["offered_bytes"], "offered_bytes", least=0)
                 message = messages.Ping(slot, offset, offered_bytes)
             case "pong":
-                offset = _number(header["offset"], "offset", least=0)
+                offset = _offset(header)
                 peer = (
                     None
                     if header["source"] is None
@@ -180,7 +184,7 @@ class Decoder:
                 )
                 message = messages.Pong(slot, offset, peer)
             case _:
-                check_store(lines[0], MAX_NUMBER, self.members)
+                check_store(lines[0], MAX_NUMBER, self.members, self.limits)
                 message = messages.Snapshot(slot, lines[0])
         return message
 
@@ -257,7 +261,7 @@ class Decoder:
             slot = _number(item[0], "the slot of an accepted proposal", least=least)
             # Measure from this node's last applied slot, even if the reported slot is in a later
             # epoch, because a leader must fill all the slots in between.
-            _check_lead(slot, applied, across_epochs=True)
+            _check_lead(slot, applied)
             pairs.append((slot, Proposal(self._ballot(item[1]), self._batch(value))))
             least = slot + 1
         if last is not None:
@@ -287,12 +291,17 @@ def _pair(ballot: Ballot) -> tuple[int, int]:
     return ballot.round, ballot.node_id
 
 
-def _number(number: object, what: str, least: int = 1) -> int:
-    if type(number) is not int or not least <= number <= MAX_NUMBER:
+def _number(number: object, what: str, least: int = 1, maximum: int = MAX_NUMBER) -> int:
+    if type(number) is not int or not least <= number <= maximum:
+        bounds = f"from {least} to 2^{maximum.bit_length() - 1}"
         raise WireError(
-            "bad number", f"{what} must be a whole number from {least} to 2^52 (got {number!r:.40})"
+            "bad number", f"{what} must be a whole number {bounds} (got {number!r:.40})"
         )
     return number
+
+
+def _offset(header: dict[str, Any]) -> int:
+    return _number(header["offset"], "offset", least=0, maximum=MAX_OFFSET_BYTES)
 
 
 def _hop_count(header: dict[str, Any]) -> int:
@@ -309,8 +318,7 @@ def _flag(header: dict[str, Any], name: str) -> bool:
     return flag
 
 
-def _check_lead(slot: int, applied: int, *, across_epochs: bool = False) -> None:
-    start = applied if across_epochs else max(applied, LIMITS.epoch_of(slot) * EPOCH_SLOT_COUNT)
+def _check_lead(slot: int, start: int) -> None:
     if slot - start > MAX_LEAD_SLOT_COUNT:
         raise WireError(
             "too far ahead",

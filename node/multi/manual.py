@@ -14,6 +14,7 @@ from node.rpc.mailbox import Mailbox
 from node.wire import control_pb2 as wire
 from node.wire.errors import WireError
 from paxos.multi_protocol.effects import Campaign, Received, Timer
+from paxos.multi_protocol.limits import Limits
 from paxos.multi_protocol.messages import KINDS, Message
 from paxos.protocol import NodeId
 
@@ -21,9 +22,9 @@ from paxos.protocol import NodeId
 class ManualTransport(Mailbox):
     """Transport that stores outgoing messages, and accepts deliveries and timer firings."""
 
-    def __init__(self, node_id: NodeId, members: tuple[NodeId, ...]) -> None:
+    def __init__(self, node_id: NodeId, members: tuple[NodeId, ...], limits: Limits) -> None:
         super().__init__(node_id, members)
-        self._decoder = Decoder(node_id, members)
+        self._decoder = Decoder(node_id, members, limits)
         self._driver: Driver | None = None
 
     def serve(self, driver: Driver) -> None:

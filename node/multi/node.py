@@ -33,7 +33,6 @@ from node.state.files import RealFiles
 from node.state.io_thread import DiskThread
 from paxos.multi_protocol.context import Context, Settings
 from paxos.multi_protocol.election_mixins import without_pre_vote
-from paxos.multi_protocol.limits import Limits
 from paxos.multi_protocol.recorder import recovered_event
 from paxos.multi_protocol.records import recover
 from paxos.multi_protocol.replica import Replica
@@ -66,7 +65,7 @@ class MultiNode(BaseNode):
         # The replica owns the values now. Drop the other references so that they can be freed.
         recovered.instances.clear()
         settings = Settings(**{f.name: getattr(config, f.name) for f in fields(Settings)})
-        limits = Limits(**dict(config.unsafe_limits))
+        limits = config.limits
         context = Context(config.node, config.members, settings, recovered.disk, limits)
         # The scenario of a broken variant needs rival leaders, which a pre-vote would prevent.
         if replica_class is not Replica or config.unsafe_manual or config.unsafe_no_pre_vote:
@@ -80,7 +79,7 @@ class MultiNode(BaseNode):
         self._links = self._network.links
         self._links.on_foreign = self._on_foreign
         self._manual = (
-            ManualTransport(config.node, config.members) if config.unsafe_manual else None
+            ManualTransport(config.node, config.members, limits) if config.unsafe_manual else None
         )
         self._driver: Driver = Driver(
             config,

@@ -38,6 +38,12 @@ from paxos.protocol import Ballot, node_name
 
 ENTRIES_LIMIT_BYTES: Final = 1024 * 1024
 """The total size of the keys and values in one reply of ``ReplicaState``."""
+LAST_CHANGE_SLOT: Final = 4 * 10**15
+"""The slot after which the node refuses changes of voters and disks.
+
+Each change skips the rest of an epoch, and the cluster would stop for good at the codec's
+``MAX_NUMBER``. The slots in between are kept for clients' commands.
+"""
 
 
 class MultiControl(BaseControl):
@@ -135,6 +141,13 @@ class MultiControl(BaseControl):
         return await self._end_epoch(Command("", 0, "voters", "", voters, expected=request.epoch))
 
     async def _end_epoch(self, command: Command) -> wire.AdmitReply:
+        if self._replica.learner.applied > LAST_CHANGE_SLOT:
+            raise Refused(
+                grpc.StatusCode.FAILED_PRECONDITION,
+                "not taken",
+                f"the cluster is in epoch {self._replica.learner.epoch:,}, and keeps its remaining "
+                "slots for clients; to change voters or disks, copy the keys to a new cluster",
+            )
         try:
             async with asyncio.timeout(DEFAULT_TIMEOUT_S):
                 result = await self._driver.submit(command, None)

@@ -14,11 +14,11 @@ from paxos.multi_protocol.data import (
     validate_lease_id,
 )
 from paxos.multi_protocol.limits import (
-    EPOCH_SLOT_COUNT,
     MAX_CLIENT_SESSION_COUNT,
     MAX_LEASE_COUNT,
     MAX_OPEN_CALL_COUNT,
     MAX_STORE_BYTES,
+    Limits,
 )
 from paxos.protocol import NodeId, node_name
 
@@ -44,7 +44,7 @@ def are_members(voters: Any, members: tuple[NodeId, ...]) -> bool:
     return is_valid and set(voters) <= set(map(node_name, members))
 
 
-def check_store(text: str, max_number: int, members: tuple[NodeId, ...]) -> None:
+def check_store(text: str, max_number: int, members: tuple[NodeId, ...], limits: Limits) -> None:
     """Raise ``WireError`` unless the text is a store that can be loaded and run any command."""
     try:
         store = json.loads(text)
@@ -61,7 +61,7 @@ def check_store(text: str, max_number: int, members: tuple[NodeId, ...]) -> None
     tables = "entries", "sessions", "disks", "leases"
     need(all(type(store[name]) is dict for name in tables), "fields")
     need(_is_number(store["revision"], max_number), "revision")
-    need(_is_number(store["epoch"], max_number // EPOCH_SLOT_COUNT), "epoch")
+    need(_is_number(store["epoch"], limits.epoch_of(max_number)), "epoch")
     need(_is_number(store["stamp"], max_number), "stamp")
     leases = store["leases"]
     binary = store["binary"]

@@ -30,6 +30,7 @@ def test_unsafe_limits_lowers_the_named_limit():
 BAD = [
     ({}, ["--unsafe-limits", "bytes=1"], "--unsafe-limits must list name=number"),
     ({}, ["--unsafe-limits", "open_call_count=1025"], "--unsafe-limits sets open_call_count"),
+    ({}, ["--unsafe-limits", "epoch_slot_count=1"], "--unsafe-limits sets epoch_slot_count"),
     ({}, ["--unsafe-limits", "store_bytes=1"], "PAXOS_UNSAFE_LIMITS requires"),
     ({"PAXOS_UNSAFE_NO_PRE_VOTE": "yes"}, [], "PAXOS_UNSAFE_NO_PRE_VOTE requires"),
     ({}, ["--unsafe-quorums", "3"], "--unsafe-quorums must be two sizes"),

@@ -31,6 +31,7 @@ from paxos.multi_protocol.limits import (
     MAX_LEASE_COUNT,
     MAX_OPEN_CALL_COUNT,
     MAX_STORE_BYTES,
+    Limits,
 )
 from paxos.multi_protocol.records import Checkpoint
 from paxos.multi_protocol.replica import Replica
@@ -125,6 +126,7 @@ INVALID = [
     (m.Promise(1, OURS, ((10**9 + 1, Proposal(OURS, "[]")),)), "too far ahead"),
     (m.Promise(2, OURS, ((1, Proposal(OURS, "[]")),)), "bad number"),
     (m.Promise(1, OURS, ((3, Proposal(OURS, "[]")),), last=2), "bad number"),
+    (m.Ping(0, codec.MAX_OFFSET_BYTES + 1, 0), "bad number"),
     (m.Entries(1, ()), "bad values"),
     (m.Entries(1, ("[]",) * (MAX_VALUE_COUNT + 1)), "too large"),
     (m.Forward(0, (PUT._replace(op="drop"),)), "bad batch"),
@@ -186,6 +188,18 @@ def with_one_part_replaced(item):
         for index, part in enumerate(item):
             for wrong in with_one_part_replaced(part):
                 yield [*item[:index], wrong, *item[index + 1 :]]
+
+
+@pytest.mark.parametrize("length", [2, EPOCH_SLOT_COUNT])
+def test_node_in_epoch_0_takes_an_accept_and_a_snapshot_of_the_last_epoch(length):
+    limits = Limits(epoch_slot_count=length)
+    epoch = limits.epoch_of(MAX_NUMBER - 1)
+    start = limits.start_of(epoch)
+    for message in (
+        m.Accept(start + 1, THEIRS, BATCH, start),
+        m.Snapshot(start, store_text(epoch=epoch)),
+    ):
+        assert Decoder(1, MEMBERS, limits).decode(2, encode(message), applied=0) == message
 
 
 def test_changed_snapshot_is_rejected_or_gives_a_working_store():
