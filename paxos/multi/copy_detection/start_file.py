@@ -2,7 +2,8 @@
 
 from typing import Final
 
-from paxos.storage import Files, Recovered
+from paxos.storage import Recovered
+from paxos.storage.checkpoints import RemovingFiles
 from paxos.storage.recovery import located
 from paxos.storage.segments import make_segment
 
@@ -17,7 +18,7 @@ class StartFile:
         durable_record: the number of the directory's last durable record. The disk updates it.
     """
 
-    def __init__(self, files: Files, recovered: Recovered) -> None:
+    def __init__(self, files: RemovingFiles, recovered: Recovered) -> None:
         self._files = files
         self.folder = str(files)
         self.disk = recovered.disk

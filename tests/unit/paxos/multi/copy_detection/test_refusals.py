@@ -1,11 +1,13 @@
 """A directory that a peer has refused does not vote after a restart, and has a way back."""
 
 import asyncio
+import json
 import shutil
 from contextlib import suppress
 
 import pytest
 
+from paxos.multi.copy_detection.presence import Presence
 from paxos.multi.copy_detection.start_file import StartFile
 from paxos.storage import StorageError, StorageFailed
 
@@ -117,6 +119,25 @@ def test_node_that_fails_still_stores_its_memories(stage):
         node._stop(RuntimeError("a failure"))
         with pytest.raises(RuntimeError):
             await cluster.stop(1)
+        assert (cluster.path(1) / "starts").read_bytes() != stored
+
+    stage(scenario)
+
+
+def test_memory_that_refuses_a_peer_is_stored_at_once(stage):
+    """The original stays connected, so no lost link causes that write."""
+
+    async def scenario(cluster):
+        await cluster.found()
+        check = cluster[1]._start_check
+        older = json.loads(json.dumps(cluster[2]._start_check.witness.introduction(1)))
+        older["starts"].append([2, "copy", 1])
+        await asyncio.sleep(10)
+        await cluster.write(2)
+        stored = (cluster.path(1) / "starts").read_bytes()
+        check._presence = Presence()
+        assert check.why_refuse(2, older)
+        await asyncio.sleep(0.01)
         assert (cluster.path(1) / "starts").read_bytes() != stored
 
     stage(scenario)

@@ -175,7 +175,8 @@ def test_unusable_key_file_is_rejected(keys, tmp_path):
         ("-newkey rsa:2048 -addext extendedKeyUsage=clientAuth", "serverAuth.*purpose"),
     ],
 )
-def test_error_names_the_fault_of_a_self_signed_key(keys, tmp_path, options, cause):
+@pytest.mark.usefixtures("keys")  # It checks that openssl is installed.
+def test_error_names_the_fault_of_a_self_signed_key(tmp_path, options, cause):
     path = tmp_path / "cluster.pem"
     command = f"openssl req -x509 {options} -nodes -subj /CN=paxos".split()
     subprocess.run([*command, "-keyout", path, "-out", path], check=True, capture_output=True)
