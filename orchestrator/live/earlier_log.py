@@ -11,7 +11,7 @@ from orchestrator.admin.multi.replicas import rebuild_store, slots_on_disks
 from orchestrator.backends.ballots import ballot_text
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.multi.client import replica_state
-from orchestrator.backends.multi.reports import Data
+from orchestrator.backends.multi.reports import Data, checkpoint_epoch
 from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.harness.multi.initial_state import readable_disks
 from orchestrator.harness.runner import RealRun
@@ -65,6 +65,7 @@ def before_next_part(before: Data, latest: Event | None) -> Data:
         slot, voters = before.get("slot"), before.get("voters")
     else:
         slot = latest["slot"]
+        # A live cluster never has lowered limits.
         voters = {LIMITS.epoch_of(slot): latest["voters"]} if "voters" in latest else None
     return {"slot": slot, "nodes": {}, "voters": voters} if voters else {}
 
@@ -73,7 +74,7 @@ def _voters_field(disks: Mapping[str, Data], store: Store, members: Sequence[str
     """Return the voters of each epoch on the disks, unless no epoch has spares."""
     checkpoints = filter(None, (disk["checkpoint"] for disk in disks.values()))
     voters_by_epoch = {
-        LIMITS.epoch_of(checkpoint["slot"]): (checkpoint["store"] or {}).get("voters")
+        checkpoint_epoch(checkpoint): (checkpoint["store"] or {}).get("voters")
         for checkpoint in checkpoints
     }
     voters_by_epoch[store.configuration.epoch] = store.configuration.voters

@@ -5,7 +5,7 @@
 /** @import {Beat, Scene} from "../learn/scenes.js" */
 /** @import {Step} from "./guides.js" */
 
-import { firstSlotOf } from "../log/slots.js";
+import { Epochs } from "../log/epochs.js";
 import { activities } from "./multi_words.js";
 
 const LOG = "multi-log";
@@ -63,7 +63,7 @@ const replied = (conditions) => [{ event: "commands_answered", ...conditions }, 
 const answered = (slot) => replied({ slot });
 
 /** Return the slot that the grid calls `e1:2`, for the arguments 1 and 2. @param {number} epoch @param {number} number */
-const slotIn = (epoch, number) => firstSlotOf(epoch) + number - 1;
+const slotIn = (epoch, number) => new Epochs().startOf(epoch) + number;
 
 const CHANGE_SLOT = slotIn(1, 2);
 const LOCK_SLOT = slotIn(1, 3);

@@ -54,7 +54,7 @@ export function batchName(commands) {
 }
 
 /**
- * @typedef {{key: string, name: string, isDecoded: boolean, isUpkeep: boolean, isCheck: boolean, isChange: boolean}} Batch `isDecoded`: whether its commands are known; `isUpkeep`: whether all are renewals or pulses; `isCheck`: whether all are reads of `add` or `remove`; `isChange`: whether one names new voters
+ * @typedef {{key: string, name: string, isDecoded: boolean, isUpkeep: boolean, isCheck: boolean, isChange: boolean, namedEpochs: unknown[]}} Batch `isDecoded`: whether its commands are known; `isUpkeep`: whether all are renewals or pulses; `isCheck`: whether all are reads of `add` or `remove`; `isChange`: whether one names new voters; `namedEpochs`: the epochs for which its `admit` and `voters` commands were issued
  */
 
 /**
@@ -76,8 +76,19 @@ export function batchIndex(batches, value, listed) {
     name = `(${number}) ${base}`;
   const index = known >= 0 ? known : batches.length;
   const isChange = isDecoded && commands.some((/** @type {{op: string}} */ { op }) => op === "voters");
+  /** @type {{op: string, expected?: unknown}[]} */
+  const decoded = isDecoded ? commands : [];
+  const namedEpochs = decoded.filter(({ op }) => op === "admit" || op === "voters").map(({ expected }) => expected);
   const areAll = (/** @type {typeof isCheck} */ test) => isDecoded && commands.length > 0 && commands.every(test);
-  batches[index] = { key, name, isDecoded, isUpkeep: areAll(isUpkeep), isCheck: areAll(isCheck), isChange };
+  batches[index] = {
+    key,
+    name,
+    isDecoded,
+    isUpkeep: areAll(isUpkeep),
+    isCheck: areAll(isCheck),
+    isChange,
+    namedEpochs,
+  };
   return index;
 }
 

@@ -7,7 +7,7 @@ import { NO_BALLOT } from "../log/lines.js";
 import { countWhile } from "../log/lists.js";
 import { styleOf } from "../log/values.js";
 import { batchStyles } from "./batches.js";
-import { epochOf, firstSlotOf, slotName } from "../log/slots.js";
+import { slotName } from "../log/slots.js";
 
 /** @typedef {{name: string, colour: number}} Shown a batch; `colour` is an index for `colourAt` */
 /**
@@ -47,6 +47,7 @@ function slotsWithColumns({ replicas, slots, bySlot, earlierSlots }, at, selecte
  */
 export function columnsAt(log, members, at, { selected, count, start }) {
   const { replicas } = log;
+  const { epochs } = replicas;
   const slots = slotsWithColumns(log, at, selected);
   const rankOf = (/** @type {number} */ slot) => countWhile(slots.length, (index) => slots[index] < slot);
   const compacted = Math.min(...members.map((node) => replicas.nodeAt(node, at).compacted));
@@ -59,9 +60,9 @@ export function columnsAt(log, members, at, { selected, count, start }) {
   const shown = slots.slice(first, first + count);
   if (!shown.includes(selected)) shown.splice(rank - first, 0, selected);
   // Empty slots follow the last one, in the epoch that the log has reached.
-  const base = replicas.epochs.at(-1)?.epoch ?? 0;
+  const base = replicas.epochStarts.at(-1)?.epoch ?? 0;
   while (shown.length < count)
-    shown.push(Math.max(shown[shown.length - 1], log.slots.at(-1) ?? 0, firstSlotOf(base) - 1) + 1);
+    shown.push(epochs.slotAfter(Math.max(shown[shown.length - 1], log.slots.at(-1) ?? 0, epochs.startOf(base))));
   const columns = shown.slice(0, count).map((slot, index) => {
     const isFolded = index === 0 && first === least && foldedCount > 1;
     const end = replicas.epochEndAt(slot, at);
@@ -73,7 +74,7 @@ export function columnsAt(log, members, at, { selected, count, start }) {
       name,
       isFolded,
       followsUpkeep,
-      endsEpoch: end !== null && epochOf(next) > epochOf(slot),
+      endsEpoch: end !== null && epochs.of(next) > epochs.of(slot),
       isSkipped: !isFolded && end !== null && slot > end,
     };
   });
@@ -111,7 +112,8 @@ export function rowsAt({ replicas, stores }, members, at, columns) {
       if (nodes.some(({ compacted }) => slot <= compacted) && !isSkipped) return { state: "snapshot", batches };
       // A slot that a node has applied holds up no later slot. Its votes may be in an earlier part of the run.
       const isOpen = !isSkipped && !marks.some(({ state }) => state === "applied");
-      return { state: slot < highest && epochOf(slot) === epochOf(highest) && isOpen ? "gap" : "empty", batches };
+      const isPassed = slot < highest && replicas.epochs.of(slot) === replicas.epochs.of(highest);
+      return { state: isPassed && isOpen ? "gap" : "empty", batches };
     },
   );
   const rows = nodes.map((state) => {

@@ -16,7 +16,7 @@ import { words as general } from "../words.js";
 import { NO_OP_COLOUR, colourAt } from "./batches.js";
 import { columnsAt, rowsAt } from "./cells.js";
 import { selectSlot } from "./picker.js";
-import { epochOf, slotName } from "../log/slots.js";
+import { slotName } from "../log/slots.js";
 import { multiWords } from "./words.js";
 
 const words = multiWords.grid;
@@ -115,7 +115,7 @@ export function slotGrid(app, acts) {
     });
 
   const epochEnd = (/** @type {Column} */ { slot }) =>
-    run.log.replicas.beganWithChange(epochOf(slot) + 1) ? words.votersChanged : words.epochEnd;
+    words.epochEnds[run.log.replicas.causeOfEpoch(run.log.replicas.epochs.of(slot) + 1)];
   /** @param {Column} column */
   const hint = (column) => (column.endsEpoch ? epochEnd(column) : column.followsUpkeep ? words.upkeepBefore : nothing);
   /** @param {Column} column */

@@ -8,7 +8,6 @@
 import { NO_BALLOT, lineId, rowOf } from "../log/lines.js";
 import { countWhile } from "../log/lists.js";
 import { Names } from "../log/names.js";
-import { instanceOfSlot } from "../log/slots.js";
 import { Elections } from "./elections.js";
 import { History } from "./operations/history.js";
 import { Stores } from "./operations/stores.js";
@@ -96,7 +95,7 @@ export class MultiLog {
   /** Set the state from before a live run. Call this before the first `add`. @param {Before} before @param {number} memberCount */
   startFrom(before, memberCount) {
     this.earlierNodes = before.nodes;
-    this.route.firstSlot = (before.slot ?? 0) + 1;
+    this.route.firstSlot = this.replicas.epochs.slotAfter(before.slot ?? 0);
     this.replicas.startFrom(before, memberCount);
     this.stores.startFrom(before);
     for (const { checkpoint_slot: checkpoint = 0, proposals = [] } of Object.values(before.nodes))
@@ -120,7 +119,7 @@ export class MultiLog {
   /** List the slots of a disk that have no event yet. @param {number} checkpoint @param {{slot: number}[]} proposals */
   #addDisk(checkpoint, proposals) {
     for (const slot of [checkpoint, ...proposals.map((proposal) => proposal.slot)]) {
-      if (instanceOfSlot(slot) === 0 || this.bySlot.has(slot)) continue;
+      if (this.replicas.epochs.isStart(slot) || this.bySlot.has(slot)) continue;
       this.earlierSlots.add(slot);
       this.#addSlot(slot);
     }

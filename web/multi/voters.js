@@ -1,10 +1,10 @@
 // Which nodes vote in each epoch of a Multi-Paxos run. A list is undefined if all nodes vote.
 // The first event that names an epoch's voters counts, so a broken node's own list changes nothing here.
 
+/** @import {Epochs} from "../log/epochs.js" */
 /** @import {Line, Value} from "../log/types.d.ts" */
 
 import { sameValue } from "../log/lines.js";
-import { epochOf } from "../log/slots.js";
 
 /**
  * @typedef {object} Count the acceptors whose replies made a leader learn a batch
@@ -16,32 +16,34 @@ import { epochOf } from "../log/slots.js";
 const NAMING_EVENTS = new Set(["epoch_started", "leader_elected", "slot_opened"]);
 
 export class Voters {
-  constructor() {
+  /** @param {Epochs} epochs */
+  constructor(epochs) {
+    this.epochs = epochs;
     /** In the order in which the log reaches them. @type {Map<number, {at: number, voters: string[] | undefined}>} */
-    this.epochs = new Map([[0, { at: -1, voters: undefined }]]);
+    this.byEpoch = new Map([[0, { at: -1, voters: undefined }]]);
     this.hasSpares = false;
   }
 
   /** Take the next event. @param {Line} line @param {number} at */
   add({ event, slot, voters }, at) {
-    if (NAMING_EVENTS.has(event)) this.name(epochOf(slot), voters, at);
+    if (NAMING_EVENTS.has(event)) this.name(this.epochs.of(slot), voters, at);
   }
 
   /** Record an epoch's voters, unless they are known. @param {number} epoch @param {string[] | undefined} voters @param {number} at */
   name(epoch, voters, at) {
-    if (this.epochs.has(epoch)) return;
-    this.epochs.set(epoch, { at, voters });
+    if (this.byEpoch.has(epoch)) return;
+    this.byEpoch.set(epoch, { at, voters });
     this.hasSpares ||= voters !== undefined;
   }
 
   /** Return the voters of a slot. @param {number} slot */
   of(slot) {
-    return this.epochs.get(epochOf(slot))?.voters;
+    return this.byEpoch.get(this.epochs.of(slot))?.voters;
   }
 
   /** Return the voters of the highest epoch that a node has reached at a position. @param {number} position */
   at(position) {
-    const reached = [...this.epochs].filter(([, { at }]) => at <= Math.max(position, -1));
+    const reached = [...this.byEpoch].filter(([, { at }]) => at <= Math.max(position, -1));
     return reached.reduce((best, other) => (other[0] > best[0] ? other : best))[1].voters;
   }
 }

@@ -13,7 +13,6 @@ from node.wire import control_pb2
 from orchestrator.backends.multi.reports import Data, leader_of, lease_fields
 from paxos.multi_protocol.commands import Entry, decode_batch
 from paxos.multi_protocol.data import InvalidCommand, bytes_of, packed
-from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.marker import marked_values
 from paxos.multi_protocol.records import NO_MARK, ORIGINAL_DISK, Checkpoint
 from paxos.multi_protocol.store import Store
@@ -115,23 +114,22 @@ def slots_on_disks(disks: Mapping[str, Mapping[str, Any]], member_count: int) ->
     accepted: dict[int, dict[str, tuple[str, str]]] = {}
     marked: dict[int, str] = {}
     learners: dict[int, list[str]] = {}
+    voters_by_slot: dict[int, list[str]] = {}
     for node, disk in disks.items():
         stored = _recovered_state(disk["recovered"])
         marked.update(marked_values(stored))
         for slot, vote in stored.accepted:
             accepted.setdefault(slot, {})[node] = str(vote.ballot), vote.value
+            # A node syncs a checkpoint of an epoch before it votes in that epoch.
+            if checkpoint := disk.get("checkpoint"):
+                voters_by_slot[slot] = _voters_in(checkpoint)
         for slot, _ in stored.chosen.learned:
             learners.setdefault(slot, []).append(node)
-    # A node syncs a checkpoint of an epoch before it votes in that epoch.
-    checkpoints = filter(None, (disk.get("checkpoint") for disk in disks.values()))
-    voters_by_epoch = {
-        LIMITS.epoch_of(checkpoint["slot"]): _voters_in(checkpoint) for checkpoint in checkpoints
-    }
     slots = []
     for slot in sorted(accepted.keys() | marked.keys()):
         proposals = accepted.get(slot, {})
         chosen = marked.get(slot)
-        voters = voters_by_epoch.get(LIMITS.epoch_of(slot))
+        voters = voters_by_slot.get(slot)
         votes = Counter(
             proposal for node, proposal in proposals.items() if not voters or node in voters
         )

@@ -5,7 +5,6 @@ from typing import Any
 
 from node.wire import control_pb2
 from orchestrator.backends.ballots import ballot_text
-from paxos.multi_protocol.limits import LIMITS
 
 Data = dict[str, Any]
 
@@ -39,9 +38,15 @@ def on_disk(report: Mapping[str, Any]) -> Data:
         "round": state["round"],
         "checkpoint_slot": state["slot"],
         "accepted_slots": [proposal["slot"] for proposal in state["accepted"]],
-        "epoch": LIMITS.epoch_of(state["slot"]),
+        "epoch": checkpoint_epoch(report["checkpoint"]),
         "disk": report["disk"],
     }
+
+
+def checkpoint_epoch(checkpoint: Mapping[str, Any] | None) -> int:
+    """Return the epoch of a disk's checkpoint. Its store has it, whatever an epoch's length is."""
+    store = checkpoint and checkpoint["store"]
+    return int(store.get("epoch", 0)) if store else 0
 
 
 def memories_of(nodes: Sequence[Mapping[str, Any]]) -> dict[str, Data]:

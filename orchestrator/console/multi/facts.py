@@ -8,12 +8,12 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Final
 
-from orchestrator.console.multi.labels import batch_label, counted, slot_range
+from orchestrator.console.multi.labels import EPOCH_ENDS, batch_label, counted, slot_range
 from orchestrator.console.multi.pre_votes import shown_pre_votes
 from orchestrator.console.multi.upkeep import is_upkeep
 from paxos.events import Event, event_id_of
+from paxos.events.multi.epochs import Epochs
 from paxos.events.multi.slots import slot_name
-from paxos.multi_protocol.limits import LIMITS
 from paxos.runner.multi.replace_interface import READ_KEY, VOTERS_READ_KEY
 from paxos.runner.multi.workload import CLIENT_PREFIX
 
@@ -58,7 +58,8 @@ class Facts:
         fates: maps an ID in ``sent`` to what a message filter did to that message.
         calls: the ``command_invoked`` events, by operation number.
         counted_votes: the (slot, ballot) pairs for which the leader saw that a majority accepted.
-        changed_epochs: the epochs that a ``voters`` command was sent to start.
+        rolled_epochs: the epochs that began because the epoch before had no slot left.
+        changed_epochs: the other epochs that a ``voters`` command was sent to start.
     """
 
     def __init__(self, events: Sequence[Event]) -> None:
@@ -67,12 +68,13 @@ class Facts:
             self._by_type.setdefault(event["event"], []).append(event)
         started = self.of("run_started")
         self.members: list[str] = list(started[0]["members"]) if started else []
+        self.epochs = Epochs.from_events(self.of("node_started"))
         self._voters_by_epoch = {
             event["epoch"]: event.get("voters", self.members)
             for event in reversed(self.of("epoch_started"))
         }
         self._voters_by_leader: dict[tuple[str, int], list[str]] = {
-            (event["ballot"], LIMITS.epoch_of(event["slot"])): event.get("voters", self.members)
+            (event["ballot"], self.epochs.of(event["slot"])): event.get("voters", self.members)
             for event in self.of("leader_elected", "slot_opened")
         }
         self.sent = {event_id_of(e): e for e in events if kind_of(e, "_sent")}
@@ -85,12 +87,17 @@ class Facts:
         self.calls = {call["operation"]: call for call in self.of("command_invoked")}
         listing = [e for e in self.of("slot_opened", "slot_learned") if "commands" in e]
         self._batches = {str(e["value"]): e["commands"] for e in listing}
+        self.rolled_epochs = {
+            self.epochs.of(event["slot"]) + 1
+            for event in self.of("slot_applied", "multi_recovered", "snapshot_installed")
+            if self._fills_epoch(event)
+        }
         self.changed_epochs = {
             command["expected"] + 1
             for receipt in self.of("commands_received")
             for command in receipt["commands"]
             if command["op"] == "voters"
-        }
+        } - self.rolled_epochs
         causes = {event_id_of(call): workload_of(call) for call in self.calls.values()}
         self._workloads = {
             (command["session"], command["number"]): (
@@ -104,13 +111,21 @@ class Facts:
         """Return the events of these types, grouped by type and in log order within each group."""
         return [event for name in types for event in self._by_type.get(name, ())]
 
+    def _fills_epoch(self, event: Event) -> bool:
+        """Return whether a node reaches an epoch's last slot, in which no command ends the epoch."""
+        slot = event["slot"]
+        return self.epochs.is_last(slot) and not any(
+            command["op"] in EPOCH_ENDS and command["expected"] == self.epochs.of(slot)
+            for command in self.commands(event.get("value")) or ()
+        )
+
     def voters(self, slot: int, ballot: str) -> list[str]:
         """Return a slot's voters. If its epoch began before the log, take the leader's word."""
-        return self._voters_by_epoch.get(LIMITS.epoch_of(slot)) or self.counted_voters(slot, ballot)
+        return self._voters_by_epoch.get(self.epochs.of(slot)) or self.counted_voters(slot, ballot)
 
     def counted_voters(self, slot: int, ballot: str) -> list[str]:
         """Return the nodes that a ballot's leader takes for the voters of a slot."""
-        return self._voters_by_leader.get((ballot, LIMITS.epoch_of(slot)), self.members)
+        return self._voters_by_leader.get((ballot, self.epochs.of(slot)), self.members)
 
     def commands(self, value: object) -> list[Event] | None:
         """Return the commands of a logged batch, or ``None`` if it was not proposed in this run."""

@@ -45,7 +45,6 @@ from paxos.events import Event, event_id_of, narrate
 from paxos.events.faults import LINK_FAULTS
 from paxos.events.multi.slots import slot_name
 from paxos.events.quorums import majority
-from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT, LIMITS
 from paxos.runner.backend import KILLED
 
 _REPLIES: Final = frozenset({"promise", "accepted", "nack", "route"})
@@ -419,7 +418,7 @@ class MultiFlow:
                 return self._slot_change(event)
 
     def _epoch_started(self, event: Event) -> SlotRow:
-        """Group the nodes that enter an epoch. List none above the message with a change of voters."""
+        """Group the nodes that enter an epoch. List none above the message that makes it do so."""
         row = SlotRow(Kind.NOTE, epoch_text(event, self._facts), peers={event["node"]})
         key = id(self._section), row.hub, row.text, row.fate
         kept = self._groups.get(key)
@@ -427,9 +426,13 @@ class MultiFlow:
         is_reported_later = any(
             o.message_kind in _KINDS_WITH_CHOSEN_VALUES and row.peers <= o.peers for o in later
         )
-        if is_reported_later and event["epoch"] in self._facts.changed_epochs:
+        if is_reported_later and self._keeps_disks(event["epoch"]):
             self._groups.pop(key, None)
         return self._group(row)
+
+    def _keeps_disks(self, epoch: int) -> bool:
+        """Return whether an epoch began with a change of voters, or after a full epoch."""
+        return epoch in self._facts.changed_epochs or epoch in self._facts.rolled_epochs
 
     def _slot_change(self, event: Event) -> SlotRow | None:
         match event["event"]:
@@ -516,10 +519,9 @@ class MultiFlow:
         node = event["node"]
         slot = event["slot"]
         if event["event"] == "checkpoint_persisted":
-            is_of_change = (
-                not slot % EPOCH_SLOT_COUNT and LIMITS.epoch_of(slot) in self._facts.changed_epochs
-            )
-            if slot in self._workload_slots or is_of_change:
+            epochs = self._facts.epochs
+            is_implied = epochs.is_start(slot) and self._keeps_disks(epochs.of(slot))
+            if slot in self._workload_slots or is_implied:
                 return None
             text = f"wrote a checkpoint at slot {slot_name(slot)}"
         elif event["event"] == "snapshot_installed":

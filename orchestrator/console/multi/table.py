@@ -17,7 +17,6 @@ from paxos.events import Event
 from paxos.events.multi.slots import slot_name
 from paxos.multi_protocol.commands import Command
 from paxos.multi_protocol.data import bytes_of
-from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.store import Store
 
 _MAX_ROW_COUNT: Final = 12
@@ -121,7 +120,7 @@ def _slot_rows(nodes: dict[str, _Node], values: dict[int, object], facts: Facts)
 
     def likeness(slot: int) -> tuple[object, ...]:
         workload = facts.workload_of_batch(values[slot])
-        return slot in unmerged_slots and slot, workload, cells[slot], LIMITS.epoch_of(slot)
+        return slot in unmerged_slots and slot, workload, cells[slot], facts.epochs.of(slot)
 
     rows = []
     for (is_single, workload, row_cells, _), group in groupby(sorted(values), likeness):

@@ -94,6 +94,8 @@ def replacement_text(event: Event) -> str:
 def epoch_text(started: Event, facts: Facts) -> str:
     """Describe an ``epoch_started`` event, with the voters unless all nodes have always voted."""
     epoch = started["epoch"]
+    if epoch in facts.rolled_epochs:
+        return f"entered epoch {epoch} with the same voters: epoch {epoch - 1} is full"
     if "voters" not in started and epoch not in facts.changed_epochs:
         return f"entered epoch {epoch}, which begins with slot {slot_name(started['slot'] + 1)}"
     voters = started.get("voters", facts.members)

@@ -1,10 +1,15 @@
 """Clusters that reach the end of an epoch within a few slots."""
 
+from functools import cache, partialmethod
+from unittest.mock import patch
+
 from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT, Limits
 from paxos.multi_protocol.records import Checkpoint
 from paxos.multi_protocol.replica import Replica
 from paxos.multi_protocol.store import Store
+from paxos.simulator.multi.world import MultiWorld
 from tests.support.multi.cluster import Cluster
+from tests.support.multi.transcripts import run_of, scenario_of
 
 
 class ShortEpochs(Cluster):
@@ -32,3 +37,18 @@ def near_the_limit(free_slot_count, size=3, replica_class=Replica):
         cluster.disks[node] = Checkpoint(slot=slot, store=Store().dump())
         cluster.start(node)
     return cluster
+
+
+@cache
+def run_with_short_epochs():
+    """Return a run with three slots in an epoch. Epochs 0 and 2 fill up; a change ends epoch 1.
+
+    That change is in its epoch's last slot.
+    """
+    put = {"put": {"key": "fruit", "value": "apple", "at": "n1"}}
+    change = {"remove": {"nodes": "n3", "at": "n1"}}
+    changed = {"wait": {"event": "epoch_started", "epoch": 2}}
+    scenario = scenario_of(*[put] * 5, change, changed, *[put] * 4, {"applied": {}})
+    lowered = partialmethod(MultiWorld.__init__, limits=Limits(epoch_slot_count=4))
+    with patch.object(MultiWorld, "__init__", lowered):
+        return run_of(scenario)

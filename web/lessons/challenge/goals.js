@@ -7,7 +7,7 @@
 import { equal, sameValue } from "../../log/lines.js";
 import { majority } from "../../log/quorums.js";
 import { instanceOf } from "../../log/reducer.js";
-import { epochOf } from "../../log/slots.js";
+import { Epochs } from "../../log/epochs.js";
 import { stateAt } from "../../log/timeline.js";
 import { eventsOfKind } from "../../recipe/positions.js";
 import { operationsOf, staleReads } from "./reads.js";
@@ -157,7 +157,7 @@ export const writtenWithoutTwoOf = (voters) => (timeline) => {
   const setUp = eventsOfKind(timeline, "epoch_started").find(({ line }) => equal(line.voters, voters));
   const write = operationsOf(timeline)
     .filter(({ op, status }) => ["put", "cas", "delete"].includes(op) && status === "ok")
-    .filter(({ slot }) => setUp !== undefined && epochOf(slot) > setUp.line.epoch)
+    .filter(({ slot }) => setUp !== undefined && new Epochs().of(slot) > setUp.line.epoch)
     .find(({ start, end }) => nodesDown(timeline, start, end).filter((node) => voters.includes(node)).length >= 2);
   return write?.end ?? -1;
 };

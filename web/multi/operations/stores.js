@@ -6,10 +6,10 @@
 /** @import {Line} from "../../log/types.d.ts" */
 /** @import {Write} from "./writes.js" */
 
+import { Epochs } from "../../log/epochs.js";
 import { parsed } from "../../log/files.js";
 import { isOfKind, valueKey } from "../../log/lines.js";
 import { countWhile } from "../../log/lists.js";
-import { instanceOfSlot } from "../../log/slots.js";
 import { modelOf } from "./earlier_store.js";
 import { LIMITS, Model } from "./model.js";
 import { hashOf } from "./text.js";
@@ -55,6 +55,7 @@ export class Stores {
      */
     this.saved = null;
     this.limits = LIMITS;
+    this.epochs = new Epochs();
     this.expiresWrongly = false;
     /** The position from which the stores cannot be computed. */
     this.lostAt = Infinity;
@@ -109,6 +110,7 @@ export class Stores {
   /** Take the next event. @param {Line} line @param {number} at its position */
   add(line, at) {
     const { event, node, slot } = line;
+    this.epochs.add(line);
     if (event === "slot_opened" || line.from_disk)
       this.proposed.set(`${slot} ${hashOf(valueKey(line.value))}`, writesOf(line.commands));
     else if (event === "slot_applied") this.#reach(node, at, this.#applied(line));
@@ -181,6 +183,8 @@ export class Stores {
           : this.#completed(new Model(base.slot > 0, this.limits), base.slot);
     for (let index = path.length - 1; index >= 0; index -= 1) {
       const { failedCount } = model;
+      // A full epoch ends without a command.
+      model.epoch = Math.max(model.epoch, this.epochs.of(path[index].slot));
       for (const write of path[index].writes) model.run(write, path[index].slot);
       path[index].failedCount = model.failedCount - failedCount;
       model = this.#completed(model, path[index].slot);
@@ -210,7 +214,7 @@ export class Stores {
   #versionAt(slot, node) {
     const first = this.bySlot.get(slot) ?? rootAt(slot);
     this.bySlot.set(slot, first);
-    let own = first.other === null && instanceOfSlot(slot) > 0 ? null : this.#latest(node);
+    let own = first.other === null && !this.epochs.isStart(slot) ? null : this.#latest(node);
     while (own && own.slot > slot) own = own.parent;
     return own?.slot === slot ? own : first;
   }

@@ -44,6 +44,7 @@ const chosen = slots.map((slot) => [
 const answer = {
   moments: moments.sort((first, second) => first.position - second.position),
   chosen: Object.fromEntries(chosen),
+  causes: replicas.epochStarts.map(({ epoch }) => replicas.causeOfEpoch(epoch)),
   checks: slots.filter((slot) => replicas.isCheck(slot)).map(slotName),
   shown: votersOf(last),
   now: votersAt(last, Infinity),

@@ -7,6 +7,7 @@ import pytest
 from orchestrator.backends.membership import Absence, Membership
 from orchestrator.harness.preflight import NodesUnavailable, cast
 from orchestrator.scenarios.files import find_scenario, read_scenario
+from tests.support.multi.full_epochs import run_with_short_epochs
 from tests.support.multi.transcripts import run_of, scenario_of, transcript_of
 
 MEMBERS = ("n1", "n2", "n3", "n4", "n5")
@@ -30,6 +31,19 @@ def test_flow_lists_the_commit_before_the_followers_enter_the_epoch():
     text = transcript_of(run_of(scenario_of(PUT, {"remove": ["n4", "n5"]}, nodes=5)))
     rows = re.findall(r"(?m)(Commit)\(|^  (n1|n2 .*) entered epoch 1", text)
     assert ["".join(row) for row in rows] == ["n1", "Commit", "n2 n3 n4 n5"]
+
+
+def test_flow_tells_a_full_epoch_from_a_change_in_its_last_slot():
+    text = transcript_of(run_with_short_epochs())
+    rows = re.findall(r"n1 entered epoch (\d)(.*)", text)
+    assert [(epoch, "is full" in rest) for epoch, rest in rows] == [
+        ("1", True),
+        ("2", False),
+        ("3", True),
+    ]
+    assert re.findall(r"\[(\d of \d): n. leads\]", text) == ["2 of 3"] * 2 + ["2 of 2"] * 2
+    assert "wrong list" not in text
+    assert max(map(len, text.splitlines())) <= 80
 
 
 def test_flow_marks_a_majority_of_a_wrong_list():

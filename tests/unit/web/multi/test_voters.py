@@ -10,6 +10,7 @@ from orchestrator.scenarios.files import read_scenario
 from paxos.checker import check_lines
 from paxos.events import Event
 from paxos.scenario import parse
+from tests.support.multi.full_epochs import near_the_limit, run_with_short_epochs
 from tests.support.multi.transcripts import events_of, run_of
 from tests.support.paths import ROOT
 from tests.support.web.multi_runs import broken_scenario
@@ -41,6 +42,27 @@ def test_old_voters_choose_each_change_and_new_voters_elect_the_next_leader() ->
         sizes.append([(len(each["voters"]), each["quorum"]) for each in (chosen, elected)])
     assert sizes == [[(5, 3), (3, 2)], [(3, 2), (5, 3)]] * 2
     assert not [moment for moment in moments if "…" in moment["caption"]]
+
+
+def test_short_epochs_end_when_full_or_with_a_change_and_keep_their_own_voters() -> None:
+    shown = played(events_of(run_with_short_epochs()))
+    assert shown["causes"] == ["full", "voters", "full"]
+    ends = [moment["caption"] for moment in shown["moments"] if moment["kind"] == "epoch_started"]
+    assert ["same voters" in caption for caption in ends] == [True, False, True]
+    chosen = [moment for moment in shown["moments"] if moment["kind"] == "chosen"]
+    assert {moment["slot"]: len(moment["voters"]) for moment in chosen} == {
+        **dict.fromkeys(["1", "2", "3", "5", "6", "7"], 3),
+        **dict.fromkeys(["9", "10", "11", "13"], 2),
+    }
+
+
+@pytest.mark.parametrize("free_slot_count", [0, 1])
+def test_real_end_of_an_epoch_is_no_change(free_slot_count: int) -> None:
+    cluster = near_the_limit(free_slot_count)
+    for key in "ab":
+        cluster.request(1, "put", key, "1")
+        cluster.settle()
+    assert played(cluster.events)["causes"] == ["full"]
 
 
 def test_playback_passes_over_the_reads_of_a_change() -> None:
