@@ -16,6 +16,7 @@ import sys
 import time
 
 from paxos import multi
+from paxos.storage import NotFormatted
 
 # Maelstrom's error codes. Only CRASH leaves open whether the request took effect.
 NOT_SUPPORTED = 10
@@ -64,9 +65,12 @@ class Node:
         self.requests = {}
         node = self.names.index(name) + 1
         count = len(names)
-        # Maelstrom has no separate step that creates a cluster. A real node must not always pass
-        # create=True, because it would mistake a lost disk for a new one.
-        self.disk = multi.Disk(f"paxos-{name}", node, count, cluster=cluster, create=True)
+        try:
+            self.disk = multi.Disk(f"paxos-{name}", node, count, cluster=cluster)
+        except NotFormatted:
+            # Maelstrom has no separate step that creates a cluster, and never loses a disk. A real
+            # node must not do this, because it would mistake a lost disk for a new one.
+            self.disk = multi.Disk(f"paxos-{name}", node, count, cluster=cluster, create=True)
         self.replica = multi.Replica(
             node,
             count,

@@ -86,7 +86,7 @@ def web_app(node, backup_path):
         try:
             reply = await node.backup(backup_path)
         except OSError as error:
-            return PlainTextResponse(f"{error}\n", 500)
+            return PlainTextResponse(f"{explained(error)}\n", 500)
         if reply.status != "ok":
             return PlainTextResponse(f"{reply.status}: {reply.reason}\n", 503)
         return PlainTextResponse(f"{backup_path}\n")
@@ -156,6 +156,10 @@ async def rejoin(given):
 def explained(error):
     """Return an error's message, with the actions for the library options that it names."""
     text = f"error: {error}"
+    for options in ("backup= and create=True", "create=True"):
+        text = text.replace(f"without {options}", "with the action `run`")
+        text = text.replace(f"leave out {options}", "use the action `run`")
+    text = text.replace("with backup=", "with the action `restore`")
     for action in ("create", "rejoin"):
         text = text.replace(f"{action}=True", f"the action `{action}`")
     text = text.replace("key_file=", "--key-file")
@@ -205,8 +209,6 @@ def main():
         parser.error("the action restore needs --backup, and no other action takes it")
     if given.join_ticket is not None and f"/n{given.node}-" not in given.join_ticket:
         parser.error(f"--join-ticket is not the reply to PUT /members/{given.node}")
-    if given.action == "restore" and Path(given.data).exists():
-        parser.error(f"{given.data} exists: move it aside, or use the action run")
     given.http_port = given.http_port or 8000 + given.node
     logging.basicConfig(level=logging.INFO, format="%(levelname)s %(message)s")
     try:

@@ -1,92 +1,66 @@
 """Backups of a stopped node's directory, and new clusters that start from a backup.
 
 A restored cluster starts as if slot 1 had loaded the data. A node that joins later has applied no
-slot, so it gets that data in a snapshot. The store keeps the backup's checksum as its ``origin``.
+slot, so it gets that data in a snapshot. The store keeps the backup's digest as its ``origin``.
 Nodes with different origins must not work together: they would apply one log to different data.
 """
 
-from collections.abc import Mapping
-from contextlib import closing
+from collections.abc import Iterable, Mapping
 from os import PathLike
 from pathlib import Path
-from typing import Final
 
-from paxos.multi.arguments import MAX_SNAPSHOT_LIMIT_BYTES
-from paxos.multi.backup_file import Backup, checksum, read_backup, too_large, write_backup
+from paxos.multi.backup_file import Backup, read_backup, too_large
+from paxos.multi.backup_writer import write_backup
 from paxos.multi.disk import Disk, RestoredDisk
-from paxos.multi.driver import ReplicaDriver
-from paxos.multi.files import LockedFiles
 from paxos.multi.machine import MAX_SNAPSHOT_BYTES, GuardedMachine, StateMachine
 from paxos.multi.network.messages import max_message_bytes
-from paxos.multi.records import encode_record, reword
+from paxos.multi.survivors import Survivor, latest_state
 from paxos.multi_protocol.data import to_json, unpacked
 from paxos.multi_protocol.learner import Learner
-from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint, recover
-from paxos.storage import ForeignDirectory, NotFormatted, StorageError
+from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
+from paxos.storage import ForeignDirectory
 from paxos.storage.format import FormatRecord
-from paxos.storage.recovery import VerifiedDirectory, located, read_disk
-from paxos.storage.segment_names import segment_indexes
-
-_ORIGIN_DIGIT_COUNT: Final = 16
 
 
 def backup_directory(
-    directory: str | PathLike[str],
+    directory: str | PathLike[str] | Iterable[str | PathLike[str]],
     path: str | PathLike[str],
     *,
     machine: StateMachine | None = None,
+    trust_restore: bool = False,
 ) -> int:
-    """Write the data in a stopped node's directory to a backup file, and leave the directory as it is.
+    """Write the data in stopped nodes' directories to a backup file, and leave them as they are.
 
-    The backup includes the slots that the node has only accepted, up to the first gap. It lacks the
-    writes that the node has missed, so prefer :meth:`Node.backup` while the cluster answers.
+    The backup includes the slots that the nodes have only accepted, up to the first gap. It lacks the
+    writes that all of them have missed, so prefer :meth:`Node.backup` while the cluster answers.
 
     Args:
+        directory: a list of all surviving directories of one cluster, or a single directory.
         machine: your own state machine, in its initial state, if the cluster replicates one.
+        trust_restore: whether to save the state that the machine arrives at, although a node refuses
+            it because its ``restore`` may have lost data. The file must not exist yet.
 
     Returns:
-        The backup's last slot. Among the directories of one cluster, prefer the highest.
+        The backup's last slot. It may not be chosen, so it cannot show which of two files is better.
 
     Raises:
-        paxos.storage.StorageError: the directory is missing, in use, damaged or of another kind.
-        OSError: the file could not be written, or exists and is not a backup.
+        paxos.storage.StorageError: a directory is missing, in use, damaged, of another kind or of
+            another cluster.
+        OSError: the file could not be written, or it exists and is neither an earlier backup of this
+            cluster nor the one that this cluster was restored from.
     """
-    disk = _read_stopped(Path(directory).absolute())
-    stored = disk.recovered
-    assert disk.format is not None, "a sound directory has a format record"
-    state = recover(stored.checkpoint, stored.instances, stored.chosen)
-    records = [encode_record(stored.record_count, state, disk.format, stored.incarnation)]
-    learner = ReplicaDriver(
-        disk.format, records, machine=machine, snapshot_limit_bytes=MAX_SNAPSHOT_LIMIT_BYTES
-    ).learner
-    votes = dict(state.accepted)
-    while learner.applied + 1 in votes and not learner.has_epoch_ended():
-        learner.apply(votes[learner.applied + 1].value, ())
-    if not learner.applied and stored.disk != ORIGINAL_DISK:
-        raise NotFormatted(
-            f"{directory}: it holds no data, because its node never caught up. Back up another "
-            "node's directory"
+    folders = [directory] if isinstance(directory, str | PathLike) else list(directory)
+    if not folders:
+        raise ValueError("the list of directories is empty: pass each directory that survives")
+    if trust_restore and Path(path).exists():
+        raise FileExistsError(
+            f"{path} exists, and a backup with trust_restore=True may lack data: give a new file name"
         )
-    write_backup(path, Backup.of_store(stored.cluster, learner.store.dump()))
+    survivors = [Survivor.read(Path(folder).absolute()) for folder in folders]
+    learner = latest_state(survivors, machine, trust_restore=trust_restore)
+    known_ids = [name for survivor in survivors for name in survivor.known_directories.values()]
+    write_backup(path, Backup.of_learner(survivors[0].owner.cluster, learner, known_ids))
     return learner.applied
-
-
-def _read_stopped(folder: Path) -> VerifiedDirectory:
-    try:
-        with closing(LockedFiles(folder)) as files, located(files):
-            if folder.is_dir():
-                files.lock()
-                if segment_indexes(files.names()):
-                    disk = read_disk(files)
-                    if disk.recovered.protocol == "multi":
-                        return disk
-    except StorageError as error:
-        reword(error)
-        raise
-    raise NotFormatted(
-        f"{folder} is not the directory of a Multi-Paxos node. Check the path, and that its volume "
-        "is mounted"
-    )
 
 
 def open_restored(
@@ -108,7 +82,8 @@ def _first_state(
     if backup.cluster == owner.cluster:
         raise ValueError(
             f"{path} is a backup of the cluster {owner.cluster!r}: give the new cluster another "
-            "name, so that no node of the old one can connect to it"
+            "name, so that no node of the old one can connect to it. To restart a node of "
+            f"{owner.cluster!r} instead, leave out backup= and create=True"
         )
     if "machine" in backup.data and machine is None:
         raise ForeignDirectory(f"{path} is a backup of a state machine: pass machine=")
@@ -121,8 +96,9 @@ def _first_state(
         # A machine that cannot read the snapshot must fail before a directory is formatted.
         GuardedMachine(machine, owner.node_id, snapshot_limit_bytes).restore(snapshot)
     voters = {"epoch": 0, "disks": {}} if machine is None else {}
-    origin = checksum(backup.encode())[:_ORIGIN_DIGIT_COUNT]
-    return Checkpoint(1, to_json(backup.data | {"sessions": {}} | voters | {"origin": origin}))
+    return Checkpoint(
+        1, to_json(backup.data | {"sessions": {}} | voters | {"origin": backup.digest})
+    )
 
 
 class OriginCheck:

@@ -1,7 +1,5 @@
 """A directory that keeps a replica's records, in the format of :mod:`paxos.storage`."""
 
-import json
-import logging
 import os
 import secrets
 import time
@@ -13,13 +11,14 @@ from paxos.multi.arguments import format_record_of
 from paxos.multi.copy_detection.start_file import StartFile
 from paxos.multi.files import LockedFiles
 from paxos.multi.outputs import UnencodedWrite, Write
-from paxos.multi.records import decode_record, encode_record, on_disk, reword
+from paxos.multi.records import decode_record, encode_record, on_disk, origin_of, reword
 from paxos.multi.rejoin import JOIN_PREFIX, replacement_name
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint, recover
 from paxos.protocol import AcceptorRecord, RoundRecord
 from paxos.storage import (
     Damaged,
     ForeignDirectory,
+    NotEmpty,
     NotFormatted,
     Recovered,
     Storage,
@@ -36,7 +35,8 @@ from paxos.storage.segment_names import TEMPORARY, segment_indexes, segment_name
 from paxos.storage.segments import make_segment
 from paxos.storage.version_tags import version_tag
 
-_log: Final = logging.getLogger("paxos.multi")
+DIRECTORY_ID_DIGIT_COUNT: Final = 14
+"""``backup_writer`` relies on 2.0.0 having written fewer. A disk's name has room for 15."""
 
 _SEGMENT_FREE_BYTES: Final = 256 << 10
 """Starting a segment takes three syncs, so a busy node needs large ones."""
@@ -60,8 +60,9 @@ class Disk:
 
     Args:
         cluster: the cluster's name, as for :class:`Replica`. Give each new cluster a fresh one.
-        create: whether to format the directory if it is missing or empty. Set it only for a new
-            cluster: a node that takes a lost disk for a new one has forgotten its promises.
+        create: whether this is the node's first start in a new cluster, which formats a missing or
+            empty directory. A node that takes a lost disk for a new one has forgotten its promises.
+            So this fails once the directory has voted, and cannot stay in a start script.
         rejoin: whether a missing or empty directory replaces a lost disk. The replica then has no
             vote until a majority has admitted it. Set it only if the disk is known to be lost: one
             that was merely not mounted loses its vote. It changes nothing for an existing directory.
@@ -70,7 +71,8 @@ class Disk:
         records: the records that the directory held when it was opened, for the replica.
 
     Raises:
-        paxos.storage.StorageError: the directory is missing, in use, damaged or another node's.
+        paxos.storage.StorageError: the directory is missing, in use, damaged or another node's, or
+            ``create`` is set although it has voted.
     """
 
     records: tuple[bytes, ...]
@@ -97,20 +99,16 @@ class Disk:
         self._files = files
         self._is_open = True
         try:
-            if is_empty := self._lock(folder, create=create or rejoin):
+            if self._lock(folder, create=create or rejoin):
                 self._format(is_replacement=rejoin)
+            elif create:
+                self._check_first_start(read_storage(files))
             self._storage, recovered = self._open_storage()
         except BaseException as error:
             self.close()
             if isinstance(error, StorageError):
                 reword(error)
             raise
-        if create and not is_empty:
-            _log.warning(
-                "%s already exists, so leave out create=True. If this disk is ever lost or not "
-                "mounted, create=True can lose acknowledged writes",
-                folder,
-            )
         owner = on_disk(owner, recovered.disk, recovered.directory_id)
         self._owner = owner
         self._storage.segment_room_bytes = _SEGMENT_FREE_BYTES
@@ -188,6 +186,24 @@ class Disk:
                 )
             return True
 
+    def _check_first_start(self, stored: Recovered) -> None:
+        """Allow ``create`` on an existing directory only to repeat an interrupted first start."""
+        if self._is_own(stored) and _has_run(stored, first_slot=0):
+            raise self._not_new_error("create=True")
+
+    def _is_own(self, stored: Recovered) -> bool:
+        """Return whether the directory is this node's. Otherwise ``open_storage`` says whose it is."""
+        owner = self._owner
+        found = stored.protocol, stored.cluster, stored.node_id, stored.members
+        return found == (owner.protocol, owner.cluster, owner.node_id, owner.members)
+
+    def _not_new_error(self, options: str) -> NotEmpty:
+        return NotEmpty(
+            f"{self._files}: this node has already run in its cluster, and its data is unchanged. "
+            f"Start it without {options}. A start script must never create a cluster, because it "
+            "would do so again whenever the volumes are lost or not mounted"
+        )
+
     def _check_free_space(self, size_bytes: int) -> None:
         """Write, sync and remove a file. The reported free space would miss a quota."""
         with located(self._files):
@@ -228,7 +244,7 @@ class Disk:
 
     def _format(self, *, is_replacement: bool) -> None:
         """Write the first record atomically, so that no crash can give a replacement a vote."""
-        directory_id = secrets.token_hex(6)
+        directory_id = secrets.token_hex(DIRECTORY_ID_DIGIT_COUNT // 2)
         disk = self._new_disk_name(directory_id, is_replacement=is_replacement)
         name, line = self._first_segment(on_disk(self._owner, disk, directory_id))
         with located(self._files):
@@ -253,6 +269,12 @@ class Disk:
         return record.checkpoint if isinstance(record, CheckpointRecord) else record
 
 
+def _has_run(stored: Recovered, first_slot: int) -> bool:
+    """Return whether a directory has voted or applied a slot, or replaces an earlier disk."""
+    state = recover(stored.checkpoint, stored.instances, stored.chosen)
+    return stored.disk != ORIGINAL_DISK or state != Checkpoint(first_slot, state.store)
+
+
 class RestoredDisk(Disk):
     """The disk of a founder whose first state comes from a backup.
 
@@ -269,18 +291,15 @@ class RestoredDisk(Disk):
         record = CheckpointRecord(2, name, owner, 0, self._state, version_tag(self._state))
         return name, encode_checkpoint(record)
 
-    def _open_storage(self) -> tuple[Storage, Recovered]:
-        stored = read_storage(self._files).checkpoint or Checkpoint()
-        if _origin(stored) != _origin(self._state):
+    def _check_first_start(self, stored: Recovered) -> None:
+        if origin_of(stored.checkpoint or Checkpoint()) != origin_of(self._state):
             raise ForeignDirectory(
-                f"{self._files}: it already holds a node that was not created from this backup. "
-                "Restore the backup to a new, empty directory"
+                f"{self._files}: it already holds a node that was not created from this backup. To "
+                "run that node, leave out backup= and create=True. To restore the backup, give "
+                "each founder a new, empty directory and a fresh cluster name"
             )
-        return super()._open_storage()
-
-
-def _origin(state: Checkpoint) -> object:
-    return json.loads(state.store or "{}").get("origin")
+        if self._is_own(stored) and _has_run(stored, self._state.slot):
+            raise self._not_new_error("backup= and create=True")
 
 
 class AddedDisk(Disk):

@@ -4,6 +4,7 @@ A replica's first record is a checkpoint, which names the format's version, the 
 node. Users store these bytes, so every later release must read them.
 """
 
+import json
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final
@@ -41,6 +42,11 @@ _REJOIN: Final = (
 def on_disk(owner: FormatRecord, disk: str, directory_id: str) -> FormatRecord:
     """Return the record that identifies a node on this disk."""
     return replace(owner, disk=disk, votes=disk == ORIGINAL_DISK, directory_id=directory_id)
+
+
+def origin_of(state: Checkpoint) -> str:
+    """Return the digest of the backup that a state's cluster started from, or an empty text."""
+    return str(json.loads(state.store or "{}").get("origin", ""))
 
 
 def encode_record(
@@ -102,9 +108,9 @@ def _replay(records: Iterable[bytes], owner: FormatRecord) -> Recovered:
     return replay.result(None)
 
 
-def reword(error: StorageError) -> None:
+def reword(error: StorageError, *, if_damaged: str = _REJOIN) -> None:
     """Replace the advice in a storage error, which is meant for the lab's own nodes."""
-    text = advised(StorageError(str(error).replace(STAY_DOWN, _REJOIN)))
+    text = advised(StorageError(str(error).replace(STAY_DOWN, if_damaged)))
     if isinstance(error, NotFormatted) or _REJOIN in text:
         text = f"{text.removesuffix('.')}. {_FRESH_NAME}."
     error.args = (text,)

@@ -55,7 +55,8 @@ def test_only_the_node_imports_networking(root):
 def test_example_imports_only_the_public_package(root, name):
     source = (root / "examples" / name).read_text(encoding="utf-8")
     imports = set(re.findall(r"(?m)^(?:from|import) paxos.*", source))
-    assert imports - {"from paxos.storage import StorageError"} == {"from paxos import multi"}
+    errors = {f"from paxos.storage import {error}" for error in ("NotFormatted", "StorageError")}
+    assert imports - errors == {"from paxos import multi"}
 
 
 def test_guide_shows_the_class_of_its_example(root):

@@ -218,15 +218,14 @@ def test_kill_at_every_step_of_formatting_leaves_no_vote(tmp_path, monkeypatch):
     assert call_count >= 8
 
 
-def test_errors_and_the_warning_about_create_name_the_right_option(tmp_path, caplog):
+def test_errors_name_the_right_option(tmp_path):
     with pytest.raises(ValueError, match="create and rejoin"):
         multi.Disk(tmp_path, 1, 3, cluster="paxos", create=True, rejoin=True)
     with pytest.raises(NotFormatted, match="rejoin=True"):
         multi.Disk(tmp_path, 1, 3, cluster="paxos")
-    for option, warning_count in (("create", 0), ("rejoin", 0), ("create", 1)):
+    for option in ("create", "rejoin", "create"):
         with multi.Disk(tmp_path, 1, 3, cluster="paxos", **{option: True}) as disk:
             assert multi.Replica(1, 3, disk.records, cluster="paxos").votes
-        assert caplog.text.count("leave out create=True") == warning_count
     (tmp_path / "segment-000001.jsonl").write_bytes(b"")
     with pytest.raises(Damaged, match="empty directory with rejoin=True"):
         multi.Disk(tmp_path, 1, 3, cluster="paxos", rejoin=True)

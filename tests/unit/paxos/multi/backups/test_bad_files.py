@@ -134,9 +134,13 @@ def test_full_disk_keeps_the_earlier_backup(service, backup, monkeypatch):
     def fail(_descriptor):
         raise OSError(errno.ENOSPC, "No space left on device")
 
-    backup.write_bytes(backup.read_bytes() + b"earlier")
-    monkeypatch.setattr("paxos.multi.backup_file.sync_content", fail)
-    with refused(service, OSError, backup.name):
+    async def write_more():
+        async with service.node("old") as node:
+            await service.write(node, "pear")
+
+    asyncio.run(write_more())
+    monkeypatch.setattr("paxos.multi.backup_writer.sync_content", fail)
+    with refused(service, OSError, f"{backup.name}: No space"):
         multi.backup_directory(service.folder / "old/n1", backup, machine=service.machine())
 
 

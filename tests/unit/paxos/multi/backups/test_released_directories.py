@@ -45,17 +45,14 @@ def restored(folder, keys=None):
 
 
 @pytest.mark.parametrize("archive", ARCHIVES, ids=lambda path: f"{path.parts[-4]}-{path.stem}")
-def test_newest_directory_of_a_release_has_every_acknowledged_write(archive, tmp_path):
+def test_directories_of_a_release_have_every_acknowledged_write(archive, tmp_path):
     with zipfile.ZipFile(archive) as files:
         files.extractall(tmp_path / "old")
     before = files_in(tmp_path / "old")
     has_machine = "machine" in archive.stem
-
-    def back_up(directory):
-        machine = Journal() if has_machine else None
-        return multi.backup_directory(directory, tmp_path / "backup", machine=machine)
-
-    back_up(max({path.parent for path in tmp_path.rglob("segment-*")}, key=back_up))
+    directories = sorted({path.parent for path in tmp_path.rglob("segment-*")})
+    machine = Journal() if has_machine else None
+    multi.backup_directory(directories, tmp_path / "backup", machine=machine)
     assert files_in(tmp_path / "old") == before
     store = {"fruit": "pear", "grüße": "你好", "lock": "mine", "nut": "pecan"}
     journal = b"".join(command for start in MACHINE_STARTS for command in start)

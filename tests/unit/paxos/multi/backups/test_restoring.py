@@ -13,7 +13,7 @@ from paxos import multi
 from paxos.multi.driver import ReplicaDriver
 from paxos.multi.files import LockedFiles
 from paxos.multi_protocol.records import recover
-from paxos.storage import NotFormatted, read_storage
+from paxos.storage import NotEmpty, NotFormatted, read_storage
 from tests.support.multi.real_nodes.backups import TIMEOUT_MS, files_in, until
 
 
@@ -124,12 +124,17 @@ def test_later_starts_added_nodes_and_new_disks_need_no_file(service):
     asyncio.run(run())
 
 
-def test_repeated_first_start_keeps_the_later_writes(service):
+def test_first_start_is_refused_after_a_write_which_the_directory_keeps(service):
     async def run():
         path = await service.make_backup("apple")
         async with service.node("new", create=True, backup=path, checkpoint_slot_count=1) as node:
             await service.write(node, "pear")
-        assert await service.words_in(path, "new") == ["apple", "pear"]
+        before = files_in(service.folder)
+        with pytest.raises(NotEmpty):
+            await service.words_in(path, "new")
+        assert files_in(service.folder) == before
+        async with service.node("new") as node:
+            assert await service.read(node) == ["apple", "pear"]
 
     asyncio.run(run())
 
@@ -201,8 +206,13 @@ def test_crash_during_the_first_start_leaves_the_data_or_no_disk(service, monkey
                 crash_at(step, patch)
                 with pytest.raises(Crash):
                     await service.node(f"new{step}", create=True, backup=path).__aenter__()
+            # A read votes, after which the first start could not be repeated. So read a copy.
+            shutil.copytree(
+                service.folder / f"new{step}/n1", copy := service.folder / f"copy{step}"
+            )
+            options = {"cluster": f"new{step}", "machine": service.machine()}
             try:
-                async with service.node(f"new{step}") as node:
+                async with multi.Node(1, service.addresses[:1], copy, **options) as node:
                     outcomes.add(tuple(await service.read(node)))
             except NotFormatted:
                 outcomes.add(None)
