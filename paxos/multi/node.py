@@ -32,7 +32,8 @@ from paxos.multi.arguments import (
     format_record_of,
     format_record_of_added_node,
 )
-from paxos.multi.backup_file import Backup, write_backup
+from paxos.multi.backup_file import Backup
+from paxos.multi.backup_writer import write_backup
 from paxos.multi.backups import OriginCheck, open_restored
 from paxos.multi.change import Change, current_members, probe_command
 from paxos.multi.copy_detection.start_check import STARTS_PART, StartCheck, new_token
@@ -60,6 +61,9 @@ from paxos.storage.format import FormatRecord
 _log: Final = logging.getLogger("paxos.multi")
 
 _CLOSED: Final = "the node was closed"
+_LAST_WRITE_FAILED: Final = (
+    "n%d could not finish its last write, on which no reply or message has relied: %s"
+)
 _MOVED: Final = (
     "n%d runs at %s, but the members have recorded %s. Its directory may be a copy, so it dials no "
     "address from its log. If the node has moved, pass peers= with each added node's present "
@@ -83,7 +87,7 @@ class Node:
         path: this node's directory.
         cluster: a name that all nodes share. Give each new cluster a fresh one.
         machine: your own state machine, in its initial state, to replicate instead of the store.
-        create: whether to format the directory if it is missing or empty, as for :class:`Disk`.
+        create: whether this is the node's first start in a new cluster, as for :class:`Disk`.
         rejoin: whether a missing or empty directory replaces a lost disk, as for :class:`Disk`.
             Pass it only if the disk is known to be lost. An ordinary start needs neither option.
         backup: a file from :meth:`backup` or ``backup_directory`` with the first data of a new
@@ -124,7 +128,7 @@ class Node:
             if not create:
                 raise ValueError(
                     "backup= starts a new cluster, so it needs create=True. For any later start, "
-                    "and to replace a lost disk, leave out both"
+                    "leave out both. To replace a lost disk, pass only rejoin=True"
                 )
             self._open_disk = partial(open_restored, path, owner, Path(backup), machine, settings)
         self._set_up(
@@ -307,7 +311,10 @@ class Node:
         present = connected | {self._owner.node_id} if self.votes else connected
         has_majority = bool(self.members) and learner.membership.is_quorum(present)
         leader = self.leader if has_majority and self.leader in present else None
-        return Status(tuple(sorted(connected)), has_majority, leader, learner.applied)
+        snapshot_bytes = self._replica.snapshot_bytes
+        return Status(
+            tuple(sorted(connected)), has_majority, leader, learner.applied, snapshot_bytes
+        )
 
     async def add(self, node: int, address: str, *, timeout_ms: float = TIMEOUT_MS) -> Reply:
         """Invite a node with an unused number. An ``ok`` reply's value is its ticket.
@@ -357,7 +364,8 @@ class Node:
         The file is replaced atomically, and only if the reply is ``ok``.
 
         Raises:
-            OSError: the file could not be written, or exists and is not a backup. The node runs on.
+            OSError: the file could not be written, or it exists and is neither an earlier backup of
+                this cluster nor the one that this cluster was restored from. The node runs on.
         """
         target = Path(path)
         # Once this command is applied here, so is every write that was acknowledged earlier.
@@ -370,7 +378,8 @@ class Node:
                 return Reply(reply.request, "failed", reason=_CLOSED)
             self._check_running()
             self._has_input.set()  # If the machine's snapshot fails, the next tick stops the node.
-            backup = Backup.of_store(self._owner.cluster, self._replica.learner.store.dump())
+            directory_ids = self._start_check.witness.known_directories().values()
+            backup = Backup.of_learner(self._owner.cluster, self._replica.learner, directory_ids)
             with closing(Worker("paxos-backup")) as writer:
                 await wait_shielded(writer.run(write_backup, target, backup))
         return Reply(reply.request, "ok")
@@ -526,8 +535,7 @@ class Node:
                 if store_starts:
                     store_starts()
             except StorageError as error:
-                # No reply or message has relied on these records.
-                _log.warning("n%d could not finish its last write: %s", self._owner.node_id, error)
+                _log.warning(_LAST_WRITE_FAILED, self._owner.node_id, error)
 
     async def _check_starts(self) -> None:
         """After the start check, give the replica its links. Then keep storing peers' positions."""

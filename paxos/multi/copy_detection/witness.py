@@ -92,6 +92,15 @@ class Witness:
         """Return this directory's names and starts, as the file and each introduction have them."""
         return {"disk": self._disk, "directory_id": self._directory_id, "starts": self._starts}
 
+    def known_directories(self) -> dict[tuple[int, str], str]:
+        """Return the ID of this directory and of each remembered one, by node and disk."""
+        remembered = {
+            (peer, disk): memory.directory_id
+            for peer, memories in self._memories.items()
+            for disk, memory in memories.items()
+        }
+        return remembered | {(self._node, self._disk): self._directory_id}
+
     def introduction(self, peer: int) -> dict[str, Any]:
         """Return what a peer needs for :meth:`why_refuse`."""
         return self.own_fields() | {"memories": self._memories.get(peer, {})}
