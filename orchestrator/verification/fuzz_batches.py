@@ -23,7 +23,7 @@ from paxos.simulator.fuzz import LIVENESS, SOMETIMES, SOMETIMES_RECOVERED, Tally
 from paxos.simulator.implementation import with_sizes
 from paxos.simulator.multi import fuzz as multi_fuzz
 from paxos.simulator.multi import plan as multi_plan
-from paxos.simulator.multi.coverage import COUNTED, COUNTED_CHANGES
+from paxos.simulator.multi.coverage import COUNTED, COUNTED_CHANGES, COUNTED_FULL_EPOCHS
 from paxos.simulator.plan import NODE_COUNTS
 
 BLOCK: Final = 10
@@ -68,6 +68,7 @@ class FuzzOrder:
         protocol: ``single`` or ``multi``.
         replaces: whether the disks of Multi-Paxos nodes are replaced.
         reconfigures: whether the voters of Multi-Paxos change.
+        has_short_epochs: whether a few slots fill an epoch of Multi-Paxos.
         quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities.
         classes: the user's role classes, if they are to run.
     """
@@ -83,6 +84,7 @@ class FuzzOrder:
     protocol: str = field(default="single", kw_only=True)
     replaces: bool = field(default=False, kw_only=True)
     reconfigures: bool = field(default=False, kw_only=True)
+    has_short_epochs: bool = field(default=False, kw_only=True)
     quorums: tuple[int, int] | None = field(default=None, kw_only=True)
     classes: ClassesFile | None = field(default=None, kw_only=True)
 
@@ -96,8 +98,7 @@ def fuzz(order: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult
         order.first, Tally(facts=SOMETIMES_RECOVERED if order.recovers else SOMETIMES)
     )
     if order.protocol == "multi":
-        facts = (*COUNTED, *COUNTED_CHANGES) if order.reconfigures else tuple(COUNTED)
-        result.tally = multi_fuzz.MultiTally(facts=facts)
+        result.tally = multi_fuzz.MultiTally(facts=_multi_facts(order))
     started_s = time.monotonic()
     with closing(
         parallel.results(_blocks(order), order.jobs, order.scheduler, order.seconds)
@@ -124,6 +125,13 @@ def fuzz(order: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult
     return result
 
 
+def _multi_facts(order: FuzzOrder) -> tuple[str, ...]:
+    """Return the rare events that the plans of a Multi-Paxos run can reach."""
+    if order.has_short_epochs:
+        return *COUNTED, *COUNTED_CHANGES, *COUNTED_FULL_EPOCHS
+    return (*COUNTED, *COUNTED_CHANGES) if order.reconfigures else tuple(COUNTED)
+
+
 def _blocks(order: FuzzOrder) -> Iterator[Callable[[], tuple[Tally, int | None]]]:
     size = BLOCK if order.scheduler is None else CLUSTER_BLOCK
     if order.protocol == "multi":
@@ -146,6 +154,7 @@ def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
             tally,
             replaces=order.replaces,
             reconfigures=order.reconfigures,
+            has_short_epochs=order.has_short_epochs,
         )
         return tally, None if failed is None else failed.plan.seed
     node_counts = tuple(order.node_counts) or NODE_COUNTS

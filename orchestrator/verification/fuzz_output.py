@@ -57,6 +57,7 @@ def repeat_command(order: FuzzOrder, seed_count: int) -> str:
         "recover": order.recovers,
         "replace": order.replaces,
         "reconfigure": order.reconfigures,
+        "short-epochs": order.has_short_epochs,
         "seeds": f"{order.first}..{order.first + max(seed_count, 1) - 1}",
         "protocol": None if order.protocol == "single" else order.protocol,
         "nodes": next(iter(order.node_counts), None),
@@ -64,7 +65,8 @@ def repeat_command(order: FuzzOrder, seed_count: int) -> str:
         "classes": order.classes and order.classes.path,
         "quorums": ",".join(map(str, order.quorums)) if order.quorums else None,
     }
-    needs_flags = order.recovers or order.replaces or order.reconfigures or order.quorums
+    multi_flags = order.replaces, order.reconfigures, order.has_short_epochs
+    needs_flags = order.recovers or any(multi_flags) or order.quorums
     return command_to_repeat(["fuzz"], options, target=None if needs_flags else "fuzz")
 
 

@@ -28,7 +28,7 @@ from paxos.multi_protocol.context import Settings
 from paxos.simulator.conditions import CALM
 from paxos.simulator.fuzz import LIVENESS
 from paxos.simulator.implementation import Implementation
-from paxos.simulator.multi.coverage import COUNTED, COUNTED_CHANGES, SUMMARY
+from paxos.simulator.multi.coverage import COUNTED, COUNTED_CHANGES, COUNTED_FULL_EPOCHS, SUMMARY
 from paxos.simulator.multi.fuzz import (
     EXCEPTION,
     INVARIANT,
@@ -61,6 +61,7 @@ def run_multi_fuzz(order: FuzzOrder, paths: LabPaths, *, as_json: bool) -> int:
     output = make_console(quiet=as_json)
     last = "" if order.seconds is not None else f" to {order.first + order.count - 1}"
     extras = ["disk replacements"] * order.replaces + ["changes of voters"] * order.reconfigures
+    extras += ["short epochs"] * order.has_short_epochs
     faults = f" with {' and '.join(extras)}" if extras else ""
     paragraph(output, f"Multi-Paxos{faults}, seeds {order.first}{last}.")
     with progress_bar(console, order) as progress:
@@ -76,6 +77,7 @@ def run_multi_fuzz(order: FuzzOrder, paths: LabPaths, *, as_json: bool) -> int:
             node_counts,
             replaces=order.replaces,
             reconfigures=order.reconfigures,
+            has_short_epochs=order.has_short_epochs,
         )
         paragraph(output, f"Seed {result.seed} {_describe_failure(outcome)}.", "bold red")
         saved = _save(console, paths, outcome, implementation)
@@ -161,8 +163,8 @@ def _print_tally(console: Console, result: FuzzResult, tally: MultiTally) -> Non
         f"{tally.seed_count:,} seeds, {tally.line_count:,} events checked in {seconds:.1f} s: "
         f"{tally.seed_count / seconds:,.0f} seeds/s, {tally.line_count / seconds:,.0f} events/s.",
     )
-    labels = COUNTED | COUNTED_CHANGES
-    for name in filter(tally.facts.__contains__, (*SUMMARY, "voter_changes")):
+    labels = COUNTED | COUNTED_CHANGES | COUNTED_FULL_EPOCHS
+    for name in filter(tally.facts.__contains__, (*SUMMARY, "voter_changes", "full_epochs")):
         label = labels[name]
         line = f"  {label:<32} {tally.totals[name]:>11,} in {tally.seen[name]:>7,} seeds"
         console.print(line, style="dim")

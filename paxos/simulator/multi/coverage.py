@@ -7,7 +7,7 @@ from typing import Final
 from paxos.events import Event
 from paxos.multi_protocol.commands import WRITES
 from paxos.multi_protocol.kv.lease_clock import EXPIRY_SESSION
-from paxos.multi_protocol.limits import LIMITS
+from paxos.multi_protocol.limits import Limits
 
 COUNTED: Final = {
     "slots": "slots applied",
@@ -73,9 +73,23 @@ COUNTED_CHANGES: Final = {
 }
 """The further counts of a run that changes the voters."""
 
+COUNTED_FULL_EPOCHS: Final = {
+    "full_epochs": "full epochs ended",
+    "changes_in_last_slots": "changes in an epoch's last slot",
+    "pipelined_last_slots": "last slots opened behind an open slot",
+    "reproposed_last_slots": "last slots proposed again by a new leader",
+    "snapshots_past_full_epochs": "snapshots that skipped the end of a full epoch",
+    "restarts_after_full_epochs": "restarts from the checkpoint of a full epoch",
+}
+"""The further counts of a run with short epochs."""
+
 SUMMARY: Final = tuple(COUNTED)[:8]
 """The counts that the terminal shows. It names the others only if no seed reached them."""
 
+_POSITION_EVENTS: Final = frozenset(
+    {"slot_applied", "epoch_started", "snapshot_installed", "multi_recovered"}
+)
+"""The events whose ``slot`` is the one that their node has reached."""
 _REPLACEMENT_COUNTS: Final = {
     "ok": "replacements",
     "unknown": "unfinished_replacements",
@@ -129,7 +143,7 @@ def count_events(events: Iterable[Event]) -> Counter[str]:
     return counts
 
 
-def count_changes(events: Sequence[Event], members: frozenset[str]) -> Counter[str]:
+def count_changes(events: Sequence[Event], members: frozenset[str], limits: Limits) -> Counter[str]:
     """Count the events of :data:`COUNTED_CHANGES` that a log shows."""
     counts: Counter[str] = Counter()
     voters = {0: members}
@@ -138,7 +152,7 @@ def count_changes(events: Sequence[Event], members: frozenset[str]) -> Counter[s
     for event in events:
         if event["event"] not in {"epoch_started", "snapshot_installed", "multi_recovered"}:
             continue
-        epoch = LIMITS.epoch_of(event["slot"])
+        epoch = limits.epoch_of(event["slot"])
         if event["event"] == "epoch_started" and epoch not in voters:
             # The first node to enter an epoch is the leader that has counted the votes.
             old = voters.get(epoch - 1, members)
@@ -155,6 +169,40 @@ def count_changes(events: Sequence[Event], members: frozenset[str]) -> Counter[s
                 epochs.get(event["node"], 0)
             )
         epochs[event["node"]] = epoch
+    return counts
+
+
+def count_full_epochs(events: Sequence[Event], limits: Limits) -> Counter[str]:
+    """Count the events of :data:`COUNTED_FULL_EPOCHS` that a log shows."""
+
+    def is_last(slot: int) -> bool:
+        return limits.epoch_of(slot + 1) > limits.epoch_of(slot)
+
+    applied = {event["slot"] for event in events if event["event"] == "slot_applied"}
+    last_slots = set(filter(is_last, applied))
+    counts = Counter(full_epochs=len(last_slots))
+    positions: dict[str, int] = {}
+    configurations: dict[int, tuple[Event, list[str] | None]] = {0: ({}, None)}
+    for event in events:
+        position = positions.get(event["node"], 0)
+        match event["event"]:
+            case "slot_opened" if is_last(event["slot"]):
+                counts["pipelined_last_slots"] += event["slot"] > position + 1
+                counts["reproposed_last_slots"] += event["origin"] == "reported"
+            case "snapshot_installed":
+                skipped = range(position + 1, event["slot"] + 1)
+                counts["snapshots_past_full_epochs"] += any(slot in skipped for slot in last_slots)
+            case "multi_recovered":
+                counts["restarts_after_full_epochs"] += event["slot"] - 1 in last_slots
+            case "epoch_started" if event["epoch"] not in configurations:
+                configuration = event["disks"], event.get("voters")
+                configurations[event["epoch"]] = configuration
+                is_change = configuration != configurations.get(event["epoch"] - 1)
+                counts["changes_in_last_slots"] += is_change and position in last_slots
+            case _:
+                pass
+        if event["event"] in _POSITION_EVENTS:
+            positions[event["node"]] = event["slot"]
     return counts
 
 

@@ -17,7 +17,7 @@ from paxos.checker import VIOLATED, Verdict, check_lines
 from paxos.events import Event
 from paxos.simulator.fuzz import LIVENESS, Tally, rare_collections
 from paxos.simulator.implementation import CORRECT, Implementation
-from paxos.simulator.multi.coverage import COUNTED, count_changes, count_events
+from paxos.simulator.multi.coverage import COUNTED, count_changes, count_events, count_full_epochs
 from paxos.simulator.multi.liveness import LivenessCheck, NotLive
 from paxos.simulator.multi.lock_progress import check_lock_progress
 from paxos.simulator.multi.moves import Move, MultiPlan
@@ -110,6 +110,7 @@ def run_seed(
     *,
     replaces: bool = False,
     reconfigures: bool = False,
+    has_short_epochs: bool = False,
 ) -> MultiOutcome:
     """Run and check one seed's plan. See ``make_plan`` for the options."""
     plan = make_plan(
@@ -117,6 +118,7 @@ def run_seed(
         node_counts,
         replaces=replaces or needs_replacement(implementation),
         reconfigures=reconfigures or needs_reconfiguration(implementation),
+        has_short_epochs=has_short_epochs,
     )
     return run_plan(plan, implementation)
 
@@ -157,7 +159,8 @@ def run_plan(plan: MultiPlan, implementation: Implementation = CORRECT) -> Multi
         problem = verdict.as_text()
     counts = count_events(events) + run.stalls.counts + run.clients.counts + run.watchers.counts
     if plan.reconfigures:
-        counts += count_changes(events, run.voters.everyone)
+        counts += count_changes(events, run.voters.everyone, plan.limits)
+    counts += count_full_epochs(events, plan.limits)
     counts["lasting_answers"] = liveness.lasting_answer_count
     counts["operations"] = verdict.rules["linearizable"].judged
     sentences = [f"{at_ns / 1e6:7.1f} ms  {sentence}" for at_ns, sentence in steps]
@@ -182,6 +185,7 @@ def find(
     *,
     replaces: bool = False,
     reconfigures: bool = False,
+    has_short_epochs: bool = False,
 ) -> MultiOutcome | None:
     """Return the outcome of the first failing seed, if any.
 
@@ -191,7 +195,12 @@ def find(
     with rare_collections() as run_done:
         for seed in seeds:
             outcome = run_seed(
-                seed, implementation, node_counts, replaces=replaces, reconfigures=reconfigures
+                seed,
+                implementation,
+                node_counts,
+                replaces=replaces,
+                reconfigures=reconfigures,
+                has_short_epochs=has_short_epochs,
             )
             if tally is not None:
                 tally.count(outcome)

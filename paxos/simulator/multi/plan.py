@@ -28,6 +28,9 @@ amnesia     a node misses some writes, and one of the nodes that accepted them g
             disk. The two then hear only from each other.
 growth      two nodes are removed, and are added again by a node that is cut off with them
 resizing    changes of the voters race with each other, with a stall and with crashes
+handover    a leader with a full window hands over to voters that have not heard of its
+            ballot. Its Accepts reach them after they have begun to vote in the next epoch.
+comeback    a leader is deposed and elected again, and then gets the votes for its old ballot
 ==========  ================================================================================
 
 The nodes run the pre-vote, which makes rival ballots rare. So the episodes also force elections.
@@ -36,7 +39,9 @@ Each seed uses only some of these (see ``swarm``). Throughout a plan, some messa
 them may be kept back, and a stall may keep its messages beyond its episode. They then arrive long
 after their election or epoch has ended, or their sender has exited.
 
-Only a plan that reconfigures has the last two. It also changes the voters within other episodes.
+Only a plan that reconfigures has growth and resizing. It also changes the voters within other
+episodes. Only a plan with short epochs has comeback and, if it reconfigures, handover, so that the
+plans of earlier releases stay the same.
 
 Some seeds get a plan of only a few moves instead (see ``short_plans``).
 """
@@ -73,7 +78,13 @@ from paxos.simulator.multi.moves import (
     Target,
 )
 from paxos.simulator.multi.short_plans import short_plan
-from paxos.simulator.multi.swarm import draw_conditions, draw_limits, draw_settings, subset
+from paxos.simulator.multi.swarm import (
+    draw_conditions,
+    draw_limits,
+    draw_settings,
+    subset,
+    with_short_epochs,
+)
 from paxos.simulator.multi.workload import Workload
 
 NODE_COUNTS: Final = (3, 3, 4, 5, 5, 5)
@@ -84,6 +95,7 @@ _ROLES: Final = (Role.ANY, Role.LEADER, Role.OLD_LEADER, Role.CANDIDATE, Role.FO
 _SAME: Final = Target(Role.SAME)
 _STRAGGLERS: Final = "stragglers"
 _REPLACING_PERCENT: Final = 25
+_RECONFIGURING_PERCENT: Final = 70
 _SHORT_PERCENT: Final = 25
 _MAX_OPEN_STALL_COUNT: Final = 3
 
@@ -94,11 +106,13 @@ def make_plan(
     *,
     replaces: bool = False,
     reconfigures: bool = False,
+    has_short_epochs: bool = False,
 ) -> MultiPlan:
     """Generate the plan for a seed, on a cluster of one of these sizes.
 
     With ``replaces`` the plan replaces disks, and otherwise the seed decides. Every third seed
-    also uses transactions, leases and watches. The voters change only with ``reconfigures``.
+    also uses transactions, leases and watches. With ``reconfigures`` the voters change. With
+    ``has_short_epochs`` a few slots fill an epoch, and the voters change in most seeds.
     """
     # Use a separate random stream (`~seed`), because the simulation draws from `seed`.
     rng = Rng(~seed)
@@ -107,8 +121,13 @@ def make_plan(
     uses_locks = seed % 3 == 0
     settings = tuple(draw_settings(rng).items())
     limits = draw_limits(rng, uses_locks=uses_locks)
+    if has_short_epochs:
+        limits = with_short_epochs(rng, limits)
+        reconfigures |= rng.percent(_RECONFIGURING_PERCENT)
     generator = _Generator(rng, node_count, limits, uses_locks=uses_locks)
-    moves = generator.plan(replaces=replaces, reconfigures=reconfigures)
+    moves = generator.plan(
+        replaces=replaces, reconfigures=reconfigures, has_short_epochs=has_short_epochs
+    )
     # Whether a lost disk leaves a majority depends on the voters, so none may stay lost.
     replaces |= reconfigures
     lasting = tuple(_lasting_faults(rng) for _ in range(rng.between(0, 3)))
@@ -173,7 +192,7 @@ class _Generator:
         self._open_stalls: list[str] = []
         self._suspended_stalls: list[str] = []
 
-    def plan(self, *, replaces: bool, reconfigures: bool) -> list[Move]:
+    def plan(self, *, replaces: bool, reconfigures: bool, has_short_epochs: bool) -> list[Move]:
         rng = self._rng
         if reconfigures:
             self._change_percent = rng.among((0, 10, 30))
@@ -185,6 +204,9 @@ class _Generator:
             self._add(replace(stall, overtaking_percent=self._overtaking_percent))
         races = [self._rivals, self._rivals, self._split, self._scramble, self._succession]
         races += [self._overtaking] * (self._node_count >= 5)
+        races += [self._comeback] * has_short_epochs
+        changes = [self._growth, self._resizing, self._resizing]
+        changes += [self._handover] * has_short_epochs
         others = [self._usual_faults, self._gap, self._absence, self._burst, self._blackout]
         # Most bugs of consensus need a race, so half of the seeds spend all their time on one kind.
         episodes = subset(rng, races + others, 45) if rng.percent(50) else (rng.among(races),)
@@ -193,7 +215,7 @@ class _Generator:
         for index in range(rng.between(3, 5)):
             self._requests(1, 2, within_ms=10)
             if reconfigures and (index == 0 or rng.percent(40)):
-                rng.among((self._growth, self._resizing, self._resizing))()
+                rng.among(changes)()
             if self._locks is not None:
                 self._add(self._locks.watch(self._target(Role.ANY)))
             if self._locks is not None and rng.percent(30):
@@ -362,6 +384,25 @@ class _Generator:
         last += self._restart()
         for name in election, *last:
             self._end_stall(name, 30, 15)
+
+    def _comeback(self) -> None:
+        rng = self._rng
+        leader, rival, *_ = self._all_nodes()
+        self._add(StartAll())
+        self._add(ForceElection(leader), 40, 20)
+        self._wait(80, 40)
+        votes = self._stall(Stall(self._name("votes"), ("accepted",), to=leader))
+        for _ in range(rng.between(1, 3)):
+            self._add(self._request(leader, "put"), 5)
+        self._wait(50, 25)
+        accepts = Stall(self._name("accepts"), ("accept",), percent=rng.among((70, 100)))
+        self._stall(accepts)
+        self._add(ForceElection(rival))
+        if rng.percent(30):
+            self._restart_as_candidate(leader)
+        self._add(ForceElection(leader), 50, 25)
+        self._end_stall(votes, 80, 40)
+        self._end_stall(accepts.name, 50, 10)
 
     def _split(self) -> None:
         rng = self._rng
@@ -571,6 +612,38 @@ class _Generator:
             self._requests(0, 2, within_ms=20)
         self._end_stall(self._open_stalls.pop(), 100)
         self._add(StartAll(), 20)
+
+    def _handover(self) -> None:
+        rng = self._rng
+        nodes = self._all_nodes()
+        heir_count = rng.between(1, (len(nodes) - 1) // 2)
+        heirs = tuple(nodes[:heir_count])
+        old_voters = tuple(nodes[heir_count:])
+        leader = old_voters[-1]
+        self._add(StartAll())
+        self._add(do.Configure((("window_slot_count", rng.among((4, 8, 8))),)))
+        # The heirs can still catch up, because Entries and Snapshots name no ballot.
+        with_ballots = "prepare", "accept", "commit", "nack", "route"
+        late = self._stall(Stall(self._name("ballots"), with_ballots, side=heirs), 40)
+        # Two elections raise the old ballot above the first ballot of an heir.
+        for candidate in old_voters[-2:]:
+            self._add(ForceElection(candidate))
+            self._wait(80, 40)
+        votes = self._stall(Stall(self._name("votes"), ("accepted",)))
+        self._add(ChangeVoters(leader, added=heirs, removed=old_voters))
+        for _ in range(rng.between(3, 8)):
+            self._add(self._request(leader, "put"), 10, 3)
+        self._add(Deliver(votes), 30, 10)
+        self._wait(80, 40)
+        for heir in heirs:
+            # A node that restarts asks its peers for the slots that it has missed.
+            self._add(Crash(self._crash_verb(), heir, restarts=True))
+        self._wait(150, 80)
+        votes = self._stall(Stall(self._name("votes"), ("accepted",)))
+        self._add(ForceElection(heirs[0]))
+        self._add(self._request(heirs[0], "put"))
+        self._end_stall(late, 100, 50)
+        self._end_stall(votes, 60, 30)
 
     # --- single moves -----------------------------------------------------------------
 

@@ -20,6 +20,7 @@ def without_features(best: Callable[[], MultiPlan]) -> Iterator[MultiPlan]:
     yield replace(best(), lasting=())
     yield replace(best(), conditions=CALM)
     yield replace(best(), limits=LIMITS)
+    yield replace(best(), limits=replace(LIMITS, epoch_slot_count=best().limits.epoch_slot_count))
     yield replace(best(), reports_links=True)
 
 

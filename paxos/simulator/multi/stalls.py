@@ -7,7 +7,6 @@ from collections import Counter
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
-from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.messages import Accept, Commit, Entries, Nack, Prepare, Route, Snapshot
 from paxos.protocol import NodeId
 from paxos.simulator.multi.moves import Stall
@@ -148,7 +147,7 @@ class Stalls:
         packet = stalled.packet
         counts = self.counts
         if receiver.replica is not None:
-            epoch_count = LIMITS.epoch_of(receiver.replica.learner.applied) - LIMITS.epoch_of(
+            epoch_count = receiver.replica.learner.epoch - self._world.limits.epoch_of(
                 packet.instance
             )
             counts["late_messages"] += 1

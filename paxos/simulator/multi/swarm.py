@@ -5,6 +5,7 @@ deletes are as common as puts (Groce et al., "Swarm Testing", ISSTA 2012).
 """
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any, Final, TypeVar
 
 from paxos.multi_protocol.limits import Limits
@@ -39,6 +40,8 @@ _LOWERED_LOCK_LIMITS: Final[dict[str, tuple[int, ...]]] = {
     "history_bytes": (250, 700),
     "watch_reply_bytes": (230, 500),
 }
+_SHORT_EPOCH_SLOT_COUNTS: Final = (3, 4, 4, 6, 6, 10)
+"""A leader's window can span the shorter of these, and a checkpoint can fall within the longer."""
 _CONDITIONS: Final = {
     # With the shortest election timeout, the slowest of these still let an election finish.
     "latency_most_us": (500, 4_000, 4_000, 12_000),
@@ -64,6 +67,11 @@ def draw_limits(rng: Rng, *, uses_locks: bool) -> Limits:
     choices = _LOWERED_LIMITS | (_LOWERED_LOCK_LIMITS if uses_locks else {})
     names = [name for name in choices if rng.percent(percent)]
     return Limits(**{name: rng.among(choices[name]) for name in names})
+
+
+def with_short_epochs(rng: Rng, limits: Limits) -> Limits:
+    """Draw a length of an epoch that a few commands fill."""
+    return replace(limits, epoch_slot_count=rng.among(_SHORT_EPOCH_SLOT_COUNTS))
 
 
 def draw_conditions(rng: Rng) -> Conditions:

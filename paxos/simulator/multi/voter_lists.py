@@ -4,7 +4,6 @@ from collections.abc import Callable, Collection
 
 from paxos.events import node_key
 from paxos.multi_protocol.commands import Command
-from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.protocol import NodeId, majority, node_name
 from paxos.simulator.multi.world import MultiWorld
 
@@ -28,9 +27,10 @@ class VoterLists:
         """Return the lists that are in use or may yet be."""
         for number, node in self._world.processes.items():
             if node.replica is not None:
-                epoch, slot_count = divmod(node.replica.learner.applied, EPOCH_SLOT_COUNT)
-                if slot_count and epoch > self._epoch:
-                    self._epoch = epoch
+                learner = node.replica.learner
+                has_chosen = learner.applied > self._world.limits.start_of(learner.epoch)
+                if has_chosen and learner.epoch > self._epoch:
+                    self._epoch = learner.epoch
                     self._voters = self.known_at(number)
         return {self._voters, *(voters for epoch, voters in self._sent if epoch >= self._epoch)}
 

@@ -92,8 +92,11 @@ NEW_DISK_VOTES: Final = MultiVariant(
 
 class _PastTheStop(Replica):
     def start_next_epoch(self) -> None:
-        # The bug: the new disk is recorded, but the node continues with the next slot.
-        self.write_checkpoint()
+        if self.learner.is_epoch_full():
+            super().start_next_epoch()
+        else:
+            # The bug: the new disk is recorded, but the node continues with the next slot.
+            self.write_checkpoint()
 
 
 PAST_THE_STOP: Final = MultiVariant(
