@@ -22,6 +22,7 @@ from paxos.multi_protocol.records import Checkpoint, recover
 from paxos.multi_protocol.replica import Replica
 from paxos.protocol import NodeId, node_name
 from paxos.simulator.disk import CLUSTER
+from paxos.simulator.multi.audit import Audit
 from paxos.simulator.multi.disk import MultiDisk
 from paxos.simulator.multi.watching import OnEnd, OnReply, Watches
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node, NodeEnvironment
@@ -139,6 +140,7 @@ class MultiNode(Node):
     def __init__(self, world: MultiEnvironment, node_id: NodeId, disk: MultiDisk) -> None:
         super().__init__(world, node_id, disk)
         self.replica: Replica | None = None
+        self._audit = Audit(Checkpoint())
         self._inputs: deque[tuple[effects.Input, str | None]] = deque()
         self._calls: Calls[Call] = Calls(self.name, "", 0)
         self._open_calls: dict[Call, None] = {}
@@ -186,6 +188,7 @@ class MultiNode(Node):
             produced = self.replica.step(core_input)
             if self.world.is_correct:
                 broken = broken_invariants(self.replica, produced)
+                broken += self._audit.broken_invariants(self.replica, core_input, produced)
                 assert not broken, (
                     f"{self.name} broke an invariant on {core_input!s:.200}: {'; '.join(broken)}"
                 )
@@ -468,6 +471,7 @@ class MultiNode(Node):
             self.node_id, world.members, world.replica_settings, recovered.disk, world.limits
         )
         self.replica = world.replica_class(context, stored)
+        self._audit = Audit(stored)
         self._calls = Calls(self.name, recovered.disk, self.incarnation, world.limits)
         self.write(
             {
