@@ -15,7 +15,7 @@ def test_public_members_are_documented_and_name_no_private_type():
     assert {"Node", "World", "Replica"} <= {*multi.__all__} <= {*dir(multi)}
     public = re.compile(rf"paxos[\w.]+\.(Conditions|Verdict|{'|'.join(multi.__all__)})\b")
     assert "`verify_machine(factory, commands)`" in DOCUMENT
-    assert "`backup_directory(directory, path, *, machine=None)`" in DOCUMENT
+    assert "`backup_directory(directory, path, *, machine=None, trust_restore=False)`" in DOCUMENT
     for name in {*multi.__all__} - {"VARIANTS", "backup_directory", "verify_machine"}:
         kind = getattr(multi, name)
         assert kind.__bases__ in {(object,), (Protocol,), (RuntimeError,)}
