@@ -136,6 +136,7 @@ class ReplicaDriver:
             lender,
             self._incarnation,
             command_number_offset,
+            epoch=lambda: self.learner.epoch,
             has_machine=machine is not None,
             may_batch_submits=may_batch_submits,
         )

@@ -5,7 +5,7 @@ Several submits can share one command, a *pack*, but each keeps its own number, 
 """
 
 import heapq
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import count, islice
 from typing import Final
@@ -39,6 +39,7 @@ class OpenRequests:
     Args:
         disk: the part of a session's name that identifies this node's disk.
         offset: shifts the command numbers of this start, as for :class:`Calls`.
+        epoch: returns the node's epoch, as for :class:`Calls`.
         may_batch_submits: whether submits that are queued together share a command.
     """
 
@@ -49,6 +50,7 @@ class OpenRequests:
         incarnation: int,
         offset: int,
         *,
+        epoch: Callable[[], int],
         has_machine: bool,
         may_batch_submits: bool,
     ) -> None:
@@ -57,8 +59,10 @@ class OpenRequests:
         self._may_pack = may_batch_submits
         self._numbers = count(1)
         # Packs have sessions of their own, so that only a few sessions keep several results.
-        self._singles: Calls[None] = Calls(node, disk, incarnation, offset=offset)
-        self._packs: Calls[None] = Calls(node, f"{disk}/{PACK_SESSION}", incarnation, offset=offset)
+        self._singles: Calls[None] = Calls(node, disk, incarnation, offset=offset, epoch=epoch)
+        self._packs: Calls[None] = Calls(
+            node, f"{disk}/{PACK_SESSION}", incarnation, offset=offset, epoch=epoch
+        )
         # The deadline of each open request, and a heap of deadlines that also has ended requests.
         self._open: dict[int, float] = {}
         self._deadlines: list[tuple[float, int]] = []

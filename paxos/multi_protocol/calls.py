@@ -3,6 +3,7 @@
 Every driver uses this table to give each call's command a *name*: a session and a number.
 """
 
+from collections.abc import Callable
 from typing import Final, Generic, TypeVar
 
 from paxos.multi_protocol.commands import WRITES, Command, Name, validate
@@ -29,26 +30,47 @@ class Calls(Generic[_Call]):
     The store uses a command's session and number to recognise a repeat. If a write has no session,
     the node *lends* it one of the node's own, such as ``n1/original/7`` (node, disk, counter). The
     write then takes effect at most once even if the node sends it to several leaders. The node
-    reuses these sessions, also after a restart, so it never has more of them than its peak number
-    of open calls.
+    reuses these sessions, also after a restart, so it needs only as many as its peak number of
+    open calls.
 
     The command numbers in a lent session start above ``incarnation * NUMBERS_PER_INCARNATION``,
     where the incarnation is the node's count of starts. Otherwise a command from before a restart
     that is chosen late could be mistaken for a new command with the same number. Two copies of a
     directory have the same incarnation, so a driver may add a random ``offset`` for each start.
+
+    A session must not reach the numbers of the next start, or the store would take that start's
+    writes for repeats. So a session that has used up its numbers is replaced by a new one. To keep
+    that rare, each epoch that the node has reached adds its length to the numbers. A session's
+    answered writes each take a slot of their own, so they alone never use up its numbers.
+
+    Args:
+        epoch: returns the node's epoch. A restart must not lower it.
     """
 
     def __init__(
-        self, node: str, disk: str, incarnation: int, limits: Limits = LIMITS, *, offset: int = 0
+        self,
+        node: str,
+        disk: str,
+        incarnation: int,
+        limits: Limits = LIMITS,
+        *,
+        offset: int = 0,
+        epoch: Callable[[], int] = lambda: 0,
     ) -> None:
+        self._limits = limits
         self._max_count = limits.open_call_count
+        self._incarnation = incarnation
+        self._epoch = epoch
         self._node = node
         self._prefix = f"{node}/{disk}/"
         offset %= NUMBERS_PER_INCARNATION // 2
-        self._first_number = incarnation * NUMBERS_PER_INCARNATION + offset
+        self._first_number = self._number_before(incarnation) + offset
         self._last_numbers: dict[str, int] = {}
         self._free_sessions: list[str] = []
         self._lent_count = 0
+        self._read_prefix = self._prefix + "read"
+        self._read_session = self._read_prefix
+        self._read_session_count = 1
         self._calls: dict[Name, list[_Call]] = {}
         self._count = 0
 
@@ -79,7 +101,7 @@ class Calls(Generic[_Call]):
         if request.op not in WRITES:
             # A read or a renewal always gets a new name, so a retry cannot get the result of an
             # earlier slot.
-            command = self._named(request, self._prefix + "read")
+            command = self._named(request, self._session_for_read())
         elif request.session:
             command = request
         elif votes:
@@ -94,8 +116,9 @@ class Calls(Generic[_Call]):
         """Remove and return the calls that wait for a command."""
         calls = self._calls.pop(name, [])
         self._count -= len(calls)
-        if calls and session_owner(name[0]) is not None and name[0] != self._prefix + "read":
-            self._free_sessions.append(name[0])
+        session, _ = name
+        if calls and session_owner(session) and not session.startswith(self._read_prefix):
+            self._free_sessions.append(session)
         return calls
 
     def cancel(self, name: Name, call: _Call) -> bool:
@@ -111,10 +134,28 @@ class Calls(Generic[_Call]):
         return False
 
     def _borrow_session(self) -> str:
-        if self._free_sessions:
-            return self._free_sessions.pop()
+        while self._free_sessions:
+            session = self._free_sessions.pop()
+            if not self._is_used_up(session):
+                return session
         self._lent_count += 1
         return f"{self._prefix}{self._lent_count}"
+
+    def _session_for_read(self) -> str:
+        # Many reads share a slot, so they do use up a session. The store does not keep it.
+        if self._is_used_up(self._read_session):
+            del self._last_numbers[self._read_session]
+            self._read_session_count += 1
+            # In hexadecimal, because the longest prefix leaves room for only five more characters.
+            self._read_session = f"{self._read_prefix}{self._read_session_count:x}"
+        return self._read_session
+
+    def _is_used_up(self, session: str) -> bool:
+        return self._last_numbers.get(session, 0) >= self._number_before(self._incarnation + 1)
+
+    def _number_before(self, incarnation: int) -> int:
+        """Return the number above which an incarnation would begin, if it started now."""
+        return incarnation * NUMBERS_PER_INCARNATION + self._limits.start_of(self._epoch())
 
     def _named(self, request: Command, session: str) -> Command:
         number = self._last_numbers.get(session, self._first_number) + 1

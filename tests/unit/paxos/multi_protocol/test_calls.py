@@ -3,9 +3,10 @@
 import pytest
 
 from paxos.multi_protocol.calls import CallRefused, Calls, TooManyCalls
-from paxos.multi_protocol.commands import Command, validate
+from paxos.multi_protocol.commands import Command, Status, validate
 from paxos.multi_protocol.data import InvalidCommand
-from paxos.multi_protocol.limits import MAX_OPEN_CALL_COUNT
+from paxos.multi_protocol.limits import MAX_OPEN_CALL_COUNT, Limits
+from tests.support.multi.cluster import Cluster
 
 PUT = Command("", 0, "put", "k", "v")
 GET = Command("", 0, "get", "k")
@@ -45,6 +46,51 @@ def test_a_restart_keeps_the_sessions_and_raises_the_numbers(calls, request_):
     replaced = Calls("n100", "d" * 32, 1).open(request_, "a", votes=True)
     assert replaced.session.startswith(f"n100/{'d' * 32}/")
     validate(replaced)
+
+
+@pytest.fixture
+def few_numbers(monkeypatch):
+    monkeypatch.setattr("paxos.multi_protocol.calls.NUMBERS_PER_INCARNATION", 10)
+
+
+def used_name(calls, request):
+    name = calls.open(request, "a", votes=True).name
+    calls.close(name)
+    return name
+
+
+@pytest.mark.usefixtures("few_numbers")
+@pytest.mark.parametrize("earlier_count", [10, 11, 25])
+def test_write_takes_effect_after_a_start_that_used_up_its_numbers(earlier_count):
+    cluster = Cluster(size=1)
+    for _ in range(earlier_count):
+        cluster.request(1, "put", "k", "old")
+        cluster.settle()
+    cluster.start(1)
+    name = cluster.request(1, "put", "k", "new")
+    cluster.settle()
+    assert cluster.results[name].status is Status.OK
+    assert cluster[1].learner.store.entries["k"].value == "new"
+
+
+@pytest.mark.usefixtures("few_numbers")
+def test_reads_of_different_starts_never_share_a_name():
+    starts = [Calls("n1", "original", incarnation, offset=4) for incarnation in (1, 2, 3)]
+    assert len({used_name(calls, GET) for calls in starts for _ in range(25)}) == 75
+
+
+@pytest.mark.usefixtures("few_numbers")
+def test_session_with_one_write_in_each_slot_is_never_replaced():
+    limits = Limits(epoch_slot_count=4)
+    names = []
+    for incarnation in 1, 2:
+        calls = Calls(
+            "n1", "original", incarnation, limits, epoch=lambda: limits.epoch_of(len(names))
+        )
+        for _ in range(100):
+            names.append(used_name(calls, PUT))  # noqa: PERF401 - the epoch depends on the list
+    assert {session for session, _ in names} == {"n1/original/1"}
+    assert names == sorted(set(names))
 
 
 def test_every_read_gets_a_new_name(calls):
