@@ -161,7 +161,9 @@ async def _outdated_copy(cluster):
         await host.stop()
     cluster.checker.seen["copy of a stopped node" if is_cold else "copy of a running node"] += 1
     copy = host.copy()
-    await cluster.storm()
+    # Without a restart or a lost connection, only their timer makes the peers store what they hear.
+    if is_cold or cluster.rng.random() < 0.5:
+        await cluster.storm()
     # A start of the copy that a power cut interrupts takes one record number.
     while host.node._disk.start_file.durable_record < read_storage(copy.files).record_count + 2:
         await cluster.calm()
