@@ -6,6 +6,7 @@ A connection carries one request: ``w`` writes, and ``l`` asks whether this proc
 import asyncio
 import sys
 from contextlib import closing, suppress
+from pathlib import Path
 
 from paxos import multi
 from tests.benchmarks.library import Counter
@@ -21,12 +22,17 @@ async def serve(address, write, leads):
     await server.serve_forever()
 
 
+def is_new(path):
+    return not any(path.glob("segment-*"))  # No disk is ever lost.
+
+
 async def run_node(place, folder, peers, address):
     async def write():
         return (await node.submit(b"1")).status == "ok"
 
-    options = {"cluster": "bench", "machine": Counter(), "create": True}  # No disk is ever lost.
-    async with multi.Node(place + 1, peers, f"{folder}/{place}", **options) as node:
+    path = Path(folder, str(place))
+    options = {"cluster": "bench", "machine": Counter(), "create": is_new(path)}
+    async with multi.Node(place + 1, peers, path, **options) as node:
         await serve(address, write, lambda: node.leader == place + 1)
 
 

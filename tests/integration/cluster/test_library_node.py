@@ -32,7 +32,7 @@ async def produce(node, name, receipts):
                 print(job, flush=True)
 
 async def main(name, number, path, *addresses):
-    options = {"cluster": "test", "create": True, "checkpoint_slot_count": 20}
+    options = {"cluster": "test", "checkpoint_slot_count": 20}
     receipts = os.open(f"{path}.receipts", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
     async with multi.Node(int(number), addresses, path, machine=Jobs(), **options) as node:
         await asyncio.gather(*(produce(node, f"{name}-{n}", receipts) for n in range(4)))
@@ -97,6 +97,8 @@ def test_kills_lose_no_acknowledged_job_and_repeat_none(root, tmp_path):
 
     with reserved_addresses(3) as addresses, ExitStack() as stack:
         victims = [1, 2, 3]
+        for node in victims:
+            multi.Disk(tmp_path / f"n{node}", node, 3, cluster="test", create=True).close()
         for turn in range(5):
             for node in victims:
                 start(node, f"turn{turn}")
@@ -169,13 +171,15 @@ def test_state_above_the_default_limit_reaches_a_node_that_was_down(tmp_path):
             super().restore(data.rstrip(b"\xff"))
 
     def nodes(*numbers):
-        options = {"snapshot_limit_bytes": limit_bytes, "checkpoint_slot_count": 1, "create": True}
+        options = {"snapshot_limit_bytes": limit_bytes, "checkpoint_slot_count": 1}
         return [
             multi.Node(n, addresses, tmp_path / f"n{n}", cluster="test", machine=Large(), **options)
             for n in numbers
         ]
 
     limit_bytes, sizes = 20 << 20, []
+    for node in (1, 2, 3):
+        multi.Disk(tmp_path / f"n{node}", node, 3, cluster="test", create=True).close()
     with reserved_addresses(3) as addresses:
         for _ in range(2):
             assert submit_at_each(nodes(1, 2), b"job") == [b"added"] * 2
@@ -186,8 +190,9 @@ def test_state_above_the_default_limit_reaches_a_node_that_was_down(tmp_path):
 
 def test_largest_snapshot_of_the_store_reaches_a_node_that_was_down(tmp_path, monkeypatch):
     def node(number):
-        options = {"cluster": "test", "create": True, "checkpoint_slot_count": 50}
-        return multi.Node(number, addresses, tmp_path / f"n{number}", **options)
+        path = tmp_path / f"n{number}"
+        options = {"cluster": "test", "create": not path.exists(), "checkpoint_slot_count": 50}
+        return multi.Node(number, addresses, path, **options)
 
     async def main():
         async with node(1) as n1, node(2):

@@ -42,8 +42,9 @@ def node(addresses, tmp_path):
     """Return a function that creates a node, which is not running yet."""
 
     def create(number, count=3, **options):
-        options = {"cluster": "test", "create": True, "machine": Jobs()} | options
-        return multi.Node(number, addresses[:count], tmp_path / f"n{number}", **options)
+        path = tmp_path / f"n{number}"
+        options = {"cluster": "test", "create": not path.exists(), "machine": Jobs()} | options
+        return multi.Node(number, addresses[:count], path, **options)
 
     return create
 

@@ -32,10 +32,11 @@ def test_record_with_an_empty_mark_is_not_written():
 
 def submit_in_turn(root, *commands):
     """Start the nodes in a folder, and submit the commands. n3 misses the first Accept."""
+    is_new = not (root / "n1").exists()
     with ExitStack() as stack:
         disks = {
             node: stack.enter_context(
-                multi.Disk(root / f"n{node}", node, 3, cluster="paxos", create=True)
+                multi.Disk(root / f"n{node}", node, 3, cluster="paxos", create=is_new)
             )
             for node in (1, 2, 3)
         }
