@@ -86,7 +86,7 @@ def web_app(node, backup_path):
         try:
             reply = await node.backup(backup_path)
         except OSError as error:
-            return PlainTextResponse(f"{explained(error)}\n", 500)
+            return PlainTextResponse(f"{error}\n", 500)
         if reply.status != "ok":
             return PlainTextResponse(f"{reply.status}: {reply.reason}\n", 503)
         return PlainTextResponse(f"{backup_path}\n")
@@ -159,7 +159,6 @@ def explained(error):
     for options in ("backup= and create=True", "create=True"):
         text = text.replace(f"without {options}", "with the action `run`")
         text = text.replace(f"leave out {options}", "use the action `run`")
-    text = text.replace("with backup=", "with the action `restore`")
     for action in ("create", "rejoin"):
         text = text.replace(f"{action}=True", f"the action `{action}`")
     text = text.replace("key_file=", "--key-file")

@@ -77,7 +77,7 @@ def _why_keep(target: Path, new: Backup) -> str:
         owner = f"the cluster {old.cluster!r}, not of {new.cluster!r}"
     return (
         f"is a backup of {owner}. If that cluster is lost, this may be the last copy of its data: "
-        "restore it with backup="
+        "restore it as docs/how-to/back-up-a-service.md describes"
     )
 
 

@@ -17,7 +17,7 @@ from paxos.storage.checkpoints import (
     has_checkpoint,
     read_checkpoint,
 )
-from paxos.storage.errors import STAY_DOWN, advised
+from paxos.storage.errors import CHECK_THE_DISK, STAY_DOWN, advised
 from paxos.storage.fields import BadRecord, UnknownRecord, unsupported_at
 from paxos.storage.format import FormatRecord
 from paxos.storage.records import Entry, IncarnationRecord, decode_line, encode_line
@@ -36,6 +36,14 @@ _REJOIN: Final = (
     "be chosen. Keep them, and start this node once on a new, empty directory with rejoin=True. If "
     "the other nodes are no majority, copy your data to a new cluster, as "
     "docs/how-to/back-up-a-service.md describes"
+)
+_CHECK_THE_OWNER: Final = (
+    "Check the path, and use the account that owns the directory and its files, or give them to "
+    "this account. A new directory needs a parent that this account may write to"
+)
+_CHECK_THE_PATH: Final = (
+    "Check the path, which leads to a file or a broken link instead of a directory, and that its "
+    "volume is mounted"
 )
 
 
@@ -110,7 +118,13 @@ def _replay(records: Iterable[bytes], owner: FormatRecord) -> Recovered:
 
 def reword(error: StorageError, *, if_damaged: str = _REJOIN) -> None:
     """Replace the advice in a storage error, which is meant for the lab's own nodes."""
-    text = advised(StorageError(str(error).replace(STAY_DOWN, if_damaged)))
+    text = str(error).replace(STAY_DOWN, if_damaged)
+    match error.__cause__:
+        case PermissionError():
+            text = text.replace(f"Nothing is tried again; {CHECK_THE_DISK}", _CHECK_THE_OWNER)
+        case NotADirectoryError() | FileExistsError():
+            text = text.replace(f"Nothing is tried again; {CHECK_THE_DISK}", _CHECK_THE_PATH)
+    text = advised(StorageError(text))
     if isinstance(error, NotFormatted) or _REJOIN in text:
         text = f"{text.removesuffix('.')}. {_FRESH_NAME}."
     error.args = (text,)

@@ -106,6 +106,25 @@ def test_new_volume_or_nested_directory_is_formatted_only_on_request(tmp_path, p
     multi.Disk(tmp_path / path, 1, 3, cluster="paxos").close()
 
 
+@pytest.mark.parametrize("name", ["file", "file/n1", "link"])
+def test_path_that_cannot_be_a_directory_does_not_blame_the_disk(tmp_path, name):
+    (tmp_path / "file").touch()
+    (tmp_path / "link").symlink_to("unmounted/n1")
+    with pytest.raises(StorageError, match="instead of a directory"):
+        multi.Disk(tmp_path / name, 1, 3, cluster="paxos", create=True)
+
+
+def test_directory_of_another_account_does_not_blame_the_disk(tmp_path, monkeypatch):
+    def deny(_files):
+        raise PermissionError
+
+    monkeypatch.setattr("paxos.multi.files.LockedFiles.lock", deny)
+    with pytest.raises(StorageError, match="account that owns"):
+        multi.Disk(tmp_path, 1, 3, cluster="paxos")
+    with pytest.raises(StorageError, match="account that owns"):
+        multi.backup_directory(tmp_path, tmp_path / "backup")
+
+
 def test_error_of_a_damaged_disk_asks_for_a_fresh_cluster_name(tmp_path):
     multi.Disk(tmp_path, 1, 3, cluster="paxos", create=True).close()
     segment = tmp_path / "segment-000001.jsonl"
