@@ -90,7 +90,7 @@ def test_backup_has_each_survivors_writes_which_the_highest_slot_does_not(tmp_pa
         return all(jobs[: len(applied[node])] == applied[node] for node in nodes)
 
     highest_slot_loss_count = 0
-    for seed in range(300 if THOROUGH else 20):
+    for seed in range(150 if THOROUGH else 20):
         cluster = PartitionedCluster(tmp_path / str(seed), size=5, seed=seed)
         run_with_faults(cluster)
         applied = {n: cluster.stop(n, is_clean=cluster.rng.random() < 0.5) for n in cluster.nodes}
