@@ -119,11 +119,11 @@ def _replay(records: Iterable[bytes], owner: FormatRecord) -> Recovered:
 def reword(error: StorageError, *, if_damaged: str = _REJOIN) -> None:
     """Replace the advice in a storage error, which is meant for the lab's own nodes."""
     text = str(error).replace(STAY_DOWN, if_damaged)
-    match error.__cause__:
-        case PermissionError():
-            text = text.replace(f"Nothing is tried again; {CHECK_THE_DISK}", _CHECK_THE_OWNER)
-        case NotADirectoryError() | FileExistsError():
-            text = text.replace(f"Nothing is tried again; {CHECK_THE_DISK}", _CHECK_THE_PATH)
+    about_the_disk = f"Nothing is tried again; {CHECK_THE_DISK}"
+    if isinstance(error.__cause__, PermissionError):
+        text = text.replace(about_the_disk, _CHECK_THE_OWNER)
+    if isinstance(error.__cause__, NotADirectoryError | FileExistsError):
+        text = text.replace(about_the_disk, _CHECK_THE_PATH)
     text = advised(StorageError(text))
     if isinstance(error, NotFormatted) or _REJOIN in text:
         text = f"{text.removesuffix('.')}. {_FRESH_NAME}."
