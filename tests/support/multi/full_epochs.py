@@ -3,6 +3,7 @@
 from functools import cache, partialmethod
 from unittest.mock import patch
 
+from paxos.checker import merge
 from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT, Limits
 from paxos.multi_protocol.records import Checkpoint
 from paxos.multi_protocol.replica import Replica
@@ -41,9 +42,9 @@ def near_the_limit(free_slot_count, size=3, replica_class=Replica):
 
 @cache
 def run_with_short_epochs():
-    """Return a run with three slots in an epoch. Epochs 0 and 2 fill up; a change ends epoch 1.
+    """Return a scenario and its log from the nodes' start, with three slots in an epoch.
 
-    That change is in its epoch's last slot.
+    Epochs 0 and 2 fill up. A change of voters in its last slot ends epoch 1.
     """
     put = {"put": {"key": "fruit", "value": "apple", "at": "n1"}}
     change = {"remove": {"nodes": "n3", "at": "n1"}}
@@ -51,4 +52,5 @@ def run_with_short_epochs():
     scenario = scenario_of(*[put] * 5, change, changed, *[put] * 4, {"applied": {}})
     lowered = partialmethod(MultiWorld.__init__, limits=Limits(epoch_slot_count=4))
     with patch.object(MultiWorld, "__init__", lowered):
-        return run_of(scenario)
+        backend = run_of(scenario).backend
+    return scenario, merge(backend._world.lines)

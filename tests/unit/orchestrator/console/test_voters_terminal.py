@@ -5,6 +5,8 @@ import re
 import pytest
 
 from orchestrator.backends.membership import Absence, Membership
+from orchestrator.console.multi.transcript import multi_transcript_of
+from orchestrator.console.reporters import SCREEN
 from orchestrator.harness.preflight import NodesUnavailable, cast
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from tests.support.multi.full_epochs import run_with_short_epochs
@@ -34,7 +36,8 @@ def test_flow_lists_the_commit_before_the_followers_enter_the_epoch():
 
 
 def test_flow_tells_a_full_epoch_from_a_change_in_its_last_slot():
-    text = transcript_of(run_with_short_epochs())
+    transcript = multi_transcript_of(*run_with_short_epochs(), SCREEN, 80)
+    text = "\n".join(row.plain for row in transcript.text)
     rows = re.findall(r"n1 entered epoch (\d)(.*)", text)
     assert [(epoch, "is full" in rest) for epoch, rest in rows] == [
         ("1", True),

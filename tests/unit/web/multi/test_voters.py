@@ -45,7 +45,7 @@ def test_old_voters_choose_each_change_and_new_voters_elect_the_next_leader() ->
 
 
 def test_short_epochs_end_when_full_or_with_a_change_and_keep_their_own_voters() -> None:
-    shown = played(events_of(run_with_short_epochs()))
+    shown = played(run_with_short_epochs()[1])
     assert shown["causes"] == ["full", "voters", "full"]
     ends = [moment["caption"] for moment in shown["moments"] if moment["kind"] == "epoch_started"]
     assert ["same voters" in caption for caption in ends] == [True, False, True]
