@@ -318,6 +318,16 @@ class TestVirtualEnvironment:
         assert "Replacing .venv" in said
         assert not list(moved.glob(".venv.*"))
 
+    def test_environment_with_an_old_python_is_replaced(self, tree: Path) -> None:
+        self.set_up(tree)
+        old = '#!/bin/sh\ncase "$*" in *version_info*) exit 1 ;; esac\n'
+        (tree / ".venv/bin/python").write_text(old, encoding="utf-8")
+        (tree / "pyproject.toml").write_text("two\n", encoding="utf-8")
+        code, asked, _ = self.set_up(tree)
+        assert code == 0
+        assert "-m venv .venv" in asked
+        assert not list(tree.glob(".venv.*"))
+
     def test_checkout_entered_through_a_symlink_keeps_its_environment(self, tree: Path) -> None:
         link = tree.parent / "link"
         link.symlink_to(tree)
@@ -377,7 +387,7 @@ class TestVirtualEnvironment:
         code, _, said = self.set_up(tree)
         assert code == 1
         assert said.count("\n") == 1
-        assert "Python 3.11 or newer is needed" in said
+        assert "Python 3.14 or newer is needed" in said
         assert "make PYTHON=" in said
 
     def test_a_python_without_venv_is_refused_in_one_sentence(self, tree: Path) -> None:
