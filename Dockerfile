@@ -1,21 +1,25 @@
 # The image of one node.
 #
 # The base is the official Python image. Without access to a registry, use the
-# one that `make base-image` builds from Debian packages:
+# one that `make base-image` builds, whose tag names the host's Python:
 #
-#   docker build --build-arg BASE_IMAGE=paxos-lab/base:bookworm -t paxos-lab/node:latest .
+#   docker build --build-arg BASE_IMAGE=paxos-lab/base:python3.14 -t paxos-lab/node:latest .
 #
 # The default target, `node`, contains no broken variants. The target `unsafe`
 # adds them; `make up` never starts it.
 #
 # This file avoids `# syntax=` and `RUN --mount`, which need a registry or
 # buildx, so that it also works with the legacy builder.
-ARG BASE_IMAGE=python:3.14-slim-bookworm
+ARG BASE_IMAGE=python:3.14-slim-trixie
 
 # Every stage is labelled so that `make clean` can remove the intermediate
 # images that the legacy builder leaves behind.
 FROM ${BASE_IMAGE} AS packages
 LABEL lab.paxos=1
+# An older Python would fail later, with a syntax error.
+RUN python -c 'import sys; sys.exit(0 if sys.version_info >= (3, 14) else \
+"The base image has Python %d.%d, but 3.14 is needed: change or unset PAXOS_LAB_BASE_IMAGE." \
+% sys.version_info[:2])'
 ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_ROOT_USER_ACTION=ignore
 COPY wheelhouse/ /wheelhouse/
 COPY node/requirements.txt /wheelhouse/requirements.txt

@@ -71,7 +71,7 @@ services:
       context: .
       target: node
       args:
-        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.14-slim-bookworm}
+        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.14-slim-trixie}
     network_mode: none
     container_name: paxos-lab-5_format
     labels: {lab.paxos: "1", lab.paxos.nodes: "5"}
@@ -256,7 +256,7 @@ services:
       context: .
       dockerfile: Dockerfile.lab
       args:
-        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.14-slim-bookworm}
+        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.14-slim-trixie}
     restart: "no"
     init: true
     # SELinux would deny access to the socket and the clone.

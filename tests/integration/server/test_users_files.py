@@ -18,7 +18,7 @@ from orchestrator.results.store_trials import new_store_trial
 from orchestrator.utils import resources
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
-from orchestrator.web.site_files.names import MARK, content_hash
+from orchestrator.web.site_files.names import MARK
 from orchestrator.web.site_files.replacement import claim, replacing, users_entries
 
 SCENARIO = ("scenario", "late-proposer", "--world", "sim")
@@ -83,38 +83,21 @@ class TestSite:
         assert json.loads(files.pop(MARK))["files"] == ["index.html"]
         assert files == {**planted, "index.html": b"exported"}
 
-    def write_unlisted(self, site, app, runs):
-        """Write the files that the sites of all releases up to 0.11.0 have."""
-        write(site, MARK, text="Made by paxos-lab site, which may empty this folder.\n")
-        write(site, "index.html", "README.md")
-        write(app, "catalogue.json", "live.json", "style.css", "stories/duel/run.json")
-        stories = {"stories": [{"name": "duel", "files": ["run.json"]}]}
-        write(app, "stories.json", text=json.dumps(stories))
-        write(runs, "runs/a/events.jsonl", "runs/a/columns.bin")
-        listed = {"runs": [{"run": "a", "files": ["events.jsonl"]}]}
-        write(runs, "runs.json", text=json.dumps(listed))
-
     def test_export_deletes_only_the_listed_files(self, site):
         self.export(site, "manual/old.html", f"{OLD_APP}/a/b.js", f"{OLD_RUNS}/runs.json")
         planted = plant(site, *self.USERS, f"{OLD_APP}/a/mine.js", f"{OLD_APP}.bak/a/b.js")
         self.assert_next_export_leaves_only(site, planted)
         assert {".git", "CNAME"} <= set(users_entries(site))
 
-    def test_site_of_release_0_8_is_cleaned(self, site):
-        self.write_unlisted(site, site, site)
-        write(site, "main.js", "pyodide/pyodide.mjs")
-        planted = plant(site, *self.USERS, "mine.js", "stories/duel/a.json", "runs/a/notes.txt")
-        self.assert_next_export_leaves_only(site, planted)
-
-    def test_site_of_release_0_11_is_cleaned(self, site):
-        self.write_unlisted(site, site / OLD_APP, site / OLD_RUNS)
-        write(site, "manual/search.json", "manual/icon.svg", ".new-k3_x9abc/app/catalogue.json")
-        write(site, f"{OLD_APP}/bundle/main.js", text='import"./chunk-AAAAAAAA.js"')
-        write(site, f"{OLD_APP}/bundle/chunk-AAAAAAAA.js", "pyodide/any.wasm")
-        (site / "pyodide").rename(site / f"pyodide-{content_hash(site / 'pyodide')}")
-        inside = f"{OLD_APP}/bundle/main-ORIGINAL.js", f"{OLD_RUNS}/runs/a/notes.txt"
-        planted = plant(site, *self.USERS, *inside, "style.css", f"{OLD_APP}.bak/live.json")
-        self.assert_next_export_leaves_only(site, planted)
+    @pytest.mark.parametrize("mark", ["Made by paxos-lab site, which may empty this folder.", "{}"])
+    def test_site_without_a_list_of_its_files_is_refused_and_unchanged(self, site, mark):
+        """The first marker is that of the releases up to 0.11.0."""
+        write(site, MARK, text=mark)
+        write(site, "main.js", *self.USERS)
+        before = contents(site)
+        with pytest.raises(LabError, match=MARK):
+            self.export(site)
+        assert contents(site) == before
 
     @pytest.mark.parametrize("kind", ["file", "file for folder", "symlink"])
     def test_export_changes_nothing_if_the_users_entry_is_in_the_way(self, site, kind):
@@ -226,19 +209,13 @@ def test_only_downloaded_wheels_are_deleted(tmp_path, monkeypatch):
     wheelhouse = tmp_path / "wheelhouse"
     write(tmp_path, "node/requirements.txt")
     planted = plant(wheelhouse, "mine.whl")
-    monkeypatch.setattr(builder, "_python_version", lambda _image: "3.11")
+    monkeypatch.setattr(builder, "_python_version", lambda _image: "3.14")
     monkeypatch.setattr(builder, "_engine_machine", lambda: "x86_64")
-    monkeypatch.setattr(builder, "_run", lambda *_, **__: write(wheelhouse, "grpcio.whl"))
+    monkeypatch.setattr(builder, "run", lambda *_, **__: write(wheelhouse, "grpcio.whl"))
     builder.fill_wheelhouse(tmp_path, builder.BASE_IMAGE, print)
     assert (wheelhouse / "grpcio.whl").exists()
     builder.empty_wheelhouse(tmp_path)
     assert contents(wheelhouse) == planted
-
-
-def test_wheels_of_an_earlier_release_are_deleted(tmp_path):
-    write(tmp_path / "wheelhouse", "grpcio.whl", ".filled-from")
-    builder.empty_wheelhouse(tmp_path)
-    assert contents(tmp_path / "wheelhouse") == {}
 
 
 def test_new_installation_deletes_only_the_old_cache(tmp_path, monkeypatch):

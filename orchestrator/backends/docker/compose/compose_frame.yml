@@ -51,7 +51,7 @@ services:
       context: null
       target: null
       args:
-        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.14-slim-bookworm}
+        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.14-slim-trixie}
     network_mode: none
   n1:
     <<: *node
@@ -81,7 +81,7 @@ services:
       context: null
       dockerfile: Dockerfile.lab
       args:
-        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.14-slim-bookworm}
+        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.14-slim-trixie}
     restart: "no"
     init: true
     # SELinux would deny access to the socket and the clone.
