@@ -12,6 +12,7 @@ import pytest
 
 from tests.support.environment import remove_caller_settings
 from tests.support.pace import Pace
+from tests.support.passed import USES_ORJSON
 from tests.support.paths import ROOT
 
 TESTS = ROOT / "tests"
@@ -102,6 +103,18 @@ def test_second_run_takes_exactly_the_tests_that_did_not_pass(tmp_path):
     run_pytest(tmp_path, "passed", "--exitfirst", f"--record-passed={record}")
     output = run_pytest(tmp_path, "passed", f"--without-passed={record}")
     assert "1 failed, 1 passed, 1 skipped, 1 deselected" in output
+
+
+def test_second_run_repeats_the_passed_tests_that_use_orjson(tmp_path):
+    record = tmp_path / "passed"
+    for name in ("tests/unit/node/test_log.py", "tests/unit/test_other.py"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text("def test_a(): pass\n")
+    assert "2 passed" in run_pytest(tmp_path, "passed", f"--record-passed={record}")
+    output = run_pytest(tmp_path, "passed", f"--without-passed={record}")
+    assert "tests/unit/node/test_log.py ." in output
+    assert "1 passed, 1 deselected" in output
+    assert all((ROOT / path).exists() for path in USES_ORJSON)
 
 
 def test_caller_settings_are_removed_but_locations_are_kept(monkeypatch):

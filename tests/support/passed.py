@@ -6,8 +6,20 @@ did not reach or did not collect still runs in the second.
 """
 
 from pathlib import Path
+from typing import Final
 
 import pytest
+
+USES_ORJSON: Final = (
+    "tests/unit/node/",
+    "tests/unit/paxos/events/test_message_kinds.py",
+    "tests/integration/cluster/test_worlds.py",
+    "tests/integration/test_smoke.py",
+)
+"""The tests that run again even if they passed, because the first run's Python has no orjson.
+
+A node encodes its log with orjson if that is installed.
+"""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -21,7 +33,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Deselect the recorded tests."""
     if record := config.getoption("--without-passed"):
-        passed_ids = set(record.read_text("utf-8").splitlines())
+        recorded_ids = record.read_text("utf-8").splitlines()
+        passed_ids = {test for test in recorded_ids if not test.startswith(USES_ORJSON)}
         config.hook.pytest_deselected(items=[item for item in items if item.nodeid in passed_ids])
         items[:] = [item for item in items if item.nodeid not in passed_ids]
 

@@ -118,8 +118,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Leave out the other files without importing them, which would take many seconds."""
     if collection_path.match("test_*.py"):
-        groups = groups_of(collection_path.relative_to(config.rootpath).as_posix())
-        if groups & config.getoption("--without") or not groups & config.getoption("--groups"):
+        file = collection_path.relative_to(config.rootpath).as_posix()
+        groups = groups_of(file)
+        # The current share runs only its full lists, so its files would never get a short time.
+        needs_time = config.getoption("--add-times", False) and file not in _short_times()
+        is_left_out = groups & config.getoption("--without") and not needs_time
+        if is_left_out or not groups & config.getoption("--groups"):
             return True
     # False would override --ignore.
     return None
