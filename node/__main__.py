@@ -11,7 +11,7 @@ from argparse import Namespace
 from collections.abc import Callable
 from dataclasses import asdict, replace
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 from node import unsafe
 from node.config import (
@@ -37,8 +37,6 @@ from node.state.recovery import INCARNATION_LIMIT, replace_disk
 from paxos.protocol import NodeId, node_name
 from paxos.storage import Damaged, NotFormatted, StorageError
 from paxos.storage.errors import advised
-
-Parsed = TypeVar("Parsed")
 
 USAGE = """usage: python -m node COMMAND …
 
@@ -310,7 +308,7 @@ def _read(arguments: list[str]) -> int:
     return 0
 
 
-def _parsed(flag: str, parse: Callable[[str], Parsed], text: str) -> Parsed:
+def _parsed[Parsed](flag: str, parse: Callable[[str], Parsed], text: str) -> Parsed:
     try:
         return parse(text)
     except BadConfiguration as error:

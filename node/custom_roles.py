@@ -111,7 +111,7 @@ def place_of(path: Path, thing: Any) -> str:
         return (
             place(path, [(inspect.getfile(thing), inspect.getsourcelines(thing)[1])]) or path.name
         )
-    except (OSError, TypeError, SyntaxError, tokenize.TokenError):
+    except OSError, TypeError, SyntaxError, tokenize.TokenError:
         return path.name
 
 

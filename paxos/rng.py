@@ -11,7 +11,7 @@ previous outputs. For speed, 32 outputs are computed at once in one big integer.
 
 import struct
 from collections.abc import Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 _MASK: Final = (1 << 64) - 1
 _LANE_COUNT: Final = 32
@@ -22,8 +22,6 @@ _MASKS: Final = _MASK * _IN_EACH
 _STEPS: Final = sum(
     0x9E3779B97F4A7C15 * (_LANE_COUNT - lane) << 128 * lane for lane in range(_LANE_COUNT)
 )
-
-_Thing = TypeVar("_Thing")
 
 
 class Rng:
@@ -67,6 +65,6 @@ class Rng:
         """Return true with a probability of ``percent`` in 100."""
         return self.between(1, 100) <= percent
 
-    def among(self, things: Sequence[_Thing]) -> _Thing:
+    def among[Thing](self, things: Sequence[Thing]) -> Thing:
         """Return a uniformly chosen element."""
         return things[self.between(0, len(things) - 1)]

@@ -31,7 +31,7 @@ def clock_name() -> str:
     """Return a name that only processes with the same monotonic clock share, or ``""``."""
     try:
         identity = _boot_id()
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         return ""
     # A time namespace shifts the clock. A kernel without time namespaces lacks this file.
     with contextlib.suppress(FileNotFoundError):

@@ -275,7 +275,7 @@ def _header(data: bytes) -> dict[str, Any]:
         raise WireError("too large", f"the first line has more than {MAX_HEADER_BYTES:,} bytes")
     try:
         header = _decode_json(data.decode())
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise WireError("bad message", "the first line of the message is not JSON") from None
     kind = header.get("kind") if type(header) is dict else None
     if type(kind) is not str or kind not in _FIELDS:

@@ -48,7 +48,7 @@ def check_store(text: str, max_number: int, members: tuple[NodeId, ...], limits:
     """Raise ``WireError`` unless the text is a store that can be loaded and run any command."""
     try:
         store = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise WireError("bad snapshot", "the snapshot's store is not JSON") from None
 
     def need(is_valid: bool, part: str) -> None:
@@ -133,7 +133,7 @@ def _is_binary(item: object, max_bytes: int) -> bool:
         return False
     try:
         validate_data("data", unpacked(item), max_bytes)
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return False
     return True
 

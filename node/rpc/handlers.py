@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import grpc
 from google.protobuf.descriptor import ServiceDescriptor
@@ -19,7 +19,6 @@ from paxos.events.wording import display_text
 
 Context = grpc.aio.ServicerContext[Any, Any]
 Behaviour = Callable[[Any, Context], Awaitable[Protobuf]]
-Parsed = TypeVar("Parsed", bound=Protobuf)
 
 PAXOS: Final = paxos_pb2.DESCRIPTOR.services_by_name["Paxos"]
 PEERS: Final = peers_pb2.DESCRIPTOR.services_by_name["Peers"]
@@ -102,7 +101,7 @@ def _handler(
     return handle
 
 
-def parsed(request_class: type[Parsed], data: bytes) -> Parsed:
+def parsed[Parsed: Protobuf](request_class: type[Parsed], data: bytes) -> Parsed:
     """Parse the bytes of a request, or raise ``WireError``."""
     try:
         return request_class.FromString(data)

@@ -13,7 +13,6 @@ packet, so the message is only delayed.
 import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass, field
-from typing import TypeVar
 
 from node.wire import control_pb2
 from paxos.events import Event
@@ -21,8 +20,6 @@ from paxos.faults import gate
 from paxos.faults.gate import FilteredMessage, Rule
 from paxos.protocol.ballot import NodeId
 from paxos.rng import Rng
-
-_Result = TypeVar("_Result")
 
 
 def wire_rule(rule: Rule) -> control_pb2.GateRule:
@@ -146,7 +143,7 @@ class Gate:
         self._write(filtered_message.log_event("message_reordered", rule.name, behind=behind))
 
 
-def _resume(waiting: asyncio.Future[_Result], result: _Result) -> None:
+def _resume[Result](waiting: asyncio.Future[Result], result: Result) -> None:
     """Resume a waiting message, unless a shutdown has cancelled its task."""
     if not waiting.done():
         waiting.set_result(result)

@@ -65,6 +65,6 @@ def _count_listeners(address: Address) -> int:
         return 2
     try:
         return len(set(socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)))
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         # If gRPC cannot use the address either, binding it reports the error.
         return 1

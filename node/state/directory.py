@@ -27,7 +27,7 @@ class Directory:
         self._descriptor: int | None = None
         self._spares = SpareDescriptors(0)
 
-    def pin(self, parent: "Directory | None" = None) -> None:
+    def pin(self, parent: Directory | None = None) -> None:
         """Keep to the directory that the path names now, or to the one of its name in ``parent``."""
         if self._descriptor is None:
             flags = os.O_RDONLY | os.O_DIRECTORY

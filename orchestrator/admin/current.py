@@ -83,7 +83,7 @@ def started_clusters(paths: LabPaths) -> list[DaemonPlan]:
     """List the clusters that ``up`` has started, the latest first. They may have stopped since."""
     try:
         return [_read_plan(**fields) for fields in json.loads(record_path(paths).read_bytes())]
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         # Without the record, the clusters that are running are still found.
         return []
 

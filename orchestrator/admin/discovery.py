@@ -229,7 +229,7 @@ class ClusterInspector:
         containers: the engine's description of each node's container, if it has one.
     """
 
-    api: "docker.APIClient"
+    api: docker.APIClient
     layout: Layout
     members: tuple[str, ...]
     containers: dict[str, dict[str, Any]] = field(default_factory=dict)

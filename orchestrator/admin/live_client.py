@@ -139,7 +139,7 @@ def _is_discovery_file(path: Path, text: bytes, kind: type[LiveClient]) -> bool:
     """Return whether a live run wrote a file. After a power loss, only its name may show that."""
     try:
         kind(**json.loads(text))
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return bool(_DISCOVERY_STEM.fullmatch(path.stem))
     return True
 

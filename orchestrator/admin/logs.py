@@ -4,7 +4,7 @@ import contextlib
 import threading
 import time
 from collections.abc import Iterator
-from typing import Final, TypeVar
+from typing import Final
 
 from rich.console import Console
 from rich.text import Text
@@ -26,8 +26,6 @@ from orchestrator.utils.permissions import read_problem
 from paxos.checker import merge
 from paxos.events import Event, encode, level_of
 from paxos.events.multi.slots import slot_name
-
-_Entry = TypeVar("_Entry")
 
 _POLL_INTERVAL_S: Final = 0.1
 _DRAIN_TIMEOUT_S: Final = 10.0
@@ -189,5 +187,5 @@ def _since_first_start(events: list[Event]) -> list[Event]:
     return events[max(first_starts, default=0) :]
 
 
-def _last(entries: list[_Entry], count: int | None) -> list[_Entry]:
+def _last[Entry](entries: list[Entry], count: int | None) -> list[Entry]:
     return entries if count is None else entries[max(0, len(entries) - count) :]

@@ -80,7 +80,7 @@ class Membership:
     def of(
         cls,
         world: str,
-        disks: "Survey",
+        disks: Survey,
         removed: Collection[str] = (),
         *,
         protocol: str = SINGLE.name,

@@ -94,7 +94,7 @@ def _survives_disarming(cluster: Cluster, clients: Clients, node: str) -> bool:
         await_serving(cluster, clients, [node], SERVE_LIMIT_S)
         clients.disarm_failpoints(node)
         return not clients.info(node).failpoints
-    except (LabError, NodeSilent):
+    except LabError, NodeSilent:
         exit_ = cluster.wait_exit(node, _MIN_CALL_TIMEOUT_S)
         if exit_ is None or exit_.code != KILLED:
             raise

@@ -7,7 +7,7 @@ import contextlib
 import time
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import grpc
 from grpc_health.v1 import health_pb2, health_pb2_grpc
@@ -22,9 +22,6 @@ from paxos.events import node_key
 from paxos.protocol import Ballot
 from paxos.runner.errors import TimedOut
 from paxos.runner.outcomes import ClientAnswer
-
-_Item = TypeVar("_Item")
-_Result = TypeVar("_Result")
 
 CALL_TIMEOUT_S: Final = 5.0
 _WIRE_GRACE_S: Final = 3.0
@@ -55,7 +52,7 @@ class _NodeTimedOut(NodeSilent, TimedOut):
     """A call to a node reached its deadline."""
 
 
-def at_once(do: Callable[[_Item], _Result], each: Iterable[_Item]) -> list[_Result]:
+def at_once[Item, Result](do: Callable[[Item], Result], each: Iterable[Item]) -> list[Result]:
     """Call a function on each item in parallel threads, and return the results in order.
 
     Raises:

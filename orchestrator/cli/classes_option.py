@@ -21,7 +21,7 @@ CLASSES: Final = click.option(
 
 def read_classes(
     path: str | None, *, protocol: str | None = None, variant: str | None = None
-) -> "ClassesFile | None":
+) -> ClassesFile | None:
     """Read the file that the option names, and execute it once to validate it.
 
     Raises:

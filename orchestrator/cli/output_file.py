@@ -83,7 +83,7 @@ def _is_scenario(path: Path) -> bool:
 
     try:
         data = Document(path).plain(())
-    except (LabError, RecursionError):
+    except LabError, RecursionError:
         return False
     return isinstance(data, dict) and data.keys() >= _SCENARIO_FIELDS
 

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from enum import Enum, auto
-from typing import Final, TypeVar
+from typing import Final
 
 from orchestrator.console.fault_phases import IS_DELAYED, IS_LEAKED, TRANSITIONS, fault_key
 from orchestrator.console.fault_text import transition_text
@@ -14,8 +14,6 @@ CRASHES: Final = {"kill": "killed with SIGKILL", "stop": "stopped", "power_loss"
 NEVER_REACHED: Final = "never reached {peers}"
 REACHED_LATE: Final = "reached {peers} after the link returned"
 LEAKED_TO: Final = "leaked through the cut to {peers}"
-
-_Row = TypeVar("_Row", bound="Row")
 
 
 class Kind(Enum):
@@ -71,7 +69,7 @@ def crossings(events: Iterable[Event]) -> dict[str, str]:
     return {event["cause"]: LEAKED_TO if IS_LEAKED in event else REACHED_LATE for event in marked}
 
 
-def fault_row(row_type: type[_Row], event: Event) -> _Row:
+def fault_row[RowT: Row](row_type: type[RowT], event: Event) -> RowT:
     """Return the row of a fault, a repair, a transition or a failpoint."""
     if event["event"] == "fault_applied" and event["fault"] in CRASHES:
         origin = f" ({DONE_OUTSIDE})" if event["mechanism"] == OUTSIDE else ""
@@ -81,9 +79,9 @@ def fault_row(row_type: type[_Row], event: Event) -> _Row:
     return row_type(Kind.FAULT, text, fault=event if "fault" in event else None)
 
 
-def with_brief_faults(rows: Iterable[_Row]) -> list[_Row]:
+def with_brief_faults[RowT: Row](rows: Iterable[RowT]) -> list[RowT]:
     """Drop each transition during which nothing else is shown, and join equal crashes."""
-    kept: list[_Row] = []
+    kept: list[RowT] = []
     # The faults whose change is shown as complete before the next row of the protocol.
     complete: set[str] = set()
     for row in reversed(list(rows)):
@@ -103,10 +101,12 @@ def with_brief_faults(rows: Iterable[_Row]) -> list[_Row]:
     return kept[::-1]
 
 
-def unprinted(rows: list[_Row], events: Iterable[Event], *, is_at_stop: bool) -> list[_Row]:
+def unprinted[RowT: Row](
+    rows: list[RowT], events: Iterable[Event], *, is_at_stop: bool
+) -> list[RowT]:
     """Return the rows that no earlier stop has printed, up to the current stop or the end."""
     stops = {event_id_of(event) for event in events if event.get("stop")}
-    parts: list[list[_Row]] = [[]]
+    parts: list[list[RowT]] = [[]]
     for row in rows:
         if row.events.isdisjoint(stops):
             parts[-1].append(row)

@@ -96,7 +96,7 @@ class LoadedClasses:
     def _locating_errors(self, subject: str) -> Iterator[None]:
         try:
             yield
-        except (KeyboardInterrupt, OSError, LabError):
+        except KeyboardInterrupt, OSError, LabError:
             raise
         except custom_roles.BadClass as error:
             if isinstance(error.__cause__, KeyboardInterrupt):

@@ -8,7 +8,7 @@ exit is part of the scenario, and must not make the step fail.
 """
 
 from collections.abc import Callable
-from typing import Final, TypeVar
+from typing import Final
 
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.readiness import running
@@ -17,7 +17,6 @@ from orchestrator.utils.errors import LabError
 from paxos.runner.backend import KILLED
 from paxos.runner.errors import TimedOut
 
-_Result = TypeVar("_Result")
 _DISK_FAILED_EXIT_CODE: Final = 4
 _EXIT_TIMEOUT_S: Final = 1.0
 
@@ -28,7 +27,7 @@ def has_injected_exit(cluster: Cluster, node: str) -> bool:
     return exit_ is not None and exit_.code in {KILLED, _DISK_FAILED_EXIT_CODE}
 
 
-def retry_after_injected_exits(cluster: Cluster, action: Callable[[], _Result]) -> _Result:
+def retry_after_injected_exits[Result](cluster: Cluster, action: Callable[[], Result]) -> Result:
     """Call ``action``, and call it again each time that it fails because of such an exit."""
     for _ in cluster.members:
         nodes = running(cluster)

@@ -9,7 +9,7 @@ import threading
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Final, TypeVar
+from typing import Final
 
 from orchestrator.backends.base import Sink
 from orchestrator.results.journal import NODE as LAB
@@ -17,8 +17,6 @@ from orchestrator.results.journal import Journal
 from paxos.events import Event, event_id_of, node_key
 from paxos.events.class_errors import is_class_error
 from paxos.scenario import IndexedEvents
-
-_Result = TypeVar("_Result")
 
 _POLL_INTERVAL_S: Final = 0.25
 
@@ -104,9 +102,9 @@ class Watch:
         with self._changed:
             self._starts[node] = start
 
-    def wait_for(
-        self, find: Callable[[IndexedEvents], _Result | None], limit_s: float
-    ) -> _Result | None:
+    def wait_for[Result](
+        self, find: Callable[[IndexedEvents], Result | None], limit_s: float
+    ) -> Result | None:
         """Call ``find`` on the run's events until it finds something or the time is up."""
         deadline = time.monotonic() + limit_s
         with self._changed:

@@ -143,7 +143,7 @@ class NoRunSource:
 @dataclass(slots=True)
 class _Job:
     do: Callable[[], dict[str, Any]]
-    answer: "Future[dict[str, Any]]" = field(default_factory=Future)
+    answer: Future[dict[str, Any]] = field(default_factory=Future)
 
 
 class LiveController:
@@ -204,11 +204,11 @@ class LiveController:
         }
 
     @property
-    def disks(self) -> "Disks | None":
+    def disks(self) -> Disks | None:
         """The disks of the active run, if there is one and its ``RunSource`` has them."""
         return getattr(self._source, "disks", None) if self._phase == "running" else None
 
-    def ask(self, verb: str, data: Mapping[str, Any]) -> "Future[dict[str, Any]]":
+    def ask(self, verb: str, data: Mapping[str, Any]) -> Future[dict[str, Any]]:
         """Queue ``begin``, ``commands`` or ``end`` for the controller thread.
 
         Returns:
@@ -224,7 +224,7 @@ class LiveController:
         }
         return self._queue(_Job(do[verb]))
 
-    def do(self, work: Callable[[], dict[str, Any]]) -> "Future[dict[str, Any]]":
+    def do(self, work: Callable[[], dict[str, Any]]) -> Future[dict[str, Any]]:
         """Queue any work that needs an active run. Otherwise like :meth:`ask`."""
 
         def with_run() -> dict[str, Any]:
@@ -248,7 +248,7 @@ class LiveController:
             except Refusal:
                 self._is_poll_queued = False
 
-    def _queue(self, job: _Job) -> "Future[dict[str, Any]]":
+    def _queue(self, job: _Job) -> Future[dict[str, Any]]:
         if self._closing:
             raise Refusal(503, _CLOSING)
         try:

@@ -60,7 +60,7 @@ class Ending(Runner):
         recorder: Recorder,
         situation: Situation,
         follower: Follower,
-        reconciler: "Reconciler | None",
+        reconciler: Reconciler | None,
     ) -> None:
         super().__init__(cluster, clients)
         self._recorder = recorder

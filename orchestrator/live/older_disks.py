@@ -35,7 +35,7 @@ class OlderDisk(NamedTuple):
     incarnation_logged: int
 
     @classmethod
-    def between(cls, last: Event, started: Event) -> "OlderDisk":
+    def between(cls, last: Event, started: Event) -> OlderDisk:
         """Describe a start that repeats an incarnation. ``last`` is the event before it."""
         return cls(started["node"], started["incarnation"] - 1, last["incarnation"])
 

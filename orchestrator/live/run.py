@@ -234,7 +234,7 @@ class LiveRun(Runner):
             self._backend.log_older_disk(older)
         self._watch.before_run.clear()
 
-    def _follow_engine(self, earlier: "EarlierFaults") -> None:
+    def _follow_engine(self, earlier: EarlierFaults) -> None:
         """Start recording what Docker's own commands do to the containers."""
         from orchestrator.backends.docker.logs import ContainerFollower  # noqa: PLC0415
         from orchestrator.harness.outside import reconciler  # noqa: PLC0415
@@ -780,7 +780,7 @@ class LiveRun(Runner):
         self._bells.ring()
 
 
-def _earlier_faults(cluster: Cluster) -> "EarlierFaults | None":
+def _earlier_faults(cluster: Cluster) -> EarlierFaults | None:
     """Note the faults of a cluster of containers. Only containers need the slow Docker SDK."""
     if cluster.world != "docker":
         return None

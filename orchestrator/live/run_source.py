@@ -166,7 +166,7 @@ class ClusterRunSource:
         members = tuple(f"n{number}" for number in range(1, count + 1))
         return Offer(True, why, world, members, protocol=protocol, has_choice=up is None)
 
-    def begin(self, bells: Bells) -> "LiveRun":
+    def begin(self, bells: Bells) -> LiveRun:
         """Start a live run."""
         from orchestrator.admin.records.disks import disks_in_use
         from orchestrator.backends.rpc import Clients

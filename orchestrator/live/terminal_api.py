@@ -62,7 +62,7 @@ class SharedRunSource:
             stops when its run ends.
     """
 
-    _run: "LiveRun"
+    _run: LiveRun
     _discovery_file: Path
 
     def __init__(
@@ -259,7 +259,7 @@ class SharedRunSource:
             response["name"] = name
         return {**response, "exit_code": 0}
 
-    def _waiting(self, run: "LiveRun", data: Mapping[str, Any]) -> Answer:
+    def _waiting(self, run: LiveRun, data: Mapping[str, Any]) -> Answer:
         step = run.read_wait(data)
         match step.action:
             case do.Refuses(node):
@@ -273,7 +273,7 @@ class SharedRunSource:
             case _:
                 return _wait(run, data)
 
-    def _measure(self, run: "LiveRun", measure: do.Measure) -> Answer:
+    def _measure(self, run: LiveRun, measure: do.Measure) -> Answer:
         """Send each request as its own command, so that another terminal can inject faults."""
         request = {"at": measure.at, "instance": "new", "timeout_ms": measure.timeout_ms}
         names = []
@@ -292,14 +292,14 @@ class SharedRunSource:
         return {"sentence": f"{reply}.", "figures": figures, "exit_code": 0}
 
 
-def _await_client(run: "LiveRun", name: str) -> Answer:
+def _await_client(run: LiveRun, name: str) -> Answer:
     """Wait for a Multi-Paxos request or workload. Only the client's timeouts limit the wait."""
     while "answers" not in (reply := _wait(run, {"await": name, "limit_s": _MAX_WAIT_S})):
         continue
     return reply
 
 
-def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
+def _wait(run: LiveRun, data: Mapping[str, Any]) -> Answer:
     try:
         action = run.wait(data)
     except TimeoutError as timeout:

@@ -142,7 +142,7 @@ def read_announcement(folder: Path, name: str) -> dict[str, Any] | None:
         description = json.loads((folder / name / _DESCRIPTION_FILE).read_bytes())
         state = description["state"]
         idle_s = time.time() - (folder / name / EVENTS_FILE).stat().st_mtime
-    except (OSError, ValueError, TypeError, KeyError):
+    except OSError, ValueError, TypeError, KeyError:
         return None
     has_exited = _has_exited(int(name.partition("-")[2]))
     if state == "running" and idle_s > (_SILENT_AFTER_EXIT_S if has_exited else SILENT_AFTER_S):

@@ -168,7 +168,7 @@ class LiveChecker:
         return bool(reply["has_more"])
 
 
-def _start_worker(job: str, path: Path, stderr: int | None = None) -> "subprocess.Popen[bytes]":
+def _start_worker(job: str, path: Path, stderr: int | None = None) -> subprocess.Popen[bytes]:
     return subprocess.Popen(
         interpreter.command(worker.__name__, job, str(path)),
         stdin=subprocess.PIPE,

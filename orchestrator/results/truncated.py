@@ -26,7 +26,7 @@ def is_truncated(folder: Path) -> bool:
     return (folder / _MARK).is_file()
 
 
-def as_truncated(verdict: "Verdict") -> "Verdict":
+def as_truncated(verdict: Verdict) -> Verdict:
     """Return the verdict on a whole run, given that on its beginning. Only violations remain."""
     # `paxos-lab runs` does not need the checker.
     from paxos.checker import OK, UNKNOWN  # noqa: PLC0415

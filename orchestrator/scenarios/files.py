@@ -211,7 +211,7 @@ class _CacheEntry:
         try:
             digest, _, data = self._path.read_text("ascii").partition("\n")
             return json.loads(data) if digest == self._digest else None
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
 
     def write(self, data: dict[str, Any]) -> None:

@@ -61,7 +61,7 @@ class _Constructor(RoundTripConstructor):
         kind = {"int": int, "float": float, "bool": bool}[node.tag.rpartition(":")[2]]
         try:
             value = RoundTripConstructor.yaml_constructors[node.tag](self, node)
-        except (ValueError, LookupError):
+        except ValueError, LookupError:
             return node.value  # It only looks like a number, as `0x_` does.
         return _Spelled(kind(value), node.value)
 
@@ -119,7 +119,7 @@ class Document:
             try:
                 line = (data.lc.item if isinstance(part, int) else data.lc.key)(part)[0]
                 data = data[part]
-            except (AttributeError, LookupError, TypeError):
+            except AttributeError, LookupError, TypeError:
                 return line + 1
         if isinstance(data, CommentedMap) and len(data) > 1 and next(iter(data)) == "say":
             return self.line_of((*path, str(list(data)[1])))

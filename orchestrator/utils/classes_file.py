@@ -31,7 +31,7 @@ class ClassesFile:
     path: str = field(default="", compare=False)
 
     @classmethod
-    def of(cls, path: Path, data: bytes) -> "ClassesFile":
+    def of(cls, path: Path, data: bytes) -> ClassesFile:
         """Decode a file's bytes as the loader does."""
         return cls(path.name, hashlib.sha256(data).hexdigest(), decoded(data), str(path))
 

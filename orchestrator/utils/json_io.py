@@ -21,6 +21,6 @@ def object_in(path: Path) -> dict[str, Any]:
     """Return the JSON object in a file, or ``{}`` if it has none or cannot be read."""
     try:
         data = read_json(path)
-    except (OSError, ValueError, RecursionError):
+    except OSError, ValueError, RecursionError:
         return {}
     return data if isinstance(data, dict) else {}

@@ -28,7 +28,7 @@ class LabPaths:
     home: Path
 
     @classmethod
-    def from_environment(cls) -> "LabPaths":
+    def from_environment(cls) -> LabPaths:
         """Locate the lab directory as described for :attr:`home`."""
         given = os.environ.get(HOME_VARIABLE)
         if given:

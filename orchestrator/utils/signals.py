@@ -38,7 +38,7 @@ def _handling(handler: Handler, forget: Callable[[], None] = lambda: None) -> It
         return
     previous_hook = sys.unraisablehook
 
-    def dropped(unraisable: "sys.UnraisableHookArgs") -> None:
+    def dropped(unraisable: sys.UnraisableHookArgs) -> None:
         if unraisable.exc_type is not KeyboardInterrupt:
             previous_hook(unraisable)
             return

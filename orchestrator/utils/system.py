@@ -1,15 +1,7 @@
-"""Portable queries for the CPU count and memory use."""
+"""A portable query for the memory that this process uses."""
 
-import os
 import resource
 import sys
-
-
-def core_count() -> int:
-    """Return the number of cores this process may use, or else the machine's total."""
-    if hasattr(os, "sched_getaffinity"):
-        return len(os.sched_getaffinity(0))
-    return os.cpu_count() or 1
 
 
 def peak_mib() -> int:

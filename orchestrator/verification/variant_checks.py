@@ -171,7 +171,7 @@ def replayed(variant: str | None, explored: Explored) -> str | None:
             explored.traces[name], explored.model, under_test, title="shortest", breaks=name
         )
         story = parse("shortest", data)
-    except (NotPlayable, ScenarioError):
+    except NotPlayable, ScenarioError:
         return None
     record = play(story, explored.model.nodes, 1, implementation_of(variant))
     violations = check_lines(record.world.lines).violations

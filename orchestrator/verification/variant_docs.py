@@ -210,15 +210,17 @@ def _owner(function: Callable[..., object]) -> type | None:
     return owner if isinstance(owner, type) else None
 
 
-def source_without_comments(handler: Handler) -> list[str]:
-    """Return the source of a function without its docstring and comments."""
+def shown_source(handler: Handler) -> str:
+    """Return the dedented source of a function. ``@override`` is no part of a bug, so it is left out."""
     function = handler.fget if isinstance(handler, property) else handler
     assert function is not None, "cannot show the source of a property that has no getter"
-    source = textwrap.dedent(inspect.getsource(function))
-    lines = _DOCSTRING.sub("", source, count=1).splitlines()
-    lines = [line for line in lines if not line.lstrip().startswith("#")]
-    # A role's own module must quote its class name in annotations; remove those quotes.
-    return [re.sub(r'tuple\["(\w+)"', r"tuple[\1", line) for line in lines]
+    return textwrap.dedent(inspect.getsource(function)).replace("@override\n", "", 1)
+
+
+def source_without_comments(handler: Handler) -> list[str]:
+    """Return the source of a function without its docstring and comments."""
+    lines = _DOCSTRING.sub("", shown_source(handler), count=1).splitlines()
+    return [line for line in lines if not line.lstrip().startswith("#")]
 
 
 def _source_as(name: str, function: Callable[..., object]) -> list[str]:

@@ -54,7 +54,7 @@ def run_daemon(plan: DaemonPlan, prepare: Callable[[SharedRunSource], None]) -> 
     shared = SharedRunSource(paths, source, plan)
     prepare(shared)
 
-    def begun(answer: "Future[dict[str, Any]]") -> None:
+    def begun(answer: Future[dict[str, Any]]) -> None:
         refusal = answer.exception()
         message = READY
         if isinstance(refusal, Refusal):

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
@@ -22,12 +22,10 @@ from orchestrator.web.files import TYPES, file_response, missing
 # Modules are imported on first use, so that the server prints its URL sooner.
 # ruff: noqa: PLC0415
 
-_T = TypeVar("_T")
 
-
-def on_thread(work: Callable[[], _T]) -> Future[_T]:
+def on_thread[T](work: Callable[[], T]) -> Future[T]:
     """Start work on a daemon thread, so that shutdown does not wait for it."""
-    future: Future[_T] = Future()
+    future: Future[T] = Future()
     future.set_running_or_notify_cancel()
 
     def run() -> None:
@@ -48,7 +46,7 @@ class CachedValue:
         self._lock = threading.Lock()
         self._future: Future[Any] | None = None
 
-    def begin(self) -> "Future[Any]":
+    def begin(self) -> Future[Any]:
         """Start computing the value if necessary, and return its future."""
         with self._lock:
             if self._future is None or (

@@ -79,7 +79,7 @@ def _refusal(request: bytes) -> tuple[int, str] | None:
         asked = json.loads(request.decode())
     except LimitError as error:
         return 400, f"The body cannot be read: {error}."
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return 400, "The body is not valid JSON."
     if not isinstance(asked, dict):
         return 400, "The body must be a JSON object."
@@ -126,7 +126,7 @@ def _watch_memory(limit_bytes: int, busy: threading.Event) -> None:
     os._exit(OUT_OF_MEMORY)
 
 
-def _read_frames(frames: "queue.SimpleQueue[bytes]") -> None:
+def _read_frames(frames: queue.SimpleQueue[bytes]) -> None:
     """Queue incoming frames, and exit at the end of the input, even during a request."""
     try:
         while True:

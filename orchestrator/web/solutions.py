@@ -24,7 +24,7 @@ def json_without_source(data: bytes) -> bytes:
         return data
     try:
         description = json.loads(data)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return before
     return (
         json.dumps(without_source(description)).encode()

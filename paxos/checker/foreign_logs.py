@@ -41,7 +41,7 @@ class OriginEvidence:
     first_files: dict[str, Path] = field(default_factory=dict)
     identities: dict[str, str] = field(default_factory=dict)
     previous_identities: dict[str, str] = field(default_factory=dict)
-    unchecked_seqs: "dict[tuple[str, int], array[int]]" = field(default_factory=dict)
+    unchecked_seqs: dict[tuple[str, int], array[int]] = field(default_factory=dict)
     samples: dict[Path, list[bytes]] = field(default_factory=dict)
     closing: Event | None = None
 
@@ -301,7 +301,7 @@ def _events_by_id(
         try:
             event = json.loads(raw)
             event_id = event_id_of(event)
-        except (ValueError, KeyError, TypeError, RecursionError):
+        except ValueError, KeyError, TypeError, RecursionError:
             continue  # a truncated last line
         if is_wanted(event_id):
             events.setdefault(event_id, event)

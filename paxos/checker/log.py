@@ -32,7 +32,7 @@ Store = Callable[[Iterable[Event]], list[Event]]
 class Span:
     """The sequence numbers of all events of one incarnation that were read, used or not."""
 
-    numbers: "array[int]" = field(default_factory=lambda: array("Q"))
+    numbers: array[int] = field(default_factory=lambda: array("Q"))
 
     def holes(self, first: int) -> Iterator[tuple[int, int]]:
         """Yield the missing ranges between ``first`` and the last event that is present."""
@@ -117,7 +117,7 @@ class Log:
         """Whether the log contains several runs that use the same event IDs."""
         return len(self.runs) > 1 and bool(self.clashes)
 
-    def without(self, event_types: Collection[str]) -> "Log":
+    def without(self, event_types: Collection[str]) -> Log:
         """Return the log without the types of event that ``load(also=...)`` kept in addition."""
         events, clashes = drop_events(self.events, self.clashes, event_types, list)
         return replace(self, events=events, clashes=clashes)
@@ -131,7 +131,7 @@ class Log:
                 try:
                     event = json.loads(raw)
                     name = event_id_of(event)
-                except (ValueError, KeyError, TypeError, RecursionError):
+                except ValueError, KeyError, TypeError, RecursionError:
                     continue  # the truncated last line, which load() has reported
                 if name in wanted:
                     by_name.setdefault(name, event)

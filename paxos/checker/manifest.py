@@ -47,7 +47,7 @@ class Manifest:
     flaws: tuple[str, ...] = ()
 
     @classmethod
-    def of(cls, run: Run | None) -> "Manifest":
+    def of(cls, run: Run | None) -> Manifest:
         """Build the manifest from either form of run description, or from none."""
         if run is None:
             return _DEFAULT

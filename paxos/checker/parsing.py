@@ -37,7 +37,7 @@ def parse_line(raw: bytes, used: Collection[str]) -> events.Event:
     """
     try:
         event = _decoder.decode(raw.decode("utf-8"))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return events.decode(raw)  # raises an error that says what is wrong
     if events.has_half_character(raw, event):
         return events.decode(raw)

@@ -134,7 +134,7 @@ class Run:
         return None
 
     @classmethod
-    def parse(cls, description: object, where: str = RUN_JSON) -> "Run":
+    def parse(cls, description: object, where: str = RUN_JSON) -> Run:
         """Parse a run description.
 
         Raises:
@@ -147,7 +147,7 @@ class Run:
             raise LogFormatError(f"{where} is not a valid run description: {problem}") from error
 
     @classmethod
-    def _parse(cls, description: Any) -> "Run":
+    def _parse(cls, description: Any) -> Run:
         members = description["members"]
         if not isinstance(members, list | tuple):
             raise TypeError("'members' is not a list")
@@ -234,7 +234,7 @@ def logged_ends(closed: Event) -> dict[str, tuple[Piece, ...]]:
     for node, listed in closed["pieces"].items() if isinstance(closed["pieces"], dict) else ():
         try:
             pieces[node] = _with_ends(node, listed)
-        except (AttributeError, KeyError, TypeError, ValueError):
+        except AttributeError, KeyError, TypeError, ValueError:
             continue
     return pieces
 

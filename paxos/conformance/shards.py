@@ -80,11 +80,11 @@ class _ShardReplay(NodeReplay):
         self._possible_disk_states = None
         self._checked_instances = None
 
-    def is_coupled_to(self, other: "_ShardReplay") -> bool:
+    def is_coupled_to(self, other: _ShardReplay) -> bool:
         """Return whether the results of two replays depend on the same event."""
         return not self._couplings.isdisjoint(other._couplings)
 
-    def add(self, others: Iterable["_ShardReplay"]) -> None:
+    def add(self, others: Iterable[_ShardReplay]) -> None:
         """Add the results of the node's other shards."""
         for other in others:
             self.step_count += other.step_count

@@ -62,7 +62,7 @@ class Conformance:
     departures: tuple[Departure, ...]
 
     @classmethod
-    def of(cls, replays: Sequence[NodeReplay], setup: RunSetup | None = None) -> "Conformance":
+    def of(cls, replays: Sequence[NodeReplay], setup: RunSetup | None = None) -> Conformance:
         """Finish the replays of all nodes, and combine their results in the order given."""
         departures = tuple(departure for replay in replays for departure in replay.finish())
         verdict, reasons = _combine(replays, departures, setup)

@@ -6,12 +6,10 @@ from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from functools import lru_cache, partial
 from os import SEEK_END
-from typing import IO, Any, Generic, TypeVar
-
-Item = TypeVar("Item")
+from typing import IO, Any
 
 
-class Spool(Generic[Item]):
+class Spool[Item]:
     """An append-only list of JSON-like values, stored in compressed pages.
 
     Only the last page and a few recently used pages are in memory. Other pages are decoded again

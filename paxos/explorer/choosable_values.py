@@ -26,13 +26,11 @@ so broken protocols are checked with the node model. A test compares the two sea
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cache
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from paxos import protocol
 from paxos.explorer.node import Pair
 from paxos.explorer.tables import Interned, bits_of
-
-T = TypeVar("T")
 
 _REQUEST: Final = 1
 """The request number of the single client request that each ballot has in this search."""
@@ -120,7 +118,7 @@ class _Column(NamedTuple):
     late: tuple[tuple[int, ...], ...]
     heard: tuple[int, ...]
 
-    def heard_as(self, position: int, report: int) -> "_Column":
+    def heard_as(self, position: int, report: int) -> _Column:
         """Return a copy in which the proposer at ``position`` has received ``report``.
 
         The copy drops that proposer's Prepare and this acceptor's Promises to it, if any of them
@@ -537,5 +535,5 @@ def _at_start(proposer: protocol.Proposer) -> protocol.Proposer:
     )
 
 
-def _with_item(items: tuple[T, ...], position: int, item: T) -> tuple[T, ...]:
+def _with_item[T](items: tuple[T, ...], position: int, item: T) -> tuple[T, ...]:
     return (*items[:position], item, *items[position + 1 :])

@@ -70,8 +70,8 @@ class PlainSearch(Search):
         """Return the budget used after paying a cost, or ``None`` if that exceeds a bound."""
         key = used, cost
         if key not in self._paid:
-            spent = tuple(map(operator.add, used, PRICES[cost]))
-            is_within_bounds = all(map(operator.le, spent, self.model.allowance))
+            spent = tuple(map(operator.add, used, PRICES[cost], strict=True))
+            is_within_bounds = all(map(operator.le, spent, self.model.allowance, strict=True))
             if is_within_bounds:
                 self.use(spent)
             self._paid[key] = spent if is_within_bounds else None

@@ -36,7 +36,7 @@ class Outbox:
 
     def plus(
         self, to: protocol.NodeId, message: protocol.Message, *, only_promises_bind: bool = False
-    ) -> "Outbox":
+    ) -> Outbox:
         """Return a copy with one more message."""
         match message:
             case protocol.Prepare(_, ballot):
@@ -144,7 +144,7 @@ class Facts:
     _premises: frozenset[_Premise] = frozenset()
 
     @classmethod
-    def of(cls, local: Local) -> "Facts":
+    def of(cls, local: Local) -> Facts:
         """Summarise a node, ignoring the messages that it has sent."""
         memory = local.memory
         disk = local.disk
@@ -164,7 +164,7 @@ class Facts:
             disk.votes,
         )
 
-    def with_sent(self, outbox: Outbox) -> "Facts":
+    def with_sent(self, outbox: Outbox) -> Facts:
         """Return a copy that includes the messages that the node has sent."""
         return replace(
             self,

@@ -19,7 +19,7 @@ they deliver it to the real protocol object and compare the states.
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Final, Generic, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from paxos.explorer import node as nodes
 from paxos.explorer.model import Model, ProtocolUnderTest
@@ -35,8 +35,6 @@ from paxos.explorer.summaries import (
 )
 from paxos.protocol import Message, NodeId, Persist, Send, Stored
 from paxos.storage import LostDisk
-
-T = TypeVar("T")
 
 
 class Cost:
@@ -149,7 +147,7 @@ UNFILLED: Final = -2
 """The value of ``NodeTable.known`` for a part that has no rows yet."""
 
 
-class Interned(Generic[T]):
+class Interned[T]:
     """A table that numbers objects in the order in which they are first seen.
 
     Args:

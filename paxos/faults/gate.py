@@ -8,7 +8,7 @@ because the log of a given seed depends on it.
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from paxos.events import Event
 from paxos.protocol import NodeId, kinds, node_name
@@ -214,11 +214,10 @@ def fate_of(filtered_message: FilteredMessage, rules: Iterable[Rule], rng: Rng) 
     return decision
 
 
-Waiter = TypeVar("Waiter")
 """The handle with which a filter releases a waiting message."""
 
 
-class ReorderBuffer(Generic[Waiter]):
+class ReorderBuffer[Waiter]:
     """Messages that wait to be overtaken: at most one per rule, source and destination."""
 
     def __init__(self, rng: Rng) -> None:

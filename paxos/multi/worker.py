@@ -10,9 +10,7 @@ from contextlib import suppress
 from functools import partial
 from queue import SimpleQueue
 from threading import Thread
-from typing import Any, Final, TypeVar
-
-_Result = TypeVar("_Result")
+from typing import Any, Final
 
 _WAIT_AFTER_CANCEL_S: Final = 5.0
 
@@ -25,11 +23,13 @@ class Worker:
         # As a daemon, it does not keep the process alive for a node that was never closed.
         self._thread = Thread(target=self._work, name=name, daemon=True)
 
-    def run(self, function: Callable[..., _Result], *arguments: object) -> asyncio.Future[_Result]:
+    def run[Result](
+        self, function: Callable[..., Result], *arguments: object
+    ) -> asyncio.Future[Result]:
         """Queue a job, and return a future for its result. Cancelling that does not stop the job."""
         if self._thread.ident is None:
             self._thread.start()
-        future: asyncio.Future[_Result] = asyncio.get_running_loop().create_future()
+        future: asyncio.Future[Result] = asyncio.get_running_loop().create_future()
         self._jobs.put(partial(_run_job, future, function, *arguments))
         return future
 

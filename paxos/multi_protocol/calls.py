@@ -4,7 +4,7 @@ Every driver uses this table to give each call's command a *name*: a session and
 """
 
 from collections.abc import Callable
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from paxos.multi_protocol.commands import WRITES, Command, Name, validate
 from paxos.multi_protocol.data import InvalidCommand
@@ -12,8 +12,6 @@ from paxos.multi_protocol.limits import LIMITS, Limits
 from paxos.multi_protocol.store import session_owner
 
 NUMBERS_PER_INCARNATION: Final = 10**10
-
-_Call = TypeVar("_Call")
 
 
 class CallRefused(Exception):
@@ -24,7 +22,7 @@ class TooManyCalls(CallRefused):
     """The node has reached its limit of open calls."""
 
 
-class Calls(Generic[_Call]):
+class Calls[Call]:
     """The calls that wait for each command. A call is any object of the driver's, such as a future.
 
     The store uses a command's session and number to recognise a repeat. If a write has no session,
@@ -71,13 +69,13 @@ class Calls(Generic[_Call]):
         self._read_prefix = self._prefix + "read"
         self._read_session = self._read_prefix
         self._read_session_count = 1
-        self._calls: dict[Name, list[_Call]] = {}
+        self._calls: dict[Name, list[Call]] = {}
         self._count = 0
 
     def __len__(self) -> int:
         return self._count
 
-    def open(self, request: Command, call: _Call, *, votes: bool) -> Command:
+    def open(self, request: Command, call: Call, *, votes: bool) -> Command:
         """Register a call, and return its command with the session and number to use in the log.
 
         Args:
@@ -112,7 +110,7 @@ class Calls(Generic[_Call]):
         self._count += 1
         return command
 
-    def close(self, name: Name) -> list[_Call]:
+    def close(self, name: Name) -> list[Call]:
         """Remove and return the calls that wait for a command."""
         calls = self._calls.pop(name, [])
         self._count -= len(calls)
@@ -121,7 +119,7 @@ class Calls(Generic[_Call]):
             self._free_sessions.append(session)
         return calls
 
-    def cancel(self, name: Name, call: _Call) -> bool:
+    def cancel(self, name: Name, call: Call) -> bool:
         """Remove one call. Return whether it was the last call that waited for the command."""
         calls = self._calls.get(name, [])
         if call not in calls:

@@ -274,7 +274,7 @@ def _validate_key(command: Command) -> None:
 def _validate_members(command: Command) -> None:
     try:
         addresses = json.loads(str(command.value))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         addresses = None
     if not (
         type(addresses) is dict

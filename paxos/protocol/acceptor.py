@@ -4,10 +4,9 @@ Safety depends on two duties, which an acceptor must also fulfil after a crash:
 it keeps its promise, and it reports its accepted proposal with the highest ballot, if any.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from paxos.protocol.ballot import Ballot, NodeId, Proposal
-from paxos.protocol.copying import replace
 from paxos.protocol.effects import AcceptorRecord, Effect, Persist, Send
 from paxos.protocol.messages import Accept, Accepted, Nack, Prepare, Promise
 
@@ -28,7 +27,7 @@ class Acceptor:
     promised: Ballot = Ballot.ZERO
     accepted: Proposal | None = None
 
-    def on_prepare(self, source: NodeId, message: Prepare) -> tuple["Acceptor", list[Effect]]:
+    def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:
         """Handle Prepare: promise to reject every ballot below ``message.ballot``.
 
         Phase 1(b) of "Paxos Made Simple" §2.2. The promise is persisted before
@@ -56,7 +55,7 @@ class Acceptor:
         promised = replace(self, promised=message.ballot)
         return promised, [promised._persist(), reply]
 
-    def on_accept(self, source: NodeId, message: Accept) -> tuple["Acceptor", list[Effect]]:
+    def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
         """Handle Accept: accept the proposal unless a higher ballot was promised.
 
         Phase 2(b) of §2.2. The ballot may equal the promised one or exceed it, so

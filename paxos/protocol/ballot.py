@@ -33,7 +33,7 @@ class Ballot:
     round: int
     node_id: NodeId
 
-    ZERO: ClassVar["Ballot"]
+    ZERO: ClassVar[Ballot]
 
     def __post_init__(self) -> None:
         assert self.round >= 0, f"the round must not be negative, but is {self.round}"

@@ -6,12 +6,11 @@ Status requests, and once the learner knows the chosen value, the proposer repli
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from paxos.protocol.acceptor import Acceptor
 from paxos.protocol.ballot import Ballot, NodeId, Proposal
 from paxos.protocol.config import Config, Settings
-from paxos.protocol.copying import replace
 from paxos.protocol.effects import (
     AcceptorRecord,
     Answer,
@@ -61,7 +60,7 @@ class Stored:
     round: int = -1
     learned: LearnedRecord | None = None
 
-    def with_record(self, record: Record) -> "Stored":
+    def with_record(self, record: Record) -> Stored:
         """Return the stored state after one more record is written."""
         match record:
             case AcceptorRecord(_, promised, accepted):
@@ -97,7 +96,7 @@ class Roles:
     relay: type[Proposer] = Relay
     quorums: tuple[int, int] | None = field(default=None, kw_only=True)
 
-    def of_node(self, *, votes: bool) -> "Roles":
+    def of_node(self, *, votes: bool) -> Roles:
         """Return these roles, with the non-voting acceptor and proposer if ``votes`` is false.
 
         Whether a node votes is recorded on the node's disk; it is not a setting.
@@ -130,7 +129,7 @@ class Instance:
         members: tuple[NodeId, ...],
         settings: Settings,
         roles: Roles = ROLES,
-    ) -> "Instance":
+    ) -> Instance:
         """Create an instance that this node has not seen before."""
         return cls.recovered(number, node_id, members, settings, Stored(), roles)
 
@@ -143,7 +142,7 @@ class Instance:
         settings: Settings,
         stored: Stored,
         roles: Roles = ROLES,
-    ) -> "Instance":
+    ) -> Instance:
         """Restore an instance from its stored state.
 
         The caller must apply ``roles.recover`` to ``stored`` first. This method does not, so
@@ -161,7 +160,7 @@ class Instance:
             roles,
         )
 
-    def with_settings(self, settings: Settings) -> "Instance":
+    def with_settings(self, settings: Settings) -> Instance:
         """Return the same state with other settings. Running timers keep their deadlines."""
         config = replace(self.config, settings=settings)
         return replace(
@@ -176,7 +175,7 @@ class Instance:
         """Whether the value is learned and every Learn is acknowledged, so none needs resending."""
         return self.learner.learned is not None and not self.learner.unanswered
 
-    def step(self, given: Input) -> tuple["Instance", tuple[Effect, ...]]:
+    def step(self, given: Input) -> tuple[Instance, tuple[Effect, ...]]:
         """Handle one input; return the next state and the effects in the order they must run.
 
         No message from a peer can make this raise. An ignored input yields
@@ -185,7 +184,7 @@ class Instance:
         after, effects = self._dispatch(given)
         return after, tuple(self.roles.arrange(effects))
 
-    def _dispatch(self, given: Input) -> tuple["Instance", list[Effect]]:
+    def _dispatch(self, given: Input) -> tuple[Instance, list[Effect]]:
         match given:
             case Received():
                 return self._on_message(given.source, given.message, answer=given.answer)
@@ -200,7 +199,7 @@ class Instance:
 
     def _on_message(
         self, source: NodeId, message: Message, *, answer: bool
-    ) -> tuple["Instance", list[Effect]]:
+    ) -> tuple[Instance, list[Effect]]:
         match message:
             case Prepare():
                 return self._after_acceptor(*self.acceptor.on_prepare(source, message))
@@ -219,7 +218,7 @@ class Instance:
             case Status():
                 return self._after_learner(self.learner.on_status(source))
 
-    def _on_propose(self, request: ProposeRequested) -> tuple["Instance", list[Effect]]:
+    def _on_propose(self, request: ProposeRequested) -> tuple[Instance, list[Effect]]:
         known = self.learner.learned
         if known is not None:
             chosen = Proposal(known.ballot, known.value)
@@ -230,7 +229,7 @@ class Instance:
         learner, timers = self.learner.on_involved(accepted=self.acceptor.accepted is not None)
         return replace(self, proposer=proposer, learner=learner), [*effects, *timers]
 
-    def _on_timeout(self, timeout: TimeoutFired) -> tuple["Instance", list[Effect]]:
+    def _on_timeout(self, timeout: TimeoutFired) -> tuple[Instance, list[Effect]]:
         match timeout.timer:
             case Timer.PATIENCE:
                 return self._after_proposer(self.proposer.on_patience(timeout.token))
@@ -249,7 +248,7 @@ class Instance:
                     return self, [Ignore("it passes no wish on")]
                 return self._after_proposer(self.proposer.on_pass(timeout.token, timeout.reachable))
 
-    def _on_own_ballot(self) -> tuple["Instance", list[Effect]]:
+    def _on_own_ballot(self) -> tuple[Instance, list[Effect]]:
         learner, effects = self.learner.on_own_ballot()
         asked = replace(self, learner=learner)
         if not learner.own_ballot_planned:
@@ -259,7 +258,7 @@ class Instance:
         proposer, ballot = replace(self.proposer, attempt=0).begin()
         return replace(asked, proposer=proposer), [*ballot, *effects]
 
-    def _on_started(self) -> tuple["Instance", list[Effect]]:
+    def _on_started(self) -> tuple[Instance, list[Effect]]:
         involved = self.acceptor.promised != Ballot.ZERO or self.proposer.last_round >= 0
         if self.learner.learned is not None or not involved:
             return self, [Ignore("there is nothing to find out")]
@@ -268,7 +267,7 @@ class Instance:
 
     def _after_acceptor(
         self, acceptor: Acceptor, effects: list[Effect]
-    ) -> tuple["Instance", list[Effect]]:
+    ) -> tuple[Instance, list[Effect]]:
         learner = self.learner
         timers = list[Effect]()
         # A non-voting node schedules Status requests as if it had promised, because
@@ -281,13 +280,11 @@ class Instance:
             learner, timers = self.learner.on_involved(accepted=acceptor.accepted is not None)
         return replace(self, acceptor=acceptor, learner=learner), [*effects, *timers]
 
-    def _after_proposer(
-        self, step: tuple[Proposer, list[Effect]]
-    ) -> tuple["Instance", list[Effect]]:
+    def _after_proposer(self, step: tuple[Proposer, list[Effect]]) -> tuple[Instance, list[Effect]]:
         proposer, effects = step
         return replace(self, proposer=proposer), effects
 
-    def _after_learner(self, step: tuple[Learner, list[Effect]]) -> tuple["Instance", list[Effect]]:
+    def _after_learner(self, step: tuple[Learner, list[Effect]]) -> tuple[Instance, list[Effect]]:
         learner, effects = step
         if learner.learned is None or self.learner.learned is not None:
             return replace(self, learner=learner), effects

@@ -12,11 +12,10 @@ of its own (§2.3). If a value is already chosen, that ballot can choose no othe
 With ``Config.quorums``, read "majority" as "phase 2 quorum".
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from paxos.protocol.ballot import NodeId, Proposal
 from paxos.protocol.config import Config
-from paxos.protocol.copying import replace
 from paxos.protocol.effects import (
     CancelTimer,
     Effect,
@@ -62,7 +61,7 @@ class Learner:
     ask_ms: int = 0
     own_ballot_planned: bool = False
 
-    def on_accepted(self, source: NodeId, message: Accepted) -> tuple["Learner", list[Effect]]:
+    def on_accepted(self, source: NodeId, message: Accepted) -> tuple[Learner, list[Effect]]:
         """Handle Accepted: count it, and learn once a majority has accepted one proposal.
 
         §2.3. Each proposal is counted separately: a value is not chosen merely
@@ -89,13 +88,13 @@ class Learner:
 
     def announce(
         self, proposal: Proposal, acceptors: tuple[NodeId, ...]
-    ) -> tuple["Learner", list[Effect]]:
+    ) -> tuple[Learner, list[Effect]]:
         """Learn a proposal and send Learn, for a subclass that counts the acceptors."""
         return self._learn_and_announce(proposal, acceptors)
 
     def _learn_and_announce(
         self, proposal: Proposal, acceptors: tuple[NodeId, ...]
-    ) -> tuple["Learner", list[Effect]]:
+    ) -> tuple[Learner, list[Effect]]:
         record = LearnedRecord(self.config.instance, proposal.ballot, proposal.value, acceptors)
         learned, effects = self._learn(record)
         peers = self.config.peers
@@ -112,7 +111,7 @@ class Learner:
 
     def on_learn(
         self, source: NodeId, message: Learn, *, answer: bool
-    ) -> tuple["Learner", list[Effect]]:
+    ) -> tuple[Learner, list[Effect]]:
         """Handle Learn: learn the value if the message lists a majority that accepted it.
 
         Args:
@@ -141,7 +140,7 @@ class Learner:
         learned, effects = self._learn(record)
         return learned, [*effects, *confirm]
 
-    def _learn(self, record: LearnedRecord) -> tuple["Learner", list[Effect]]:
+    def _learn(self, record: LearnedRecord) -> tuple[Learner, list[Effect]]:
         effects: list[Effect] = [Persist(record, sync=False)]
         if self.ask_ms:
             effects.append(CancelTimer(self.config.instance, Timer.ASK, 0))
@@ -150,7 +149,7 @@ class Learner:
         learned = replace(self, learned=record, tallies=(), ask_ms=0, own_ballot_planned=False)
         return learned, effects
 
-    def on_learned(self, source: NodeId) -> tuple["Learner", list[Effect]]:
+    def on_learned(self, source: NodeId) -> tuple[Learner, list[Effect]]:
         """Handle Learned, a peer's acknowledgement. Stop resending once all peers have replied."""
         if source not in self.unanswered:
             return self, [Ignore("nothing was asked of it")]
@@ -160,7 +159,7 @@ class Learner:
             effects.append(CancelTimer(self.config.instance, Timer.RESEND, 0))
         return replace(self, unanswered=left), effects
 
-    def on_resend(self, reachable: tuple[NodeId, ...]) -> tuple["Learner", list[Effect]]:
+    def on_resend(self, reachable: tuple[NodeId, ...]) -> tuple[Learner, list[Effect]]:
         """Resend Learn to the reachable peers that have not acknowledged it.
 
         If there is no such peer, the resend timer stays off until a link comes back.
@@ -170,19 +169,19 @@ class Learner:
             return self, [Ignore("nobody who can be reached waits to be told")]
         return self, [*self._tell(targets), self._resend_timer()]
 
-    def on_status(self, source: NodeId) -> tuple["Learner", list[Effect]]:
+    def on_status(self, source: NodeId) -> tuple[Learner, list[Effect]]:
         """Handle Status: reply with Learn if this node has learned the value."""
         if self.learned is None:
             return self, [Ignore("it has not learned")]
         return self, self._tell((source,))
 
-    def on_link_up(self, peer: NodeId) -> tuple["Learner", list[Effect]]:
+    def on_link_up(self, peer: NodeId) -> tuple[Learner, list[Effect]]:
         """Handle a restored link: resend Learn if that peer has not acknowledged it."""
         if peer not in self.unanswered:
             return self, [Ignore("it need not be told")]
         return self, [*self._tell((peer,)), self._resend_timer()]
 
-    def on_involved(self, *, accepted: bool) -> tuple["Learner", list[Effect]]:
+    def on_involved(self, *, accepted: bool) -> tuple[Learner, list[Effect]]:
         """Set the timers for finding out the outcome, now that this node takes part.
 
         A node takes part in an instance once it has promised, accepted or received a
@@ -208,7 +207,7 @@ class Learner:
             effects.append(involved._own_ballot_timer())
         return involved, effects
 
-    def on_ask(self, reachable: tuple[NodeId, ...]) -> tuple["Learner", list[Effect]]:
+    def on_ask(self, reachable: tuple[NodeId, ...]) -> tuple[Learner, list[Effect]]:
         """Send Status to every reachable peer, and double the interval until the next time."""
         if self.learned is not None:
             return self, [Ignore("it has learned already")]
@@ -219,7 +218,7 @@ class Learner:
         question = Status(self.config.instance)
         return asking, [*(Send(node, question) for node in reachable), asking._ask_timer()]
 
-    def on_own_ballot(self) -> tuple["Learner", list[Effect]]:
+    def on_own_ballot(self) -> tuple[Learner, list[Effect]]:
         """Handle the timer after which this node starts a ballot to learn the outcome.
 
         This method only sets the timer again, in case that ballot fails. ``Instance``

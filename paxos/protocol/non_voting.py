@@ -9,12 +9,11 @@ forwarded request like any client's. Quorums remain majorities of all members, s
 unchanged.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from paxos.protocol.acceptor import Acceptor
 from paxos.protocol.ballot import NodeId, Proposal
-from paxos.protocol.copying import replace
 from paxos.protocol.effects import (
     Answer,
     CancelTimer,

@@ -8,12 +8,11 @@ reported one. If the ballot cannot reach a majority, it retries with a higher ba
 With ``Config.quorums``, read "majority" as a quorum of the phase in question.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from paxos.protocol.ballot import Ballot, NodeId, Proposal, RangeExhausted, next_round, node_name
 from paxos.protocol.config import Config
-from paxos.protocol.copying import replace
 from paxos.protocol.effects import (
     Answer,
     CancelTimer,
@@ -106,7 +105,7 @@ class Proposer:
         """The quorum size of the phase that the latest ballot has reached."""
         return self.config.accept_quorum if self.pushing else self.config.promise_quorum
 
-    def on_propose(self, wish: ProposeRequested) -> tuple["Proposer", list[Effect]]:
+    def on_propose(self, wish: ProposeRequested) -> tuple[Proposer, list[Effect]]:
         """Handle a client request: start a ballot, or add the request to the running one.
 
         Returns:
@@ -129,7 +128,7 @@ class Proposer:
         begun, effects = replace(joined, attempt=0).begin()
         return begun, [timer, *effects]
 
-    def begin(self) -> tuple["Proposer", list[Effect]]:
+    def begin(self) -> tuple[Proposer, list[Effect]]:
         """Start phase 1 with a ballot above all that this proposer has used or seen in a Nack.
 
         Phase 1(a) of §2.2. The ballot needs Promises from a majority. This proposer
@@ -173,7 +172,7 @@ class Proposer:
             begun._patience(),
         ]
 
-    def on_promise(self, source: NodeId, message: Promise) -> tuple["Proposer", list[Effect]]:
+    def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
         """Handle Promise: count it, and start phase 2 once a majority has promised.
 
         Phase 2(a) of §2.2. The proposer may send Accept only after a majority has
@@ -207,11 +206,11 @@ class Proposer:
             return counted, []
         return counted._push()
 
-    def start_phase_2(self) -> tuple["Proposer", list[Effect]]:
+    def start_phase_2(self) -> tuple[Proposer, list[Effect]]:
         """Pick the value from ``promises`` and send Accept, for a subclass that counts Promises."""
         return self._push()
 
-    def _push(self) -> tuple["Proposer", list[Effect]]:
+    def _push(self) -> tuple[Proposer, list[Effect]]:
         reported = self.highest_report()
         if reported is not None and reported.accepted is not None:
             # This step makes Paxos safe. If a value was chosen at a lower ballot, a
@@ -260,7 +259,7 @@ class Proposer:
                 highest = report
         return highest
 
-    def on_nack(self, source: NodeId, message: Nack) -> tuple["Proposer", list[Effect]]:
+    def on_nack(self, source: NodeId, message: Nack) -> tuple[Proposer, list[Effect]]:
         """Handle Nack: note the higher ballot, and abandon a ballot that cannot succeed.
 
         End of §2.2. A single Nack is not enough, because the other acceptors may
@@ -290,7 +289,7 @@ class Proposer:
         backed_off, effects = refused._back_off()
         return backed_off, [self._cancel_patience(), *effects]
 
-    def on_patience(self, token: int) -> tuple["Proposer", list[Effect]]:
+    def on_patience(self, token: int) -> tuple[Proposer, list[Effect]]:
         """Handle the phase timeout: no majority replied in time, so back off and retry.
 
         A timeout does not show whether the acceptors promised or accepted, so
@@ -300,13 +299,13 @@ class Proposer:
             return self, [Ignore("this ballot is over")]
         return self._back_off()
 
-    def on_retry(self) -> tuple["Proposer", list[Effect]]:
+    def on_retry(self) -> tuple[Proposer, list[Effect]]:
         """Handle the end of the back-off: start the next ballot."""
         if self.phase is not Phase.BACKING_OFF:
             return self, [Ignore("it is not waiting to try again")]
         return self.begin()
 
-    def on_give_up(self, request: int) -> tuple["Proposer", list[Effect]]:
+    def on_give_up(self, request: int) -> tuple[Proposer, list[Effect]]:
         """Handle a client request's timeout: reply ``FAILED`` or ``UNKNOWN``.
 
         If the proposer has sent no Accept for the request (see ``PendingRequest.sent``), it drops
@@ -341,7 +340,7 @@ class Proposer:
         )
         return replace(dropped, phase=Phase.IDLE), [answer, stop]
 
-    def on_learned(self, learned: Proposal) -> tuple["Proposer", list[Effect]]:
+    def on_learned(self, learned: Proposal) -> tuple[Proposer, list[Effect]]:
         """Finish, because a value is chosen: report it to every waiting client.
 
         Returns:
@@ -375,7 +374,7 @@ class Proposer:
         missing = tuple(member for member in self.config.members if member not in have)
         return f"promises of {self.ballot} came from {_names(have)}, none from {_names(missing)}; {needed}"
 
-    def _back_off(self) -> tuple["Proposer", list[Effect]]:
+    def _back_off(self) -> tuple[Proposer, list[Effect]]:
         settings = self.config.settings
         if not self.pending or (
             self.attempt >= settings.attempt_limit and all(req.answered for req in self.pending)
@@ -391,7 +390,7 @@ class Proposer:
         timer = SetTimer(self.config.instance, Timer.RETRY, 0, most_ms // 2, most_ms)
         return replace(self, phase=Phase.BACKING_OFF), [timer]
 
-    def _end_requests(self, reason: str) -> tuple["Proposer", list[Effect]]:
+    def _end_requests(self, reason: str) -> tuple[Proposer, list[Effect]]:
         instance = self.config.instance
         effects: list[Effect] = []
         for waiting in self.pending:

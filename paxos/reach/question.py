@@ -123,7 +123,7 @@ class Question:
         """List the acceptors whose given promise is below the ballot that they have accepted."""
         return [i for i, e in enumerate(self.entries) if not e.may_have_promised(e.ballot)]
 
-    def with_raised_promises(self) -> "Question":
+    def with_raised_promises(self) -> Question:
         """Return the table that results if accepting a ballot also promises it."""
         entries = (
             e if e.may_have_promised(e.ballot) else e._replace(promised=e.ballot)

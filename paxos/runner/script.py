@@ -13,14 +13,13 @@ Any run can be saved as a scenario, because :func:`sight_of` turns an event into
 """
 
 from collections.abc import Iterable
-from typing import Final, Generic, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from paxos.events import Event
 from paxos.scenario import Scenario, Step
 from paxos.scenario import model as do
 from paxos.scenario.pattern import Is, Pattern
 
-AnyStep = TypeVar("AnyStep")
 """The command type: ``Step``, unless a format has commands that scenarios lack."""
 
 LONGEST_WAIT_S: Final = 600
@@ -39,7 +38,7 @@ class AtEvent(NamedTuple):
     since_command: bool = False
 
 
-class TimedCommand(NamedTuple, Generic[AnyStep]):
+class TimedCommand[AnyStep](NamedTuple):
     """A command and its moment. ``None`` means right after the previous command."""
 
     command: AnyStep

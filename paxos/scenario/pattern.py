@@ -233,7 +233,7 @@ def _above(actual: Any, other: Any) -> bool:
         return actual > other
     try:
         return ballot_key(actual) > ballot_key(other)
-    except (LogFormatError, TypeError):
+    except LogFormatError, TypeError:
         return False
 
 

@@ -139,7 +139,7 @@ class DataNode:
         """Return an error located at this value."""
         return ScenarioError(self.path, reason)
 
-    def fields(self, *valid_names: str) -> "Fields":
+    def fields(self, *valid_names: str) -> Fields:
         """Return the data as a mapping that has only the ``known`` keys."""
         errors = Errors()
         fields = self.corrected_fields(valid_names, errors)
@@ -150,8 +150,8 @@ class DataNode:
         self,
         valid_names: tuple[str, ...],
         errors: Errors,
-        guess: Callable[["DataNode"], str | None] = lambda _: None,
-    ) -> "Fields":
+        guess: Callable[[DataNode], str | None] = lambda _: None,
+    ) -> Fields:
         """Like :meth:`fields`, but record each unknown key as an error and try to correct it.
 
         A misspelt key then causes one error, and no second one for a missing field. If the
@@ -181,7 +181,7 @@ class DataNode:
             errors.add(child.error(f"there is no field {key!r} here; {advice}"))
         return Fields(data, self.path, spelled)
 
-    def at(self, key: object) -> "DataNode":
+    def at(self, key: object) -> DataNode:
         """Return the value under a key. Its ``data`` is ``None`` if the key is missing."""
         data = self.data.get(key) if isinstance(self.data, Mapping) else None
         return DataNode(data, (*self.path, str(key)))
@@ -194,7 +194,7 @@ class DataNode:
             return {word for entry in self.items() for word in entry.words()}
         return {str(self.data).strip(), *re.findall(r"[\w-]+", str(self.data))}
 
-    def each(self, read: Callable[["DataNode"], Any]) -> tuple[Any, ...]:
+    def each(self, read: Callable[[DataNode], Any]) -> tuple[Any, ...]:
         """Parse every entry of a list, continuing after an invalid one."""
         errors = Errors()
         parsed = []
@@ -206,7 +206,7 @@ class DataNode:
         errors.raise_any()
         return tuple(parsed)
 
-    def items(self) -> Iterator["DataNode"]:
+    def items(self) -> Iterator[DataNode]:
         """Yield the entries of a list."""
         if not isinstance(self.data, list):
             raise self.error("this must be a list: [a, b], or lines that begin with `- `")

@@ -29,7 +29,7 @@ class FileNames(Names):
     _holders: set[str] = field(default_factory=set, init=False)
 
     @classmethod
-    def of(cls, names: Names) -> "FileNames":
+    def of(cls, names: Names) -> FileNames:
         """Convert ``names`` to ``FileNames``. A plain ``Names`` starts with no step names."""
         if isinstance(names, cls):
             return names

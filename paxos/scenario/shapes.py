@@ -44,7 +44,7 @@ class Shape:
     write: Callable[[Any, Names], Any] = _plain
     many: bool = False
     words: Mapping[str, str] = field(default_factory=dict)
-    fields: tuple["Field", ...] = ()
+    fields: tuple[Field, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -127,7 +127,7 @@ class Tally:
         self.seen.update(outcome.seen)
         self.slowest_s = max(self.slowest_s, outcome.settled_s or 0.0)
 
-    def merge(self, other: "Tally") -> None:
+    def merge(self, other: Tally) -> None:
         """Add the counts of another tally."""
         self.seed_count += other.seed_count
         self.line_count += other.line_count

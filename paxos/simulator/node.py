@@ -39,7 +39,7 @@ class Transport(Protocol):
     last_lost: str
 
     def transmit(
-        self, sender: "Node", message: steps.InternedInput, to: protocol.NodeId, name: str
+        self, sender: Node, message: steps.InternedInput, to: protocol.NodeId, name: str
     ) -> None:
         """Send a message."""
 
@@ -84,10 +84,10 @@ class NodeEnvironment(Protocol):
     def stored_by_peers(self, node: protocol.NodeId) -> list[Mapping[int, protocol.Stored]]:
         """Return the stored state of a node's peers."""
 
-    def node_replied(self, node: "Node", answer: protocol.Answer) -> None:
+    def node_replied(self, node: Node, answer: protocol.Answer) -> None:
         """Report that a node has replied to a client."""
 
-    def node_exited(self, node: "Node") -> None:
+    def node_exited(self, node: Node) -> None:
         """Report that a node's process has exited."""
 
 

@@ -7,7 +7,7 @@ first. Settings and the gaps between commands are then reduced too.
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from typing import Final, TypeVar
+from typing import Final
 
 from paxos.checker import check_lines
 from paxos.scenario import parse
@@ -19,8 +19,6 @@ from paxos.simulator.saved import as_scenario
 
 RUN_LIMIT: Final = 2_000
 """The maximum number of plans to try."""
-
-_Item = TypeVar("_Item")
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,7 +126,7 @@ class _Shrinker:
                 self.commands(commands)
 
 
-def _ddmin(items: Sequence[_Item], fails: Callable[[Sequence[_Item]], bool]) -> Sequence[_Item]:
+def _ddmin[Item](items: Sequence[Item], fails: Callable[[Sequence[Item]], bool]) -> Sequence[Item]:
     """Return a failing subsequence from which no single element can be removed."""
     chunk_count = 2
     while len(items) >= 1:

@@ -132,7 +132,7 @@ class CachedStep:
     """
 
     event: Event
-    after: "State"
+    after: State
     acts: tuple[Act, ...]
     given: InternedInput
 

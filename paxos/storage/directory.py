@@ -11,7 +11,7 @@ def check_same_directory(descriptor: int, path: Path) -> None:
     """
     try:
         is_same = os.path.samestat(os.fstat(descriptor), path.stat())
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         is_same = False
     if not is_same:
         raise OSError(

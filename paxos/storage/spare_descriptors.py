@@ -4,9 +4,6 @@ import errno
 import os
 from collections.abc import Callable
 from contextlib import suppress
-from typing import TypeVar
-
-_Result = TypeVar("_Result")
 
 
 class SpareDescriptors:
@@ -25,7 +22,7 @@ class SpareDescriptors:
             while len(self._spares) < self._count:
                 self._spares.append(os.dup(descriptor))
 
-    def run(self, action: Callable[[], _Result]) -> _Result:
+    def run[Result](self, action: Callable[[], Result]) -> Result:
         """Run an action that needs a new descriptor, and free spare ones until it gets one."""
         while True:
             try:

@@ -347,7 +347,7 @@ def test_status_detects_faults_of_every_kind(lab: Lab, faults: Faults) -> None:
     assert lab.json("status")["faults"] == []
 
 
-def begin_waiting(lab: Lab) -> "subprocess.Popen[str]":
+def begin_waiting(lab: Lab) -> subprocess.Popen[str]:
     """Start an orchestrator that cuts a link, kills and pauses nodes, and then waits forever."""
     file = lab.home / "waits.yaml"
     file.write_text(WAITS, encoding="utf-8")

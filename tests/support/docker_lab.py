@@ -44,7 +44,7 @@ class Lab:
     layout: Layout
     api: docker.APIClient
 
-    def run(self, *words: str, answer: str = "") -> "subprocess.CompletedProcess[str]":
+    def run(self, *words: str, answer: str = "") -> subprocess.CompletedProcess[str]:
         """Run ``paxos-lab`` as a user would."""
         return subprocess.run(
             [sys.executable, "-m", "orchestrator", *words],

@@ -102,7 +102,7 @@ def _work_until(step, fault, durable, work):
             patch.setattr(node.state.files, name, failing(durable.sync))
         try:
             work()
-        except (_Killed, StorageError):
+        except _Killed, StorageError:
             assert next(steps) > step, "it failed by itself"
             return False
     return True

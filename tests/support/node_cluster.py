@@ -35,7 +35,7 @@ which break tests that count messages or name ballots.
 class Node:
     """One node: its addresses, state directory and process."""
 
-    def __init__(self, name: str, cluster: "Cluster", ports: tuple[int, int]) -> None:
+    def __init__(self, name: str, cluster: Cluster, ports: tuple[int, int]) -> None:
         self.name = name
         self.id = int(name[1:])
         self.state_dir = cluster.root / name

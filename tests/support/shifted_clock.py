@@ -31,7 +31,7 @@ def nodes_shifted(ahead_s: float, step_s: float = 0, after: int = 0) -> Iterator
     """
     begun = subprocess.Popen
 
-    def begin(command: list[str], **how: Any) -> "subprocess.Popen[bytes]":
+    def begin(command: list[str], **how: Any) -> subprocess.Popen[bytes]:
         if _SERVER in command:
             command = ["tests.support.shifted_clock" if arg == _SERVER else arg for arg in command]
             how["env"] = {**how["env"], _SHIFT: f"{ahead_s} {step_s} {after}"}

@@ -31,7 +31,7 @@ class Terminal:
     port_base: int
     has_engine: bool = False
 
-    def begin(self, words: str, **streams: Any) -> "subprocess.Popen[str]":
+    def begin(self, words: str, **streams: Any) -> subprocess.Popen[str]:
         """Start a command without waiting for it."""
         piped = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
         environment = {
@@ -68,7 +68,7 @@ def latest_verdict(home: Path) -> dict[str, Any]:
     return json.loads((home / "logs/latest/verdict.json").read_bytes())
 
 
-def ended(process: "subprocess.Popen[str]", code: int = 0) -> str:
+def ended(process: subprocess.Popen[str], code: int = 0) -> str:
     """Wait for a command, assert its exit code and return its output as one line."""
     said = " ".join(filter(None, process.communicate(timeout=240)))
     assert process.returncode == code, said

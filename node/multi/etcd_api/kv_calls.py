@@ -15,7 +15,7 @@ codes, it is the only one that does not suggest that the write was refused.
 import asyncio
 import re
 from collections.abc import Awaitable, Callable
-from typing import Any, Final, Protocol, TypeVar
+from typing import Any, Final, Protocol
 
 import grpc
 from google.protobuf.message import DecodeError, Message
@@ -31,7 +31,6 @@ from paxos.multi_protocol.replica import Replica
 
 Context = grpc.aio.ServicerContext[Any, Any]
 _Code = grpc.StatusCode
-_Request = TypeVar("_Request", bound=Message)
 
 _NUMBER: Final = re.compile(r"[0-9]{1,19}")
 _CAUSE: Final = re.compile(r"[A-Za-z0-9_-]{1,32}/[0-9]{1,19}/[0-9]{1,19}")
@@ -173,7 +172,7 @@ class Submitter:
         )
 
 
-def parse(request_class: type[_Request], data: bytes) -> _Request:
+def parse[Request: Message](request_class: type[Request], data: bytes) -> Request:
     """Return a request. If gRPC parsed it, unparsable bytes would be answered with a traceback."""
     try:
         return request_class.FromString(data)
@@ -191,8 +190,8 @@ def check_known_fields(request: Message) -> None:
         )
 
 
-def unary_handler(
-    request_class: type[_Request], respond: Callable[[_Request, Context], Awaitable[Message]]
+def unary_handler[Request: Message](
+    request_class: type[Request], respond: Callable[[Request, Context], Awaitable[Message]]
 ) -> Any:
     """Return the gRPC handler of a method with one request and one response."""
 

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Mapping
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import grpc
 from google.protobuf.message import Message
@@ -31,8 +31,6 @@ VERSION: Final = "3.4.0-paxos-lab"
 _LULL_S: Final = 0.05
 _LIST_ALARMS: Final = 0
 _CLEAR_ALARM: Final = 2
-
-_Request = TypeVar("_Request", bound=kv_codec.Request)
 
 
 class KvService(grpc.GenericRpcHandler):
@@ -85,10 +83,10 @@ class KvService(grpc.GenericRpcHandler):
             if self._call_count == before:
                 return
 
-    def _through_log(
-        self, request_class: type[_Request], to_command: Callable[[_Request], Command]
+    def _through_log[Request: kv_codec.Request](
+        self, request_class: type[Request], to_command: Callable[[Request], Command]
     ) -> Any:
-        async def respond(request: _Request, context: Context) -> Message:
+        async def respond(request: Request, context: Context) -> Message:
             command = to_command(request)
 
             async def run() -> tuple[Result, Message]:

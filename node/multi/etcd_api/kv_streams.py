@@ -9,7 +9,7 @@ text: one that keeps coming back to a node that has long seen no sign of a major
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Awaitable, Callable
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 import grpc
 from google.protobuf.message import Message
@@ -37,10 +37,9 @@ REFUSAL_DELAY_S: Final = 0.1
 _NO_LEADER: Final = "etcdserver: no leader"
 
 Send = Callable[[bytes], Awaitable[None]]
-_Request = TypeVar("_Request", bound=Message)
 
 
-class Streams(Generic[_Request]):
+class Streams[Request: Message]:
     """The open streams of one method.
 
     Args:
@@ -52,8 +51,8 @@ class Streams(Generic[_Request]):
         self,
         pulse: Pulse,
         tasks: Tasks,
-        request_class: type[_Request],
-        serve: Callable[[AsyncIterator[_Request], Context], Awaitable[None]],
+        request_class: type[Request],
+        serve: Callable[[AsyncIterator[Request], Context], Awaitable[None]],
         *,
         reports_no_leader: bool = False,
     ) -> None:
@@ -116,7 +115,7 @@ class Streams(Generic[_Request]):
         task.add_done_callback(release)
         self._count += 1
 
-    async def _requests(self, context: Context) -> AsyncIterator[_Request]:
+    async def _requests(self, context: Context) -> AsyncIterator[Request]:
         while isinstance(data := await context.read(), bytes):
             request = parse(self._request_class, data)
             check_known_fields(request)

@@ -167,7 +167,7 @@ class _Stream:
         """Read the store's revision through the log, because this node may be behind."""
         try:
             return (await self._service.driver.submit(PULSE, None)).revision
-        except (CallRefused, OutcomeUnknown):
+        except CallRefused, OutcomeUnknown:
             if self._service.pulse.is_stopping:
                 # The node will end this stream when the client can no longer open it here again.
                 await asyncio.Future()

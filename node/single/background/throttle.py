@@ -3,12 +3,9 @@
 import asyncio
 from collections import deque
 from collections.abc import Callable
-from typing import Generic, TypeVar
-
-Item = TypeVar("Item")
 
 
-class Throttle(Generic[Item]):
+class Throttle[Item]:
     """A queue that releases a portion of items, waits for the driver's batch to end, and pauses.
 
     An item is released at once while the current portion is not used up, so light load is

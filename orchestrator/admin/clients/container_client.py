@@ -51,7 +51,7 @@ class ContainerClient(LiveClient):
     host: str = "127.0.0.1"
 
     @classmethod
-    def of_this_process(cls, run_owner: LiveClient) -> "ContainerClient":
+    def of_this_process(cls, run_owner: LiveClient) -> ContainerClient:
         """Return the client by which other containers and the host reach this process."""
         container = lab_service.own_id()
         with engine.connect() as api:

@@ -201,7 +201,7 @@ def _printed_code(output: str) -> FailureCode | None:
     """Return the code in a failed command's output, or ``None`` if it has no known code."""
     try:
         return FailureCode(json.loads(output)["error"])
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return None
 
 

@@ -91,7 +91,7 @@ def _is_removed_soon(api: docker.APIClient, container: str) -> bool:
     """Wait for a container's removal, and return false after ``_EXIT_TIMEOUT_S``."""
     try:
         api.wait(container, timeout=_EXIT_TIMEOUT_S, condition="removed")
-    except (requests.ReadTimeout, requests.ConnectionError):
+    except requests.ReadTimeout, requests.ConnectionError:
         # The requests library reports a timeout as either of these.
         return False
     return True

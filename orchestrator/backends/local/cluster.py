@@ -404,7 +404,7 @@ def _state(pid: int) -> str:
         try:
             # The process name may contain any bytes. The fields after it are ASCII.
             stat = (_PROCESSES / str(pid) / "stat").read_text(encoding="latin-1")
-        except (FileNotFoundError, ProcessLookupError):
+        except FileNotFoundError, ProcessLookupError:
             return ""
         # The name is in parentheses, and may itself contain spaces and parentheses.
         return stat.rpartition(")")[2].split()[0]

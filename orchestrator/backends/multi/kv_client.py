@@ -119,7 +119,7 @@ def _watch(channel: grpc.Channel, request: KvRequest) -> KvReply:
         reply = next(response for response in replies if response.events or response.canceled)
     except grpc.RpcError as error:
         return _from_error(error)
-    except (ValueError, DecodeError, StopIteration):
+    except ValueError, DecodeError, StopIteration:
         return KvReply("unknown", reason=f"the stream from {request.node} ended without a change")
     stream.cancel()
     if reply.compact_revision:
@@ -139,7 +139,7 @@ def reply_of(request: KvRequest, status: Any, data: Callable[[], bytes]) -> KvRe
         return _from_error(status)
     try:
         return _decode(request.op, data())
-    except (DecodeError, UnicodeDecodeError, IndexError):
+    except DecodeError, UnicodeDecodeError, IndexError:
         return KvReply("unknown", reason=f"{request.node} sent a malformed reply")
 
 

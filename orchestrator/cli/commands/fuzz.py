@@ -4,6 +4,7 @@ With ``--world local`` or ``docker``, it runs :mod:`orchestrator.verification.re
 """
 
 import math
+import os
 import sys
 
 import click
@@ -90,7 +91,6 @@ def fuzz_command(
     """
     from orchestrator.backends.topology import DEFAULT_NODE_COUNT  # noqa: PLC0415
     from orchestrator.utils.paths import LabPaths  # noqa: PLC0415
-    from orchestrator.utils.system import core_count  # noqa: PLC0415
     from orchestrator.verification.fuzz import run_fuzz, seed_range  # noqa: PLC0415 - fast --help
     from orchestrator.verification.fuzz_batches import FuzzOrder  # noqa: PLC0415
 
@@ -158,7 +158,7 @@ def fuzz_command(
             raise LabError(f"--quorums: {problem}")
         if warning := overlap_warning(quorums, node_counts[0]):
             click.echo(warning, err=True)
-    jobs = jobs or core_count()
+    jobs = jobs or os.process_cpu_count() or 1
     order = FuzzOrder(
         first,
         count,

@@ -230,7 +230,7 @@ def _describe_ports(layout: Layout) -> str:
 
 
 def print_docker_summary(
-    plan: DaemonPlan, layout: Layout, membership: "Membership", elapsed_s: float
+    plan: DaemonPlan, layout: Layout, membership: Membership, elapsed_s: float
 ) -> None:
     """Print the state and the ports of a cluster of containers, and commands to try."""
     count = layout.node_count

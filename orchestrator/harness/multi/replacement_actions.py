@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 from queue import SimpleQueue
-from typing import Final, TypeVar
+from typing import Final
 
 from node.wire.control_pb2 import ReplicaStateReply
 from orchestrator.backends.base import Cluster
@@ -23,7 +23,6 @@ from paxos.runner.multi.kv_interface import KvReply, KvRequest
 from paxos.runner.multi.replace_interface import READ_KEY, DiskState, NodeState
 
 _DISK_NAME_BYTES: Final = 4
-_Result = TypeVar("_Result")
 
 
 class RealReplacing:
@@ -134,10 +133,10 @@ class RealReplacing:
             0,
         )
 
-    def _ask_peers(self, ask: Callable[[str], _Result]) -> list[_Result]:
+    def _ask_peers[Result](self, ask: Callable[[str], Result]) -> list[Result]:
         """Return the replies of those running nodes that answer."""
 
-        def ask_one(peer: str) -> _Result | None:
+        def ask_one(peer: str) -> Result | None:
             with contextlib.suppress(NodeSilent):
                 return ask(peer)
             return None
@@ -265,8 +264,8 @@ class RealReplacing:
         """Call a function after a delay."""
         self._in_thread(lambda: time.sleep(delay_s), lambda _: callback(), None)
 
-    def _in_thread(
-        self, work: Callable[[], _Result], answer: Callable[[_Result], None], on_failure: _Result
+    def _in_thread[Result](
+        self, work: Callable[[], Result], answer: Callable[[Result], None], on_failure: Result
     ) -> None:
         """Do blocking work in a thread, and pass on its result."""
 

@@ -38,7 +38,7 @@ class Clocks:
         lines: the columns of the table of events.
     """
 
-    def __init__(self, lines: "dict[str, array[Any]]") -> None:
+    def __init__(self, lines: dict[str, array[Any]]) -> None:
         self._ms = lines["ms"]
         self._node = lines["node"]
         # For each node, ``_clocks_of_node`` lists its clocks as pairs (first event, clock), and ``_last``

@@ -79,7 +79,7 @@ def is_current(folder: Path) -> bool:
             return False
         with log.open("rb") as lines:
             return bool(header["digest"] == _digest(size, lines))
-    except (OSError, ValueError, KeyError, TypeError, RecursionError):
+    except OSError, ValueError, KeyError, TypeError, RecursionError:
         return False
 
 
@@ -143,7 +143,7 @@ def _add(indexer: Indexer, event: Event, line: bytes, blank_bytes: int) -> str |
             indexer.tables["shared"].add(indexer.count - 1)
     except TooLarge as error:
         return str(error)
-    except (TypeError, ValueError, KeyError, AttributeError, IndexError):
+    except TypeError, ValueError, KeyError, AttributeError, IndexError:
         return "this line contradicts the ones before it, so the log cannot be shown."
     return None
 
@@ -209,7 +209,7 @@ def _members(folder: Path) -> list[str]:
 def _parsed(row: bytes, passes: Callable[[Any], bool]) -> tuple[Event, str | None]:
     try:
         line = json.loads(row)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}, "it is not JSON"
     if passes(line):
         return line, None
@@ -275,7 +275,7 @@ def _checker() -> Callable[[Any], bool]:
                 and required_fields[event_type] <= event.keys()
                 and all(fields[name](field) for name, field in event.items())
             )
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             return False
 
     return passes

@@ -44,7 +44,7 @@ class _Bucket:
     """The requests that started in one interval. Only ``chosen`` requests have latencies."""
 
     outcomes: Counter[str] = field(default_factory=Counter)
-    latencies_ms: "array[float]" = field(default_factory=lambda: array("f"))
+    latencies_ms: array[float] = field(default_factory=lambda: array("f"))
 
 
 def write_latency(

@@ -166,7 +166,7 @@ def _with_lines(slips: list[ScenarioWarning], file: Path) -> list[ScenarioWarnin
             for warning in slips
         ]
         lines = [document.line_of(tuple(_as_written(path, data))) for path in paths]
-    except (LabError, LookupError, TypeError):
+    except LabError, LookupError, TypeError:
         return slips
     return [replace(warning, line=line) for warning, line in zip(slips, lines, strict=True)]
 

@@ -67,7 +67,7 @@ def check(trial: Trial) -> None:
     # The parts themselves report every other problem, in more detail.
     try:
         ignored = _ignored_request(trial) and _ignored_request(trial)
-    except (TrialError, grpc.RpcError):
+    except TrialError, grpc.RpcError:
         return
     if ignored:
         raise _RejectsBySilence(

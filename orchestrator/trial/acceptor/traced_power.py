@@ -48,7 +48,7 @@ def works() -> bool:
         try:
             subprocess.run(argv, capture_output=True, check=False)
             return lose(folder) == ["file"]
-        except (OSError, Unobservable):
+        except OSError, Unobservable:
             return False
 
 

@@ -18,7 +18,6 @@ from orchestrator.trial.classes.results import (
 from orchestrator.trial.classes.submissions import Submission, listed, why_ungraded
 from orchestrator.trial.classes.submitted_files import SubmittedFile, was_submitted_with_given_name
 from orchestrator.trial.report import Outcome
-from orchestrator.utils.system import core_count
 from paxos.grading.exercises.grade import Grade
 from paxos.grading.exercises.texts import EXERCISES
 
@@ -72,7 +71,7 @@ def grade_each(
 
     # Unlike an executor, this pool does not wait for its threads after Ctrl-C. Each worker's
     # supervisor ends that worker when this process exits.
-    with ThreadPool(core_count()) as pool:
+    with ThreadPool() as pool:
         for graded in pool.imap_unordered(grade, submissions):
             on_graded(graded)
 

@@ -44,7 +44,7 @@ def _first_failed_check(roles: Roles) -> Check:
     }
     try:
         return check_roles(roles, None, stories, None)
-    except (AssertionError, IndexError):
+    except AssertionError, IndexError:
         # A wrong class can break an invariant of the simulator while it looks for a harmful run.
         if call := first_failure(roles):
             return Check(None, call.sentence, call=call)

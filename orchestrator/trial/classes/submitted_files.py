@@ -139,7 +139,7 @@ def may_have_other_answers(file: SubmittedFile, known: Collection[str]) -> bool:
                     kind, _, code = _classify(name, member.read(_SIZE_LIMIT_BYTES + 1))
                 if kind is Kind.UNRUNNABLE or (kind is Kind.ANSWERS and code not in known):
                     return True
-    except (zipfile.BadZipFile, zlib.error, RuntimeError, ValueError, EOFError):
+    except zipfile.BadZipFile, zlib.error, RuntimeError, ValueError, EOFError:
         return True
     return len(names) > _MEMBER_LIMIT_COUNT
 

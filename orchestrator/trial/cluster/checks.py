@@ -159,7 +159,7 @@ def check_schedules(
 
 def _run_schedules(
     trial: Trial, what: str, node_count: int, planned: Iterable[FaultSchedule]
-) -> "_Run":
+) -> _Run:
     trial.left_s()
     with relayed(trial.program, node_count, SEED, trial.deadline) as backend:
         run = _Run(trial, backend, what)

@@ -10,7 +10,7 @@ import signal
 import threading
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Final, Protocol, Self, TypeVar, runtime_checkable
+from typing import Any, Final, Protocol, Self, runtime_checkable
 
 from node.wire import paxos_pb2 as wire
 from orchestrator.backends.rpc import at_once
@@ -30,7 +30,6 @@ from paxos.scenario import IndexedEvents
 from paxos.scenario import model as do
 from paxos.scenario.verb import DOWN
 
-_Result = TypeVar("_Result")
 _STOP_TIMEOUT_S: Final = 1.0
 _REQUESTS: Final = ("prepare", "accept", "learn")
 
@@ -47,9 +46,7 @@ class LinkedNode(Protocol):
 
 
 @contextlib.contextmanager
-def relayed(
-    program: Program, node_count: int, seed: int, until: float
-) -> Iterator["RelayedBackend"]:
+def relayed(program: Program, node_count: int, seed: int, until: float) -> Iterator[RelayedBackend]:
     """Create a backend of unstarted nodes. ``until`` is the deadline for any node to start."""
     members = [f"n{number}" for number in range(1, node_count + 1)]
     with contextlib.ExitStack() as stack:
@@ -267,11 +264,11 @@ class RelayedBackend(WatchedBackend):
             runner.run(self._closed.wait())
             runner.run(self._relays.close())
 
-    def _await(self, work: Coroutine[Any, Any, _Result]) -> _Result:
+    def _await[Result](self, work: Coroutine[Any, Any, Result]) -> Result:
         return asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
-    def _call_in_loop(self, work: Callable[[], _Result]) -> _Result:
-        async def call() -> _Result:
+    def _call_in_loop[Result](self, work: Callable[[], Result]) -> Result:
+        async def call() -> Result:
             return work()
 
         return self._await(call())

@@ -45,7 +45,7 @@ class Row:
     entries: list[Entry] = field(default_factory=list)
     step: int = 0
     values: Sequence[str] = ()
-    origins: list["Row"] = field(default_factory=list)
+    origins: list[Row] = field(default_factory=list)
     is_opening: bool = False
 
 

@@ -56,7 +56,7 @@ class StoreTrial:
 
     def play(
         self, names: Sequence[str], *, restarts: bool, keep_going: bool = False
-    ) -> Generator[tuple[str, Result], None, None]:
+    ) -> Generator[tuple[str, Result]]:
         """Run the named parts until one fails, or all of them if ``keep_going`` is true."""
         parts = [
             runner.Part(

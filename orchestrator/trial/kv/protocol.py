@@ -76,7 +76,7 @@ class Reader:
             try:
                 message, end = _DECODER.raw_decode(text, start)
                 line = encode(message, next(self._numbers)) if _is_message(message) else None
-            except (ValueError, RecursionError):
+            except ValueError, RecursionError:
                 raise ProtocolError(
                     f"printed a line that is not JSON: `{quoted(text[start:])}`. "
                     "Print only messages to stdout, and logs to stderr."

@@ -160,7 +160,7 @@ def _model(name: str, options: Options) -> Model:
     return replace(model, reaches=()) if is_smaller else model
 
 
-def _searches(models: Sequence[Model], options: Options) -> Generator[_Searched, None, None]:
+def _searches(models: Sequence[Model], options: Options) -> Generator[_Searched]:
     if options.scheduler is not None or (options.jobs > 1 and len(models) > 1):
         tasks = [partial(_search, model, options, go_on) for model in models]
         with contextlib.closing(

@@ -18,16 +18,16 @@ from itertools import takewhile
 
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
-from orchestrator.verification.parallel.base import T, Workers
+from orchestrator.verification.parallel.base import Workers
 from orchestrator.verification.parallel.processes import Cores
 
 
-def results(
+def results[T](
     tasks: Iterable[Callable[[], T]],
     jobs: int = 1,
     scheduler: str | None = None,
     seconds: float | None = None,
-) -> Generator[T, None, None]:
+) -> Generator[T]:
     """Yield the tasks' results in order. Closing the generator cancels outstanding tasks.
 
     Args:

@@ -3,9 +3,7 @@
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextvars import ContextVar
-from typing import Final, Protocol, TypeVar
-
-T = TypeVar("T")
+from typing import Final, Protocol
 
 IS_CANCELLED: Final = ContextVar[Callable[[], bool]]("is_cancelled", default=lambda: False)
 """Returns whether this thread's task has been cancelled; set by the worker that runs it."""
@@ -32,10 +30,10 @@ class Workers(Protocol):
     def ahead(self) -> int:
         """Return how many tasks to submit in advance: just enough to keep every worker busy."""
 
-    def submit(self, task: Callable[[], T]) -> Future[T]:
+    def submit[T](self, task: Callable[[], T]) -> Future[T]:
         """Submit a task."""
 
-    def wait(self, future: Future[T], deadline: float) -> bool:
+    def wait[T](self, future: Future[T], deadline: float) -> bool:
         """Wait for a task; return false if the ``time.monotonic`` deadline ended the wait."""
 
     def close(self) -> None:

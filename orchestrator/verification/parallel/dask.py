@@ -15,7 +15,6 @@ import distributed
 
 from orchestrator.utils.errors import LabError
 from orchestrator.verification.parallel import serialization
-from orchestrator.verification.parallel.base import T
 
 CONNECT_S: Final = 10.0
 _ANSWER_TIMEOUT_S: Final = 15.0
@@ -70,7 +69,7 @@ class DaskCluster:
         self._poll_workers()
         return 8 * max(self._worker_count, 1)
 
-    def submit(self, task: Callable[[], T]) -> Future[T]:
+    def submit[T](self, task: Callable[[], T]) -> Future[T]:
         """Submit a task; its result is fetched as soon as it is ready."""
         if self._client.status != "running":
             raise self._scheduler_gone_error()
@@ -82,7 +81,7 @@ class DaskCluster:
             self._fetch(dask_future), self._client.loop.asyncio_loop
         )
 
-    def wait(self, future: Future[T], deadline: float) -> bool:
+    def wait[T](self, future: Future[T], deadline: float) -> bool:
         """Wait for a task until the deadline, even if the cluster has no workers."""
         while not future.done() and (remaining_s := deadline - time.monotonic()) > 0:
             self._poll_workers()

@@ -6,7 +6,7 @@ from concurrent.futures import Future, ProcessPoolExecutor, wait
 from ctypes import c_bool
 from multiprocessing import get_context
 
-from orchestrator.verification.parallel.base import IS_CANCELLED, T
+from orchestrator.verification.parallel.base import IS_CANCELLED
 
 
 class Cores:
@@ -24,11 +24,11 @@ class Cores:
         """Return how many tasks to submit in advance: three per process, so that none is idle."""
         return 3 * self._count
 
-    def submit(self, task: Callable[[], T]) -> Future[T]:
+    def submit[T](self, task: Callable[[], T]) -> Future[T]:
         """Submit a task."""
         return self._pool.submit(task)
 
-    def wait(self, future: Future[T], deadline: float) -> bool:
+    def wait[T](self, future: Future[T], deadline: float) -> bool:
         """Wait until a task has finished, and return true.
 
         ``deadline`` is ignored. If it were enforced, a short deadline could expire while the

@@ -171,7 +171,7 @@ class WatchStream:
             if self.request_count == 1:
                 self._reader.start()
 
-    def wait(self, is_done: Callable[["WatchStream"], bool], timeout_s: float) -> bool:
+    def wait(self, is_done: Callable[[WatchStream], bool], timeout_s: float) -> bool:
         """Wait until a condition holds or the stream has ended. Return false after the timeout."""
         with self._changed:
             return self._changed.wait_for(lambda: self.has_ended or is_done(self), timeout_s)

@@ -7,7 +7,7 @@ round has only some of the faults and operations, and its own settings.
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Final, TypeVar
+from typing import Final
 
 from orchestrator.verification.real_fuzz.plan import MULTI_KINDS, shuffled
 from paxos.rng import Rng
@@ -46,8 +46,6 @@ _MIN_KIND_COUNT: Final = 3
 _FILL_SALT: Final = 0x66696C6C
 _LIMITS_SALT: Final = 0x6C696D697473
 _ROUND_SALT: Final = 0x726F756E64
-
-_Item = TypeVar("_Item")
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,7 +125,9 @@ def draw_round(seed: int, at_ms: int) -> Round:
     return Round(number, faults, settings, requests, interval_ms)
 
 
-def _subset(rng: Rng, items: Sequence[_Item], min_count: int, percent: int) -> tuple[_Item, ...]:
+def _subset[Item](
+    rng: Rng, items: Sequence[Item], min_count: int, percent: int
+) -> tuple[Item, ...]:
     """Return each item with a chance of ``percent`` in 100, but at least ``min_count`` items."""
     count = max(min_count, sum(rng.percent(percent) for _ in items))
     chosen = shuffled(rng, items)[:count]

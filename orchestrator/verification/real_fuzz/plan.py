@@ -4,7 +4,7 @@ import heapq
 import itertools
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Final, TypeVar
+from typing import Final
 
 from paxos.events import node_key
 from paxos.multi_protocol import messages
@@ -44,8 +44,6 @@ _RESTART_SPACING: Final = 0.01
 A restarted node logs every instance on its disk. With restarts at a constant rate, the log would
 grow with the square of the run's length.
 """
-
-_Item = TypeVar("_Item")
 
 
 @dataclass(frozen=True, slots=True)
@@ -176,6 +174,6 @@ def _duration_ms(rng: Rng, kind: str, gap_ms: int) -> int:
     return rng.between(1, 4 * gap_ms)
 
 
-def shuffled(rng: Rng, items: Sequence[_Item]) -> list[_Item]:
+def shuffled[Item](rng: Rng, items: Sequence[Item]) -> list[Item]:
     """Return the items in a random order."""
     return sorted(items, key=lambda _item: rng.word())

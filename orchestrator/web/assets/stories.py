@@ -34,6 +34,7 @@ from orchestrator.verification.variant_docs import (
     Handler,
     changes,
     diff,
+    shown_source,
     smallest,
     source_without_comments,
 )
@@ -378,7 +379,7 @@ def _handler(change: Change) -> dict[str, Any]:
         "name": _function(change.broken).__name__,
         "class": None if owner is None else owner.__name__,
         "where": _where(change.broken),
-        "source": _source(change.broken),
+        "source": shown_source(change.broken),
         "correct": _correct(change),
     }
 
@@ -391,7 +392,7 @@ def _correct(change: Change) -> dict[str, Any] | None:
         # A field of ``Roles`` whose default does nothing.
         where = _where(Roles)
         owner = Roles
-        source = _source(getattr(ROLES, change.name))
+        source = shown_source(getattr(ROLES, change.name))
         return {"name": change.name, "class": owner.__name__, "where": where, "source": source}
     owners = change.owner.__mro__[1:] if change.owner is not None else ()
     first = next((base for base in owners if change.name in vars(base)), None)
@@ -399,7 +400,7 @@ def _correct(change: Change) -> dict[str, Any] | None:
         "name": _function(change.correct).__name__,
         "class": None if first is None else first.__name__,
         "where": _where(change.correct),
-        "source": _source(change.correct),
+        "source": shown_source(change.correct),
     }
 
 
@@ -410,13 +411,13 @@ def _for_the_editor(variant: Variant, hook_changes: list[Change]) -> tuple[str, 
         return "\n".join(broken_lines), "\n".join(correct_lines) + "\n"
     correct, broken = variant.correct_and_broken_code
     if correct is not None:
-        return _source(broken), _source(correct)
+        return shown_source(broken), shown_source(correct)
     repairs = (
         "\n".join(source_without_comments(repair)).replace(repair.__name__, function.__name__, 1)
         + "\n"
         for function, repair in variant.repairs.items()
     )
-    return "\n\n".join(map(_source, variant.repairs)), "\n\n".join(repairs)
+    return "\n\n".join(map(shown_source, variant.repairs)), "\n\n".join(repairs)
 
 
 def _function(handler: Handler) -> Any:
@@ -425,11 +426,6 @@ def _function(handler: Handler) -> Any:
 
 def _where(handler: Handler | type) -> str:
     return Path(inspect.getfile(_function(handler))).relative_to(CODE).as_posix()
-
-
-def _source(handler: Handler) -> str:
-    """Return a function's source code, dedented."""
-    return inspect.cleandoc("\n" + inspect.getsource(_function(handler))) + "\n"
 
 
 def _stories_of(variant: Variant) -> Iterator[str]:

@@ -236,7 +236,7 @@ def _look_for_other_form(path: Path, begin: bytes, line: bytes) -> None:
 def _is_other_object(text: bytes) -> bool:
     try:
         parsed = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False  # the reader reports a better error
     return isinstance(parsed, dict) and "event" not in parsed
 

@@ -32,7 +32,7 @@ def key_of(data: Data) -> Key:
         return data
     try:
         return base64.b64decode(data["base64"], validate=True)
-    except (ValueError, KeyError):
+    except ValueError, KeyError:
         return b""
 
 

@@ -10,9 +10,7 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass
 from enum import Enum, StrEnum
 from itertools import zip_longest
-from typing import Final, Generic, TypeVar
-
-_Call = TypeVar("_Call")
+from typing import Final
 
 
 class _Illegal(Enum):
@@ -27,7 +25,7 @@ Clock = tuple[int, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Operation(Generic[_Call]):
+class Operation[Call]:
     """One call and its result.
 
     Attributes:
@@ -38,7 +36,7 @@ class Operation(Generic[_Call]):
         is_read: whether the operation always leaves the state unchanged.
     """
 
-    call: _Call
+    call: Call
     start: Clock
     end: tuple[int, int] | None
     is_read: bool = False
@@ -53,7 +51,7 @@ class Outcome(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Finding(Generic[_Call]):
+class Finding[Call]:
     """The result of a search.
 
     Attributes:
@@ -63,16 +61,16 @@ class Finding(Generic[_Call]):
     """
 
     outcome: Outcome
-    order: tuple[Operation[_Call], ...] = ()
-    blocked: tuple[Operation[_Call], ...] = ()
+    order: tuple[Operation[Call], ...] = ()
+    blocked: tuple[Operation[Call], ...] = ()
 
 
-def linearize(
-    operations: Sequence[Operation[_Call]],
+def linearize[Call](
+    operations: Sequence[Operation[Call]],
     initial: Hashable,
-    model: Callable[[Hashable, _Call], Hashable],
+    model: Callable[[Hashable, Call], Hashable],
     max_step_count: int,
-) -> Finding[_Call]:
+) -> Finding[Call]:
     """Search for a linearization.
 
     Args:
@@ -95,7 +93,7 @@ def linearize(
     order: list[int] = []
     stack = [(0, moves(initial))]
     visited: set[tuple[int, Hashable]] = set()
-    best: Finding[_Call] = Finding(Outcome.VIOLATED)
+    best: Finding[Call] = Finding(Outcome.VIOLATED)
     fewest_left = len(operations) + 1
     while remaining.answered_count:
         if len(visited) >= max_step_count:
@@ -120,10 +118,10 @@ def linearize(
     return Finding(Outcome.LINEARIZABLE)
 
 
-class _Remaining:
+class _Remaining[Call]:
     """The operations that are not in the order yet. Removals are undone in reverse order."""
 
-    def __init__(self, operations: Sequence[Operation[_Call]]) -> None:
+    def __init__(self, operations: Sequence[Operation[Call]]) -> None:
         self._starts = [operation.start for operation in operations]
         self._ends = {i: op.end for i, op in enumerate(operations) if op.end is not None}
         self.answered_count = len(self._ends)

@@ -197,7 +197,7 @@ class Model:
         }
         return compact(parts | {name: part for name, part in optional.items() if part})
 
-    def first_difference(self, other: "Model") -> str:
+    def first_difference(self, other: Model) -> str:
         """Name the first key, lease, session or list that differs in another store, if any does."""
         parts: list[tuple[str, Mapping[Any, object], Mapping[Any, object]]] = [
             ("key", self.entries, other.entries),

@@ -54,12 +54,12 @@ class Step:
     events: tuple[str, ...] = ()
 
     @classmethod
-    def proposed(cls, content: Content) -> "Step":
+    def proposed(cls, content: Content) -> Step:
         """Return the operation of a command that may have run, but got no answer."""
         return cls(*content[:7])
 
     @classmethod
-    def answered(cls, call: Call) -> "Step":
+    def answered(cls, call: Call) -> Step:
         """Return the operation of a call that got an answer."""
         assert call.result is not None, "the call must have a result"
         assert call.answer is not None, "the call must have an answer"

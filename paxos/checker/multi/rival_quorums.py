@@ -21,7 +21,7 @@ def rival_quorums(slot: Slot, voters: tuple[str, ...], members: tuple[str, ...])
         ):
             continue
         quorums = [_quorum(slot, learned, members) for learned in pair]
-        sentences = list(map(_sentence, quorums, pair))
+        sentences = list(map(_sentence, quorums, pair, strict=True))
         if set(first["acceptors"]).isdisjoint(second["acceptors"]):
             sentences.append("These two groups share no node")
         sentence = ". ".join([*sentences, _voters_sentence(voters, members)])

@@ -81,7 +81,7 @@ class Operation:
             return None
         return self.value if self.f == "read" else self.expected
 
-    def precedes(self, other: "Operation") -> bool:
+    def precedes(self, other: Operation) -> bool:
         """Return whether this operation had finished before the other one started."""
         return self.status is not Status.UNKNOWN and self.end is not None and self.end < other.start
 

@@ -105,7 +105,7 @@ def _answered(operations: Sequence[Operation]) -> list[Operation]:
     return sorted(answered, key=lambda op: op.end or 0)
 
 
-def _search(register: "_Register", max_step_count: int) -> Outcome:
+def _search(register: _Register, max_step_count: int) -> Outcome:
     history = [
         linearizability.Operation(
             op,

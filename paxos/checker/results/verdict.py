@@ -168,7 +168,7 @@ class Verdict:
         """Whether the log differs from what the protocol core would have written."""
         return self.conformance is not None and self.conformance["verdict"] == DEPARTED
 
-    def with_conformance(self, found: Mapping[str, Any]) -> "Verdict":
+    def with_conformance(self, found: Mapping[str, Any]) -> Verdict:
         """Return a copy with the result of a replay through the protocol core.
 
         Args:
@@ -177,7 +177,7 @@ class Verdict:
         """
         return replace(self, conformance=found)
 
-    def with_expectations(self, expectations: Iterable[Mapping[str, Any]]) -> "Verdict":
+    def with_expectations(self, expectations: Iterable[Mapping[str, Any]]) -> Verdict:
         """Return a copy with the results of a scenario's expectations (objects with ``met``)."""
         return replace(self, expectations=tuple(expectations))
 

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Callable
 from functools import partial
 from operator import itemgetter
-from typing import IO, Any, Final, Protocol, TypeVar
+from typing import IO, Any, Final, Protocol
 
 from paxos.checker.history import History
 from paxos.checker.log import Log
@@ -60,10 +60,9 @@ class _Combiner(Protocol):
         """Add the result of the next shard."""
 
 
-_Result = TypeVar("_Result", bound=_Combiner)
-
-
-def _combined(log: ShardedLog, new: Callable[[], _Result], *, with_facts: bool) -> _Result:
+def _combined[Result: _Combiner](
+    log: ShardedLog, new: Callable[[], Result], *, with_facts: bool
+) -> Result:
     """Apply the rules to all shards. Treat incarnations without events as ``apply_rules`` does."""
     result = new()
     for results in log.apply_rules(with_facts=with_facts, silence_is_gap=False):

@@ -33,7 +33,7 @@ class _State(NamedTuple):
 
     nodes: _Nodes
     facts: int
-    parent: "_State | None" = None
+    parent: _State | None = None
     step: Step | None = None
 
 

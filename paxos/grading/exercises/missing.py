@@ -47,7 +47,7 @@ def is_exercise_file(path: Path) -> bool:
     try:
         text = roughly_decoded(path.read_bytes()) if path.is_file() else ""
         return has_supplied_code(ast.parse(without_syntax_errors(text)[0]))
-    except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
+    except OSError, SyntaxError, ValueError, RecursionError, MemoryError:
         return False  # Loading the file will report the error.
 
 

@@ -53,7 +53,7 @@ def _with_usable_indentation(text: str) -> str:
     if spaced != text:
         try:
             ast.parse(text)
-        except (SyntaxError, ValueError, RecursionError, MemoryError):
+        except SyntaxError, ValueError, RecursionError, MemoryError:
             return spaced
     return text
 

@@ -9,7 +9,7 @@ from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass
-from typing import Final, TypeVar
+from typing import Final
 
 from paxos import protocol
 from paxos.grading.rule_check.failed_call import FailedCall
@@ -25,7 +25,6 @@ _MAX_CALLS: Final = 10_000
 _MAX_HISTORY_LENGTH: Final = 24
 """Without this, such a role gets one message thousands of times, and every check rereads them all."""
 _PRINTED_LIMIT_CHARS: Final = 2_000
-_Message = TypeVar("_Message")
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +46,7 @@ class Step:
     sends: Sequence[protocol.Send] = ()
     printed: str = ""
 
-    def then(self, node_input: NodeInput) -> "Step":
+    def then(self, node_input: NodeInput) -> Step:
         """Give the node its next input."""
         if isinstance(node_input, Restart):
             roles = self.node.roles
@@ -157,12 +156,12 @@ def started(roles: Roles, node_count: int, node_id: NodeId, disk: Stored) -> Ste
     return Step(Restart(), node, disk)
 
 
-def sent(history: History, kind: type[_Message]) -> list[_Message]:
+def sent[Message](history: History, kind: type[Message]) -> list[Message]:
     """List the messages of one kind that the node has sent."""
     return [out.message for step in history for out in step.sends if isinstance(out.message, kind)]
 
 
-def received(history: History, kind: type[_Message]) -> list[tuple[NodeId, _Message]]:
+def received[Message](history: History, kind: type[Message]) -> list[tuple[NodeId, Message]]:
     """List the messages of one kind that the node has received, each after its sender."""
     return [
         (step.given.source, step.given.message)

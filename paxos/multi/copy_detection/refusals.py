@@ -57,7 +57,7 @@ class Refusals:
                 if refusal.own_start.directory_id == own_fields["directory_id"]
                 and not rules_out(own_fields, refusal.own_start)
             }
-        except (ValueError, LookupError, TypeError, AttributeError):
+        except ValueError, LookupError, TypeError, AttributeError:
             self._unreadable_content = stored
 
     def __bool__(self) -> bool:

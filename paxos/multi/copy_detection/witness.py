@@ -16,7 +16,7 @@ A correct node is never refused, because of these rules:
 """
 
 from collections.abc import Iterable, Mapping
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 
 from paxos.multi.copy_detection.checksummed import decode_line, encode_line
 from paxos.storage import StorageError
@@ -49,9 +49,6 @@ class Memory(NamedTuple):
     record: int
 
 
-_Row = TypeVar("_Row", Start, Memory)
-
-
 class Witness:
     """One running node's starts and memories.
 
@@ -78,7 +75,7 @@ class Witness:
         try:
             self._load(stored, start)
             self.has_lost_memories = False
-        except (ValueError, LookupError, TypeError, AttributeError):
+        except ValueError, LookupError, TypeError, AttributeError:
             self.has_lost_memories = bool(stored)
         # A full list keeps its oldest starts, or a loop of restarts would erase the evidence.
         self._starts[_MAX_START_COUNT - 1 :] = [start]
@@ -118,7 +115,7 @@ class Witness:
             directory_id = introduction["directory_id"]
             memory_of_peer = self._memories.get(peer, {}).get(introduction["disk"])
             memory_of_this_node = _memories_in(introduction["memories"]).get(self._disk)
-        except (ValueError, LookupError, TypeError, AttributeError):
+        except ValueError, LookupError, TypeError, AttributeError:
             return f"the starts of n{peer} are malformed: run one release on all nodes"
         # This comes first, because a peer that is wrong itself must not stop this node.
         if memory_of_peer and memory_of_peer.directory_id != directory_id:
@@ -260,7 +257,7 @@ def _memories_in(rows: Mapping[str, Any]) -> dict[str, Memory]:
     return {disk: _checked(Memory, row) for disk, row in rows.items()}
 
 
-def _checked(kind: type[_Row], row: list[Any]) -> _Row:
+def _checked[Row: (Start, Memory)](kind: type[Row], row: list[Any]) -> Row:
     if list(map(type, row)) != list(kind.__annotations__.values()):
         raise TypeError(f"{row!r:.40} is no {kind.__name__}")
     return kind(*row)

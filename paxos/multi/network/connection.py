@@ -23,7 +23,7 @@ class Connection(asyncio.Protocol):
 
     transport: asyncio.WriteTransport
 
-    def __init__(self, on_made: "Callable[[Connection], None] | None" = None) -> None:
+    def __init__(self, on_made: Callable[[Connection], None] | None = None) -> None:
         self.reader = asyncio.StreamReader()
         self.on_data: Callable[[bytes], None] | None = None
         self.on_lost: Callable[[], None] | None = None

@@ -82,7 +82,7 @@ class Handshake:
                 check(peer, introduction.get(name)) for name, (_, check) in self._parts.items()
             )
             return next(filter(None, reasons), "")
-        except (ValueError, TypeError, LookupError):
+        except ValueError, TypeError, LookupError:
             return _MALFORMED
 
     async def dial(self, connection: Connection, peer: int, address: Address) -> None:
@@ -175,14 +175,14 @@ async def _read_json(connection: Connection, peer: int) -> Any:
         raise RefusedError(f"refused n{peer}: {_MALFORMED}")
     try:
         return json.loads(await connection.reader.readexactly(size_bytes))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise RefusedError(f"refused n{peer}: {_MALFORMED}") from None
 
 
 async def _read_refusal(connection: Connection, peer: int, own_refusal: str) -> Any:
     try:
         return await _read_json(connection, peer)
-    except (OSError, EOFError):
+    except OSError, EOFError:
         if own_refusal:
             return ""  # The peer may have stopped for the same reason, which must still be logged.
         raise

@@ -259,7 +259,7 @@ class Network:
             self._warn(str(error))
             connection.transport.close()  # Unlike `abort`, this still sends the reason.
             return
-        except (OSError, EOFError):
+        except OSError, EOFError:
             connection.transport.abort()
             return
         finally:

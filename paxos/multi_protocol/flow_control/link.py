@@ -65,7 +65,7 @@ class Link:
     wants_ping: bool = False
     may_repeat_ping: bool = False
 
-    def reconnected(self) -> "Link":
+    def reconnected(self) -> Link:
         """Return the link of a new connection, on which nothing is in flight or withheld.
 
         The offsets continue, so that a late Pong from the old connection confirms nothing.

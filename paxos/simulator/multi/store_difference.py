@@ -23,7 +23,7 @@ def describe_wrong_store(
         return ""
     try:
         actual, expected = _items(text), _items(model.dump())
-    except (ValueError, TypeError, AttributeError):
+    except ValueError, TypeError, AttributeError:
         return f"{event['node']}'s store is malformed."
     # Numbers such as the revision come last, because they differ as a consequence.
     for name in sorted(expected | actual, key=lambda key: (key.startswith("field"), key)):

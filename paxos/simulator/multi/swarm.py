@@ -6,13 +6,11 @@ deletes are as common as puts (Groce et al., "Swarm Testing", ISSTA 2012).
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from paxos.multi_protocol.limits import Limits
 from paxos.rng import Rng
 from paxos.simulator.conditions import CALM, Conditions
-
-_Option = TypeVar("_Option")
 
 _SETTINGS: Final = {
     "election_timeout_ms": (80, 150, 500, 500, 500),
@@ -51,7 +49,7 @@ _CONDITIONS: Final = {
 }
 
 
-def subset(rng: Rng, options: Sequence[_Option], percent: int = 50) -> tuple[_Option, ...]:
+def subset[Option](rng: Rng, options: Sequence[Option], percent: int = 50) -> tuple[Option, ...]:
     """Draw a subset of the options that is not empty."""
     return tuple(opt for opt in options if rng.percent(percent)) or (rng.among(options),)
 

@@ -63,7 +63,7 @@ Intercept = Callable[[MultiNode, Packet, str], bool]
 class MultiNetwork(Network):
     """The simulated network without the status exchange: a replica itself asks what it missed."""
 
-    _world: "MultiWorld"  # type: ignore[mutable-override]
+    _world: MultiWorld  # type: ignore[mutable-override]
 
     def arrive(self, node: Node, incarnation: int, message: InternedInput, name: str) -> None:
         """Let the cluster's ``intercept`` hook withhold the message before it arrives."""

@@ -1,5 +1,7 @@
 """The differences between the nodes of 0.10.0 and those of 0.11.0. A late command had no age."""
 
+from typing import override
+
 from paxos.multi_protocol import election, without_pre_vote
 from paxos.multi_protocol.messages import Have, Route
 from paxos.multi_protocol.timeout import MAX_STALL_COUNT, TimeoutAction
@@ -14,15 +16,18 @@ class Elector(election.Elector):
     stalled_timeout_count = 0
 
     @property
+    @override
     def has_new_ballot(self) -> bool:
         """Never, because the client side itself decides whether a ballot restarts the timeout."""
         return False
 
+    @override
     def follow(self, ballot: Ballot) -> None:
         """Also forget the stalls if the same node has started another ballot."""
         super().follow(ballot)
         self.stalled_timeout_count = 0
 
+    @override
     def on_route(self, peer: NodeId, reply: Route) -> None:
         """Record a reply. Each reply that completes a majority restarts the timer."""
         if self.replies is None or peer in self.links_down:
@@ -36,9 +41,11 @@ class Elector(election.Elector):
         if self.next_hop is None and reply.slot > self.learner.applied:
             self.context.send(peer, Have(self.learner.applied, lacks=True))
 
-    def _has_missed_request(self, peer: NodeId) -> bool:  # noqa: ARG002
+    @override
+    def _has_missed_request(self, peer: NodeId) -> bool:
         return False
 
+    @override
     def on_timeout(self, *, is_late: bool) -> None:
         """Take the best route that the pre-vote has found, and count the stalls."""
         if self.replies is not None:
@@ -55,6 +62,7 @@ class Timeout(without_pre_vote.RetryingTimeout):
 
     elector: Elector  # type: ignore[mutable-override]
 
+    @override
     def _choose_step(self) -> TimeoutAction:
         elector = self.elector
         limit_count = MAX_STALL_COUNT if elector.path else 1
@@ -70,6 +78,7 @@ class Timeout(without_pre_vote.RetryingTimeout):
 class ElectorWithoutPreVote(without_pre_vote.ElectorWithoutPreVote, Elector):
     """An elector under manual delivery, which may still get the replies to a pre-vote."""
 
+    @override
     def on_timeout(self, *, is_late: bool) -> None:
         """Forget the stalls if no command is late."""
         if not is_late:

@@ -1,5 +1,7 @@
 """The differences between the nodes of 0.11.0 and today's. Any traffic could excuse a timeout."""
 
+from typing import override
+
 from paxos.multi_protocol import replica, without_pre_vote
 from paxos.multi_protocol.flow_control import admission
 
@@ -8,6 +10,7 @@ class Admission(admission.Admission):
     """Admission control that ignores the order in which commands are applied."""
 
     @property
+    @override
     def is_oldest_passed(self) -> bool:
         """Never."""
         return False

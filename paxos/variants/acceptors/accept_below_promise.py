@@ -1,6 +1,7 @@
 """Broken variant: an acceptor accepts every proposal, even one below its promise."""
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Accept, Accepted, Acceptor, Effect, NodeId, Proposal, Roles, Send
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
@@ -11,6 +12,7 @@ class AcceptsBelowPromise(Acceptor):
 
     __slots__ = ()
 
+    @override
     def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
         """Accept every proposal."""
         accepted = replace(

@@ -1,5 +1,7 @@
 """Broken variant: an acceptor accepts one proposal and never another."""
 
+from typing import override
+
 from paxos.protocol import Accept, Acceptor, Effect, NodeId, Roles
 from paxos.variants.variant import LIVENESS, Principle, Variant
 
@@ -9,6 +11,7 @@ class AcceptsOnce(Acceptor):
 
     __slots__ = ()
 
+    @override
     def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
         """Accept the first proposal, and never another."""
         if self.accepted is not None and message.ballot != self.accepted.ballot:

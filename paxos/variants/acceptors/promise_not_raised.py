@@ -4,6 +4,7 @@ The bug: an acceptor does not raise its promise when it accepts, so it still ans
 """
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Accept, Accepted, Acceptor, Effect, NodeId, Proposal, Roles, Send
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
@@ -14,6 +15,7 @@ class KeepsPromiseLow(Acceptor):
 
     __slots__ = ()
 
+    @override
     def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
         """Accept the proposal, but keep answering lower ballots."""
         if message.ballot < self.promised:

@@ -1,6 +1,7 @@
 """Broken variant: a Promise never reports the proposal that the acceptor has accepted."""
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Acceptor, Effect, NodeId, Prepare, Promise, Roles, Send
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
@@ -11,6 +12,7 @@ class OmitsAccepted(Acceptor):
 
     __slots__ = ()
 
+    @override
     def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:
         """Send a Promise that reports nothing."""
         if message.ballot < self.promised:

@@ -4,6 +4,7 @@ The bug: a Promise reports the accepted value with the promised ballot instead o
 """
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Acceptor, Effect, NodeId, Prepare, Promise, Proposal, Roles, Send
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
@@ -14,6 +15,7 @@ class ReportsPromised(Acceptor):
 
     __slots__ = ()
 
+    @override
     def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:
         """Report the accepted value as if accepted at the last ballot promised."""
         if message.ballot < self.promised:

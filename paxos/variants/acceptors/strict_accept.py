@@ -4,6 +4,7 @@ The bug: an acceptor accepts only ballots above its promise, and rejects the pro
 """
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Accept, Accepted, Acceptor, Effect, NodeId, Proposal, Roles, Send
 from paxos.variants.variant import LIVENESS, ModelBounds, Principle, Variant
@@ -14,6 +15,7 @@ class AcceptsOnlyAbovePromise(Acceptor):
 
     __slots__ = ()
 
+    @override
     def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
         """Reject even the ballot that was promised."""
         if message.ballot <= self.promised:

@@ -4,6 +4,7 @@ The bug: a proposer reports a value to its client as chosen as soon as a quorum 
 """
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Answer, Effect, Outcome, Proposer, Roles
 from paxos.variants.variant import ModelBounds, Principle, Variant
@@ -14,6 +15,7 @@ class AnswersWhenPromised(Proposer):
 
     __slots__ = ()
 
+    @override
     def _push(self) -> tuple[Proposer, list[Effect]]:
         """Send Accept, and immediately reply to every client that the value is chosen."""
         pushed, effects = super()._push()

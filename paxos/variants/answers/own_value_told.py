@@ -4,6 +4,7 @@ The bug: a proposer reports to each client that its own value was chosen, even i
 """
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Answer, Effect, Proposal, Proposer, Roles
 from paxos.variants.variant import ModelBounds, Principle, Variant
@@ -14,6 +15,7 @@ class TellsItsClientsValue(Proposer):
 
     __slots__ = ()
 
+    @override
     def on_learned(self, learned: Proposal) -> tuple[Proposer, list[Effect]]:
         """Reply to each client that its own value is chosen, whichever value was."""
         after, effects = super().on_learned(learned)

@@ -4,6 +4,7 @@ The bug: a proposer reports a timed-out request as failed, even if it has alread
 """
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Answer, Effect, Outcome, Proposer, Roles
 from paxos.variants.variant import ModelBounds, Principle, Variant
@@ -14,6 +15,7 @@ class TellsUnknownAsFailed(Proposer):
 
     __slots__ = ()
 
+    @override
     def on_give_up(self, request: int) -> tuple[Proposer, list[Effect]]:
         """Reply that the proposal failed, even if an Accept for it is in flight."""
         after, effects = super().on_give_up(request)

@@ -1,5 +1,7 @@
 """Broken variant: a learner counts a duplicate Accepted as if it came from a second acceptor."""
 
+from typing import override
+
 from paxos.protocol import Accepted, Effect, Learner, NodeId, Proposal, Roles
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
 
@@ -9,6 +11,7 @@ class CountsAcceptedTwice(Learner):
 
     __slots__ = ()
 
+    @override
     def on_accepted(self, source: NodeId, message: Accepted) -> tuple[Learner, list[Effect]]:
         """Count a duplicate Accepted as if it came from another acceptor."""
         proposal = Proposal(message.ballot, message.value)

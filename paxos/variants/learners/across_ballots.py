@@ -1,5 +1,7 @@
 """Broken variant: a learner counts the acceptors of a value across different ballots."""
 
+from typing import override
+
 from paxos.protocol import Learner, NodeId, Proposal, Roles
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
 
@@ -9,6 +11,7 @@ class CountsAcrossBallots(Learner):
 
     __slots__ = ()
 
+    @override
     def counted(self, proposal: Proposal) -> tuple[NodeId, ...]:
         """Return the acceptors known to have accepted this value at any ballot."""
         return tuple(

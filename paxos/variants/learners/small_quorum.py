@@ -3,6 +3,8 @@
 The bug: a learner uses a quorum that is too small (2·acceptances ≥ n - 1): two of five.
 """
 
+from typing import override
+
 from paxos.protocol import Accepted, Effect, Learner, NodeId, Proposal, Roles
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
 
@@ -12,6 +14,7 @@ class LearnsTooEarly(Learner):
 
     __slots__ = ()
 
+    @override
     def on_accepted(self, source: NodeId, message: Accepted) -> tuple[Learner, list[Effect]]:
         """Learn as soon as 2·acceptances ≥ n - 1: of five, two are enough."""
         proposal = Proposal(message.ballot, message.value)

@@ -2,7 +2,7 @@
 
 import json
 from dataclasses import replace
-from typing import ClassVar, Final
+from typing import ClassVar, Final, override
 
 from paxos.multi_protocol.data import to_json
 from paxos.multi_protocol.learner import Learner
@@ -16,6 +16,7 @@ from paxos.variants.multi.variant import MultiVariant
 
 
 class _StoreWithoutSavedSessions(Store):
+    @override
     def dump(self) -> str:
         # The bug: the sessions are treated as a cache, and are not saved with the keys.
         return to_json(json.loads(super().dump()) | {"sessions": {}})
@@ -38,6 +39,7 @@ SNAPSHOT_WITHOUT_SESSIONS: Final = MultiVariant(
 
 
 class _CheckpointDropsTail(Replica):
+    @override
     def checkpoint(self, snapshot: Snapshot) -> Checkpoint:
         # The bug: the votes in slots that are not applied yet are left out.
         return replace(super().checkpoint(snapshot), accepted=())
@@ -52,6 +54,7 @@ CHECKPOINT_DROPS_TAIL: Final = MultiVariant(
 
 
 class _AnyVoteIsChosen(ChosenMarkTracker):
+    @override
     def holds_value(self, vote: Proposal | None, chosen: str) -> bool:
         # The bug: the node does not compare its vote with the chosen value.
         del chosen
@@ -72,6 +75,7 @@ MARK_COVERS_LOST_VOTE: Final = MultiVariant(
 
 class _AnyDiskVotes(Learner):
     @property
+    @override
     def has_voting_disk(self) -> bool:
         # The bug: the node does not check that the log has admitted its disk.
         return True
@@ -91,6 +95,7 @@ NEW_DISK_VOTES: Final = MultiVariant(
 
 
 class _PastTheStop(Replica):
+    @override
     def start_next_epoch(self) -> None:
         if self.learner.is_epoch_full():
             super().start_next_epoch()

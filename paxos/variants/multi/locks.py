@@ -1,6 +1,6 @@
 """Mistakes in leases and watches. Every slot still has one value."""
 
-from typing import ClassVar, Final
+from typing import ClassVar, Final, override
 
 from paxos.multi_protocol.commands import Command
 from paxos.multi_protocol.kv.keys import Keys, Lease
@@ -13,7 +13,8 @@ from paxos.variants.multi.variant import MultiVariant
 
 
 class _StoreWithoutStamps(Store):
-    def was_renewed(self, lease: Lease, expire: Command) -> bool:  # noqa: ARG002
+    @override
+    def was_renewed(self, lease: Lease, expire: Command) -> bool:
         # The bug: an `expire` ends the lease, whichever renewal its node had seen last.
         return False
 
@@ -36,6 +37,7 @@ EXPIRE_IGNORES_RENEWAL: Final = MultiVariant(
 
 
 class _LocalExpiry(LeaseClock):
+    @override
     def expire(self, commands: list[Command]) -> None:
         # The bug: each node deletes the keys by its own timer, at a different point of the log.
         for command in commands:
@@ -56,7 +58,8 @@ EXPIRE_WITHOUT_LOG: Final = MultiVariant(
 
 
 class _SkippingWatch(Watch):
-    def has_missed_nothing(self, keys: Keys) -> bool:  # noqa: ARG002
+    @override
+    def has_missed_nothing(self, keys: Keys) -> bool:
         # The bug: a watch goes on with the oldest change that the node still has.
         return True
 

@@ -1,7 +1,7 @@
 """Mistakes between the clients and the store. Every slot still has one value."""
 
 from collections.abc import Sequence
-from typing import ClassVar, Final
+from typing import ClassVar, Final, override
 
 from paxos.multi_protocol.clients import Clients
 from paxos.multi_protocol.commands import READS, Command, Result
@@ -12,6 +12,7 @@ from paxos.variants.multi.variant import MultiVariant
 
 
 class _LocalReads(Clients):
+    @override
     def on_requested(self, commands: Sequence[Command]) -> None:
         # The bug: a node that believes it leads answers reads without going through the log.
         reads = [command for command in commands if command.op in READS and self.leader.leads]
@@ -33,7 +34,8 @@ LEADER_READS_ALONE: Final = MultiVariant(
 
 
 class _ForgetfulStore(Store):
-    def earlier_result(self, command: Command) -> Result | None:  # noqa: ARG002
+    @override
+    def earlier_result(self, command: Command) -> Result | None:
         # The bug: every write is taken for a new one.
         return None
 

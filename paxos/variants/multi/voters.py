@@ -6,7 +6,7 @@ The first two break only ``add``, because their scenarios need a correct ``remov
 import json
 from collections.abc import Iterable
 from dataclasses import astuple, replace
-from typing import ClassVar, Final
+from typing import ClassVar, Final, override
 
 from paxos.multi_protocol import effects
 from paxos.multi_protocol.commands import Command, decode_batch
@@ -29,6 +29,7 @@ def _with_added_voters(learner: Learner, command: Command) -> Membership | None:
 
 
 class _EditedLists(Replica):
+    @override
     def step(self, given: effects.Input) -> list[effects.Effect]:
         if not isinstance(given, effects.Requested):
             return super().step(given)
@@ -43,6 +44,7 @@ class _EditedLists(Replica):
 
 
 class _CountsOnceAccepted(Replica):
+    @override
     def on_vote_request(self, source: NodeId, message: Prepare | Accept) -> None:
         if isinstance(message, Accept):
             for command in decode_batch(message.value):
@@ -53,6 +55,7 @@ class _CountsOnceAccepted(Replica):
 
 
 class _AnyNodeCounts(Membership):
+    @override
     def is_quorum(self, nodes: Iterable[NodeId]) -> bool:
         # The bug: a quorum has become smaller, but any node's vote still counts.
         return len(set(nodes)) >= self.quorum
@@ -62,9 +65,11 @@ class _LearnerOfAnyVote(Learner):
     membership_class: ClassVar[type[Membership]] = _AnyNodeCounts
 
     @property
+    @override
     def votes(self) -> bool:
         return self.has_voting_disk
 
+    @override
     def stored_membership(self) -> Membership:
         return self.membership_class(*astuple(super().stored_membership()))
 
@@ -74,6 +79,7 @@ class _RemovedNodeVotes(Replica):
 
 
 class _LearnerWithOwnVoters(Learner):
+    @override
     def install(self, snapshot: Snapshot) -> None:
         # The bug: the node takes the keys from a snapshot, but keeps its own list of voters.
         store = json.loads(snapshot.store)

@@ -1,6 +1,6 @@
 """Mistakes in voting and learning, each of which lets two nodes apply different values."""
 
-from typing import ClassVar, Final
+from typing import ClassVar, Final, override
 
 from paxos.multi_protocol.acceptor import Acceptor
 from paxos.multi_protocol.context import Context
@@ -16,11 +16,13 @@ class _OneSlotAcceptor(Acceptor):
         super().__init__(context, stored)
         self._prepared_slot = stored.slot + 1
 
+    @override
     def on_prepare(self, source: NodeId, message: Prepare) -> None:
         if not self.is_too_low(message):
             self._prepared_slot = message.slot
         super().on_prepare(source, message)
 
+    @override
     def is_too_low(self, request: Prepare | Accept) -> bool:
         # The bug: the promise stops an Accept only in the slot that the Prepare named.
         if isinstance(request, Accept) and request.slot != self._prepared_slot:
@@ -41,7 +43,8 @@ PROMISE_ONE_SLOT: Final = MultiVariant(
 
 
 class _CommitAnyBallot(Replica):
-    def is_committed(self, proposal: Proposal, ballot: Ballot) -> bool:  # noqa: ARG002
+    @override
+    def is_committed(self, proposal: Proposal, ballot: Ballot) -> bool:
         # The bug: the ballots are not compared.
         return True
 
@@ -55,6 +58,7 @@ COMMIT_ANY_BALLOT: Final = MultiVariant(
 
 
 class _VotesAfterCompaction(Replica):
+    @override
     def is_closed(self, slot: int) -> bool:
         # The bug: the node votes in a compacted slot as if it had never accepted anything there.
         return slot > self.learner.snapshot.slot and super().is_closed(slot)
@@ -69,12 +73,14 @@ VOTES_AFTER_COMPACTION: Final = MultiVariant(
 
 
 class _AppliedSlotReused(Replica):
+    @override
     def restart_outdated_election(self) -> None:
         """Do nothing, so that only ``on_entries`` restarts an outdated election.
 
         The bug: a Commit can also make a candidate apply a slot, and that case is not handled.
         """
 
+    @override
     def on_entries(self, source: NodeId, message: Entries) -> None:
         super().on_entries(source, message)
         super().restart_outdated_election()

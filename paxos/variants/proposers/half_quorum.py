@@ -3,6 +3,8 @@
 The bug: a quorum is half of the acceptors, rounded up, which is a majority only for odd sizes.
 """
 
+from typing import override
+
 from paxos.protocol import Config, Roles
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
 
@@ -13,6 +15,7 @@ class HalfIsEnough(Config):
     __slots__ = ()
 
     @property
+    @override
     def quorum(self) -> int:
         """Return half the number of acceptors, rounded up."""
         return (len(self.members) + 1) // 2

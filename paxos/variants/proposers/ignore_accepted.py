@@ -3,6 +3,8 @@
 The bug: a proposer always proposes its client's value, ignoring the values that Promises report.
 """
 
+from typing import override
+
 from paxos.protocol import Proposer, Report, Roles
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
 
@@ -12,6 +14,7 @@ class IgnoresReports(Proposer):
 
     __slots__ = ()
 
+    @override
     def highest_report(self) -> Report | None:
         """Ignore all reported proposals while there is a client request."""
         return None if self.pending else super().highest_report()

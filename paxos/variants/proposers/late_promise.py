@@ -1,6 +1,7 @@
 """Broken variant: a Promise that arrives after the quorum restarts phase 2 of the same ballot."""
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Effect, NodeId, Phase, Promise, Proposer, Roles
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
@@ -11,6 +12,7 @@ class ReopensPhase2(Proposer):
 
     __slots__ = ()
 
+    @override
     def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
         """Restart phase 2 of the same ballot for every late Promise."""
         if self.phase is not Phase.ACCEPTING or message.ballot != self.ballot:

@@ -3,6 +3,8 @@
 The bug: a proposer proposes the reported value with the lowest ballot instead of the highest.
 """
 
+from typing import override
+
 from paxos.protocol import Proposer, Report, Roles
 from paxos.variants.variant import MessageSetResults, Principle, Variant
 
@@ -12,6 +14,7 @@ class TakesLowestReport(Proposer):
 
     __slots__ = ()
 
+    @override
     def highest_report(self) -> Report | None:
         """Return the Promise that reports the lowest-numbered proposal."""
         highest: Report | None = None

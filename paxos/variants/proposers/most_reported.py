@@ -4,6 +4,8 @@ The bug: a proposer proposes the most often reported value instead of the one wi
 ballot.
 """
 
+from typing import override
+
 from paxos.protocol import Proposer, Report, Roles
 from paxos.variants.variant import Principle, Variant
 
@@ -13,6 +15,7 @@ class TakesMostReported(Proposer):
 
     __slots__ = ()
 
+    @override
     def highest_report(self) -> Report | None:
         """Return a Promise with the most often reported value. The ballot only breaks ties."""
         reports = {report.node: report.accepted for report in self.promises if report.accepted}

@@ -1,6 +1,7 @@
 """Broken variant: a proposer that gets no quorum never retries."""
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Effect, Phase, Proposer, Roles
 from paxos.variants.variant import LIVENESS, Principle, Variant
@@ -11,6 +12,7 @@ class NeverRetries(Proposer):
 
     __slots__ = ()
 
+    @override
     def _back_off(self) -> tuple[Proposer, list[Effect]]:
         """Become idle instead of scheduling a retry."""
         return replace(self, phase=Phase.IDLE), []

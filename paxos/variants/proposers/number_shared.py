@@ -4,6 +4,7 @@ The bug: a ballot consists of the round alone, so two proposers can use the same
 """
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Ballot, Effect, Phase, Prepare, Proposer, Roles, Send
 from paxos.variants.variant import ModelBounds, Principle, Variant
@@ -14,6 +15,7 @@ class SharesNumbers(Proposer):
 
     __slots__ = ()
 
+    @override
     def begin(self) -> tuple[Proposer, list[Effect]]:
         """Number ballots by round alone, so that two proposers may use the same ballot."""
         begun, effects = super().begin()

@@ -1,5 +1,7 @@
 """Broken variant: a proposer sends Accept as soon as one acceptor has promised."""
 
+from typing import override
+
 from paxos.protocol import Effect, NodeId, Phase, Promise, Proposer, Roles
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
 
@@ -9,6 +11,7 @@ class NeedsOnePromise(Proposer):
 
     __slots__ = ()
 
+    @override
     def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
         """Send Accept as soon as one acceptor has promised."""
         counted, effects = super().on_promise(source, message)

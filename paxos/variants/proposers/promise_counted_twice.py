@@ -1,5 +1,7 @@
 """Broken variant: a proposer counts a duplicate Promise as if it came from a second acceptor."""
 
+from typing import override
+
 from paxos.protocol import Effect, NodeId, Phase, Promise, Proposer, Report, Roles
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
 
@@ -9,6 +11,7 @@ class CountsPromisesTwice(Proposer):
 
     __slots__ = ()
 
+    @override
     def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
         """Count a duplicate Promise as if it came from another acceptor."""
         is_repeated = (

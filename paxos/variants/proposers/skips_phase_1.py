@@ -1,5 +1,7 @@
 """Broken variant: a proposer sends Accept immediately, without running phase 1."""
 
+from typing import override
+
 from paxos.protocol import Effect, Persist, Phase, Proposer, Roles
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
 
@@ -9,6 +11,7 @@ class SkipsPhase1(Proposer):
 
     __slots__ = ()
 
+    @override
     def begin(self) -> tuple[Proposer, list[Effect]]:
         """Choose a ballot and send Accept immediately."""
         begun, effects = super().begin()

@@ -1,6 +1,7 @@
 """Broken variant: a Nack for an older ballot makes a proposer abandon its current phase 2."""
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Effect, Nack, NodeId, Phase, Proposer, Roles
 from paxos.variants.variant import LIVENESS, Principle, Variant
@@ -11,6 +12,7 @@ class HeedsStaleNacks(Proposer):
 
     __slots__ = ()
 
+    @override
     def on_nack(self, source: NodeId, message: Nack) -> tuple[Proposer, list[Effect]]:
         """Abandon the current phase 2 when a Nack for an older ballot arrives."""
         if message.ballot < self.ballot and self.phase is Phase.ACCEPTING:

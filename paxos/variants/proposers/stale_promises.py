@@ -1,6 +1,7 @@
 """Broken variant: a proposer counts Promises for an older ballot towards its current one."""
 
 from dataclasses import replace
+from typing import override
 
 from paxos.protocol import Effect, NodeId, Promise, Proposer, Roles
 from paxos.variants.variant import MessageSetResults, ModelBounds, Principle, Variant
@@ -11,6 +12,7 @@ class CountsStalePromises(Proposer):
 
     __slots__ = ()
 
+    @override
     def on_promise(self, source: NodeId, message: Promise) -> tuple[Proposer, list[Effect]]:
         """Count a Promise for any ballot towards the current one."""
         return super().on_promise(source, replace(message, ballot=self.ballot))

@@ -1,6 +1,7 @@
 """Broken variant: a sync reports success but leaves the data in the page cache."""
 
 from collections.abc import Collection
+from typing import override
 
 from paxos.protocol import NodeId
 from paxos.storage import DiskFaults, Files, Recovered, Storage, StorageOps, Synced, open_storage
@@ -11,6 +12,7 @@ from paxos.variants.variant import ModelBounds, Principle, Variant
 class NeverSyncs(Storage):
     """A storage that leaves writes in the page cache and reports them as durable."""
 
+    @override
     def sync(self) -> None:
         """Report success without syncing."""
 

@@ -1,6 +1,7 @@
 """Broken variant: a failed sync is retried, and the retry's success is trusted."""
 
 from collections.abc import Collection
+from typing import override
 
 from paxos import storage
 from paxos.protocol import NodeId
@@ -12,6 +13,7 @@ from paxos.variants.variant import ModelBounds, Principle, Variant
 class RetriesSync(Storage):
     """A storage that retries a failed sync, although the kernel has marked the pages clean."""
 
+    @override
     def sync(self) -> None:
         """Retry a failed sync once."""
         try:

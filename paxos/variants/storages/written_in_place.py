@@ -1,6 +1,7 @@
 """Broken variant: a node saves its state by truncating the file and rewriting it."""
 
 from collections.abc import Collection, Sequence
+from typing import override
 
 from paxos.protocol import NodeId, Record
 from paxos.storage import (
@@ -22,6 +23,7 @@ from paxos.variants.variant import ModelBounds, Principle, Variant
 class WritesInPlace(Storage):
     """A storage that, like ``open(name, "w")``, erases the old state before writing the new."""
 
+    @override
     def append(self, records: Sequence[Record]) -> list[int]:
         """Truncate the file, then write its old content and the new records."""
         name = segment_name(self._index)

@@ -30,7 +30,7 @@ pytestmark = pytest.mark.timeout(600)
 
 def lab(
     *words: str, home: Path, cwd: Path = ROOT, user: int | None = None, **variables: str
-) -> "subprocess.CompletedProcess[str]":
+) -> subprocess.CompletedProcess[str]:
     kept = {name: text for name, text in os.environ.items() if name not in {"NO_COLOR", "WORLD"}}
     return subprocess.run(
         [sys.executable, "-m", "orchestrator", *words],
@@ -81,7 +81,7 @@ def copy() -> Iterator[Path]:
 
 
 @pytest.fixture(scope="module")
-def first(copy: Path) -> "subprocess.CompletedProcess[str]":
+def first(copy: Path) -> subprocess.CompletedProcess[str]:
     """The first demo of a fresh copy."""
     return lab("demo", home=copy, cwd=copy)
 
@@ -92,7 +92,7 @@ def instances_of(home: Path) -> list[int]:
 
 
 def test_demo_explains_consensus_then_shows_each_scenario_with_its_verdict(
-    first: "subprocess.CompletedProcess[str]", copy: Path
+    first: subprocess.CompletedProcess[str], copy: Path
 ) -> None:
     assert first.returncode == 0, first.stdout + first.stderr
     assert not first.stderr
@@ -110,7 +110,7 @@ def test_demo_explains_consensus_then_shows_each_scenario_with_its_verdict(
 
 
 def test_demo_shows_both_phases_competition_recovery_and_a_partition(
-    first: "subprocess.CompletedProcess[str]",
+    first: subprocess.CompletedProcess[str],
 ) -> None:
     rest = " ".join(first.stdout.split())
     for row in (
@@ -130,7 +130,7 @@ def test_demo_shows_both_phases_competition_recovery_and_a_partition(
 
 
 def test_demo_is_short_and_ends_with_the_verdict_and_a_next_step(
-    first: "subprocess.CompletedProcess[str]",
+    first: subprocess.CompletedProcess[str],
 ) -> None:
     """A slow machine adds a few timeouts and retries to the usual 110 to 115 rows."""
     rows = first.stdout.splitlines()
@@ -163,7 +163,7 @@ def test_multi_paxos_demo_prints_its_three_parts_in_about_100_rows(tmp_path: Pat
 
 
 def test_demo_fits_80_columns_and_writes_no_escapes_to_a_pipe(
-    first: "subprocess.CompletedProcess[str]",
+    first: subprocess.CompletedProcess[str],
 ) -> None:
     assert ESCAPE not in first.stdout
     sentences = [row for row in first.stdout.splitlines() if not row.startswith(("Logs", "Disks"))]
@@ -171,7 +171,7 @@ def test_demo_fits_80_columns_and_writes_no_escapes_to_a_pipe(
 
 
 def test_scenario_after_the_demo_uses_new_instances_on_the_same_disks(
-    first: "subprocess.CompletedProcess[str]", copy: Path
+    first: subprocess.CompletedProcess[str], copy: Path
 ) -> None:
     assert first.returncode == 0
     again = lab("scenario", DEMO[0], "--world", "local", home=copy, cwd=copy)
@@ -185,7 +185,7 @@ def test_scenario_after_the_demo_uses_new_instances_on_the_same_disks(
 def test_demo_runs_as_an_unprivileged_user(copy: Path) -> None:
     try:
         subprocess.run([sys.executable, "-c", ""], user=NOBODY, check=True, capture_output=True)
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         pytest.skip("this Python lies where only root can read it")
     with tempfile.TemporaryDirectory() as home:
         os.chown(home, NOBODY, NOBODY)

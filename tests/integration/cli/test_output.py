@@ -26,7 +26,7 @@ from tests.support.thorough import if_thorough
 COMMAND: Final = "`make state WORLD=local NODES=3`"
 
 
-def lab(home: Path, *words: str, **variables: str) -> "subprocess.CompletedProcess[bytes]":
+def lab(home: Path, *words: str, **variables: str) -> subprocess.CompletedProcess[bytes]:
     """Run the command line with its output in a pipe."""
     return subprocess.run(
         [sys.executable, "-m", "orchestrator", *words],

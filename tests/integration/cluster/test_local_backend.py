@@ -407,7 +407,7 @@ def test_two_runs_cannot_share_the_disks_of_one_cluster(cluster: LocalCluster) -
         other.open()
 
 
-def begin_waiting(home: Path) -> "subprocess.Popen[str]":
+def begin_waiting(home: Path) -> subprocess.Popen[str]:
     """Start an orchestrator that pauses n2 and then waits forever."""
     file = home / "waits.yaml"
     file.write_text(WAITS, encoding="utf-8")

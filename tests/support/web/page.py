@@ -35,8 +35,8 @@ _UNLOAD: Final = """async () => {
     setTimeout(() => location.replace(URL.createObjectURL(new Blob([], { type: "text/html" }))), 20);
 }"""
 """Goes to an empty document of the same origin. about:blank would end the renderer process."""
-_open: list["_Profile"] = []
-_free: dict[tuple[Browser, str], list["_Profile"]] = {}
+_open: list[_Profile] = []
+_free: dict[tuple[Browser, str], list[_Profile]] = {}
 """The profiles that are not in use, by their settings."""
 
 
@@ -56,7 +56,7 @@ class _Profile:
         hear(self.context, self.complaints)
 
     @classmethod
-    def take(cls, browser: Browser, settings: dict[str, Any]) -> "_Profile":
+    def take(cls, browser: Browser, settings: dict[str, Any]) -> _Profile:
         """Return a free profile with these settings, or a new one."""
         free = _free.get((browser, json.dumps(settings, sort_keys=True)))
         profile = free.pop() if free else cls(browser, settings)

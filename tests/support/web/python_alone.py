@@ -46,7 +46,7 @@ class Children:
 
         patch.setattr(sandbox._Child, "ask", record)
 
-    def of_request(self, number: int) -> "subprocess.Popen[bytes]":
+    def of_request(self, number: int) -> subprocess.Popen[bytes]:
         """Wait for the request with this number, counted from 1, and return its process."""
         with self._changed:
             assert self._changed.wait_for(lambda: len(self.asked) >= number, timeout=120)

@@ -7,7 +7,6 @@ import subprocess
 import sys
 from collections.abc import Awaitable
 from pathlib import Path
-from typing import TypeVar
 from unittest import mock
 
 import grpc
@@ -25,11 +24,10 @@ from paxos.faults.gate import Action, FilteredMessage, Rule
 from paxos.rng import Rng
 from paxos.storage import ForeignDirectory, NotEmpty, StorageError
 
-Result = TypeVar("Result")
 MEMBERS = (1, 2, 3)
 
 
-def run(work: Awaitable[Result]) -> Result:
+def run[Result](work: Awaitable[Result]) -> Result:
     """Run one coroutine on a new event loop."""
 
     async def bounded() -> Result:

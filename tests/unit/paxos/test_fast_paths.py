@@ -1,6 +1,5 @@
 """Each optimised code path gives the same result as the straightforward one."""
 
-import dataclasses
 import gc
 import weakref
 from array import array
@@ -12,38 +11,12 @@ from hypothesis import strategies as st
 from paxos import protocol
 from paxos.checker.log import Span
 from paxos.checker.order import happened_before
-from paxos.protocol.copying import replace
 from paxos.simulator import World
 from paxos.simulator.fuzz import rare_collections
 from paxos.storage import STORAGE_OPS, read_storage
 from paxos.storage.virtual import VirtualFiles
 
-NEW = protocol.Instance.new(1, 1, (1, 2, 3), protocol.Settings())
 WRITERS = st.sampled_from(["n1", "n2", "n10", "orchestrator"])
-
-
-@pytest.mark.parametrize("old", [NEW, NEW.acceptor, NEW.proposer, NEW.learner])
-def test_replace_matches_dataclasses_replace(old):
-    for field in dataclasses.fields(old):
-        assert replace(old, **{field.name: 7}) == dataclasses.replace(old, **{field.name: 7}) != old
-    with pytest.raises(TypeError, match="colour"):
-        replace(old, colour=7)
-
-
-def test_replace_runs_non_trivial_constructors():
-    """That is, ``__post_init__`` checks and subclasses with their own fields."""
-
-    @dataclasses.dataclass(frozen=True)
-    class Own(protocol.Acceptor):
-        colour: str = ""
-        notes: list = dataclasses.field(init=False, default_factory=list)
-
-    old = Own(1, colour="red")
-    new = replace(old, instance=2)
-    assert new == Own(2, colour="red")
-    assert new.notes is not old.notes
-    with pytest.raises(AssertionError, match="not a member"):
-        replace(NEW.config, node_id=9)
 
 
 @given(st.lists(st.tuples(WRITERS, st.integers(-1, 2), WRITERS, st.integers(0, 8)), max_size=8))

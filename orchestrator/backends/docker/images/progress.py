@@ -3,16 +3,16 @@
 import subprocess
 import time
 from collections.abc import Callable
-from typing import AnyStr, Final
+from typing import Final
 
 REPORT_EVERY_S: Final = 3.0
 _WIDTH: Final = 66
 _TAIL_BYTES: Final = 4096
 
 
-def communicate(
-    process: "subprocess.Popen[AnyStr]", limit_s: float, say: Callable[[str], None] | None
-) -> tuple[AnyStr, AnyStr]:
+def communicate[Text: (str, bytes)](
+    process: subprocess.Popen[Text], limit_s: float, say: Callable[[str], None] | None
+) -> tuple[Text, Text]:
     """Wait for a process and return its output. Meanwhile, report its latest line regularly.
 
     Raises:

@@ -10,7 +10,7 @@ commands to all peers, as it would after a timeout.
 """
 
 from collections.abc import Iterable, Sequence
-from typing import Final
+from typing import Final, override
 
 from paxos.multi_protocol import clients
 from paxos.multi_protocol.commands import Command, Name, decode_batch
@@ -42,6 +42,7 @@ class Clients(clients.Clients):
         # dropped at their timeout.
         self._held: dict[Name, Command | None] = {}
 
+    @override
     def on_applied(self, value: str) -> None:
         """Also end a leader's detour, and forget the peers' commands in this batch."""
         self.elector.on_applied()
@@ -53,6 +54,7 @@ class Clients(clients.Clients):
 
     # --- the way to the leader --------------------------------------------------------
 
+    @override
     def _submit(self, commands: Sequence[Command], source: NodeId, hop_count: int = 0) -> None:
         context = self.context
         elector = self.elector
@@ -72,14 +74,17 @@ class Clients(clients.Clients):
         elif self.leader.ballot is None and elector.leading_peer is not None:
             self.forward(commands, [elector.leading_peer], sent_hop_count)
 
+    @override
     def find_leader(self) -> None:
         """Do nothing, because no command waits for a route."""
 
+    @override
     def on_round_trip(self, peer: NodeId) -> None:
         """End a detour if the link to the leader has just worked in both directions."""
         if self._detour_count and peer == self.elector.leading_peer:
             self._detour_count = 0
 
+    @override
     def on_forward(self, source: NodeId, message: Forward) -> None:
         """Treat a peer's commands like this node's own, but pass each on only once."""
         if self.leader.leads:
@@ -110,6 +115,7 @@ class Clients(clients.Clients):
 
     # --- a change of leader -----------------------------------------------------------
 
+    @override
     def hear_of(self, ballot: Ballot, source: NodeId, *, is_prepare: bool = False) -> None:
         """If this ballot is the highest so far, follow its owner and resubmit the commands.
 
@@ -126,6 +132,7 @@ class Clients(clients.Clients):
         if is_higher:
             self.resign(f"it heard of the higher ballot {ballot}")
 
+    @override
     def take_over(self) -> None:
         """Start an election, so that this node can propose its waiting commands itself."""
         self.elector.start(self.waiting.values())
@@ -140,6 +147,7 @@ class Clients(clients.Clients):
             self._detour_count = _DETOUR_COMMAND_COUNT
         self.elector.withdraw(promised)
 
+    @override
     def resubmit(self) -> None:
         """Submit the waiting commands again, if the leader may have dropped them."""
         if self.must_resubmit and self.waiting:
@@ -148,6 +156,7 @@ class Clients(clients.Clients):
             self._submit(list(self.waiting.values()), self.context.node_id)
         self.must_resubmit = False
 
+    @override
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
         """Resubmit the commands if this is the link to the leader. A new link ends a detour."""
         self.elector.on_link_changed(peer, is_up=is_up)
@@ -203,6 +212,7 @@ class Clients(clients.Clients):
             self.elector.is_stalled_at_timeout(is_overdue=False)
         self._begin_timeout()
 
+    @override
     def _time_new_commands(self) -> None:
         """Start the timer, or replace a long timeout whose commands were all answered in time."""
         is_running = Timer.ELECTION in self.context.timers
@@ -213,6 +223,7 @@ class Clients(clients.Clients):
         election = self.leader.election
         return election is not None and not election.awaited.keys() >= {*self.context.peers}
 
+    @override
     def restart_timer(self) -> None:
         """Start the timer for the held-back commands, without counting others as unanswered."""
         self.elector.restart_timer()

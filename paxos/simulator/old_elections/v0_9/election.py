@@ -5,7 +5,7 @@ reach, or the log has not grown for a timeout.
 """
 
 from collections.abc import Iterable
-from typing import Final
+from typing import Final, override
 
 from paxos.multi_protocol import election
 from paxos.multi_protocol.commands import Command
@@ -47,6 +47,7 @@ class Elector(election.Elector):
         self._has_hurried = False
 
     @property
+    @override
     def has_new_ballot(self) -> bool:
         """Never, because the client side itself decides whether a ballot restarts the timeout."""
         return False
@@ -137,6 +138,7 @@ class Elector(election.Elector):
         self._has_lost_leader &= self.highest.node_id in self.links_down
         self.is_seconded = False
 
+    @override
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
         """Record that the link to a peer came up or went down.
 
@@ -185,6 +187,7 @@ class Elector(election.Elector):
         """Return to the shortest timeout, because no command waits any more."""
         self.attempt_count = 0
 
+    @override
     def restart_timer(self) -> None:
         """Start the election timeout again."""
         self.applied_before = self.learner.applied

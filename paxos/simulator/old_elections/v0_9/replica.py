@@ -1,5 +1,7 @@
 """The replica, the timeout and the admission control of 0.9.0."""
 
+from typing import override
+
 from paxos.multi_protocol import replica, timeout
 from paxos.multi_protocol.flow_control import admission
 from paxos.multi_protocol.messages import Entries
@@ -12,6 +14,7 @@ class Admission(admission.Admission):
     """Admission control that does not count a candidate's wait for Promises as traffic."""
 
     @property
+    @override
     def _awaits_promises(self) -> bool:
         return False
 
@@ -21,6 +24,7 @@ class Timeout(timeout.ElectionTimeout):
 
     clients: Clients  # type: ignore[mutable-override]
 
+    @override
     def on_timer(self) -> None:
         """Let the node act on the commands that have no result, unless busy links explain that."""
         is_excused = self.admission.are_links_busy()
@@ -44,6 +48,7 @@ class Replica(replica.Replica):
     elector: Elector  # type: ignore[mutable-override]
     clients: Clients  # type: ignore[mutable-override]
 
+    @override
     def restart_outdated_election(self) -> None:
         """Start a new ballot if this candidate has since applied the first slot of its Prepare."""
         phase_1 = self.leader.election
@@ -57,6 +62,7 @@ class Replica(replica.Replica):
         else:
             self.clients.withdraw("another leader is at work", self.acceptor.promised)
 
+    @override
     def on_entries(self, source: NodeId, message: Entries) -> None:
         """Also ask a peer that was ahead to relay a candidate's commands."""
         before = self.learner.applied

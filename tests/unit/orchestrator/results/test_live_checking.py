@@ -234,7 +234,7 @@ class TestLiveChecker:
         head = json.dumps({"judged_count": 1, "has_more": False, "verdict": 20, "why": 10})
         text = f"input(); print({head!r}); print('{{\"verdict\": ', end='')"
 
-        def begin(_what: str, _feed: Path) -> "subprocess.Popen[bytes]":
+        def begin(_what: str, _feed: Path) -> subprocess.Popen[bytes]:
             pipe = subprocess.PIPE
             return subprocess.Popen([sys.executable, "-c", text], stdin=pipe, stdout=pipe)
 

@@ -52,7 +52,9 @@ def thriftiest(states: set[tuple[Nodes, Used]]) -> set[tuple[Nodes, Used]]:
         (nodes, used)
         for nodes, all_used in ways.items()
         for used in all_used
-        if not any(less != used and all(map(int.__le__, less, used)) for less in all_used)
+        if not any(
+            less != used and all(map(int.__le__, less, used, strict=True)) for less in all_used
+        )
     }
 
 

@@ -100,7 +100,7 @@ def test_interrupted_node_stops_and_restarts_from_its_disk(
         while not waiting.done():
             try:
                 runner.get_loop().run_until_complete(asyncio.wait([waiting]))
-            except (KeyboardInterrupt, SystemExit):
+            except KeyboardInterrupt, SystemExit:
                 continue  # The program catches the exception, and runs its loop again.
         return waiting.exception()
 

@@ -7,7 +7,7 @@ import dataclasses
 import pytest
 
 from node import custom_roles
-from paxos.protocol import Config, PendingRequest, Proposer, ProposeRequested, Settings, copying
+from paxos.protocol import Config, PendingRequest, Proposer, ProposeRequested, Settings
 from paxos.protocol.non_voting import Relay
 
 CONFIG = Config(1, 1, (1, 2, 3), Settings())
@@ -46,7 +46,9 @@ def test_field_keeps_its_name_and_is_read_as_pending(kind):
 
 
 @every_class
-@pytest.mark.parametrize("replace", [dataclasses.replace, copying.replace])
+@pytest.mark.parametrize(
+    "replace", [dataclasses.replace, copy.replace], ids=["dataclasses", "copy"]
+)
 def test_replace_changes_pending(kind, replace):
     proposer = kind(CONFIG, wishes=APPLE)
     assert replace(proposer, wishes=PEAR).pending == PEAR

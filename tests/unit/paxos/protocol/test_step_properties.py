@@ -7,7 +7,6 @@ concerns one role, and values are opaque.
 """
 
 from dataclasses import fields, is_dataclass, replace
-from typing import TypeVar
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -52,7 +51,6 @@ from tests.support.core.protocol_cases import (
     values,
 )
 
-T = TypeVar("T")
 NEXT_REQUEST = 9
 """The number of a new client request; pending requests have lower numbers."""
 
@@ -243,7 +241,7 @@ def reachable(step_input: Input) -> tuple[int, ...]:
     return named if peer is None else (peer,)
 
 
-def rename(thing: T) -> T:
+def rename[T](thing: T) -> T:
     """The same with other values, in the same order."""
     if isinstance(thing, tuple):
         return tuple(rename(item) for item in thing)  # type: ignore[return-value]

@@ -92,7 +92,7 @@ def random_history(rng):
         if draw < 0.35:
             started.append((process, clocks[process]))
         elif draw < 0.6:
-            clocks[process] = tuple(map(max, clocks[process], rng.choice(clocks)))
+            clocks[process] = tuple(map(max, clocks[process], rng.choice(clocks), strict=True))
         elif started:
             process, start = started.pop(rng.randrange(len(started)))
             clocks[process] = tuple(n + (i == process) for i, n in enumerate(clocks[process]))

@@ -305,7 +305,13 @@ def test_the_model_and_the_store_agree_up_to_their_limits():
                 *[("put", rng.choice("abé"), value), ("delete", "a"), ("get", "b")] * 5,
                 *[("cas", "a", rng.choice([None, "new"]), compare, expected)] * 5,
                 ("range", "a", None, None, None, rng.choice([None, "b"])),
-                ("admit", "n2", f"d{rng.randrange(2)}", None, real.configuration.epoch - rng.randrange(2)),
+                (
+                    "admit",
+                    "n2",
+                    f"d{rng.randrange(2)}",
+                    None,
+                    real.configuration.epoch - rng.randrange(2),
+                ),
             ]
         )
         command = Command(session, step // 3 + rng.randrange(3), op, key, *arguments)
