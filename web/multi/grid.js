@@ -24,6 +24,8 @@ const [MIN_COLUMNS, MAX_COLUMNS, MAX_PHONE_COLUMNS] = [3, 24, 8];
 /** The least width of a slot's column, and the width of the two outer columns together, as in multi.css. */
 const [COLUMN_EM, OUTER_EM] = [5.6, 7.6];
 const WIDE_COLUMN_EM = 8.2;
+/** The longest name of a slot that fits above a narrow column. */
+const MAX_HEADING_CHARS = 7;
 
 /** Where each run's window began when it was last drawn. @type {WeakMap<MultiRun, number>} */
 const starts = new WeakMap();
@@ -65,7 +67,8 @@ export function slotGrid(app, acts) {
   const view = /** @type {SlotView} */ (timeline.multi);
   const { run, slot: selected } = view;
   const at = view.momentAt(app.cursor);
-  const count = columnCount(run.log.replicas.hasLongNames ? WIDE_COLUMN_EM : COLUMN_EM);
+  const hasLongHeadings = [run.log.slots[0] ?? 0, selected].some((slot) => slotName(slot).length > MAX_HEADING_CHARS);
+  const count = columnCount(run.log.replicas.hasLongNames || hasLongHeadings ? WIDE_COLUMN_EM : COLUMN_EM);
   const { columns, start } = columnsAt(run.log, timeline.members, at, { selected, count, start: starts.get(run) ?? 0 });
   // The first drawing has too few columns, so its window must not be kept.
   if (document.querySelector(".slot-grid") !== null) starts.set(run, start);

@@ -62,7 +62,10 @@ def test_real_end_of_an_epoch_is_no_change(free_slot_count: int) -> None:
     for key in "ab":
         cluster.request(1, "put", key, "1")
         cluster.settle()
-    assert played(cluster.events)["causes"] == ["full"]
+    shown = played(cluster.events)
+    assert shown["causes"] == ["full"]
+    ends = [moment["caption"] for moment in shown["moments"] if moment["kind"] == "epoch_started"]
+    assert ["same voters" in caption for caption in ends] == [True]
 
 
 def test_playback_passes_over_the_reads_of_a_change() -> None:
