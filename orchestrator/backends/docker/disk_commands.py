@@ -26,7 +26,6 @@ from node.state.inspection import Finding, Health, Survey, survey
 from node.state.recovery import Replacement
 from orchestrator.backends.disk_owner import volume_advice, volume_problem
 from orchestrator.backends.docker.engine import COUNT_LABEL, LABEL, doing, inspect, volumes_of
-from orchestrator.backends.docker.images import older_images
 from orchestrator.backends.docker.streams import with_timeout
 from orchestrator.backends.membership import Membership, ThrowawayMembership, Uninspected
 from orchestrator.backends.topology import STATES_FOLDER, Layout
@@ -107,8 +106,6 @@ def survey_with(api: docker.APIClient, layout: Layout, image: str) -> Survey | N
 def parse_survey(answer: Any, layout: Layout) -> Survey:
     """Parse a container's survey, and add advice to each permission error in it."""
     parsed = Survey.from_json(answer)
-    if "permission_denied" not in answer:
-        parsed = replace(parsed, permission_denied=older_images.permission_denied_in(parsed))
 
     def with_advice(finding: Finding) -> Finding:
         # Another owner would not make the disk of another cluster usable.
@@ -190,19 +187,19 @@ def answer_of(api: docker.APIClient, container: str) -> Any:
     refusal = last.removeprefix("error: ").rstrip(".") or f"{container} exited with code {code}"
     if code == EXIT_CONFIGURATION:
         raise NoSuchCommand(refusal)
-    raise CommandFailed(refusal, _printed_code(output) or older_images.failure_code_of(refusal))
+    raise CommandFailed(refusal, _printed_code(output))
 
 
 def _last_line(output: bytes) -> str:
     return output.decode("utf-8", errors="replace").strip().rpartition("\n")[2]
 
 
-def _printed_code(output: str) -> FailureCode | None:
-    """Return the code in a failed command's output, or ``None`` if it has no known code."""
+def _printed_code(output: str) -> FailureCode:
+    """Return the code in a failed command's output, or ``OTHER`` if it has no known code."""
     try:
         return FailureCode(json.loads(output)["error"])
     except ValueError, KeyError, TypeError:
-        return None
+        return FailureCode.OTHER
 
 
 def run_disk_command(api: docker.APIClient, layout: Layout, image: str, argv: Sequence[str]) -> Any:

@@ -96,43 +96,22 @@ def test_advice_for_too_few_disks_does_not_depend_on_the_message(
         provision.make_disks_ready(engine_with(code, output, "error: reworded"), LAYOUT, Mock())
 
 
-def test_printed_code_overrides_the_message(node, tmp_path):
+@pytest.mark.parametrize("has_output", [True, False])
+def test_failure_code_does_not_come_from_the_message(node, tmp_path, has_output):
     code, output, _ = node("format-all", "--identity-file", str(tmp_path / "missing" / "identity"))
+    output = output if has_output else ""
     with pytest.raises(CommandFailed) as caught:
         answer_of(engine_with(code, output, "error: Fix those disks"), "format")
     assert caught.value.code is FailureCode.OTHER
 
 
 @pytest.mark.parametrize(
-    ("message", "code"),
-    [
-        (
-            "Restore a disk in its latest state, or format all nodes of the cluster again",
-            "disks_lost",
-        ),
-        ("n2: its disk is full. Fix those disks and try again", "disks_inaccessible"),
-        ("/states/n1 is in use by another process", "other"),
-    ],
-)
-def test_failure_of_an_older_image_gets_its_code(message, code):
-    with pytest.raises(CommandFailed) as caught:
-        answer_of(engine_with(3, "", f"error: {message}\n"), "format")
-    assert caught.value.code == code
-
-
-@pytest.mark.parametrize("is_older_image", [False, True])
-@pytest.mark.parametrize(
     ("fault", "advised"), [(forbid_reads, [2]), (forbid_writes, [2]), (fill, []), (damage, [])]
 )
-def test_chown_is_advised_only_for_a_permission_error(
-    node, tmp_path, monkeypatch, fault, advised, is_older_image
-):
+def test_chown_is_advised_only_for_a_permission_error(node, tmp_path, monkeypatch, fault, advised):
     fault(tmp_path / "n2", monkeypatch)
     answer = json.loads(node("survey")[1])
-    if is_older_image:
-        del answer["permission_denied"]
-    else:
-        answer["findings"][1]["reason"] = "reworded"
+    answer["findings"][1]["reason"] = "reworded"
     survey = parse_survey(answer, LAYOUT)
     assert [finding.node_id for finding in survey.out] == [2]
     assert [finding.node_id for finding in survey.findings if "chown" in finding.reason] == advised
