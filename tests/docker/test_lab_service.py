@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import platform
 import re
 import subprocess
 import sys
@@ -13,10 +14,10 @@ from pathlib import Path
 
 import pytest
 from docker.errors import NotFound
-from packaging.requirements import Requirement
 
 from orchestrator.backends.docker.compose.compose_file import document_of
 from orchestrator.backends.docker.images import builder
+from orchestrator.backends.docker.images.lock_file import requirements_for
 from orchestrator.backends.docker.lab import lab_service
 from orchestrator.utils.paths import PROJECT
 from tests.support.docker_lab import COMMAND_LIMIT_S, Lab, compose_command, lab_that_is_up
@@ -71,18 +72,6 @@ class Service:
                 self.lab.api.remove_container(container["Id"], force=True)
 
 
-def pins_for_debians_python():
-    """Select the lock's packages for Python 3.11. pip would select those for its own Python."""
-    lock = (PROJECT / "requirements.txt").read_text(encoding="utf-8")
-    pins = map(Requirement, re.findall(r"^(\w.*) \\$", lock, re.MULTILINE))
-    python = {"python_version": "3.11", "python_full_version": "3.11.2"}
-    return [
-        f"{pin.name}{pin.specifier}"
-        for pin in pins
-        if pin.marker is None or pin.marker.evaluate(python)
-    ]
-
-
 def build_image(folder):
     """Build the service's image, with wheels from the host in case a build has no network."""
     for name in ("Dockerfile.lab", "requirements.txt", "pyproject.toml"):
@@ -90,8 +79,11 @@ def build_image(folder):
     (folder / "wheelhouse").mkdir()
     base = builder.base_image(print)
     if base != builder.OFFICIAL_IMAGE:
-        fetch = ["download", "--quiet", "--only-binary=:all:", "--python-version=3.11"]
-        fetch += ["--dest=wheelhouse", "--no-deps", *pins_for_debians_python()]
+        python = builder._python_version(base)
+        lock = (folder / "requirements.txt").read_text(encoding="utf-8")
+        (folder / "wanted.txt").write_text(requirements_for(lock, python, platform.machine()))
+        fetch = ["download", "--quiet", "--only-binary=:all:", "--no-deps"]
+        fetch += [f"--python-version={python}", "--dest=wheelhouse", "--requirement=wanted.txt"]
         subprocess.run([sys.executable, "-m", "pip", *fetch], cwd=folder, check=True, timeout=600)
     build = ["docker", "build", "--quiet", "--file=Dockerfile.lab", "--tag=paxos-lab/lab:latest"]
     subprocess.run([*build, f"--build-arg=BASE_IMAGE={base}", "."], cwd=folder, check=True)

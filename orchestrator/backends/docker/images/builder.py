@@ -29,6 +29,7 @@ from orchestrator.backends.docker.images.fallback_base import (
     find_obstacle,
     make_base_image,
 )
+from orchestrator.backends.docker.images.lock_file import requirements_for
 from orchestrator.backends.docker.images.progress import communicate
 from orchestrator.backends.docker.images.sources import (
     CHECKSUMS_FILE,
@@ -168,20 +169,24 @@ def fill_wheelhouse(root: Path, base: str, say: Say) -> None:
     users_wheels = _wheels(wheelhouse)
     say("fetching the wheels for the image")
     platforms = [f"--platform=manylinux_2_{minor}_{machine}" for minor in (17, 28, 34)]
-    with _pip() as pip:
+    with _pip() as pip, tempfile.TemporaryDirectory(prefix="paxos-lab-lock-") as folder:
+        wanted = Path(folder, lock.name)
+        entries = requirements_for(lock.read_text(encoding="utf-8"), python, machine)
+        wanted.write_text(entries, encoding="utf-8")
         run(
             [
                 *pip,
                 "download",
                 "--disable-pip-version-check",
                 "--require-hashes",
+                "--no-deps",
                 "--only-binary=:all:",
                 "--implementation=cp",
                 f"--python-version={python}",
                 f"--platform=manylinux2014_{machine}",
                 *platforms,
                 f"--dest={wheelhouse}",
-                f"--requirement={lock}",
+                f"--requirement={wanted}",
             ],
             limit_s=DOWNLOAD_LIMIT_S,
             say=say,

@@ -15,7 +15,7 @@ from docker.utils.build import PatternMatcher
 
 from orchestrator.backends.docker.images import builder
 from orchestrator.backends.docker.images import progress as progress_module
-from orchestrator.backends.docker.images.builder import ImageError
+from orchestrator.backends.docker.images.commands import ImageError
 from tests.support.fakes import Programs
 
 WARNING: Final = "echo 'WARNING: Error loading config file' >&2"
@@ -92,7 +92,9 @@ def test_slow_pull_or_build_reports_its_latest_line(programs, tree, monkeypatch,
 
 
 def test_a_missing_program_is_named(programs: Programs) -> None:
-    with pytest.raises(ImageError, match=r"mmdebstrap, which is not installed: set PAXOS"):
+    with pytest.raises(
+        ImageError, match=r"mmdebstrap, which is not installed\nTo fix it: set PAXOS"
+    ):
         builder.make_base_image(print)
     with pytest.raises(
         ImageError, match=r"'docker' is not installed.*: install it, or .*--world local"
@@ -124,13 +126,30 @@ def test_docker_warning_is_not_taken_for_the_architecture(
 
 def test_wheels_fit_the_python_of_the_base_image(programs, tree, monkeypatch):
     """They are fetched again only when that Python changes."""
-    versions = '*" old "*) echo 3.11;; *" new "*) echo 3.14;;'
+    versions = '*" old "*) echo 3.14;; *" new "*) echo 3.15;;'
     programs.add("docker", f'case "$*" in {versions} *) echo amd64;; esac')
     programs.add("python")
     monkeypatch.setattr(sys, "executable", "python")
     for base in ("old", "old", "new", "new"):
         builder.fill_wheelhouse(tree, base, print)
-    assert re.findall(r"--python-version=(\S+)", " ".join(programs.calls)) == ["3.11", "3.14"]
+    assert re.findall(r"--python-version=(\S+)", " ".join(programs.calls)) == ["3.14", "3.15"]
+
+
+@pytest.mark.parametrize(("python", "name"), [("3.14", "early"), ("3.15", "late")])
+def test_markers_are_evaluated_for_the_image(programs, tree, monkeypatch, python, name):
+    (tree / "node" / "requirements.txt").write_text(
+        "# A comment\n"
+        "early==1 ; python_full_version < '3.15' \\\n    --hash=a \\\n    --hash=b\n"
+        "late==1 ; python_full_version >= '3.15' \\\n    --hash=a \\\n    --hash=b\n"
+        "intel==2 ; platform_machine == 'x86_64' \\\n    --hash=c\n"
+        "plain==3 \\\n    --hash=d\n    # via early\n"
+    )
+    programs.add("docker", f'case "$*" in run*) echo {python};; *) echo arm64;; esac')
+    programs.add("python", f'all="$*"; /bin/cp "${{all#*--requirement=}}" {tree}/wanted')
+    monkeypatch.setattr(sys, "executable", "python")
+    builder.fill_wheelhouse(tree, "base", print)
+    wanted = [line.split() for line in (tree / "wanted").read_text().splitlines()]
+    assert wanted == [[f"{name}==1", "--hash=a", "--hash=b"], ["plain==3", "--hash=d"]]
 
 
 def test_a_python_without_pip_makes_one_for_the_wheels(
