@@ -149,7 +149,7 @@ pyodide: setup ## Download Pyodide for the web sandbox (needs npm)
 
 # If the locked versions are installed, this needs no network.
 install_zensical := PIP_USER=0 $(PY) -m pip install --quiet --disable-pip-version-check --retries 1 \
-	--only-binary :all: --require-hashes --requirement requirements-manual.txt
+	--only-binary :all: --require-hashes --requirement .ci/locks/manual.txt
 
 .PHONY: site
 site: setup ## Export the web UI and the manual (OUT=site RUNS=)
@@ -237,7 +237,7 @@ bench: setup ## Benchmark the nodes against etcd (WORLD= NODES= PROTOCOL=)
 
 .PHONY: bench-library
 bench-library: setup ## Benchmark paxos.multi.Node against PySyncObj
-	@[ -d .venv/pysyncobj ] || $(PY) -m pip install --quiet --target .venv/pysyncobj pysyncobj==0.3.17
+	@[ -d .venv/pysyncobj ] || $(PY) -m pip install --quiet --target .venv/pysyncobj --group bench-library
 	@PYTHONPATH=.venv/pysyncobj $(PY) -m tests.benchmarks.library
 	@PYTHONPATH=.venv/pysyncobj $(PY) -m tests.benchmarks.failover
 
@@ -248,9 +248,9 @@ bench-explorer: setup-dev ## Benchmark the model checker against TLC (needs Java
 # mutmut gets an environment of its own, so that no other target installs it.
 # The checks run in .venv, and the simulation of recovery imports pytest.
 mutmut := .venv/mutmut
-$(mutmut)/ready: tests/benchmarks/mutants/requirements.txt | setup-dev
+$(mutmut)/ready: pyproject.toml | setup-dev
 	@$(PY) -m venv --clear $(mutmut)
-	@$(mutmut)/bin/python -m pip install --quiet --disable-pip-version-check --no-deps -r $<
+	@$(mutmut)/bin/python -m pip install --quiet --disable-pip-version-check --no-deps --group mutants
 	@touch $@
 
 .PHONY: mutants
@@ -380,7 +380,7 @@ cli-docs: setup ## Regenerate docs/reference/cli.md from the help texts
 		&& printf '%s\n' "$$text" > docs/reference/cli.md
 
 .PHONY: lock
-lock: ## Regenerate the lock files (UPGRADE=1 for newer versions)
+lock: setup ## Regenerate the lock files (UPGRADE=1 for newer versions)
 	@UPGRADE='$(UPGRADE)' bash .ci/lock
 
 ##@ Set up (other targets do this when needed)

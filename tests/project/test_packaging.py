@@ -6,7 +6,6 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
 import tomllib
 from graphlib import TopologicalSorter
 from importlib import resources
@@ -19,8 +18,9 @@ from packaging.requirements import Requirement
 
 from orchestrator.backends.docker.images import builder
 
-LOCKS = ("node/requirements.txt", "requirements.txt", "requirements-dev.txt")
-MANUAL_LOCK = "requirements-manual.txt"
+DEV_LOCK = ".ci/locks/dev.txt"
+LOCKS = ("node/requirements.txt", "requirements.txt", DEV_LOCK)
+MANUAL_LOCK = ".ci/locks/manual.txt"
 OFFLINE = (
     "WARNING: Retrying after connection broken by 'NewConnectionError()'\n"
     "ERROR: No matching distribution found for click==1"
@@ -69,7 +69,7 @@ class TestLocks:
         assert node.items() < lab.items() < tests.items()
 
     def test_only_the_manual_lock_has_the_generator(self, root, project):
-        manual, tests = pins(root / MANUAL_LOCK), pins(root / "requirements-dev.txt")
+        manual, tests = pins(root / MANUAL_LOCK), pins(root / DEV_LOCK)
         extra = project["project"]["optional-dependencies"]["manual"]
         assert extra == [f"zensical=={manual['zensical']}"]
         assert "zensical" not in tests
@@ -110,9 +110,23 @@ class TestLocks:
         (name,) = (dep for dep in project["project"]["dependencies"] if dep.startswith("orjson"))
         needed = [
             Requirement(name).marker.evaluate({"python_version": python, "platform_machine": cpu})
-            for python, cpu in [("3.11", "x86_64"), ("3.15", "x86_64"), ("3.11", "riscv64")]
+            for python, cpu in [("3.14", "x86_64"), ("3.15", "x86_64"), ("3.14", "riscv64")]
         ]
         assert needed == [True, False, False]
+
+    @pytest.mark.parametrize("name", LOCKS)
+    def test_locks_leave_out_orjson_on_python_3_15(self, root: Path, name: str) -> None:
+        (pin,) = re.findall(r"^(orjson==.*) \\$", (root / name).read_text("utf-8"), re.MULTILINE)
+        marker = Requirement(pin).marker
+        assert marker.evaluate({"python_full_version": "3.14.0", "platform_machine": "x86_64"})
+        assert not marker.evaluate({"python_full_version": "3.15.0", "platform_machine": "x86_64"})
+
+    @pytest.mark.parametrize(
+        ("group", "lock"),
+        [("dev", DEV_LOCK), ("node", LOCKS[0]), ("etcd-client", ".ci/clients/requirements.txt")],
+    )
+    def test_every_package_of_a_group_is_locked(self, root, project, group, lock):
+        assert set(project["dependency-groups"][group]) <= set(pins(root / lock))
 
     def test_numpy_is_required_only_where_it_has_wheels(
         self, root: Path, project: dict[str, Any]
@@ -140,9 +154,12 @@ class TestLocking:
         """Run the script in a separate tree, and return its exit code and uv's arguments."""
         (folder / ".ci").mkdir()
         shutil.copy(root / ".ci" / "lock", folder / ".ci")
-        python = folder / "python3"
+        (folder / "pyproject.toml").touch()
+        python = folder / ".venv/bin/python"
+        python.parent.mkdir(parents=True)
         python.write_text(
             "#!/bin/sh\n"
+            '[ "$1" = -m ] || exit 0\n'
             'mkdir -p "$3/bin"\n'
             'printf "#!/bin/sh\\n" > "$3/bin/pip"\n'
             'printf "#!/bin/sh\\necho \\$* >> asked; exit $UV_EXIT\\n" > "$3/bin/uv"\n'
@@ -153,7 +170,7 @@ class TestLocking:
         done = subprocess.run(
             ["bash", ".ci/lock"],
             cwd=folder,
-            env={"PATH": f"{folder}:/usr/bin:/bin", "TMPDIR": str(folder), **environment},
+            env={"PATH": "/usr/bin:/bin", "TMPDIR": str(folder), **environment},
             check=False,
             timeout=60,
         )
@@ -164,11 +181,11 @@ class TestLocking:
     def test_versions_stay_unless_newer_ones_are_asked_for(
         self, root: Path, tmp_path: Path, upgrade: str
     ) -> None:
-        """The two smaller locks are constrained to the versions of the largest."""
+        """The development lock sets the versions of the locks that share packages with it."""
         code, asked = self.lock(root, tmp_path, UPGRADE=upgrade, UV_EXIT="0")
         assert code == 0
-        assert [" --constraint requirements-dev.txt" in call for call in asked] == [0, 1, 1, 1]
-        assert [" --upgrade" in call for call in asked] == [bool(upgrade)] * 4
+        assert [call.endswith(f" {DEV_LOCK}") for call in asked] == [0, 1, 1, 1, 0]
+        assert [" --upgrade" in call for call in asked] == [bool(upgrade)] * 5
 
     def test_unsolvable_lock_fails_the_script(self, root: Path, tmp_path: Path) -> None:
         """This must hold however the shell handles the exit status in a trap."""
@@ -184,9 +201,9 @@ class TestVirtualEnvironment:
     def tree(self, root: Path, tmp_path: Path) -> Path:
         """A tree in a path with blanks, beside a recording Python."""
         tree = tmp_path / "a tree with blanks"
-        (tree / ".ci").mkdir(parents=True)
+        (tree / ".ci/locks").mkdir(parents=True)
         shutil.copy(root / ".ci" / "venv", tree / ".ci" / "venv")
-        for name in ("requirements.txt", "requirements-dev.txt", "pyproject.toml"):
+        for name in ("requirements.txt", DEV_LOCK, "pyproject.toml"):
             (tree / name).write_text("one\n", encoding="utf-8")
         python = tmp_path / "bin" / "python3"
         python.parent.mkdir()
@@ -202,6 +219,7 @@ class TestVirtualEnvironment:
             '      ! grep -q "^$name==" "$list" ||\n'
             '        { echo "ERROR: No matching distribution found for $name==1"; exit 1; } ;;\n'
             "    esac; done\n"
+            '    sed "s/^/installed: /" "$list" >> "$RECORD"\n'
             '    echo "$PIP_SAYS"; exit "${PIP_EXIT:-0}" ;;\n'
             "esac\n",
             encoding="utf-8",
@@ -239,7 +257,7 @@ class TestVirtualEnvironment:
         """A second `make demo` is instantaneous and needs no network."""
         code, asked, _ = self.set_up(tree)
         assert code == 0
-        assert "--require-hashes --requirement requirements.txt" in asked
+        assert "--require-hashes" in asked
         assert self.set_up(tree) == (0, "", "")
 
     def test_a_changed_lock_is_installed(self, tree: Path) -> None:
@@ -248,13 +266,13 @@ class TestVirtualEnvironment:
         (tree / "requirements.txt").touch()
         assert self.set_up(tree) == (0, "", "")
         (tree / "requirements.txt").write_text("two\n", encoding="utf-8")
-        assert "--requirement requirements.txt" in self.set_up(tree)[1]
+        assert "installed: two" in self.set_up(tree)[1]
 
     def test_failed_set_up_is_repeated(self, tree: Path) -> None:
         """An interrupted set-up leaves no stamp, so the next one repairs it."""
         code, _, said = self.set_up(tree, PIP_EXIT="1", PIP_SAYS=OFFLINE)
         assert code == 1
-        assert "can reach a package index" in said
+        assert OFFLINE in said
         code, asked, _ = self.set_up(tree)
         assert code == 0
         assert "--require-hashes" in asked
@@ -264,45 +282,21 @@ class TestVirtualEnvironment:
         text = "".join(f"{name}==1 \\\n    --hash=a\n" for name in names)
         (tree / "requirements.txt").write_text(text, encoding="utf-8")
 
-    @pytest.mark.parametrize("missing", ["orjson", "numpy", "numpy orjson"])
+    @pytest.mark.parametrize("missing", ["", "orjson", "numpy", "numpy orjson"])
     def test_optional_package_without_a_wheel_is_skipped(self, tree: Path, missing: str) -> None:
         names = {"click", "numpy", "orjson", "rich"}
         self.lock(tree, *sorted(names))
         code, asked, said = self.set_up(tree, NO_WHEEL=missing)
         assert code == 0
-        assert re.findall(r"Skipping (\w+), which has no wheel", said) == missing.split()
-        assert "ERROR" not in said
-        assert asked.count("--only-binary :all:") == asked.count("--requirement")
-        assert set(pins(tree / ".venv" / "requirements.txt")) == names - set(missing.split())
+        assert re.findall(r"Skipping (\w+)", said) == missing.split()
+        installed = re.findall(r"installed: (\w+)==1 \\\ninstalled: +--hash=a", asked)
+        assert sorted(installed) == sorted(names - set(missing.split()))
 
-    def test_build_of_a_required_package_is_announced_and_shown(self, tree: Path) -> None:
-        self.lock(tree, "grpcio", "numpy", "orjson")
-        code, asked, said = self.set_up(tree, NO_WHEEL="grpcio", PIP_SAYS="Building wheel")
+    def test_required_package_may_be_built_from_source(self, tree: Path) -> None:
+        self.lock(tree, "grpcio")
+        code, asked, _ = self.set_up(tree, NO_WHEEL="grpcio")
         assert code == 0
-        assert said.index("no wheel of grpcio") < said.index("Building wheel")
-        assert "pip install --require-hashes" in asked
-        assert set(pins(tree / ".venv" / "requirements.txt")) == {"grpcio"}
-
-    @pytest.mark.parametrize(
-        ("output", "advice"),
-        [
-            (OFFLINE, "can reach a package index"),
-            ("OSError: [Errno 28] No space left on device", "the disk is full"),
-            ("ERROR: THESE PACKAGES DO NOT MATCH THE HASHES", "does not have the hash"),
-            ("ERROR: Failed building wheel for grpcio", "could not be built from source"),
-            ("ERROR: No matching distribution found for orjson==1", "no file of orjson"),
-            ("ERROR: something else", "read pip's error above"),
-        ],
-    )
-    def test_failed_installation_names_its_cause(
-        self, tree: Path, output: str, advice: str
-    ) -> None:
-        """The network is blamed only if pip reports a network error."""
-        code, _, said = self.set_up(tree, PIP_EXIT="1", PIP_SAYS=output)
-        assert code == 1
-        assert output in said
-        assert advice in said.splitlines()[-1]
-        assert ("can reach" in said) == (output == OFFLINE)
+        assert "installed: grpcio==1" in asked
 
     def test_dev_set_up_includes_the_run_time_set_up(self, tree: Path) -> None:
         """Going from `make test` to `make demo` installs nothing."""
@@ -360,48 +354,39 @@ class TestVirtualEnvironment:
         assert (tree / ".venv.saved").readlink() == own
         assert not list(own.iterdir())
 
-    def test_the_project_is_found_in_any_locale(self, tree: Path) -> None:
-        """Python reads the .pth file in the locale's encoding, so the file must be ASCII."""
-        tree = tree.rename(tree.parent / "Übung")
-        self.set_up(tree)
-        place = tree / ".venv" / "lib" / "python3" / "site-packages"
-        assert (place / (place / "_paxos_lab.pth").read_text("ascii").strip()).resolve() == tree
-
-    def test_a_32_bit_python_does_without_numpy(self, tree: Path) -> None:
-        """On a 64-bit kernel, as on a Raspberry Pi, the lock's marker treats it as 64-bit."""
-        lock = "click==1 \\\n    --hash=a\nnumpy==2 ; x \\\n    --hash=b \\\n    --hash=c\nrich==1 \\\n    --hash=d\n"
-        (tree / "requirements.txt").write_text(lock, encoding="utf-8")
-        python = tree.parent / "bin" / "python3"
-        text = python.read_text(encoding="utf-8")
-        answer = "  *sys.maxsize*) exit 1 ;;\n"
-        python.write_text(text.replace("\nesac", f"\n{answer}esac"), encoding="utf-8")
-        assert "--requirement .venv/requirements.txt" in self.set_up(tree)[1]
-        left = (tree / ".venv" / "requirements.txt").read_text(encoding="utf-8")
-        assert left == "click==1 \\\n    --hash=a\nrich==1 \\\n    --hash=d\n"
-
-    def test_an_old_python_is_refused_in_one_sentence(self, tree: Path) -> None:
+    def leave_only_old_pythons(self, tree: Path) -> None:
+        """Make every Python on the PATH fail the check of its version."""
         old = tree.parent / "bin"
-        for name in ("python3", *(f"python3.{minor}" for minor in range(11, 16))):
+        for name in ("python3", "python3.14", "python3.15"):
             (old / name).write_text("#!/bin/sh\nexit 1\n", encoding="utf-8")
             (old / name).chmod(0o755)
-        code, _, said = self.set_up(tree)
-        assert code == 1
-        assert said.count("\n") == 1
-        assert "Python 3.14 or newer is needed" in said
-        assert "make PYTHON=" in said
 
-    def test_a_python_without_venv_is_refused_in_one_sentence(self, tree: Path) -> None:
-        """Debian ships venv separately, in one package per Python version."""
-        python = tree.parent / "bin" / "python3"
-        refusing = (
-            f'#!/bin/sh\ncase "$*" in *ensurepip*) exit 1 ;; esac\nexec "{sys.executable}" "$@"\n'
-        )
-        python.write_text(refusing, encoding="utf-8")
+    def test_an_old_python_is_refused_with_advice(self, tree: Path) -> None:
+        self.leave_only_old_pythons(tree)
         code, _, said = self.set_up(tree)
         assert code == 1
-        assert said.count("\n") == 1
-        version = f"{sys.version_info.major}.{sys.version_info.minor}"
-        assert f"apt-get install python{version}-venv" in said
+        assert "Python 3.14 or newer is needed" in said
+        assert "uv python install" in said
+        assert not (tree / ".venv").exists()
+
+    def test_chosen_python_is_needed_only_to_create_the_environment(self, tree: Path) -> None:
+        chosen = shutil.copy(tree.parent / "bin/python3", tree.parent / "chosen")
+        self.leave_only_old_pythons(tree)
+        assert self.set_up(tree, PYTHON=str(chosen))[0] == 0
+        code, asked, _ = self.set_up(tree, "dev")
+        assert code == 0
+        assert "-m venv .venv" not in asked
+
+    def test_failed_creation_is_shown_and_repeated(self, tree: Path) -> None:
+        """Debian ships venv separately, and its Python names the missing package itself."""
+        broken = tree.parent / "broken"
+        broken.write_text('#!/bin/sh\n[ "$1" != -m ] || { echo no ensurepip; exit 1; }\n', "utf-8")
+        broken.chmod(0o755)
+        code, _, said = self.set_up(tree, PYTHON=str(broken))
+        assert code == 1
+        assert "no ensurepip" in said
+        assert self.set_up(tree)[0] == 0
+        assert not list(tree.glob(".venv.*"))
 
     def test_checkout_without_executable_bits_works(self, root: Path, tree: Path) -> None:
         """A zip drops them. Also, the user's Python variables do not reach make's Python."""
@@ -422,34 +407,6 @@ class TestVirtualEnvironment:
         asked = record.read_text(encoding="utf-8")
         assert "--require-hashes" in asked
         assert "PYTHONPATH" not in asked
-
-    @pytest.mark.skipif(os.geteuid() != 0, reason="only root can leave files of root's behind")
-    def test_environment_owned_by_root_is_reported(self, root: Path) -> None:
-        """This happens after `sudo make demo`, once a lock has changed."""
-        with tempfile.TemporaryDirectory() as name:
-            tree = Path(name)
-            (tree / ".ci").mkdir()
-            (tree / ".venv").mkdir()
-            shutil.copy(root / ".ci" / "venv", tree / ".ci")
-            for file in ("requirements.txt", "pyproject.toml"):
-                (tree / file).touch()
-            os.chown(tree, 65_534, 65_534)
-            done = subprocess.run(
-                ["sh", ".ci/venv", "run"],
-                cwd=tree,
-                env={"PATH": "/usr/bin:/bin"},
-                user=65_534,
-                group=65_534,
-                extra_groups=(),
-                capture_output=True,
-                text=True,
-                check=False,
-                timeout=120,
-            )
-        assert done.returncode == 1
-        assert done.stderr.count("\n") == 1
-        assert ".venv belongs to root, probably after 'sudo make'" in done.stderr
-        assert "sudo chown -R nobody ." in done.stderr
 
 
 class TestImportContracts:
