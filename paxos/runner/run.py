@@ -13,7 +13,7 @@ from paxos.runner.logged_failures import logged_failure
 from paxos.runner.multi.leader import await_logged_election
 from paxos.runner.new_waits import commands_before_new_waits
 from paxos.runner.operations import Operation, Operations
-from paxos.runner.script import AnyStep, AtEvent, TimedCommand, script_of
+from paxos.runner.script import AtEvent, TimedCommand, script_of
 from paxos.runner.step_executor import StepExecutor
 from paxos.scenario import Scenario, Step
 
@@ -62,7 +62,7 @@ class Player:
             **{name: text for name, text in extra_fields.items() if text is not None},
         )
 
-    def run_when_due(
+    def run_when_due[AnyStep](
         self, script: Iterable[TimedCommand[AnyStep]], run_command: Callable[[int, AnyStep], bool]
     ) -> None:
         """Run a script. ``run_command`` takes a command and its number, and returns whether it ran."""
