@@ -22,6 +22,7 @@ from itertools import permutations
 from typing import Final
 
 from paxos.multi_protocol.context import Settings
+from paxos.multi_protocol.limits import EPOCH_SLOT_COUNT
 from paxos.multi_protocol.replica import Replica
 from paxos.multi_protocol.store import session_owner
 from paxos.protocol import NodeId, majority, node_name
@@ -265,6 +266,9 @@ class LivenessCheck:
             number = self._rng.among(self._world.members)
             # The first request brings the node up to date, and the second uses the new epoch.
             self._require_answer(number)
+            if run.plan.limits.epoch_slot_count < EPOCH_SLOT_COUNT:
+                # A repeat of that request may yet fill a short epoch, which would void the change.
+                self._run_until(lambda: False, _CHANGE_S)
             voters.send(number, voters.everyone, run.note)
             self._run_until(lambda: False, _CHANGE_S)
             self._require_answer(number)

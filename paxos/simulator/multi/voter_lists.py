@@ -4,6 +4,7 @@ from collections.abc import Callable, Collection
 
 from paxos.events import node_key
 from paxos.multi_protocol.commands import Command
+from paxos.multi_protocol.learner import Learner
 from paxos.protocol import NodeId, majority, node_name
 from paxos.simulator.multi.world import MultiWorld
 
@@ -27,12 +28,21 @@ class VoterLists:
         """Return the lists that are in use or may yet be."""
         for number, node in self._world.processes.items():
             if node.replica is not None:
-                learner = node.replica.learner
-                has_chosen = learner.applied > self._world.limits.start_of(learner.epoch)
-                if has_chosen and learner.epoch > self._epoch:
-                    self._epoch = learner.epoch
+                epoch = self._epoch_chosen_by_known_voters(node.replica.learner)
+                if epoch > self._epoch:
+                    self._epoch = epoch
                     self._voters = self.known_at(number)
         return {self._voters, *(voters for epoch, voters in self._sent if epoch >= self._epoch)}
+
+    def _epoch_chosen_by_known_voters(self, learner: Learner) -> int:
+        """Return an epoch in which the voters in a node's store have chosen a slot, or else 0."""
+        start = self._world.limits.start_of(learner.epoch)
+        if learner.applied > start:
+            return learner.epoch
+        previous = learner.epoch - 1
+        was_full = start - 1 in learner.log
+        may_have_changed = any(epoch == previous for epoch, _ in self._sent)
+        return previous if was_full and not may_have_changed else 0
 
     def have_majorities(self, nodes: Collection[str], *other_lists: frozenset[str]) -> bool:
         """Return whether some nodes include a majority of each possible list, and of ``more``."""

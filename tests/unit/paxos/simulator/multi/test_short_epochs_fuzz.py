@@ -56,6 +56,11 @@ def test_no_seed_fails_and_epochs_end_in_every_way_sometimes():
     assert tally.unseen == ()
 
 
+def test_spares_are_added_at_the_end_although_each_request_fills_an_epoch():
+    """In this seed a single voter proposes each request twice, and an epoch has two slots."""
+    assert run_seed(790, has_short_epochs=True).rule is None
+
+
 @pytest.mark.parametrize(("write_count", "full_count"), [(2, 0), (3, 1), (7, 2)])
 def test_only_full_epochs_are_counted_in_a_run_without_faults(write_count, full_count):
     counts = run_plan(writes(write_count, epoch_slot_count=4)).counts
