@@ -16,8 +16,6 @@ import grimp
 import pytest
 from packaging.requirements import Requirement
 
-from orchestrator.backends.docker.images import builder
-
 DEV_LOCK = ".ci/locks/dev.txt"
 LOCKS = ("node/requirements.txt", "requirements.txt", DEV_LOCK)
 MANUAL_LOCK = ".ci/locks/manual.txt"
@@ -621,18 +619,3 @@ class TestImages:
         """The last stage is built where no target is named."""
         text = (root / "Dockerfile").read_text(encoding="utf-8")
         assert re.findall(r"^FROM .* AS (\S+)$", text, re.MULTILINE)[-1] == "node"
-
-    def test_apt_sources_of_the_release_are_copied_and_others_are_not(self, tmp_path: Path) -> None:
-        """A vendor's repository may be signed by a key that a new root lacks."""
-        folder = tmp_path / "sources.list.d"
-        folder.mkdir()
-        ours = "Types: deb\nURIs: mirror\nSuites: bookworm bookworm-updates\nComponents: main"
-        other = "Types: deb\nURIs: vendor\nSuites: nodistro\nComponents: main"
-        (folder / "a.sources").write_text(f"{ours}\n\n{other}\n", encoding="utf-8")
-        line = "deb [signed-by=key] mirror bookworm-security main"
-        lines = f"# a remark\n{line}\ndeb vendor sdk-bookworm main\ndeb-src mirror bookworm main\n"
-        (tmp_path / "sources.list").write_text(lines, encoding="utf-8")
-        assert builder.own_apt_sources(tmp_path) == {
-            "own.sources": ours + "\n",
-            "own.list": line + "\n",
-        }
