@@ -42,6 +42,15 @@ def write_backup(path: str | PathLike[str], backup: Backup) -> None:
         ) from None
 
 
+def file_version(path: Path) -> tuple[int, int] | None:
+    """Return a value that changes when a file is replaced, or ``None`` if there is no file."""
+    try:
+        status = path.stat()
+    except OSError:
+        return None
+    return status.st_ino, status.st_mtime_ns
+
+
 def _check_target(target: Path, backup: Backup) -> None:
     if any(target.parent.glob("segment-*.jsonl")):
         raise OSError(f"{target} is in a node's directory: write the backup to another folder")
@@ -72,12 +81,15 @@ def _why_keep(target: Path, new: Backup) -> str:
     if new.source.origin and old.digest == new.source.origin:
         return ""
     if old.cluster == new.cluster:
-        owner = f"a cluster that is also named {old.cluster!r}, but has other directories"
+        owner = (
+            f"a cluster named {old.cluster!r} with other directories: another cluster, or this one "
+            "before all its disks were replaced"
+        )
     else:
         owner = f"the cluster {old.cluster!r}, not of {new.cluster!r}"
     return (
-        f"is a backup of {owner}. If that cluster is lost, this may be the last copy of its data: "
-        "restore it as docs/how-to/back-up-a-service.md describes"
+        f"is a backup of {owner}. If that cluster is lost and has not been restored, this may be "
+        "the last copy of its data: restore it as docs/how-to/back-up-a-service.md describes"
     )
 
 

@@ -33,7 +33,7 @@ from paxos.multi.arguments import (
     format_record_of_added_node,
 )
 from paxos.multi.backup_file import Backup
-from paxos.multi.backup_writer import write_backup
+from paxos.multi.backup_writer import file_version, write_backup
 from paxos.multi.backups import OriginCheck, open_restored
 from paxos.multi.change import Change, current_members, probe_command
 from paxos.multi.copy_detection.start_check import STARTS_PART, StartCheck, new_token
@@ -367,22 +367,21 @@ class Node:
             OSError: the file could not be written, or it exists and is neither an earlier backup of
                 this cluster nor the one that this cluster was restored from. The node runs on.
         """
+        check_time("timeout_ms", timeout_ms)
+        self._check_running()
         target = Path(path)
-        # Once this command is applied here, so is every write that was acknowledged earlier.
-        reply = await self._request(probe_command(self._owner.node_id), timeout_ms)
-        if reply.status not in {"ok", "mismatch"}:
-            return replace(reply, status="failed")
-        # Without the lock, an older state could replace the file of a later call.
-        async with self._backup_lock:
-            if self._has_stopped.is_set() and not self._failure:
-                return Reply(reply.request, "failed", reason=_CLOSED)
-            self._check_running()
-            self._has_input.set()  # If the machine's snapshot fails, the next tick stops the node.
-            directory_ids = self._start_check.witness.known_directories().values()
-            backup = Backup.of_learner(self._owner.cluster, self._replica.learner, directory_ids)
-            with closing(Worker("paxos-backup")) as writer:
-                await wait_shielded(writer.run(write_backup, target, backup))
-        return Reply(reply.request, "ok")
+        deadline_ms = self._now_ms() + timeout_ms
+        retry_count = len(self.members)
+        with closing(Worker("paxos-backup")) as writer:
+            while True:
+                version = await writer.run(file_version, target)
+                try:
+                    return await self._back_up(target, writer, deadline_ms)
+                except FileExistsError:
+                    # Each member's timer may have saved a later state to this file meanwhile.
+                    if not retry_count or version == await writer.run(file_version, target):
+                        raise
+                    retry_count -= 1
 
     async def serve_forever(self) -> None:
         """Wait until the node stops, and raise the error if it has failed."""
@@ -395,6 +394,25 @@ class Node:
         self._check_running()
         self._has_input.set()
         return await self._reply(self._replica.request(self._now_ms(), command, timeout_ms))
+
+    async def _back_up(self, target: Path, writer: Worker, deadline_ms: float) -> Reply:
+        if self._has_stopped.is_set() and not self._failure:
+            return Reply(0, "failed", reason=_CLOSED)
+        # Once this command is applied here, so is every write that was acknowledged earlier.
+        probe = probe_command(self._owner.node_id)
+        reply = await self._request(probe, max(0, deadline_ms - self._now_ms()))
+        if reply.status not in {"ok", "mismatch"}:
+            return replace(reply, status="failed")
+        # Without the lock, an older state could replace the file of a later call.
+        async with self._backup_lock:
+            if self._has_stopped.is_set() and not self._failure:
+                return Reply(reply.request, "failed", reason=_CLOSED)
+            self._check_running()
+            self._has_input.set()  # If the machine's snapshot fails, the next tick stops the node.
+            directory_ids = self._start_check.witness.known_directories().values()
+            backup = Backup.of_learner(self._owner.cluster, self._replica.learner, directory_ids)
+            await wait_shielded(writer.run(write_backup, target, backup))
+        return Reply(reply.request, "ok")
 
     async def _change(self, node: int, address: str | None, timeout_ms: float) -> Reply:
         async def request(command: Command, remaining_ms: float) -> Reply:

@@ -112,6 +112,46 @@ def test_directory_that_is_behind_keeps_a_later_backup(service):
     asyncio.run(run())
 
 
+def test_backup_that_another_member_has_overtaken_succeeds(service, monkeypatch):
+    async def run():
+        async with service.running("old", [1, 2, 3], create=True) as (first, second, _):
+            loop = asyncio.get_running_loop()
+
+            async def overtake():
+                await service.write(second, "pear")
+                await back_up(second, service.file)
+                await service.write(second, "plum")
+
+            def write_late(path, backup):
+                monkeypatch.setattr("paxos.multi.node.write_backup", backup_writer.write_backup)
+                asyncio.run_coroutine_threadsafe(overtake(), loop).result()
+                backup_writer.write_backup(path, backup)
+
+            await service.write(first, "apple")
+            monkeypatch.setattr("paxos.multi.node.write_backup", write_late)
+            await back_up(first, service.file)
+        assert await service.words_in(service.file) == ["apple", "pear", "plum"]
+
+    asyncio.run(run())
+
+
+def test_cluster_that_was_put_back_by_one_write_keeps_a_later_backup(service):
+    async def run():
+        await service.make_backup("apple")
+        shutil.copytree(service.folder / "old", service.folder / "copy")
+        async with service.node("old") as node:
+            await service.write(node, "pear")
+            await back_up(node, service.file)
+        shutil.rmtree(service.folder / "old")
+        (service.folder / "copy").rename(service.folder / "old")
+        async with service.node("old") as node:
+            with pytest.raises(FileExistsError):
+                await node.backup(service.file, timeout_ms=TIMEOUT_MS)
+        assert await service.words_in(service.file) == ["apple", "pear"]
+
+    asyncio.run(run())
+
+
 @pytest.mark.parametrize("change", [(b"backup 1", b"backup 2"), (b"data", b"date")], ids=str)
 def test_backup_that_cannot_be_verified_is_kept(service, change):
     path = asyncio.run(service.make_backup("apple"))
