@@ -37,6 +37,10 @@ from paxos.storage.version_tags import REJOIN_SESSION
 JOIN_PREFIX: Final = "join-"
 """The start of the name of a disk that may only take up an invitation."""
 
+_IF_MAJORITY_IS_LOST: Final = (
+    "If too many disks are lost for good, restore the data to a new cluster, as "
+    "docs/how-to/back-up-a-service.md describes"
+)
 _TIME_IN_NAME: Final = re.compile(r"([0-9a-f]{16})-")
 _CLOCK_TOLERANCE_MS: Final = 60_000
 _COPY_COUNT: Final = 3
@@ -178,7 +182,7 @@ class Rejoin:
             return (
                 f"{self._node} does not vote, because its disk is new, and waits until a majority of "
                 "the voters admits it. If its old disk still exists, stop the node, and start it on "
-                "that disk"
+                f"that disk. {_IF_MAJORITY_IS_LOST}"
             )
         if len(membership.voters) <= membership.quorum:
             problem = "a cluster of fewer than 3 nodes has no majority left that could admit it"
@@ -186,6 +190,7 @@ class Rejoin:
             problem = f"waits until {membership.quorum} other nodes with voting disks admit it"
         return (
             f"{self._node} does not vote, because its disk is new, and {problem}. If its old disk "
-            "still exists, stop the node, and start it on that disk. Only if no node of this "
-            "cluster has ever voted, start each once on a new directory with create=True"
+            "still exists, stop the node, and start it on that disk. "
+            f"{_IF_MAJORITY_IS_LOST}. Only if no node of this cluster has ever voted, start each "
+            "once on a new directory with create=True"
         )
