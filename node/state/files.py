@@ -281,10 +281,10 @@ class RealFiles:
         try:
             self.directory.pin()
             # Lock the directory, because a user may delete a lock file that looks stale.
-            # Lock the file too, because release 0.1.0 checks only that.
             self._hold(self.directory.open(".", os.O_RDONLY))
-            self._hold(self.directory.open(LOCK, os.O_RDWR | os.O_CREAT))
-        except (OSError, StorageError):
+            # Opening a file for writing shows at once whether the directory is usable.
+            os.close(self.directory.open(LOCK, os.O_RDWR | os.O_CREAT))
+        except OSError, StorageError:
             self.close()
             raise
 

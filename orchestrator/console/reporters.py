@@ -48,9 +48,6 @@ class Series(Protocol):
     results: list[Result]
     state_places: list[str]
 
-    def say(self, text: str, style: str = "") -> None:
-        """Pass a sentence to the reporter. A user's subclass may override this."""
-
 
 def reporter_class(series: Series) -> "type[Reporter]":
     """Choose the style of output."""
@@ -74,15 +71,11 @@ class Reporter:
         self._has_input = True
         self._unavailable: Sequence[str] = ()
 
-    def fits(self, series: Series) -> bool:
-        """Return whether this is the reporter for a series with its current options."""
-        return series is self._series and type(self) is reporter_class(series)
-
     @property
     def _console(self) -> Console:
         return self._series.console
 
-    def say(self, text: str, style: str) -> None:
+    def say(self, text: str, style: str = "") -> None:
         """Print a sentence that does not affect the verdict."""
 
     def warn(self, text: str) -> None:
@@ -113,14 +106,12 @@ class Reporter:
         """Report that containers are being started for one run."""
         kind = "new disks" if protocol == MULTI.name else "unsafe settings"
         kind = self._series.classes.name if self._series.classes else kind
-        self._series.say(
-            f"Starting {node_count} temporary containers with {kind}, for this run only."
-        )
+        self.say(f"Starting {node_count} temporary containers with {kind}, for this run only.")
 
     def on_cluster_ready(self, repairs: Sequence[str], unavailable: Sequence[str]) -> None:
         """Report the repairs before a run, and any change in the nodes that cannot take part."""
         for repair in repairs:
-            self._series.say(f"Before the run: {repair}.")
+            self.say(f"Before the run: {repair}.")
         if unavailable and unavailable != self._unavailable:
             self._unavailable = unavailable
             for sentence in unavailable:
@@ -140,7 +131,7 @@ class Reporter:
             if event["event"] == "step_started":
                 self.show_progress(narrate(event))
             elif event.get("mechanism") == OUTSIDE:
-                self._series.say(narrate(event), "yellow")
+                self.say(narrate(event), "yellow")
 
     def on_simulated(self, record: RunRecord) -> None:
         """Report the new events of a simulated run that is over or at a stop."""
@@ -163,9 +154,7 @@ class Reporter:
     def on_interrupt(self, record: RunRecord, result: Result) -> None:
         """Print a run that Ctrl-C has ended."""
         self._show_so_far(record, result)
-        self._series.say(
-            f"Interrupted. The run so far is saved in {LabPaths.shown(result.folder)}."
-        )
+        self.say(f"Interrupted. The run so far is saved in {LabPaths.shown(result.folder)}.")
 
     def on_run_end(self, scenario: Scenario, record: RunRecord, result: Result) -> None:
         """Print a finished run."""
@@ -200,7 +189,7 @@ class VerdictReporter(Reporter):
 class _SummaryReporter(VerdictReporter):
     """The base of the styles that print remarks, and end with the paths and a next command."""
 
-    def say(self, text: str, style: str) -> None:
+    def say(self, text: str, style: str = "") -> None:
         paragraph(self._console, text, style)
 
     def on_series_end(self, again: str | None) -> None:
@@ -224,7 +213,7 @@ class _SummaryReporter(VerdictReporter):
     def _show_opening(self, scenario: Scenario, world: str, node_count: int, *, asks: bool) -> None:
         report.show_opening(self._console, scenario, world, node_count, asks=asks)
         if self._series.classes is not None:
-            self._series.say(self._series.classes.sentence)
+            self.say(self._series.classes.sentence)
 
     def _show_closing(self, scenario: Scenario, result: Result, *, is_verbose: bool) -> None:
         series = self._series
@@ -326,7 +315,7 @@ class EventReporter(_SummaryReporter):
         self._narrator.flush()
 
     def on_processes_starting(self, node_count: int) -> None:
-        self._series.say(f"Starting {node_count} processes.", "dim")
+        self.say(f"Starting {node_count} processes.", "dim")
 
     def on_run_start(self, scenario: Scenario, world: str, node_count: int, total: int) -> None:
         self._printed_ids.clear()

@@ -15,7 +15,7 @@ from orchestrator.backends.base import Cluster, Sink, Unsafe
 from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console.console import make_console
-from orchestrator.console.reporters import BRIEF, SCREEN, Reporter, reporter_class
+from orchestrator.console.reporters import BRIEF, SCREEN, reporter_class
 from orchestrator.console.stops import Stop
 from orchestrator.harness.cluster_cache import ClusterCache, is_temporary
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
@@ -78,14 +78,7 @@ class Session:
         self._is_interrupted = False
         self._not_run: list[str] = []
         self._clusters = ClusterCache()
-        self._last_reporter = reporter_class(self)(self)
-
-    @property
-    def _reporter(self) -> Reporter:
-        """The reporter for the current options, which a program may change between runs."""
-        if not self._last_reporter.fits(self):
-            self._last_reporter = reporter_class(self)(self)
-        return self._last_reporter
+        self._reporter = reporter_class(self)(self)
 
     def say(self, text: str, style: str = "") -> None:
         """Print a sentence, unless the output is JSON or only the verdict was requested."""

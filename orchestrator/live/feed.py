@@ -19,7 +19,7 @@ from typing import Final
 BATCH_BYTES: Final = 262_144
 """The maximum size of one read, unless a single line is longer."""
 
-_FLAGS: Final = os.O_RDWR | os.O_APPEND | os.O_CLOEXEC
+_FLAGS: Final = os.O_RDWR | os.O_APPEND | os.O_CLOEXEC | os.O_CREAT | os.O_EXCL
 
 
 class Bell:
@@ -42,7 +42,6 @@ class Bell:
 
     async def wait(self, limit_s: float) -> bool:
         """Wait until the bell rings; return ``False`` on timeout."""
-        # Not ``wait_for``: before Python 3.12, it ignores a cancellation that races with a ring.
         try:
             async with asyncio.timeout(limit_s):
                 await self._event.wait()
@@ -93,8 +92,7 @@ class Feed:
     def __init__(self, path: Path, bells: Bells) -> None:
         self._bells = bells
         self._lock = threading.Lock()
-        self._path = path
-        self._file: int | None = os.open(path, _FLAGS | os.O_CREAT | os.O_EXCL, 0o644)
+        self._file: int | None = os.open(path, _FLAGS, 0o644)
         # The file offset of the end of each line.
         self._line_end_offsets = array("Q")
         self.epoch = secrets.token_urlsafe(6)
@@ -142,22 +140,6 @@ class Feed:
             last = bisect_right(self._line_end_offsets, start + limit_bytes, after, self.count)
             last = max(last, after + 1)
             return os.pread(self._file, self._line_end_offsets[last - 1] - start, start), last
-
-    def rename_folder(self, folder: Path) -> None:
-        """Rename the directory that contains the file. Readers and writers wait meanwhile.
-
-        Raises:
-            OSError: the rename failed, and the directory has its old name.
-        """
-        with self._lock:
-            assert self._file is not None, "cannot rename the directory of a closed feed"
-            # Under WSL, a Windows drive cannot rename a directory that contains an open file.
-            file, self._file = self._file, None
-            os.close(file)
-            try:
-                self._path = self._path.parent.rename(folder) / self._path.name
-            finally:
-                self._file = os.open(self._path, _FLAGS)
 
     def close(self) -> None:
         """Close the file. Later appends and reads do nothing."""

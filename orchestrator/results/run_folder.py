@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.results.staging import made, part_of, rename_held
+from orchestrator.results.staging import made, part_of
 from orchestrator.utils.json_io import compact
 from orchestrator.utils.locks import writing
 from orchestrator.utils.paths import LabPaths
@@ -26,11 +26,10 @@ def new_folder(paths: LabPaths, run: str, *, collects_garbage: bool = False) -> 
     """Yield a staging directory, then rename it to the run's name and update ``latest``."""
     staging = part_of(paths.logs, run)
     try:
-        with writing(paths, paths.logs), contextlib.ExitStack() as locks:
-            locks.enter_context(made(staging))
+        with writing(paths, paths.logs), made(staging):
             with contextlib.nullcontext() if collects_garbage else _gc_disabled():
                 yield staging
-            rename_held(lambda: staging.rename(paths.logs / run), locks)
+            staging.rename(paths.logs / run)
     except BaseException:
         shutil.rmtree(staging, ignore_errors=True)
         raise

@@ -11,7 +11,7 @@ import fcntl
 import os
 import re
 import shutil
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
@@ -67,19 +67,6 @@ def held(folder: Path) -> Iterator[None]:
         os.close(handle)
 
 
-def rename_held(rename: Callable[[], object], locks: contextlib.ExitStack) -> None:
-    """Rename a locked directory.
-
-    The lock keeps the directory open, and WSL cannot rename an open directory on a Windows
-    drive. In that case the lock is released first.
-    """
-    try:
-        rename()
-    except PermissionError:
-        locks.close()
-        rename()
-
-
 def clear_leftovers(logs: Path) -> None:
     """Remove a killed orchestrator's partial directories, and restore a live run's events.
 
@@ -107,7 +94,7 @@ def _clear(path: Path) -> None:
         run = path.with_name(match[1])
         if match[2] == _FEED and not run.exists():
             # These events are the only record of that run.
-            rename_held(lambda: path.rename(run), locks)
+            path.rename(run)
         else:
             shutil.rmtree(path)
 
@@ -117,6 +104,6 @@ def _is_running(process: int) -> bool:
         os.kill(process, 0)
     except ProcessLookupError:
         return False
-    except (PermissionError, OverflowError):
+    except PermissionError, OverflowError:
         return True
     return True

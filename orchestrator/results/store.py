@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.results.run_files import added_entries, is_copy
-from orchestrator.results.staging import part_of, rename_held
+from orchestrator.results.staging import part_of
 from orchestrator.results.store_trials import SCENARIO, is_store_trial, store_trial_verdict
 from orchestrator.utils.json_io import object_in
 from orchestrator.utils.locks import lock
@@ -135,7 +135,7 @@ def remove_run(logs: Path, run: str) -> bool:
             locks.callback(os.close, handle)
             # The writer of a run holds this lock.
             lock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except (FileNotFoundError, BlockingIOError):
+        except FileNotFoundError, BlockingIOError:
             return False
         has_ended = is_store_trial(folder) and store_trial_verdict(folder)
         if not has_ended and not (folder / "verdict.json").is_file():
@@ -144,7 +144,7 @@ def remove_run(logs: Path, run: str) -> bool:
             _remove_except(folder, added)
             return True
         staging = part_of(logs, run)
-        rename_held(lambda: folder.rename(staging), locks)
+        folder.rename(staging)
         shutil.rmtree(staging)
     return True
 

@@ -42,11 +42,6 @@ def empty(members: Iterable[str] = ()) -> State:
     }
 
 
-def all_nodes_up(members: Iterable[str]) -> State:
-    """Return an initial state in which every member is up."""
-    return empty() | cluster.all_nodes_up(members)
-
-
 def quorum(state: State) -> int:
     """Return the number of acceptors that form a quorum in phase 2."""
     return phase_sizes(state)[1]

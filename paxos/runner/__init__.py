@@ -7,6 +7,5 @@
 - ``operations``: client requests and their replies.
 - ``backend``: the interface that each backend implements.
 
-Step failures and the evidence of faults are written to the log, where stored scenarios match
-them. Do not reword the evidence. If you reword a failure, add it to ``logged_failures.py``.
+The evidence of a fault is written to the log, where stored scenarios match it. Do not reword it.
 """

@@ -9,7 +9,6 @@ from paxos.events.quorums import sizes_field
 from paxos.protocols import MULTI
 from paxos.runner.backend import MS, Backend
 from paxos.runner.errors import StepFailed
-from paxos.runner.logged_failures import logged_failure
 from paxos.runner.multi.leader import await_logged_election
 from paxos.runner.new_waits import commands_before_new_waits
 from paxos.runner.operations import Operation, Operations
@@ -120,8 +119,7 @@ class Player:
         """Abandon pending client requests and log ``run_finished``."""
         self._backend.begin_step()
         self.executor.operations.give_up()
-        reason = logged_failure(failure or "")
-        self._backend.write("run_finished", completed=failure is None, reason=reason)
+        self._backend.write("run_finished", completed=failure is None, reason=failure or "")
 
     def _wait_until_due(self, moment: AtEvent) -> None:
         backend = self._backend

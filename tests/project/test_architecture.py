@@ -48,8 +48,6 @@ def test_the_path_of_a_partition_is_the_stack_at_the_docker_call(tmp_path, monke
             location(call.frame.f_code)
             for call in reversed(inspect.stack(context=0))
             if call.frame.f_globals["__name__"].startswith(("orchestrator.", "paxos."))
-            # Before Python 3.12, a comprehension has a frame of its own.
-            and call.function != "<listcomp>"
         )
         raise StepFailed("the test needs no further step")
 

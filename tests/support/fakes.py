@@ -1,9 +1,7 @@
 """Fake programs, a fake Docker engine and a fake Windows file system."""
 
 import contextlib
-import errno
 import json
-import os
 import re
 import socketserver
 import tempfile
@@ -17,19 +15,6 @@ from typing import Any, Final
 import pytest
 
 from orchestrator.backends.docker import lock
-
-
-def pretend_disk_of_windows(patch: pytest.MonkeyPatch) -> None:
-    """Make renaming fail for a path that is or contains an open file, as under WSL."""
-    rename = Path.rename
-
-    def rename_closed(self: Path, target: Path) -> Path:
-        open_ones = [Path(os.path.realpath(fd)) for fd in Path("/dev/fd").iterdir()]
-        if any(path.is_relative_to(self) for path in open_ones):
-            raise PermissionError(errno.EACCES, os.strerror(errno.EACCES), str(self))
-        return rename(self, target)
-
-    patch.setattr(Path, "rename", rename_closed)
 
 
 class Programs:

@@ -166,7 +166,7 @@ def _finish_restore(files: RealFiles, number: int) -> str:
         directory.rename(previous, _RETURNING)
     files.sync_directory()
     if directory.is_dir(_RETURNING):
-        # The state directory keeps its own lock file, which this process holds.
+        # The state directory keeps its own lock file.
         with suppress(FileNotFoundError):
             directory.unlink(f"{_RETURNING}/{LOCK}")
         with subdirectory(files, _RETURNING) as returning:

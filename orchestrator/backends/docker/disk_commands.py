@@ -42,8 +42,8 @@ _COMMAND_TIMEOUT_S: Final = 300
 _COPY_ATTEMPTS: Final = 3
 
 
-class NoSuchCommand(LabError):
-    """The image is missing, or is from release 0.1.0 and lacks the command."""
+class MissingImage(LabError):
+    """The image that should run a disk command does not exist."""
 
 
 class CommandFailed(LabError):
@@ -76,7 +76,7 @@ def membership_by_disks(
 def survey_volumes(api: docker.APIClient, layout: Layout, image: str) -> Survey:
     """Report the health of all disks, without changing their state.
 
-    If the image is missing or has no ``survey`` command, every disk is reported as unreadable.
+    If the image is missing, every disk is reported as unreadable.
 
     Raises:
         LabError: the engine refused.
@@ -97,8 +97,8 @@ def replace_volume(api: docker.APIClient, layout: Layout, node_id: int, above: i
 
 
 def survey_with(api: docker.APIClient, layout: Layout, image: str) -> Survey | None:
-    """Survey the disks in a container; return ``None`` if the image cannot do that."""
-    with contextlib.suppress(NoSuchCommand):
+    """Survey the disks in a container; return ``None`` if the image is missing."""
+    with contextlib.suppress(MissingImage):
         return parse_survey(run_disk_command(api, layout, image, ["survey"]), layout)
     return None
 
@@ -152,7 +152,7 @@ class _UninspectedFinding(Finding, Uninspected):
 
 def not_inspected(layout: Layout, node_id: int) -> Finding:
     """Return the finding for a disk that no available image can read."""
-    reason = f"its disk was not inspected, because the image {layout.image} is missing or too old"
+    reason = f"its disk was not inspected, because the image {layout.image} is missing"
     return _UninspectedFinding(node_id, Health.UNREADABLE, reason)
 
 
@@ -182,11 +182,7 @@ def answer_of(api: docker.APIClient, container: str) -> Any:
         if code == 0:
             return json.loads(output)
         last = _last_line(api.logs(container, stdout=False, stderr=True))
-    from node.runtime.shutdown import EXIT_CONFIGURATION  # noqa: PLC0415 - loads structlog
-
     refusal = last.removeprefix("error: ").rstrip(".") or f"{container} exited with code {code}"
-    if code == EXIT_CONFIGURATION:
-        raise NoSuchCommand(refusal)
     raise CommandFailed(refusal, _printed_code(output))
 
 
@@ -232,7 +228,7 @@ def run_disk_command(api: docker.APIClient, layout: Layout, image: str, argv: Se
                 ),
             )
         except NotFound as error:
-            raise NoSuchCommand(f"there is no image {image}: `make up` builds it") from error
+            raise MissingImage(f"there is no image {image}: `make up` builds it") from error
         try:
             api.start(name)
             return answer_of(api, name)

@@ -53,8 +53,7 @@ def settings_of_up(api: docker.APIClient, node_count: int) -> Unsafe:
 
 
 def _read_settings(variables: dict[str, str], protocol: str) -> Unsafe:
-    # Releases up to 0.9.0 did not mark temporary containers, but `up` always allows disk faults.
-    if _TEMPORARY in variables or "PAXOS_UNSAFE_FAULTS" not in variables:
+    if _TEMPORARY in variables:
         return SAFE
     flag = "manual" if "PAXOS_UNSAFE_MANUAL" in variables else "disk-faults"
     settings = Unsafe.live(flag, protocol=protocol)

@@ -39,8 +39,7 @@ def current_stores(clients: NodeCalls, nodes: Iterable[str]) -> dict[str, tuple[
     """
     request = control_pb2.ReplicaStateRequest(with_store=True)
     replies = {node: clients.call_control(node, "ReplicaState", request) for node in nodes}
-    # A node of release 0.3.0 does not return its store.
-    return {node: (r.applied_slot, r.store) for node, r in replies.items() if r.store}
+    return {node: (reply.applied_slot, reply.store) for node, reply in replies.items()}
 
 
 def set_voters(

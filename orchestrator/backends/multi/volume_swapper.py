@@ -2,7 +2,7 @@
 
 import docker
 
-from orchestrator.backends.docker.disk_commands import NoSuchCommand, image_for, run_disk_command
+from orchestrator.backends.docker.disk_commands import MissingImage, image_for, run_disk_command
 from orchestrator.backends.docker.engine import doing
 from orchestrator.backends.docker.streams import with_timeout
 from orchestrator.backends.incarnations import highest_in, highest_in_files, logs_of_runs
@@ -39,13 +39,13 @@ class VolumeSwapper:
         """Run ``new-disk`` or ``restore-disk``, and return the directory with the disk set aside.
 
         Raises:
-            LabError: the command was refused, or the image lacks it.
+            LabError: the command was refused, or the image is missing.
         """
         image = image_for(self._api, self._layout, node)
         argv = [command, "--node", node, *map(str, flags)]
         try:
             return str(run_disk_command(self._api, self._layout, image, argv)["aside"])
-        except NoSuchCommand as error:
+        except MissingImage as error:
             raise LabError(
                 f"the nodes' image cannot exchange a disk ({error}); `make up PROTOCOL=multi` "
                 "builds a current image"

@@ -1,6 +1,5 @@
 """Closing the parts of a live run in the background."""
 
-import contextlib
 import errno
 import json
 import os
@@ -15,7 +14,7 @@ from typing import Any, Final
 from orchestrator.live.recording.outcomes import Outcome, unwritten
 from orchestrator.live.recording.part import Part
 from orchestrator.results.run_folder import point_latest
-from orchestrator.results.staging import made, part_of, rename_held
+from orchestrator.results.staging import made, part_of
 from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
 
@@ -88,11 +87,10 @@ def _write_run(part: Part) -> list[Outcome]:
     run = part.folder.name
     staging = part_of(logs, run)
     try:
-        with contextlib.ExitStack() as locks:
-            locks.enter_context(made(staging))
+        with made(staging):
             outcomes = _run_worker(part.folder / _JOB_FILE, staging)
             with part.replaced():
-                rename_held(lambda: staging.rename(part.folder), locks)
+                staging.rename(part.folder)
     finally:
         shutil.rmtree(staging, ignore_errors=True)
     point_latest(logs, run)

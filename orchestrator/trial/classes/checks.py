@@ -22,8 +22,8 @@ from orchestrator.harness.runner import Runner
 from orchestrator.results import writer
 from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.contract import explained
+from orchestrator.trial.output import last_lines
 from orchestrator.trial.report import Outcome, Result
-from orchestrator.trial.targets.process import last_rows
 from orchestrator.utils.paths import LabPaths
 from paxos import explorer
 from paxos.checker import check_lines
@@ -116,7 +116,7 @@ class ClassChecks:
                 rules = [rule for rule in explorer.ALWAYS if rule not in unconfirmed]
                 try:
                     search = self._searched(model, rules)
-                except (AssertionError, IndexError):
+                except AssertionError, IndexError:
                     return Result(
                         Outcome.NOT_CHECKED,
                         "the model checker cannot represent the classes' behaviour",
@@ -196,7 +196,7 @@ class ClassChecks:
                 Outcome.UNUSABLE,
                 sentence=sentence,
                 run=run.folder,
-                output=last_rows(complaint.encode()),
+                output=last_lines(complaint.encode()),
             )
         if run.exit_code:
             # Whether the run finishes depends on the machine's speed, so this is not a failure.
@@ -221,7 +221,7 @@ class ClassChecks:
         try:
             data = counterexample.scenario(trace, model, self._under_test, title=title, breaks=rule)
             record = play(parse(OWN_CLASSES, data), model.nodes, 1, self._implementation)
-        except (counterexample.NotPlayable, ScenarioError):
+        except counterexample.NotPlayable, ScenarioError:
             return None
         if not check_lines(record.world.lines).violations:
             return None

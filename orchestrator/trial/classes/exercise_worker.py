@@ -187,11 +187,9 @@ def _result(graded: Graded, exercise: Exercise | None, path: Path) -> ExerciseRe
             result = error_result(custom_roles.raised(path, cause, "the file", path.name))
     if graded.last_call:
         result = replace(result, hint=f"The call was {graded.last_call}.")
-    advice = with_manual_paths(version_advice())
     if graded.needs_newer_python:
+        advice = with_manual_paths(version_advice())
         result = replace(result, sentence=f"{result.sentence} {advice}")
-    elif graded.may_need_newer_python:
-        result = replace(result, hint=advice)
     skipped = [described(statement) for statement in graded.skipped]
     return ExerciseResult(
         **vars(result), methods=graded.methods, grade=graded.grade, skipped=skipped

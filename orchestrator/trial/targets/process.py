@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.backends.local.cluster import free_ports
-from orchestrator.trial.output import Buffer, Excerpt, last_lines
+from orchestrator.trial.output import Buffer, Excerpt
 from orchestrator.trial.targets import supervisor
 from orchestrator.trial.targets.base import MEMBERS, ExitText, ProgramNode, TrialError, contract
 from orchestrator.utils.signals import undisturbed
@@ -138,11 +138,6 @@ class Processes(ProgramNode):
                     f"The supervisor process of {self.name} exited unexpectedly."
                 ) from error
         return ExitText.of(ended) if isinstance(ended, int) else ended
-
-
-def last_rows(printed: bytes) -> str:
-    """Return the last lines of a program's output, without terminal control characters."""
-    return last_lines(printed)
 
 
 class _OutputPipe:

@@ -19,7 +19,6 @@ from orchestrator.utils.own_files import (
     other_entries,
 )
 from orchestrator.web.site_files.names import MARK
-from orchestrator.web.site_files.unlisted import unlisted_files
 
 _STAGING: Final = f"{MARK}.new"
 _ABOUT: Final = "Made by paxos-lab site, which replaces or deletes only these files."
@@ -29,9 +28,10 @@ def claim(out: Path) -> None:
     """Create and mark the output directory, unless it is a site already.
 
     Raises:
-        LabError: ``out`` is neither a site nor an empty directory.
+        LabError: ``out`` is neither a site that lists its files nor an empty directory.
     """
     if (out / MARK).is_file():
+        _listed_names(out)
         return
     advice = f"choose another with {option('out', 'DIR')}"
     if out.is_dir() and any(out.iterdir()):
@@ -62,14 +62,23 @@ def replacing(out: Path) -> Iterator[Path]:
 
 def exported_files(out: Path) -> set[str]:
     """Return the names of the files in a site that an export made, except the marker."""
-    listed = object_in(out / MARK).get("files")
-    names = map(str, listed) if isinstance(listed, list) else unlisted_files(out)
-    return {name for name in names if is_plain_file(out, name)}
+    return {name for name in _listed_names(out) if is_plain_file(out, name)}
 
 
 def users_entries(out: Path) -> list[str]:
     """List the files and folders in a site that no export is known to have made."""
     return other_entries(out, {MARK, *exported_files(out)})
+
+
+def _listed_names(out: Path) -> list[str]:
+    listed = object_in(out / MARK).get("files")
+    if not isinstance(listed, list):
+        raise LabError(
+            f"the site in {out} was not changed, because its {MARK} does not list the generated "
+            "files: it is damaged, or from release 0.11.0 or earlier. Move the directory away "
+            f"and try again, or choose another with {option('out', 'DIR')}"
+        )
+    return [str(name) for name in listed]
 
 
 def _move_in(new: Path, out: Path) -> None:

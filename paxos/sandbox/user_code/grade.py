@@ -30,7 +30,6 @@ from paxos.grading.exercises.texts import EXERCISES, Exercise
 from paxos.grading.loading import Failure, LoadedFile, load
 from paxos.grading.observer import AnswerObserver
 from paxos.grading.usage import is_overruled, uncalled_answers, with_supplied_caller
-from paxos.grading.versions import is_grader_older
 from paxos.protocol import Config, Roles
 from paxos.sandbox.recipe import Stories
 from paxos.sandbox.user_code.checks import QUICK_STATES, Check, Subject, run_checks
@@ -49,7 +48,6 @@ class Graded:
         methods: the student's methods that were checked, such as ``MyAcceptor.on_prepare``.
         last_call: the call of the answer that raised an exception or had an invalid result.
         needs_newer_python: whether the cause is code that only a newer Python can run.
-        may_need_newer_python: whether it is a syntax error that is not known to be of that kind.
     """
 
     grade: Grade
@@ -58,7 +56,6 @@ class Graded:
     methods: Sequence[str] = ()
     last_call: str = ""
     needs_newer_python: bool = False
-    may_need_newer_python: bool = False
 
 
 def check_answer(
@@ -80,9 +77,7 @@ def check_answer(
         try:
             file = load(text, filename, known_failures)
             graded = _graded(file, filename, exercise, observer, stories, on_check)
-        except SyntaxError as error:
-            return Graded(Grade.ERROR, error, may_need_newer_python=is_grader_older())
-        except SeveralClasses as error:
+        except (SyntaxError, SeveralClasses) as error:
             return Graded(Grade.ERROR, error)
         except Exception as error:
             return Graded(Grade.ERROR, CheckerError(error))
@@ -130,7 +125,7 @@ class SeveralClasses(Exception):
 
 
 def _allowing_for_version(graded: Graded, file: LoadedFile) -> Graded:
-    """Change a result to an error if the same code may pass in the web UI's Python."""
+    """Change a result to an error if the same code may pass in a newer Python."""
     versions = file.version_failures
     cause = graded.cause
     if isinstance(cause, Missing):
@@ -141,7 +136,7 @@ def _allowing_for_version(graded: Graded, file: LoadedFile) -> Graded:
         cause = next(callers, cause)
     if versions.explains(cause.problem if isinstance(cause, InvalidCall) else cause):
         return replace(graded, grade=Grade.ERROR, cause=cause, needs_newer_python=True)
-    return replace(graded, may_need_newer_python=is_grader_older() and cause in versions.invalid)
+    return graded
 
 
 def _graded(

@@ -13,7 +13,6 @@ from orchestrator.results.staging import held
 from orchestrator.results.store import kept_runs
 from orchestrator.utils.paths import HOME_VARIABLE
 from orchestrator.web.files import list_runs
-from tests.support.fakes import pretend_disk_of_windows
 
 OLD, NEW, LIVE = "20260101-120000-basic", "20260102-120000-duel", "20260103-120000-tour"
 
@@ -77,15 +76,6 @@ def test_run_is_removed_by_name_or_path(logs: Path) -> None:
     assert call(logs, "--remove", "--force", OLD)[0] == 0
     assert names(logs) == [LIVE]
     assert not (logs / "latest").is_symlink()
-
-
-def test_run_is_removed_on_a_windows_file_system(
-    logs: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """The run is locked meanwhile, and Windows cannot rename an open directory."""
-    pretend_disk_of_windows(monkeypatch)
-    assert call(logs, "--remove", "--force", OLD)[0] == 0
-    assert names(logs) == [LIVE, NEW]
 
 
 def test_keep_removes_all_but_the_newest_runs(logs: Path) -> None:

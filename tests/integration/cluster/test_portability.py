@@ -33,7 +33,6 @@ from orchestrator.utils.signals import interruptible_once
 from paxos.explorer import Ended, Model, ModelError, explore, search
 from paxos.explorer.plain_engine import PlainSearch
 from paxos.storage import fsync
-from tests.support.fakes import pretend_disk_of_windows
 
 NOBODY = 65_534
 
@@ -129,14 +128,6 @@ class TestProcesses:
             [sys.executable, "-c", program], capture_output=True, text=True, check=True, timeout=60
         )
         assert done.stdout == "false\n"
-
-    def test_cores_are_counted_without_sched_getaffinity(
-        self, monkeypatch: pytest.MonkeyPatch
-    ) -> None:
-        """Only Linux has that call."""
-        monkeypatch.delattr(os, "sched_getaffinity", raising=False)
-        monkeypatch.setattr(os, "cpu_count", lambda: 7)
-        assert system.core_count() == 7
 
     def test_macos_reports_memory_in_bytes(self, monkeypatch: pytest.MonkeyPatch) -> None:
         """Other systems report KiB."""
@@ -237,17 +228,6 @@ class TestDirectories:
         error = OSError(errno.EROFS, os.strerror(errno.EROFS))
         message = locks.refusal(tmp_path, tmp_path / "state", error)
         assert re.search(f"Read-only file system. Set {HOME_VARIABLE}=FOLDER to store", message)
-
-    def test_run_is_saved_where_open_directories_cannot_be_renamed(
-        self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-    ) -> None:
-        """This is the case on a Windows disk under WSL."""
-        pretend_disk_of_windows(monkeypatch)
-        monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
-        with pytest.raises(SystemExit) as ended:
-            main(["scenario", "basic", "--world", "sim"])
-        assert ended.value.code == 0
-        assert (tmp_path / "logs" / "latest" / "events.jsonl").is_file()
 
 
 class TestClone:

@@ -1,6 +1,5 @@
 """Formatting, surveying, locking and replacing state directories, including interruptions."""
 
-import fcntl
 import json
 import shutil
 from contextlib import closing, suppress
@@ -186,14 +185,3 @@ def test_deleting_the_lock_file_does_not_unlock_the_directory(root):
         (root / "n1" / LOCK).unlink()
         with pytest.raises(InUse):
             start(root, 1)
-
-
-def test_old_and_new_releases_lock_each_other_out(root):
-    """Release 0.1.0 locks only the file."""
-    with (root / "n1" / LOCK).open("rb") as released:
-        with owned(root / "n1"), pytest.raises(BlockingIOError):
-            fcntl.flock(released, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        fcntl.flock(released, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        with pytest.raises(InUse):
-            start(root, 1)
-    assert start(root, 1).incarnation == 1

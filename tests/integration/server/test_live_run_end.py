@@ -15,7 +15,6 @@ from paxos.check import check_and_replay_path
 from paxos.checker import OK
 from paxos.events import Event
 from tests.benchmarks.feed_load import serving_controller
-from tests.support.fakes import pretend_disk_of_windows
 from tests.support.web.server import Listener, Page, live_run
 
 pytestmark = pytest.mark.timeout(600)
@@ -103,19 +102,6 @@ def test_killed_node_is_restarted_at_the_end(site: Page, home: Path, run: str) -
     scenario = read_scenario(folder / "scenario.yaml")
     steps: list[Any] = [step.action for step in scenario.steps]
     assert (steps[-1].verb, steps[-1].nodes) == ("start", ("n2",))
-
-
-def test_run_is_saved_on_a_windows_drive(
-    site: Page, home: Path, run: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    begin_and_learn(site)
-    pretend_disk_of_windows(monkeypatch)
-    with Listener(site) as listener:
-        _, folder = ended(site, home)
-        listener.until_all({"event": "run_finished"})
-    assert folder.name == run
-    assert check_and_replay_path(folder).verdict == OK
-    assert not list(folder.parent.glob(".*"))
 
 
 def test_node_with_a_corrupt_disk_stays_down_and_is_reported(

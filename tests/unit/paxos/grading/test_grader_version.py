@@ -1,4 +1,4 @@
-"""Code that needs the web UI's Python is an error in an older one, and a mistake still fails."""
+"""Code that needs the newest Python is an error in an older one, and a mistake still fails."""
 
 import sys
 from pathlib import Path
@@ -29,8 +29,8 @@ def before_pick(statement, imports=""):
     return with_imports(imports).replace(PICK, f"        {statement}\n{PICK}")
 
 
-def overriding(method, imports="from typing import override", name="override"):
-    return with_imports(imports).replace(f"    def {method}(", f"    @{name}\n    def {method}(")
+def decorated(method, decorator):
+    return RIGHT.replace(f"    def {method}(", f"    {decorator}\n    def {method}(")
 
 
 def result_of(text):
@@ -39,41 +39,52 @@ def result_of(text):
 
 
 def names_both_versions(text):
-    return all("Python {}.{}".format(*v) in text for v in (VERSION, versions.WEB_PYTHON))
+    return all("Python {}.{}".format(*v) in text for v in (VERSION, versions.NEWEST_PYTHON))
 
 
 NEWER = {
-    "same quotes": (12, before_pick('f"{", ".join(map(str, reports))}"')),
-    "after a tab": (12, before_pick('"\\t" + f"{", ".join([])}"')),
-    "backslash": (12, before_pick("f\"{'\\n'.join([])}\"")),
-    "field of two lines": (12, before_pick('f"{len(\n            reports)}"')),
-    "imported override": (12, overriding("pick_value")),
-    "typing.override": (12, overriding("pick_value", "import typing", "typing.override")),
-    "override on the caller": (12, overriding("highest_report")),
-    "type parameter": (12, RIGHT.replace("def pick_value(", "def pick_value[T](")),
-    "type alias": (12, before_pick("Value", "type Value = str | None")),
-    "generic helper": (12, before_pick("same(1)", "def same[T](x: T) -> T: return x")),
-    "imported function": (12, before_pick("batched([], 2)", "from itertools import batched")),
-    "function": (13, before_pick("copy.replace(self)", "import copy")),
-    "argument": (14, before_pick("map(max, [], [], strict=True)")),
-    "template string": (14, before_pick('t"{reports}"')),
-    "except": (14, before_pick("try: pass\n        except KeyError, ValueError: pass")),
-    "module": (14, before_pick("annotationlib", "import annotationlib")),
+    "lazy import": before_pick("logging.debug", "lazy import logging"),
+    "lazy from": before_pick("chain", "lazy from itertools import (\n    chain,\n)"),
+    "conditional lazy import": before_pick("json", "if True:\n    lazy import json"),
+    "list unpacking": before_pick("[*([r] if r else []) for r in reports]"),
+    "set unpacking": before_pick("{*r for r in []}"),
+    "dict unpacking": before_pick("{**r for r in []}"),
+    "generator unpacking": before_pick("list(*r for r in [])"),
+    "unpacking in a helper": before_pick("flat([])", "def flat(x): return [*r for r in x]"),
+    "unary plus": before_pick("match 1:\n            case +1: pass"),
+    "built-in": before_pick("frozendict()"),
+    "built-in at the top": before_pick("NOTHING", "NOTHING = sentinel('NOTHING')"),
+    "imported function": before_pick("fmax(1, 2)", "from math import fmax"),
+    "function": before_pick("math.fmax(1, 2)", "import math"),
+    "method": before_pick("re.compile('').prefixmatch('')", "import re"),
+    "operator": before_pick("Counter() ^ Counter()", "from collections import Counter"),
+    "argument": before_pick("Row", "import typing\nclass Row(typing.TypedDict, closed=True): pass"),
+    "module": before_pick("gcd", "from math.integer import gcd"),
+    "decorator on the caller": decorated("highest_report", "@(lambda f: frozendict(f=f)['f'])"),
 }
-SYNTAX_MISTAKES = {
+SINCE_3_11 = {
+    "same quotes": before_pick('f"{", ".join(map(str, reports))}"'),
+    "override": with_imports("from typing import override").replace(
+        "    def pick_value(", "    @override\n    def pick_value("
+    ),
+    "type parameter": RIGHT.replace("def pick_value(", "def pick_value[T]("),
+    "type alias": before_pick("Value", "type Value = str | None"),
+    "template string": before_pick('t"{reports}"'),
+    "except": before_pick("try: pass\n        except KeyError, ValueError: pass"),
+}
+MISTAKES = {
     "no colon": RIGHT.replace("if not proposals:", "if not proposals"),
     "between quotes": before_pick('"\\t" + + / "t"  # the letter t"'),
     "open field": before_pick('f"{reports"'),
     "invalid field": before_pick('f"{reports +}"'),
     "beside new syntax": before_pick('f"{", ".join([])}" +'),
-}
-OTHER_MISTAKES = {
     "misspelt function": before_pick("itertools.grupby([])", "import itertools"),
     "misspelt import": before_pick("grupby([])", "from itertools import grupby"),
     "absent package": before_pick("on_my_laptop", "import on_my_laptop"),
     "replace as a method": before_pick("self.replace()"),
-    "unrelated new import": before_pick("undefined", "from typing import override"),
-    "unrelated new syntax": before_pick("return client_value", 'f"{", ".join([])}"'),
+    "unrelated new import": before_pick("undefined", "from math import fmax"),
+    "unrelated new syntax": before_pick("return client_value", "lazy import json"),
+    "misspelt built-in": before_pick("frozendic()"),
 }
 
 
@@ -84,33 +95,30 @@ def test_constant_is_the_python_version_of_the_pinned_pyodide():
 
 @pytest.mark.parametrize("name", NEWER)
 def test_correct_answer_for_a_newer_python_is_an_error_that_names_both_versions(name):
-    minor, text = NEWER[name]
-    result = result_of(text)
-    if (3, minor) <= VERSION:
+    result = result_of(NEWER[name])
+    if VERSION >= versions.NEWEST_PYTHON:
         assert result.grade == "passed"
     else:
         assert result.grade == "error"
         assert names_both_versions(result.sentence)
 
 
-@pytest.mark.parametrize("name", SYNTAX_MISTAKES)
-def test_syntax_error_in_every_version_fails_and_names_the_versions(name):
-    result = result_of(SYNTAX_MISTAKES[name])
-    assert result.grade == "failed"
-    assert names_both_versions(result.hint) == (VERSION < versions.WEB_PYTHON)
+@pytest.mark.parametrize("name", SINCE_3_11)
+def test_correct_answer_for_python_3_14_passes(name):
+    assert result_of(SINCE_3_11[name]).grade == "passed"
 
 
-@pytest.mark.parametrize("name", OTHER_MISTAKES)
-def test_other_mistake_fails_without_a_word_about_versions(name):
-    result = result_of(OTHER_MISTAKES[name])
+@pytest.mark.parametrize("name", MISTAKES)
+def test_mistake_in_every_version_fails_without_a_word_about_versions(name):
+    result = result_of(MISTAKES[name])
     assert result.grade == "failed"
     assert not names_both_versions(result.sentence + result.hint)
 
 
 def test_statement_that_is_the_reason_is_not_repeated_as_a_note():
-    assert not skipped_notes([result_of(NEWER["template string"][1])])
+    assert not skipped_notes([result_of(NEWER["list unpacking"])])
 
 
-def test_unknown_name_fails_if_the_grader_is_as_new_as_the_web_ui(monkeypatch):
-    monkeypatch.setattr(versions, "GRADER_PYTHON", versions.WEB_PYTHON)
+def test_unknown_name_fails_if_the_grader_is_the_newest_python(monkeypatch):
+    monkeypatch.setattr(versions, "GRADER_PYTHON", versions.NEWEST_PYTHON)
     assert result_of(before_pick("os.absent", "import os")).grade == "failed"

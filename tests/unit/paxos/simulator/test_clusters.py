@@ -133,7 +133,7 @@ def digest(executable: str, hash_seed: str) -> str:
     """Return the SHA-256 of the partition log with seed 3; empty for an unsupported Python."""
     program = (
         "import hashlib, sys\n"
-        "if sys.version_info < (3, 11): sys.exit()\n"
+        "if sys.version_info < (3, 14): sys.exit()\n"
         "from paxos.simulator import World\n"
         "world = World(3)\n"
         "world.partition(1, [1, 2, 3], [4, 5])\n"
@@ -161,7 +161,7 @@ def test_equal_seeds_give_equal_bytes_with_any_hash_seed() -> None:
 
 
 def test_equal_seeds_give_equal_bytes_on_every_python() -> None:
-    minors = set(range(11, 16)) - {sys.version_info.minor}
+    minors = {14, 15} - {sys.version_info.minor}
     others = [shutil.which(f"python3.{minor}") for minor in minors]
     # A Python that is only a name, or too old, says nothing.
     digests = {digest(executable, "7") for executable in others if executable} - {""}

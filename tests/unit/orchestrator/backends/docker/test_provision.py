@@ -523,7 +523,7 @@ def test_disks_that_no_image_can_read_are_not_called_healthy(engine: Engine) -> 
         membership = Membership.of("docker", survey_volumes(api, layout, layout.image))
     assert membership.present == ()
     assert membership.why_not_voting("n1").endswith(
-        "is missing or too old. `make up NODES=3` builds the image."
+        "is missing. `make up NODES=3` builds the image."
     )
     assert "clean" not in membership.repair_advice()
 
