@@ -2,7 +2,8 @@
 
 Each folder in ``tests/released`` was written by one release (see ``write_data.py``) and is
 never regenerated. If a test here fails, fix the code. The tests compare facts, not display text.
-``test_released_multi_data.py`` has the further tests of Multi-Paxos data.
+``records.py`` there says which records are kept. ``test_released_multi_data.py`` has the further
+tests of Multi-Paxos data.
 """
 
 import json
@@ -38,20 +39,13 @@ from tests.released.played import (
     story_events,
     verdict_facts,
 )
+from tests.released.records import for_records, is_latest, kept
 from tests.support.node_cluster import accept, cluster, prepare
-from tests.support.paths import RELEASED, released_folders
 from tests.support.web.nodejs import ask_node
 from tests.support.web.server import Page, serving
 
-RELEASES: Final = released_folders()
-SINCE_0_2: Final = RELEASES[1:]
-"""The releases that have live runs, ``recover``, ``runs`` and ``try``."""
-SINCE_0_8: Final = RELEASES[7:]
-"""The releases that have ``--classes`` and stops."""
-SINCE_0_10: Final = RELEASES[9:]
-"""The releases whose recipes have a title and captions."""
-MULTI: Final = released_folders("multi")
-"""The folders with Multi-Paxos data, which have the same layout as a release's folder."""
+BOTH_PROTOCOLS: Final = ("", "multi")
+"""The folder with Multi-Paxos data has the same layout as a release's folder."""
 SHOWN: Final = 10
 """The number of differences that a failure lists. Most share one cause."""
 HIGHER: Final = 1_000
@@ -59,24 +53,33 @@ HIGHER: Final = 1_000
 Played = Iterable[tuple[str, tuple[list[Event], Mapping[str, Any]]]]
 
 
-def only(folders: list[Path]) -> pytest.MarkDecorator:
-    """Run a test with these folders as its ``release``."""
-    names = [folder.relative_to(RELEASED).as_posix() for folder in folders]
-    return pytest.mark.parametrize("release", folders, ids=names)
+RELEASED_REASONS: Final = {
+    "; learned so far:": "; known:",
+    " s, but the log still lacks": " s in vain for",
+    "expected n5 to refuse its disk, but it started; corrupt or lose the disk first": (
+        "n5 was to refuse its disk, and serves"
+    ),
+}
+"""The error messages in the digests that have been reworded, each with its wording up to 2.0.0."""
 
 
-@pytest.fixture(scope="module", params=RELEASES, ids=lambda path: path.name)
-def release(request: pytest.FixtureRequest) -> Path:
-    """Return the folder of each release in turn."""
-    folder: Path = request.param
-    return folder
+def with_released_reason(event: Event) -> Event:
+    if event["event"] != "run_finished":
+        return event
+    reason = event["reason"]
+    for now, then in RELEASED_REASONS.items():
+        reason = reason.replace(now, then)
+    return {**event, "reason": reason}
 
 
-def assert_unchanged(release: Path, kind: str, played: Played) -> None:
+def assert_unchanged(release: Path, then: Mapping[str, Any], played: Played) -> None:
     """Assert that today's runs match the release's digests, and that none is missing."""
     fields = recorded(release, "fields")
-    now = {name: pin(events, fields) | dict(more) for name, (events, more) in played}
-    departed = departures(recorded(release, kind), now)
+    now = {
+        name: pin([*map(with_released_reason, events)], fields) | dict(more)
+        for name, (events, more) in played
+    }
+    departed = departures(then, now)
     summary = [f"{len(departed)} runs differ from release {release.name}:", *departed[:SHOWN]]
     assert not departed, "\n".join(summary)
 
@@ -96,19 +99,22 @@ def played_stories():
         return [(f"story {name}", (events, {})) for name, events in story_events()]
 
 
+@for_records("seeds.json")
 def test_seeds_produce_the_same_events_and_disks(release: Path, play_seed_once) -> None:
     """Events may gain fields. Their count and order, and the bytes on disk, must not change."""
-    names = recorded(release, "seeds")
+    seeds = recorded(release, "seeds")
     with rare_collections():
-        played = {name: play_seed_once(int(name.removeprefix("seed "))) for name in names}
-    assert_unchanged(release, "seeds", played.items())
+        played = {name: play_seed_once(int(name.removeprefix("seed "))) for name in seeds}
+    assert_unchanged(release, seeds, played.items())
 
 
+@for_records("stories.json")
 def test_stories_produce_the_same_events(release: Path, played_stories) -> None:
     """Stored links refer to the events of a story by their IDs."""
-    assert_unchanged(release, "stories", played_stories)
+    assert_unchanged(release, recorded(release, "stories"), played_stories)
 
 
+@for_records("links.json")
 def test_recipes_produce_the_same_events_and_command_positions(release: Path) -> None:
     """A recipe positions commands by event count, so an extra event would shift them."""
     links = {
@@ -118,11 +124,13 @@ def test_recipes_produce_the_same_events_and_command_positions(release: Path) ->
     }
     assert links.keys() == recorded(release, "recipes").keys()
     assert_unchanged(
-        release, "recipes", ((name, play_recipe(recipe)) for name, recipe in links.items())
+        release,
+        recorded(release, "recipes"),
+        ((name, play_recipe(recipe)) for name, recipe in links.items()),
     )
 
 
-@only(SINCE_0_10)
+@for_records("links.json", since=(0, 10))
 @pytest.mark.parametrize("name", ["title and captions", "question"])
 def test_recipes_show_their_title_and_captions(release, name):
     """The digests omit display text."""
@@ -134,16 +142,18 @@ def test_recipes_show_their_title_and_captions(release, name):
     assert captions == [step["say"] for step in recipe["commands"] if "say" in step] != []
 
 
+@for_records("scenarios")
 def test_scenario_files_produce_the_same_events_and_verdicts(release: Path, tmp_path: Path) -> None:
     """The files cover every verb, and the exports of ``explore``, ``fuzz`` and live runs."""
-    scenarios = recorded(release, "scenarios")
+    scenarios = kept(release, "scenarios")
     played = (
         (name, play_scenario(release / "scenarios" / name, then["seed"], tmp_path))
         for name, then in scenarios.items()
     )
-    assert_unchanged(release, "scenarios", played)
+    assert_unchanged(release, scenarios, played)
 
 
+@for_records("links.json")
 def test_links_open_the_same_event(release: Path) -> None:
     links = recorded(release, "links")
     read = ask_node("../../released/page.mjs", {"links": [link["link"] for link in links.values()]})
@@ -158,8 +168,9 @@ def test_links_open_the_same_event(release: Path) -> None:
 # --- runs ----------------------------------------------------------------------------------
 
 
+@for_records("runs")
 def test_runs_get_the_same_verdict(release: Path, tmp_path: Path) -> None:
-    """Every rule has the same result. Together, the runs cover all three verdicts."""
+    """Every rule has the same result. The runs of a release cover all three verdicts."""
     seen = set()
     for run in install_runs(release, tmp_path).values():
         folder = tmp_path / run
@@ -171,10 +182,11 @@ def test_runs_get_the_same_verdict(release: Path, tmp_path: Path) -> None:
         assert now["verdict"] == then["verdict"], folder.name
         assert set(then.get("coverage", ())) <= set(now["coverage"]), folder.name
         seen.add(then["verdict"])
-    assert seen == {"ok", "violated", "unknown"}
+    if is_latest(release):
+        assert seen == {"ok", "violated", "unknown"}
 
 
-@only(RELEASES[4:] + MULTI[2:])
+@for_records("runs/live-outside-docker.zip", subfolders=BOTH_PROTOCOLS)
 def test_runs_include_faults_from_outside_the_lab(release: Path, tmp_path: Path) -> None:
     """Since 0.5.0, the tests of stored runs cover each of these faults and its repair."""
     shutil.unpack_archive(release / "runs" / "live-outside-docker.zip", tmp_path)
@@ -185,9 +197,9 @@ def test_runs_include_faults_from_outside_the_lab(release: Path, tmp_path: Path)
         assert faults == {"kill", "pause", "cut"}
 
 
-@only(SINCE_0_8)
-@pytest.mark.parametrize(("name", "exit_code"), [("classes-passed", 0), ("classes-failed", 1)])
-def test_classes_stored_in_a_run_still_run(release, name, exit_code, tmp_path):
+@for_records("runs/{name}.zip", name=["classes-passed", "classes-failed"])
+def test_classes_stored_in_a_run_still_run(release, name, tmp_path):
+    exit_code = 0 if name == "classes-passed" else 1
     shutil.unpack_archive(release / "runs" / f"{name}.zip", tmp_path / name)
     then = recorded(tmp_path / name, "run")
     file = tmp_path / then["classes"]["name"]
@@ -198,7 +210,7 @@ def test_classes_stored_in_a_run_still_run(release, name, exit_code, tmp_path):
     assert as_released(then["classes"], now["classes"]) == then["classes"]
 
 
-@only(SINCE_0_8)
+@for_records("runs/stops-local.zip", "scenarios/stops.yaml")
 def test_scenario_has_the_same_stops(release, tmp_path):
     def stops(run):
         events = events_of((run / "events.jsonl").read_bytes())
@@ -209,14 +221,15 @@ def test_scenario_has_the_same_stops(release, tmp_path):
     assert stops(tmp_path / "logs" / "latest") == stops(tmp_path / "then") != []
 
 
+@for_records("exported")
 def test_exported_logs_get_the_same_verdict(release: Path) -> None:
     """An exported log has no ``run.json``, so it must be self-contained."""
-    for name, then in recorded(release, "exported").items():
+    for name, then in kept(release, "exported").items():
         now = verdict_facts(check_and_replay_path(release / "exported" / name).as_json())
         assert as_released(then, now) == then, name
 
 
-@only(RELEASES + MULTI)
+@for_records("runs", subfolders=BOTH_PROTOCOLS)
 def test_web_ui_reads_released_runs(release: Path, tmp_path: Path) -> None:
     """Old events pass validation, and the JavaScript and Python reducers reach the same state."""
     runs = {
@@ -229,7 +242,7 @@ def test_web_ui_reads_released_runs(release: Path, tmp_path: Path) -> None:
         assert folded["state"] == json.loads(json.dumps(reduce(fold, events, empty()))), name
 
 
-@only(RELEASES + MULTI)
+@for_records("runs", subfolders=BOTH_PROTOCOLS)
 def test_runs_are_listed_and_served(release: Path, tmp_path: Path) -> None:
     """The server lists each run, serves its files, and rebuilds the derived files."""
     names = install_runs(release, tmp_path)
@@ -248,14 +261,14 @@ def test_runs_are_listed_and_served(release: Path, tmp_path: Path) -> None:
                 assert page.get(f"runs/{run}/{derived}")[0] == 200, (name, derived)
 
 
-@only(SINCE_0_2 + MULTI)
+@for_records("runs.json", subfolders=BOTH_PROTOCOLS)
 def test_runs_command_reports_the_same_facts(release: Path, tmp_path: Path) -> None:
     names = install_runs(release, tmp_path / "logs")
     listed = {run["run"]: run for run in json.loads(lab(tmp_path, "runs", "--json"))}
     assert listed.keys() == set(names.values())
-    for name, then in recorded(release, "runs").items():
+    for name, then in kept(release, "runs").items():
         # Release 0.3.0 gave the label for recorded traffic to the later parts of a Multi-Paxos run.
-        if release in MULTI and then["verdict"] == "wire held":
+        if release.name == "multi" and then["verdict"] == "wire held":
             del then["verdict"]
         assert as_released(then, listed[names[name]]) == then, name
 
@@ -263,9 +276,10 @@ def test_runs_command_reports_the_same_facts(release: Path, tmp_path: Path) -> N
 # --- disks ---------------------------------------------------------------------------------
 
 
+@for_records("disks")
 def test_state_directories_open_with_the_same_contents(release: Path, tmp_path: Path) -> None:
     """Every promise and accepted value is read back. A torn, unacknowledged record is not."""
-    for name, then in recorded(release, "disks").items():
+    for name, then in kept(release, "disks").items():
         copy = shutil.copytree(release / "disks" / name, tmp_path / name)
         assert as_released(then, read_directory(copy)) == then, name
         files = RealFiles(copy)
@@ -277,9 +291,10 @@ def test_state_directories_open_with_the_same_contents(release: Path, tmp_path: 
         assert as_released(then["instances"], instances) == then["instances"], name
 
 
+@for_records("disks")
 def test_nodes_start_from_released_disks(release: Path, tmp_path: Path) -> None:
     """A real node starts from each voter's disk, and its Promises report the accepted values."""
-    for name, then in recorded(release, "disks").items():
+    for name, then in kept(release, "disks").items():
         if then.get("votes", True):
             (tmp_path / name).mkdir(parents=True)
             assert_node_serves(release / "disks" / name, then, tmp_path / name)
@@ -305,7 +320,7 @@ def assert_node_serves(disk: Path, then: Mapping[str, Any], tmp_path: Path) -> N
             assert held["accepted"] == (pair if reply.promise.HasField("accepted") else None)
 
 
-@only(SINCE_0_2)
+@for_records("disks/recovered")
 def test_recovered_node_keeps_learned_values_and_does_not_vote(
     release: Path, tmp_path: Path
 ) -> None:
@@ -326,7 +341,7 @@ def test_recovered_node_keeps_learned_values_and_does_not_vote(
             accept(node, 1, HIGHER, "plum")
 
 
-@only(SINCE_0_2)
+@for_records("disks/recovered")
 def test_recovered_cluster_starts_and_chooses_a_new_value(release: Path, tmp_path: Path) -> None:
     """``up`` continues from the released state, despite the stale record of a live run."""
     state = shutil.copytree(release / "disks" / "recovered", tmp_path / "state" / "local" / "3")

@@ -8,6 +8,7 @@ import asyncio
 import json
 import shutil
 from contextlib import ExitStack
+from functools import cache, partial
 from hashlib import sha256
 from itertools import chain
 
@@ -23,22 +24,13 @@ from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import as_released, events_of, play_scenario, recorded
 from tests.released.played_multi import recipe_outcome, replies, scenario_outcome, served_store
 from tests.released.recording import export_name
+from tests.released.records import for_records, is_latest, kept, version_of
 from tests.support.multi.etcdctl import etcdctl, need_etcd
 from tests.support.multi.nodes import get, multi_cluster, put, state, verdict_of
 from tests.support.multi.real_nodes.keys import create_key_file
-from tests.support.paths import released_folders
 from tests.support.web.nodejs import ask_node
 
-FOLDERS = released_folders("multi")
-since_0_4 = pytest.mark.parametrize("release", FOLDERS[1:], ids=lambda path: path.parent.name)
-since_0_5 = pytest.mark.parametrize("release", FOLDERS[2:], ids=lambda path: path.parent.name)
-since_0_6 = pytest.mark.parametrize("release", FOLDERS[3:], ids=lambda path: path.parent.name)
-since_0_7 = pytest.mark.parametrize("release", FOLDERS[4:], ids=lambda path: path.parent.name)
-since_0_8 = pytest.mark.parametrize("release", FOLDERS[5:], ids=lambda path: path.parent.name)
-since_0_9 = pytest.mark.parametrize("release", FOLDERS[6:], ids=lambda path: path.parent.name)
-since_0_10 = pytest.mark.parametrize("release", FOLDERS[7:], ids=lambda path: path.parent.name)
-since_1_1 = pytest.mark.parametrize("release", FOLDERS[11:], ids=lambda path: path.parent.name)
-since_2_0 = pytest.mark.parametrize("release", FOLDERS[12:], ids=lambda path: path.parent.name)
+for_multi = partial(for_records, subfolders=("multi",))
 COMPLETE_LIVE_RUNS = (
     "live-new",
     "live-leases",
@@ -48,20 +40,14 @@ COMPLETE_LIVE_RUNS = (
 )
 
 
-@pytest.fixture(scope="module", params=FOLDERS, ids=lambda path: path.parent.name)
-def release(request):
-    """Return the folder with the Multi-Paxos data of each release in turn."""
-    return request.param
-
-
-@pytest.fixture(scope="module")
+@pytest.fixture
 def runs(release, tmp_path_factory):
-    """Return the folder of each stored run, by its recorded name. Tests must not change them."""
+    """Return the folder of each stored run, by its recorded name."""
     logs = tmp_path_factory.mktemp("logs")
     return {name: logs / run for name, run in install_runs(release, logs).items()}
 
 
-@pytest.fixture(scope="module")
+@cache
 def played_recipes(release):
     """Return the events and the outcome of the recipe in each stored link, by name."""
     links = recorded(release, "links").items()
@@ -83,17 +69,22 @@ def written_tag(release, tag, *, has_machine=False):
     Since 0.9.0, the chosen mark's tag replaces a vote's. Since 2.0.0, a machine's mark has a
     checksum, which needs format 10.
     """
-    if not tag.startswith(b'"acceptor_v') or release in FOLDERS[:6]:
+    if not tag.startswith(b'"acceptor_v') or version_of(release) < (0, 9):
         return tag
-    return b'"acceptor_v10"' if has_machine and release in FOLDERS[12:] else b'"acceptor_v8"'
+    return b'"acceptor_v10"' if has_machine and version_of(release) >= (2, 0) else b'"acceptor_v8"'
 
 
+@for_multi("disks")
 def test_state_directories_open_with_the_same_contents(release, tmp_path):
     for archive in (release / "disks").iterdir():
         unpack_disks(release, archive.stem, tmp_path / archive.stem)
-    disks = recorded(release, "disks")
-    for name, then in disks.items():
+    for name, then in kept(release, "disks").items():
         assert as_released(then, read_directory(tmp_path / name)) == then, name
+
+
+@for_multi("disks/new.zip", "disks/checkpoint.zip", "disks/replaced.zip")
+def test_state_directories_include_a_checkpoint_and_a_replaced_disk(release):
+    disks = recorded(release, "disks")
     assert disks["new/n1"]["checkpoint"] is None
     assert disks["checkpoint/n1"]["checkpoint"]["store"]["entries"]
     assert disks["replaced/n1"]["checkpoint"]
@@ -101,7 +92,7 @@ def test_state_directories_open_with_the_same_contents(release, tmp_path):
     assert disks["replaced/n3"]["disk"] != "original"
 
 
-@pytest.mark.parametrize("name", ["new", "checkpoint", "replaced"])
+@for_multi("disks/{name}.zip", name=["new", "checkpoint", "replaced"])
 def test_nodes_serve_the_stored_keys_and_commit_a_write(release, name, tmp_path):
     """Without n2, every request needs the vote of n3, which may have a replacement disk."""
     then, disk = recorded(release, "stores")[name], recorded(release, "disks")[f"{name}/n3"]
@@ -124,6 +115,7 @@ def test_nodes_serve_the_stored_keys_and_commit_a_write(release, name, tmp_path)
         assert verdict_of(made).violations == ()
 
 
+@for_multi("disks/replaced.zip")
 def test_up_continues_from_a_cluster_with_a_replaced_disk(release, tmp_path):
     then = recorded(release, "stores")["replaced"]
     unpack_disks(release, "replaced", tmp_path / "state" / "local" / "3-multi")
@@ -136,7 +128,7 @@ def test_up_continues_from_a_cluster_with_a_replaced_disk(release, tmp_path):
     assert as_released(then["entries"], now["store"]["entries"]) == then["entries"]
 
 
-@since_2_0
+@for_multi("disks/voters.zip", "disks/voters-kept.zip")
 @pytest.mark.parametrize(
     ("name", "spares", "keys"),
     [
@@ -163,7 +155,7 @@ def test_up_continues_with_the_stored_voters(release, name, spares, keys, tmp_pa
     assert values == {"nut": "pecan", "berry": "currant", **keys}
 
 
-@since_2_0
+@for_multi("disks/vote-for-change.zip")
 def test_stored_votes_for_new_voters_take_effect(release, tmp_path):
     """n2 and n3 have accepted the removal of n3, but no node has applied it."""
     disk = recorded(release, "disks")["vote-for-change/n2"]
@@ -177,19 +169,15 @@ def test_stored_votes_for_new_voters_take_effect(release, tmp_path):
         assert made["n1"].wait_for("epoch_started")["voters"] == ["n1", "n2"]
 
 
-@since_0_4
-@pytest.mark.parametrize(
-    ("name", "tag"), [("leases", b'"acceptor_v4"'), ("leases-checkpoint", b'"version":4')]
-)
-def test_nodes_serve_stored_leases_and_binary_keys(release, name, tag, tmp_path):
+@for_multi("disks/{name}.zip", name=["leases", "leases-checkpoint"])
+def test_nodes_serve_stored_leases_and_binary_keys(release, name, tmp_path):
+    tag = b'"acceptor_v4"' if name == "leases" else b'"version":4'
     assert_nodes_serve_keys_and_leases(release, name, tag, tmp_path)
 
 
-@since_0_5
-@pytest.mark.parametrize(
-    ("name", "tag"), [("revisions", b'"acceptor_v5"'), ("revisions-checkpoint", b'"version":5')]
-)
-def test_nodes_serve_disks_of_format_5(release, name, tag, tmp_path):
+@for_multi("disks/{name}.zip", name=["revisions", "revisions-checkpoint"])
+def test_nodes_serve_disks_of_format_5(release, name, tmp_path):
+    tag = b'"acceptor_v5"' if name == "revisions" else b'"version":5'
     assert_nodes_serve_keys_and_leases(release, name, tag, tmp_path)
 
 
@@ -208,8 +196,7 @@ def assert_nodes_serve_keys_and_leases(release, name, tag, tmp_path):
     assert left == [entry for entry in then["keys"] if "lease" not in entry] != then["keys"]
 
 
-@since_0_5
-@pytest.mark.parametrize("name", ["votes", "checkpoint"])
+@for_multi("disks/library-{name}.zip", name=["votes", "checkpoint"])
 @pytest.mark.parametrize("storage", ["records", "directories"])
 @pytest.mark.parametrize("nodes", [(1, 2), (3, 1)], ids=["n1-n2", "n3-n1"])
 def test_library_replicas_serve_the_stored_keys_and_keep_a_new_write(
@@ -233,8 +220,7 @@ def test_library_replicas_serve_the_stored_keys_and_keep_a_new_write(
             store["fruit"] = "quince"
 
 
-@since_0_6
-@pytest.mark.parametrize("name", ["machine-votes", "machine-checkpoint"])
+@for_multi("disks/library-{name}.zip", name=["machine-votes", "machine-checkpoint"])
 @pytest.mark.parametrize("storage", ["records", "directories"])
 def test_machines_continue_from_their_disks(release, name, storage, tmp_path):
     """One session of these disks has a result that was too large to keep."""
@@ -242,7 +228,7 @@ def test_machines_continue_from_their_disks(release, name, storage, tmp_path):
     records = library.read_records(release, name, nodes)
     unpack_disks(release, f"library-{name}", tmp_path)
     # Since 0.8.0, every new directory has an ID, which needs format 7.
-    tag = b'"version":7' if release in FOLDERS[5:] else b'"version":6'
+    tag = b'"version":7' if version_of(release) >= (0, 8) else b'"version":6'
     assert tag in b"".join(path.read_bytes() for path in tmp_path.glob("n1/segment-*"))
     for node in nodes:
         with ExitStack() as stack:
@@ -279,15 +265,13 @@ def assert_library_nodes_continue(release, kind, root, **settings):
     asyncio.run(main())
 
 
-@since_0_7
-@pytest.mark.parametrize("name", ["votes", "checkpoint"])
-@pytest.mark.parametrize("kind", ["store", "machine"])
+@for_multi("disks/node-{kind}-{name}.zip", kind=["store", "machine"], name=["votes", "checkpoint"])
 def test_library_nodes_continue_from_their_directories(release, kind, name, tmp_path):
     unpack_disks(release, f"node-{kind}-{name}", tmp_path)
     assert_library_nodes_continue(release, kind, tmp_path)
 
 
-@since_2_0
+@for_multi("disks/node-store-key.zip", "disks/node-machine-key.zip")
 @pytest.mark.parametrize("kind", ["store", "machine"])
 def test_library_nodes_that_ran_with_a_key_continue_with_a_new_key(release, kind, tmp_path):
     """The directories do not depend on the key, so the record has none."""
@@ -295,7 +279,7 @@ def test_library_nodes_that_ran_with_a_key_continue_with_a_new_key(release, kind
     assert_library_nodes_continue(release, kind, root, key_file=create_key_file(tmp_path))
 
 
-@since_2_0
+@for_multi("backups")
 @pytest.mark.parametrize("kind", ["store", "machine"])
 def test_new_cluster_has_the_writes_of_a_stored_backup(release, kind, tmp_path):
     backup = release / "backups" / f"{kind}.backup"
@@ -304,7 +288,7 @@ def test_new_cluster_has_the_writes_of_a_stored_backup(release, kind, tmp_path):
     )
 
 
-@since_2_0
+@for_multi("disks/node-store-restored.zip", "disks/node-machine-restored.zip")
 @pytest.mark.parametrize("kind", ["store", "machine"])
 def test_cluster_that_started_from_a_backup_continues(release, kind, tmp_path):
     name = f"node-{kind}-restored"
@@ -313,7 +297,7 @@ def test_cluster_that_started_from_a_backup_continues(release, kind, tmp_path):
     assert_library_nodes_continue(release, kind, tmp_path, cluster=library_nodes.RESTORED_CLUSTER)
 
 
-@since_0_8
+@for_multi("disks/node-rejoined.zip")
 def test_library_nodes_continue_from_packs_and_an_admitted_disk(release, tmp_path):
     """Without n2, a request needs the vote of n3's admitted disk."""
     unpack_disks(release, "node-rejoined", tmp_path)
@@ -332,7 +316,7 @@ def test_library_nodes_continue_from_packs_and_an_admitted_disk(release, tmp_pat
     asyncio.run(main())
 
 
-@since_0_9
+@for_multi("disks/node-caught-up.zip")
 def test_library_nodes_continue_from_a_chosen_mark_with_learned_values(release, tmp_path):
     unpack_disks(release, "node-caught-up", tmp_path)
     stored = b"".join(path.read_bytes() for path in tmp_path.glob("n3/segment-*"))
@@ -353,7 +337,7 @@ def run_changed_cluster(release, name, root, scenario):
     """Run a coroutine function on a stored cluster whose members have changed, or are changing."""
     unpack_disks(release, name, root)
     # Since 2.0.0, a vote for a change needs no checkpoint.
-    is_vote = name.startswith("members-vote-") and release in FOLDERS[12:]
+    is_vote = name.startswith("members-vote-") and version_of(release) >= (2, 0)
     tag = b'"acceptor_v10"' if is_vote else b'"version":9'
     assert all(tag in library_members.stored_bytes(path) for path in root.iterdir())
 
@@ -368,8 +352,7 @@ def addresses_of(*numbers):
     return {number: library_members.ADDRESSES[number] for number in numbers}
 
 
-@since_1_1
-@pytest.mark.parametrize("name", ["members-store", "members-machine"])
+@for_multi("disks/{name}.zip", name=["members-store", "members-machine"])
 def test_changed_cluster_keeps_its_data_and_members(release, name, tmp_path):
     """Only one founder runs, so each request needs the added n4, and n5's replacement disk."""
 
@@ -386,8 +369,7 @@ def test_changed_cluster_keeps_its_data_and_members(release, name, tmp_path):
     run_changed_cluster(release, name, tmp_path, scenario)
 
 
-@since_1_1
-@pytest.mark.parametrize("name", ["members-store", "members-machine"])
+@for_multi("disks/{name}.zip", name=["members-store", "members-machine"])
 def test_stored_ticket_takes_up_an_open_invitation(release, name, tmp_path):
     async def scenario(cluster):
         stored_tickets = dict(cluster.tickets)
@@ -401,8 +383,7 @@ def test_stored_ticket_takes_up_an_open_invitation(release, name, tmp_path):
     run_changed_cluster(release, name, tmp_path, scenario)
 
 
-@since_1_1
-@pytest.mark.parametrize("name", ["members-store", "members-machine"])
+@for_multi("disks/{name}.zip", name=["members-store", "members-machine"])
 def test_removed_nodes_stay_removed(release, name, tmp_path):
     """n1 was a founder, and n7 was only invited."""
 
@@ -417,7 +398,7 @@ def test_removed_nodes_stay_removed(release, name, tmp_path):
     run_changed_cluster(release, name, tmp_path, scenario)
 
 
-@since_1_1
+@for_multi("disks/members-vote-invite.zip", "disks/members-vote-retire.zip")
 @pytest.mark.parametrize(
     ("command", "members", "voters"),
     [("invite", (1, 2, 3, 4), [1, 2, 3]), ("retire", (1, 2), [1, 2])],
@@ -457,7 +438,8 @@ def assert_same_findings(then, now, name):
     assert violated_rules(now) >= violated_rules(then), name
 
 
-def test_runs_get_the_same_verdict(runs):
+@for_multi("runs")
+def test_runs_get_the_same_verdict(release, runs):
     """A log that lacks the start or the end of the history may change from ok to unknown."""
     seen = set()
     for name, folder in runs.items():
@@ -466,17 +448,18 @@ def test_runs_get_the_same_verdict(runs):
         is_complete = name in COMPLETE_LIVE_RUNS or not name.startswith("live-")
         assert now["verdict"] in ({then["verdict"]} if is_complete else {"ok", "unknown"}), name
         seen.add(then["verdict"])
-    assert seen == {"ok", "violated"}
+    if is_latest(release):
+        assert seen == {"ok", "violated"}
 
 
-@since_0_6
+@for_multi("runs/flow-control-local.zip")
 def test_runs_include_ping_and_pong(release, tmp_path):
     shutil.unpack_archive(release / "runs" / "flow-control-local.zip", tmp_path)
     events = {event["event"] for event in events_of((tmp_path / "events.jsonl").read_bytes())}
     assert events >= {"multi_ping_sent", "multi_ping_received", "multi_pong_received"}
 
 
-@since_2_0
+@for_multi("runs/live-voters.zip", "runs/live-voters-kept.zip")
 def test_runs_show_the_same_voters(release, tmp_path):
     """The later runs begin with spares: on kept disks, and in the last part of a long run."""
     names = install_runs(release, tmp_path)
@@ -492,20 +475,21 @@ def test_runs_show_the_same_voters(release, tmp_path):
         assert now["epochs"][-1]["voters"] == voters, name
 
 
+@for_multi("exported")
 def test_exported_logs_get_the_same_verdict(release):
-    for name, then in recorded(release, "exported").items():
+    for name, then in kept(release, "exported").items():
         now = check_and_replay_path(release / "exported" / name).as_json()
         assert_same_findings(then, now, name)
         assert now["verdict"] == then["verdict"], name
 
 
-@since_0_4
+@for_multi("histories")
 @pytest.mark.parametrize(("name", "exit_code"), [("passed", 0), ("failed", 1)])
 def test_histories_get_the_same_verdict(release, name, exit_code, tmp_path):
     lab(tmp_path, "check", str(release / "histories" / f"{name}.edn"), exit_codes=(exit_code,))
 
 
-@since_0_6
+@for_multi("trials")
 def test_failed_store_trial_is_listed_and_checked(release, tmp_path):
     (archive,) = (release / "trials").iterdir()
     shutil.unpack_archive(archive, tmp_path / "logs" / archive.stem)
@@ -514,6 +498,7 @@ def test_failed_store_trial_is_listed_and_checked(release, tmp_path):
     lab(tmp_path, "check", str(tmp_path / "logs" / archive.stem), exit_codes=(1,))
 
 
+@for_multi("runs")
 def test_web_ui_shows_every_chosen_slot_and_violation(runs):
     for name, folder in runs.items():
         verdict = recorded(folder, "verdict")
@@ -530,13 +515,14 @@ def test_web_ui_shows_every_chosen_slot_and_violation(runs):
 # --- scenarios, recipes and links ------------------------------------------------------------
 
 
+@for_multi("scenarios")
 def test_scenario_files_have_the_same_outcome(release, tmp_path):
     """The files cover every step, and the exports of the sandbox and of live runs."""
-    for name, then in recorded(release, "scenarios").items():
+    for name, then in kept(release, "scenarios").items():
         assert scenario_outcome(release / "scenarios" / name, tmp_path) == then, name
 
 
-@since_0_10
+@for_multi("scenarios/sandbox-requests.yaml", "links.json")
 @pytest.mark.parametrize("name", ["requests", "failover", "leader crash", "isolated leader"])
 def test_exports_of_the_correct_protocol_run_to_their_end(release, name, tmp_path):
     """An export waits for events by their numbers, so it needs the election of its release."""
@@ -547,7 +533,7 @@ def test_exports_of_the_correct_protocol_run_to_their_end(release, name, tmp_pat
     assert replies(events) == recorded(release, "recipes")[name]["replies"]
 
 
-@since_2_0
+@for_multi("scenarios/sandbox-voters.yaml", "links.json")
 @pytest.mark.parametrize("name", ["voters", "manual from there", "after a scenario"])
 def test_exports_repeat_their_run_without_options(release, name, tmp_path):
     """The first file has steps, the second has the field ``sandbox``, and the third has both."""
@@ -559,13 +545,16 @@ def test_exports_repeat_their_run_without_options(release, name, tmp_path):
     assert replies(events) == recorded(release, "recipes")[name]["replies"] != []
 
 
-def test_recipes_have_the_same_outcome(release, played_recipes):
-    now = {name: outcome for name, (_, outcome) in played_recipes.items()}
+@for_multi("links.json")
+def test_recipes_have_the_same_outcome(release):
+    now = {name: outcome for name, (_, outcome) in played_recipes(release).items()}
     assert now == recorded(release, "recipes")
 
 
-def test_links_open_the_same_slot(release, runs, played_recipes):
+@for_multi("links.json")
+def test_links_open_the_same_slot(release, tmp_path):
     """A link to a stored run also finds its event. In a simulated run the IDs may change."""
+    install_runs(release, tmp_path)
     links = recorded(release, "links")
     read = ask_node("../../released/page.mjs", {"links": [link["link"] for link in links.values()]})
     for (name, then), now in zip(links.items(), read["read"], strict=True):
@@ -573,12 +562,11 @@ def test_links_open_the_same_slot(release, runs, played_recipes):
         assert moment == {"at": then["at"], "slot": then["slot"]}, name
         if "recipe" in then:
             assert as_released(then["recipe"], now["recipe"]) == then["recipe"], name
-            log = b"".join(map(encode, played_recipes[name][0]))
+            log = b"".join(map(encode, played_recipes(release)[name][0]))
         elif now["story"] is not None:
             log = story_files(now["story"])["events.jsonl"]
         else:
-            (folder,) = [folder for folder in runs.values() if folder.name == now["run"]]
-            log = (folder / "events.jsonl").read_bytes()
+            log = (tmp_path / now["run"] / "events.jsonl").read_bytes()
         located = ask_node(
             "multi/log.mjs", {"ask": "located", "text": log.decode(), "moment": moment}
         )

@@ -14,7 +14,7 @@ from paxos import multi
 from paxos.protocol import AcceptorRecord, Ballot, Proposal
 from paxos.storage.format import FormatRecord
 from paxos.storage.records import IncarnationRecord, encode_line
-from tests.support.paths import ROOT
+from tests.support.paths import RELEASED
 
 BALLOT = Ballot(1, 1)
 ENTRIES = [
@@ -103,10 +103,14 @@ def test_a_foreign_disk_is_listed_but_refused_and_an_unknown_node_is_an_error():
         list_records(disk(HEALTHY), "n2", 0)
 
 
-@pytest.mark.parametrize("release", sorted(path.name for path in ROOT.glob("tests/released/0.*")))
+@pytest.mark.parametrize(
+    "release",
+    sorted({path.relative_to(RELEASED).parts[0] for path in RELEASED.glob("0.*/**/disks.json")}),
+)
 def test_released_disks_are_listed_and_left_unchanged(release, tmp_path):
-    stored = ROOT / "tests" / "released" / release
-    shutil.copytree(stored / "disks", tmp_path / "single")
+    stored = RELEASED / release
+    if (stored / "disks").is_dir():
+        shutil.copytree(stored / "disks", tmp_path / "single")
     for archive in stored.glob("multi/disks/*.zip"):
         shutil.unpack_archive(archive, tmp_path / archive.stem)
     folders = {path.parent for path in tmp_path.glob("**/n?/segment-*")}

@@ -10,7 +10,7 @@ from orchestrator.utils.paths import HOME_VARIABLE
 from paxos.events.subject import BUILT_IN, EXTERNAL, UNIDENTIFIED, subject_of, subject_sentence
 from tests.support.paths import ROOT
 
-RUNS = ROOT / "tests/released/0.2.0/runs"
+RELEASED = ROOT / "tests/released"
 VARIANT = "promise-omits-accepted"
 BROKEN = f"the broken variant {VARIANT}"
 
@@ -42,18 +42,18 @@ def test_command_names_the_code_that_it_ran(tmp_path, command, subject):
 @pytest.mark.parametrize(
     ("run", "subject"),
     [
-        ("torn-local", BUILT_IN),
-        (f"{VARIANT}-shortest-local", BROKEN),
-        ("try-class-passed", "a user's own classes"),
-        ("try-program-failed", EXTERNAL),
+        ("0.1.0/runs/torn-local", BUILT_IN),
+        (f"0.1.0/runs/{VARIANT}-shortest-local", BROKEN),
+        ("0.2.0/runs/try-class-passed", "a user's own classes"),
+        ("0.2.0/runs/try-program-failed", EXTERNAL),
     ],
 )
 def test_check_names_the_code_of_a_stored_run(tmp_path, run, file, subject):
-    assert subject_sentence(subject) in printed(tmp_path, "check", RUNS / run / file)
+    assert subject_sentence(subject) in printed(tmp_path, "check", RELEASED / run / file)
 
 
 def test_log_without_a_run_description_is_not_attributed_to_the_built_in_code(tmp_path):
-    rows = (RUNS / "by-hand-sim/events.jsonl").read_bytes().splitlines(keepends=True)
+    rows = (RELEASED / "0.2.0/runs/by-hand-sim/events.jsonl").read_bytes().splitlines(keepends=True)
     log = tmp_path / "foreign.jsonl"
     log.write_bytes(b"".join(row for row in rows if json.loads(row)["node"].startswith("n")))
     assert subject_sentence(UNIDENTIFIED) in printed(tmp_path, "check", log)

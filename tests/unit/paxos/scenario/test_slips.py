@@ -314,11 +314,11 @@ def test_file_that_may_be_correct_gets_no_advice_on_what_to_change(protocol, ste
 def correct_files():
     released = PROJECT / "tests" / "released"
     if THOROUGH:
-        return [*FOLDER.rglob("*.yaml"), *(released / "0.11.0").rglob("scenarios/*.yaml")]
+        return [*FOLDER.rglob("*.yaml"), *(released / "2.0.0").rglob("scenarios/*.yaml")]
     stored = ("live-faults", "fuzz-promise-omits-accepted-seed-1", "torn")
     return [
         *(FOLDER / f"{name}.yaml" for name in ("partition", "broken-multi/votes-after-compaction")),
-        *(released / "0.11.0" / "scenarios" / f"{name}.yaml" for name in stored),
+        *(released / "2.0.0" / "scenarios" / f"{name}.yaml" for name in stored),
         released / "0.11.0" / "multi" / "scenarios" / "sandbox.yaml",
     ]
 
