@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 from paxos.events import node_key
 from paxos.multi_protocol.commands import Command, Result, Status
+from paxos.multi_protocol.membership import Membership
 from paxos.multi_protocol.store import Store
 from paxos.protocol import node_name
 from paxos.runner.backend import SECOND
@@ -30,9 +31,9 @@ class SimulatedReplacing:
         except StorageError:
             return None
         store = Store.load(stored.checkpoint.store if stored.checkpoint else "")
-        return DiskState(
-            stored.disk, stored.epoch, store.configuration.voting_disk(node) == stored.disk
-        )
+        state = self._state(stored.disk, store, store.configuration.membership(self._world.members))
+        has_vote = state.voting_disks[node] == stored.disk
+        return DiskState(stored.disk, stored.epoch, has_vote, state if stored.checkpoint else None)
 
     def install_new_disk(self, node: str, epoch: int) -> str:
         """Set the node's disk aside, format a new one, and return its name."""
@@ -75,13 +76,14 @@ class SimulatedReplacing:
     def _state_of(self, node: str) -> NodeState | None:
         if (replica := self._process(node).replica) is None:
             return None
-        store = replica.learner.store
-        disks = {
-            name: store.configuration.voting_disk(name)
-            for name in map(node_name, self._world.members)
-        }
-        voters = tuple(map(node_name, sorted(replica.learner.membership.voters)))
-        return NodeState(replica.context.disk, store.configuration.epoch, disks, voters)
+        return self._state(replica.context.disk, replica.learner.store, replica.learner.membership)
+
+    def _state(self, disk: str, store: Store, membership: Membership) -> NodeState:
+        configuration = store.configuration
+        members = map(node_name, self._world.members)
+        disks = {name: configuration.voting_disk(name) for name in members}
+        voters = tuple(map(node_name, sorted(membership.voters)))
+        return NodeState(disk, configuration.epoch, disks, voters)
 
     def set_voters(
         self,
