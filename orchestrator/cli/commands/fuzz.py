@@ -53,6 +53,9 @@ from paxos.quorums import NOT_WITH_VARIANT, overlap_warning, problem_with
 @click.option(
     "--reconfigure", is_flag=True, help="With --protocol multi: also add and remove voters."
 )
+@click.option(
+    "--short-epochs", is_flag=True, help="With --protocol multi: let a few slots fill an epoch."
+)
 @JSON
 def fuzz_command(
     seeds: str | None,
@@ -71,6 +74,7 @@ def fuzz_command(
     protocol: str = "single",
     replace: bool = False,
     reconfigure: bool = False,
+    short_epochs: bool = False,
     quorums: tuple[int, int] | None = None,
     classes: str | None = None,
 ) -> None:
@@ -103,6 +107,7 @@ def fuzz_command(
         multi: dict[str, object] = {
             "--replace": replace or None,
             "--reconfigure": reconfigure or None,
+            "--short-epochs": short_epochs or None,
         }
         _refuse(multi, "Multi-Paxos", "add --protocol multi")
     if quorums and classes is not None:
@@ -111,7 +116,11 @@ def fuzz_command(
         )
     snapshot = read_classes(classes, protocol=protocol, variant=variant)
     if world in {"local", "docker"}:
-        _refuse({"--quorums": quorums}, "the simulator", f"leave out --world {world}")
+        simulated: dict[str, object] = {
+            "--quorums": quorums,
+            "--short-epochs": short_epochs or None,
+        }
+        _refuse(simulated, "the simulator", f"leave out --world {world}")
         _refuse(
             {
                 option("seeds"): seeds,
@@ -171,6 +180,7 @@ def fuzz_command(
         protocol=protocol,
         replaces=replace,
         reconfigures=reconfigure,
+        has_short_epochs=short_epochs,
         quorums=quorums,
         classes=snapshot,
     )

@@ -36,6 +36,11 @@ class TestFuzzMulti:
         assert re.search(r"changes of the voters +[1-9]", output)
         assert "--reconfigure" in output.partition("Again:")[2]
 
+    def test_short_epochs_counts_full_epochs_and_is_part_of_the_repeat_command(self, tmp_path):
+        output = _fuzz(tmp_path, "--seeds", "1..1", "--short-epochs").output
+        assert re.search(r"full epochs ended +[1-9]", output)
+        assert "--short-epochs" in output.partition("Again:")[2]
+
     def test_the_summary_names_the_rare_events_that_no_seed_reached(self, tmp_path):
         report = json.loads(_fuzz(tmp_path, "--seeds", "1..1", "--json").stdout)
         assert report["unseen"] == [name for name, count in report["totals"].items() if not count]
@@ -64,6 +69,8 @@ class TestFuzzMulti:
             (["--recover"], "only to single-decree Paxos"),
             (["--replace", "--protocol", "single"], "only to Multi-Paxos"),
             (["--reconfigure", "--protocol", "single"], "only to Multi-Paxos"),
+            (["--short-epochs", "--protocol", "single"], "only to Multi-Paxos"),
+            (["--short-epochs", "--world", "local"], "--short-epochs applies only to the sim"),
             (["--world", "local"], "--jobs applies only to the simulator"),
             (["--variant", "ignore-accepted"], "Multi-Paxos has no variant"),
         ],
