@@ -19,7 +19,8 @@ from orchestrator.backends.docker.compose.compose_cli import find_compose
 from orchestrator.backends.docker.containers import with_current_names
 from orchestrator.backends.docker.disk_commands import replace_volume, survey_volumes, survey_with
 from orchestrator.backends.docker.engine import connect, containers_of, doing, layout_of
-from orchestrator.backends.docker.images.builder import Say, build_images
+from orchestrator.backends.docker.images.builder import build_images
+from orchestrator.backends.docker.images.commands import Say
 from orchestrator.backends.docker.provision import make_disks_ready, start_cluster
 from orchestrator.backends.docker.start_lock import own_for_start
 from orchestrator.backends.docker.streams import with_timeout

@@ -436,7 +436,7 @@ _LAZY_COMMANDS: Final = {
         "status": "Show nodes, links and active faults.",
         "state": "Show each acceptor's state, on disk and in memory.",
         "logs": "Follow the merged log of all nodes, as readable sentences.",
-        "base_image": "Build the base image from Debian packages, without a registry.",
+        "base_image": "Build a base image with this Python, without a registry.",
         "compose": "Regenerate the Docker Compose file.",
     },
     "cli.commands.runs": {"runs_command": "List recorded runs, newest first, or delete old ones."},

@@ -39,7 +39,8 @@ from node.multi import codec as multi_codec
 from node.multi.etcd_api import kv_names
 from node.runtime import shutdown
 from node.wire import control_pb2, kv_pb2, paxos_pb2, peers_pb2
-from orchestrator.backends.docker.images.builder import BASE_IMAGE, IMAGE_OF_TARGET
+from orchestrator.backends.docker.images.builder import IMAGE_OF_TARGET
+from orchestrator.backends.docker.images.fallback_base import BASE_IMAGE
 from orchestrator.backends.topology import NODE_COUNTS, Layout
 from orchestrator.cli.main import app
 from orchestrator.scenarios.catalog import print_scenarios
@@ -241,7 +242,7 @@ def _containers() -> Found:
         yield f"n1 of {layout.project}", ports
     for target, image in IMAGE_OF_TARGET.items():
         yield f"docker build --target {target}", image
-    yield "make base-image", BASE_IMAGE
+    yield "make base-image", re.sub(r"\d+\.\d+$", "X.Y", BASE_IMAGE)
     for name in re.findall(r"^ARG (\w+)", _text(PROJECT / "Dockerfile"), re.MULTILINE):
         yield f"docker build --build-arg {name}", ""
 

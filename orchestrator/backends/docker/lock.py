@@ -22,7 +22,8 @@ from docker.errors import APIError, NotFound
 from docker.types import LogConfig
 
 from orchestrator.backends.docker import engine
-from orchestrator.backends.docker.images.builder import BASE_IMAGE, IMAGE_OF_TARGET, OFFICIAL_IMAGE
+from orchestrator.backends.docker.images.builder import IMAGE_OF_TARGET, OFFICIAL_IMAGE
+from orchestrator.backends.docker.images.fallback_base import BASE_IMAGE
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT

@@ -32,7 +32,8 @@ from orchestrator.backends.docker.disk_commands import (
     parse_survey,
     run_disk_command,
 )
-from orchestrator.backends.docker.images.builder import Say, build_images
+from orchestrator.backends.docker.images.builder import build_images
+from orchestrator.backends.docker.images.commands import Say
 from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
 from orchestrator.backends.docker.partitions import DockerLinkNetworks
 from orchestrator.backends.docker.start_lock import own_for_start

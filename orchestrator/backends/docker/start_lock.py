@@ -7,7 +7,8 @@ import docker
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.cluster import own
 from orchestrator.backends.docker.compose.compose_cli import find_compose, need_ports
-from orchestrator.backends.docker.images.builder import Say, build_images
+from orchestrator.backends.docker.images.builder import build_images
+from orchestrator.backends.docker.images.commands import Say
 from orchestrator.backends.docker.lock import NoImageForLock
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError

@@ -21,11 +21,11 @@ from orchestrator.backends.docker.compose.compose_file import made_path
 from orchestrator.backends.docker.containers import with_current_names
 from orchestrator.backends.docker.images.builder import (
     IMAGE_OF_TARGET,
-    Say,
     build_leftovers,
     has_image,
     remove_images,
 )
+from orchestrator.backends.docker.images.commands import Say
 from orchestrator.backends.docker.in_use import remove_unused_network, volume_users
 from orchestrator.backends.docker.lab import lab_service
 from orchestrator.backends.docker.lock import GONE_OR_BUSY, need_unlocked
