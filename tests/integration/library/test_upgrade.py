@@ -12,7 +12,7 @@ from paxos.multi_protocol.records import has_change
 from tests.support.multi.real_nodes.keys import create_key_file
 from tests.support.multi.real_nodes.loopback_cluster import BRIEF, run_cluster
 from tests.support.multi.real_nodes.node_processes import run_processes
-from tests.support.multi.released_library import unpack_release
+from tests.support.multi.real_nodes.released_library import unpack_release
 
 
 def unpacked(commit, tmp_path_factory):

@@ -11,7 +11,7 @@ from paxos import multi
 from paxos.multi.files import LockedFiles
 from paxos.multi_protocol.limits import MAX_OPEN_CALL_COUNT
 from paxos.storage import Damaged, NotFormatted, read_storage
-from tests.support.multi.lost_disks import Cluster
+from tests.support.multi.real_nodes.lost_disks import Cluster
 from tests.support.thorough import THOROUGH
 
 both_kinds = pytest.mark.parametrize("has_machine", [True, False], ids=["machine", "store"])

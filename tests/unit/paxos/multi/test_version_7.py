@@ -10,8 +10,8 @@ from orchestrator.admin.records.listing import list_records
 from paxos import multi
 from paxos.multi_protocol.marker import ChosenMarkTracker
 from tests.support.multi.drivers import Drivers
-from tests.support.multi.lost_disks import Cluster
-from tests.support.multi.released_library import unpack_release
+from tests.support.multi.real_nodes.lost_disks import Cluster
+from tests.support.multi.real_nodes.released_library import unpack_release
 
 
 @pytest.fixture(scope="module")

@@ -13,7 +13,7 @@ from paxos.protocol import Ballot, Proposal
 from paxos.storage.fields import BadRecord
 from paxos.storage.records import decode_line, encode_line
 from tests.support.multi.drivers import Drivers, Echo
-from tests.support.multi.released_library import unpack_release
+from tests.support.multi.real_nodes.released_library import unpack_release
 
 BALLOT = Ballot(3, 1)
 

@@ -12,7 +12,7 @@ from paxos.multi.backup_file import read_backup
 from paxos.multi_protocol.data import unpacked
 from paxos.storage import Damaged, ForeignDirectory
 from tests.support.multi.library_nodes import Jobs
-from tests.support.multi.lost_disks import Cluster
+from tests.support.multi.real_nodes.lost_disks import Cluster
 from tests.support.thorough import THOROUGH
 
 
