@@ -173,8 +173,8 @@ def test_counterexample_of_the_fuzzer_is_repeated():
 
 
 def test_exports_of_earlier_releases_select_their_world_and_seed():
-    assert len(OLD_EXPORTS) > 40
-    for path in OLD_EXPORTS if THOROUGH else OLD_EXPORTS[::5]:
+    assert len(OLD_EXPORTS) >= 19
+    for path in OLD_EXPORTS:
         scenario = read_scenario(path)
         world, seed = choose_world_and_seed([scenario], None, None)
         assert f"--world {world} --seed {seed}" in scenario.notice, path
