@@ -65,7 +65,7 @@ class _Written:
     byte_count: int
     lost: bool = False
 
-    def below(self, offset: int, content: bytes) -> "_Written":
+    def below(self, offset: int, content: bytes) -> _Written:
         """Return this undo entry, adjusted to preserve a later durable write at ``offset``."""
         before = bytearray(self.old.ljust(self.old_byte_count - self.offset, b"\0"))
         start = max(0, offset - self.offset)

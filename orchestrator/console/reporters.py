@@ -49,7 +49,7 @@ class Series(Protocol):
     state_places: list[str]
 
 
-def reporter_class(series: Series) -> "type[Reporter]":
+def reporter_class(series: Series) -> type[Reporter]:
     """Choose the style of output."""
     if series.silent:
         return Reporter

@@ -72,7 +72,7 @@ def _why_keep(target: Path, new: Backup) -> str:
         return "is a damaged backup, which may be of another cluster"
     except Unsupported:
         return "is a backup of a later release"
-    except (OSError, StorageError):
+    except OSError, StorageError:
         return "cannot be read, and may be the backup of another cluster"
     if old.cluster == new.cluster and _share_a_directory(old.source, new.source):
         if old.source and old.source.slot > new.source.slot:

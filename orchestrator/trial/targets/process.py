@@ -36,7 +36,7 @@ class LocalProgram:
     inherits_environment: bool = True
 
     @contextlib.contextmanager
-    def node(self, name: str = "n1") -> Iterator["Processes"]:
+    def node(self, name: str = "n1") -> Iterator[Processes]:
         with contextlib.ExitStack() as stack:
             with undisturbed():
                 addresses = (f"127.0.0.1:{port}" for port in free_ports(stack))
