@@ -122,7 +122,9 @@ def _is_absent(
     """Return a mask of the ``sought`` items that are not in the sorted ``run``."""
     if not len(run):
         return np.ones(len(sought), np.bool_)
-    return np.not_equal(run.take(np.searchsorted(run, sought), mode="clip"), sought)
+    nearest = run.take(np.searchsorted(run, sought), mode="clip")
+    absent: np.ndarray[Any, np.dtype[np.bool_]] = np.not_equal(nearest, sought)
+    return absent
 
 
 def _split(bit_sets: Iterable[int], words: int) -> Words:
@@ -353,7 +355,9 @@ def chunks(words: Words) -> Iterator[Words]:
         yield words[first : first + _CHUNK]
 
 
-def unique(words: Words) -> Words:
+def unique[Item: np.integer](
+    words: np.ndarray[Any, np.dtype[Item]],
+) -> np.ndarray[Any, np.dtype[Item]]:
     """Return the words sorted and deduplicated. ``numpy.unique`` is many times slower."""
     words.sort()
     if len(words) < 2:
