@@ -90,7 +90,7 @@ class Flow:
         self._runs_own_classes = any(e.get("variant") == OWN_CLASSES for e in events)
         self._state = empty()
         self._lost_disks: dict[str, str] = {}
-        # The learned records on disk, by node and instance. `_state` has only those in memory.
+        # The learned records on disk, by node and instance.
         self._learned: dict[str, dict[int, Event | None]] = {}
         self._recovered: set[str] = set()
         # Each step and each fault starts a section. Rows are grouped only within a section.
@@ -131,10 +131,10 @@ class Flow:
 
     def disks(self, instance: int) -> dict[str, list[str]]:
         """Return each final state of an instance, with the nodes that have it on disk."""
-        acceptors = self._state["instances"].get(str(instance), {}).get("acceptors", {})
+        disks = self._state["instances"].get(str(instance), {}).get("disks", {})
         nodes_by_text: dict[str, list[str]] = {}
         for node in self.members:
-            disk = acceptors.get(node, {}).get("disk") or _BLANK_DISK
+            disk = disks.get(node, _BLANK_DISK)
             disk = {**disk, "learned": self._learned.get(node, {}).get(instance)}
             nodes_by_text.setdefault(self._lost_disks.get(node) or disk_text(disk), []).append(node)
         return nodes_by_text

@@ -1,1 +1,1 @@
-"""Run directories: writing, checking, indexing and listing them."""
+"""Run directories: writing, checking and listing them."""

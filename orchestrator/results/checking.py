@@ -1,7 +1,7 @@
 """Scheduling of checks, during a live run and at the end of a run.
 
-A long run needs three jobs: checking the safety rules, replaying the log through the protocol core,
-and building the index. The jobs are independent, so they run in parallel processes.
+A long run needs two jobs: checking the safety rules, and replaying the log through the protocol
+core. The jobs are independent, so they run in parallel processes.
 ``paxos.check`` does the checking, and ``worker`` is the subprocess.
 """
 
@@ -36,7 +36,7 @@ def check_and_explain(folder: Path, *, is_long: bool) -> tuple[Verdict, dict[str
     Raises:
         LogFormatError: the directory holds no valid log. The message names the file and line.
     """
-    with begun(worker.CONFORMANCE, folder) if is_long else contextlib.nullcontext() as replay:
+    with replaying(folder) if is_long else contextlib.nullcontext() as replay:
         verdict, explanations = check_and_explain_path(folder)
         if verdict.protocol == "multi":
             return verdict.with_conformance(not_applicable()), explanations
@@ -44,16 +44,15 @@ def check_and_explain(folder: Path, *, is_long: bool) -> tuple[Verdict, dict[str
     return verdict.with_conformance(conformance or conformance_of(folder)), explanations
 
 
-class Work:
-    """A job that runs in a worker process.
+class Replay:
+    """A conformance replay that runs in a worker process.
 
     Args:
-        job: ``worker.CONFORMANCE`` or ``worker.COLUMNS``.
         folder: the run directory. Its logs and ``run.json`` must already be written.
     """
 
-    def __init__(self, job: str, folder: Path) -> None:
-        self._process = _start_worker(job, folder, stderr=subprocess.DEVNULL)
+    def __init__(self, folder: Path) -> None:
+        self._process = _start_worker(worker.CONFORMANCE, folder, stderr=subprocess.DEVNULL)
 
     def result(self) -> Mapping[str, Any] | None:
         """Wait for the result. On failure, return ``None``; the caller must then do the job."""
@@ -68,13 +67,13 @@ class Work:
 
 
 @contextlib.contextmanager
-def begun(job: str, folder: Path) -> Iterator[Work]:
-    """Start a job, and stop it when the context exits, finished or not."""
-    work = Work(job, folder)
+def replaying(folder: Path) -> Iterator[Replay]:
+    """Start a replay, and stop it when the context exits, finished or not."""
+    replay = Replay(folder)
     try:
-        yield work
+        yield replay
     finally:
-        work.stop()
+        replay.stop()
 
 
 class LiveChecker:

@@ -18,7 +18,7 @@ from paxos.checker import Verdict
 ALL_UNDONE: Final = "every fault was undone in the end"
 """The only expectation of a live run."""
 LONG_COUNT: Final = 20_000
-"""Below this many events, the web UI needs no index, and checking is faster without a worker."""
+"""Below this many events, checking is faster without a worker."""
 
 
 @contextlib.contextmanager

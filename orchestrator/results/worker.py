@@ -6,7 +6,6 @@ starts the worker.
 The feed is a live run's append-only log file.
 """
 
-import contextlib
 import gc
 import json
 import os
@@ -30,8 +29,6 @@ from paxos.protocols import MULTI
 
 CONFORMANCE: Final = "conformance"
 """The job that replays a run directory through the protocol core."""
-COLUMNS: Final = "columns"
-"""The job that writes the index of a run directory."""
 FOLLOW: Final = "follow"
 """The job that checks a growing log on request: see :func:`serve`."""
 
@@ -201,15 +198,6 @@ def follow(path: Path) -> None:
             os._exit(0)
 
 
-def _index(folder: Path) -> dict[str, Any]:
-    from orchestrator.results.index.file import ColumnsError, write_columns  # noqa: PLC0415 - for this alone
-
-    # If indexing fails, the web UI reports the error when the run is first opened.
-    with contextlib.suppress(ColumnsError):
-        write_columns(folder)
-    return {}
-
-
 def main() -> None:
     """Run one job, and print its result as JSON."""
     job = sys.argv[1]
@@ -220,7 +208,7 @@ def main() -> None:
         return
     # The process is short-lived, and each garbage collection would scan every event.
     gc.disable()
-    print(json.dumps(_index(path) if job == COLUMNS else conformance_of(path)))
+    print(json.dumps(conformance_of(path)))
 
 
 if __name__ == "__main__":

@@ -1,18 +1,16 @@
 """The end of a run: checking its events and writing its directory."""
 
-import contextlib
 import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Protocol
 
-from orchestrator.results.checking import begun, check_and_explain
+from orchestrator.results.checking import check_and_explain
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.run_folder import ALL_UNDONE, LONG_COUNT, new_folder, write_verdict
 from orchestrator.results.staging import clear_leftovers
-from orchestrator.results.worker import COLUMNS
 from orchestrator.utils.classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import compact, indented
 from orchestrator.utils.paths import LabPaths
@@ -26,7 +24,7 @@ from paxos.scenario import Finding, IndexedEvents, Run, check_expectations
 
 _ALL_STEPS: Final = "every step came to its end"
 _HUGE_COUNT: Final = 500_000
-"""To save memory, a run with this many events is indexed only when the web UI opens it."""
+"""To save memory, a run with this many events is encoded separately for each of its files."""
 
 
 class Place(Protocol):
@@ -186,13 +184,7 @@ def _write_folder(
     _write_bytes(folder / "history.jsonl", (compact(entry) + b"\n" for entry in history))
     if rows:
         _write_json(folder / "figures.json", rows)
-    is_long = event_count >= LONG_COUNT
-    # Build the index now, so that the web UI does not have to wait for it.
-    is_indexed = is_long and event_count < _HUGE_COUNT
-    with begun(COLUMNS, folder) if is_indexed else contextlib.nullcontext() as index:
-        safety, explanations = check_and_explain(folder, is_long=is_long)
-        if index is not None:
-            index.result()
+    safety, explanations = check_and_explain(folder, is_long=event_count >= LONG_COUNT)
     must_happen = {must.fact for must in record.scenario.must_happen}
     verdict = safety.with_expectations(
         {

@@ -5,7 +5,7 @@ In reading order:
 ``app``          the routes and their middleware;
 ``security``     which requests are allowed, and the headers of every response;
 ``files``        static files, the list of runs, and the files of a run;
-``derived``      files computed from a run's log on demand: ``why.json``, ``columns.bin``;
+``derived``      ``why.json``, which is computed from a run's log on demand;
 ``generated``    stories, variants and the sandbox's files, built by ``assets``;
 ``sandbox``      the sandbox on the server, for a machine without Pyodide;
 ``live``         the event stream of a live run (``orchestrator.live``), and the proxy to a daemon;

@@ -30,7 +30,8 @@ from orchestrator.results.announcements import announcements_folder
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
 from orchestrator.web import files, security
-from orchestrator.web.derived import NAMES, CannotMake, Derived
+from orchestrator.web.derived import NAME as WHY
+from orchestrator.web.derived import CannotMake, Derived
 from orchestrator.web.generated import GeneratedContent, on_thread
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.scenarios import ScenarioRoutes
@@ -137,6 +138,7 @@ def _page_routes() -> list[Route]:
 
     return [
         Route("/verbs.json", lambda _: JSONResponse(page_verbs())),
+        Route("/code.json", lambda _: JSONResponse(files.code_json(listed))),
         Route("/catalogue.json", lambda _: Response(catalogue, media_type="application/json")),
         Route("/{path:path}", page_file),
     ]
@@ -148,8 +150,8 @@ def _run_routes(logs: Path, token: str) -> list[Route]:
     def run_file(request: Request) -> Response:
         run = request.path_params["run"]
         file = request.path_params["file"]
-        if file in NAMES:
-            return _derived_file(derived, files.find_run(logs, run), file)
+        if file == WHY:
+            return _explanations(derived, files.find_run(logs, run))
         path = files.find_file(logs, run, file)
         if path is None:
             return files.missing()
@@ -168,11 +170,11 @@ def _without_source(response: Response) -> Response:
     return Response(body, response.status_code, media_type=response.headers["content-type"])
 
 
-def _derived_file(derived: Derived, folder: Path | None, file: str) -> Response:
+def _explanations(derived: Derived, folder: Path | None) -> Response:
     if folder is None:
         return files.missing()
     try:
-        content = derived.find(folder, file)
+        content = derived.find(folder)
     except CannotMake as error:
         return PlainTextResponse(f"{sentence(str(error))}\n", status_code=422)
     if isinstance(content, bytes):

@@ -1,7 +1,7 @@
-"""Files that are computed from a run's log on demand: ``why.json`` and ``columns.bin``.
+"""``why.json``, the explanations that are computed from a run's log on demand.
 
-Each is computed on a server thread, cached in the run directory, and computed again when the
-log is newer. If the directory is read-only, ``why.json`` is computed for every request.
+The file is computed on a server thread, cached in the run directory, and computed again when the
+log is newer. If the directory is read-only, it is computed for every request.
 """
 
 import os
@@ -14,11 +14,9 @@ from weakref import WeakValueDictionary
 from orchestrator.utils import json_io
 from paxos.checker import LogFormatError
 
-NAMES: Final = ("why.json", "columns.bin")
+NAME: Final = "why.json"
 _WHY_LIMIT_BYTES: Final = 100_000_000
 """The largest log that is explained. A larger one would take minutes."""
-_COLUMNS_LIMIT_BYTES: Final = 1_000_000_000
-"""The largest log that is indexed (about four million events). The index is built in memory."""
 
 
 class CannotMake(Exception):
@@ -26,15 +24,15 @@ class CannotMake(Exception):
 
 
 class Derived:
-    """Computes derived files, with one computation per file at a time. Thread-safe."""
+    """Computes ``why.json``, with one computation per run at a time. Thread-safe."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         # A file's lock exists only while a thread holds it or waits for it.
         self._file_locks: WeakValueDictionary[Path, threading.Lock] = WeakValueDictionary()
 
-    def find(self, folder: Path, name: str) -> Path | bytes:
-        """Return one of a run's :data:`NAMES`, computing it if it is missing or out of date.
+    def find(self, folder: Path) -> Path | bytes:
+        """Return a run's ``why.json``, computing it if it is missing or out of date.
 
         Returns:
             Its path, or its content if it cannot be saved.
@@ -42,7 +40,7 @@ class Derived:
         Raises:
             CannotMake: the log is unreadable or too large, or a file is not a regular file.
         """
-        path = folder / name
+        path = folder / NAME
         for used in (path, folder / "run.json", *folder.glob("*.jsonl")):
             if used.is_symlink():
                 raise CannotMake(
@@ -55,10 +53,10 @@ class Derived:
             file_lock = self._file_locks.setdefault(path, threading.Lock())
         try:
             with file_lock:
-                return _columns(folder) if name == "columns.bin" else _why(path)
+                return _why(path)
         except (LogFormatError, OSError, RecursionError) as error:
             raise CannotMake(
-                f"cannot build {name} for this run: {_describe_error(error, folder)}"
+                f"cannot build {NAME} for this run: {_describe_error(error, folder)}"
             ) from error
 
 
@@ -69,24 +67,6 @@ def _describe_error(error: Exception, folder: Path) -> str:
     if isinstance(error, RecursionError):
         return "its JSON is nested too deeply"
     return str(error).replace(f"{folder}/", "").replace(str(folder), "this folder")
-
-
-def _columns(folder: Path) -> Path:
-    from orchestrator.results.index import file  # noqa: PLC0415 - loaded when first asked for
-
-    if file.is_current(folder):
-        return folder / "columns.bin"
-    log = folder / "events.jsonl"
-    size = log.stat().st_size if log.exists() else 0
-    if size > _COLUMNS_LIMIT_BYTES:
-        raise CannotMake(
-            f"cannot index a log of {size // 1_000_000} MB: the limit is "
-            f"{_COLUMNS_LIMIT_BYTES // 1_000_000} MB"
-        )
-    try:
-        return file.write_columns(folder)
-    except file.ColumnsError as error:
-        raise CannotMake(str(error)) from error
 
 
 def _why(path: Path) -> Path | bytes:

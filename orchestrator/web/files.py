@@ -4,9 +4,11 @@ No request can reach other files on this machine: names must match a pattern, sy
 are not followed, and only the static files that were listed at start-up are served.
 """
 
+import hashlib
 import re
 import stat
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
@@ -15,6 +17,7 @@ from starlette.responses import FileResponse, PlainTextResponse, Response
 from orchestrator.results.store import is_of_another_run, is_partly_checked
 from orchestrator.utils import json_io
 from orchestrator.utils.paths import PROJECT
+from paxos.protocols import SINGLE
 
 PAGE: Final = PROJECT / "web"
 """The directory with the web UI's static files."""
@@ -104,6 +107,17 @@ def page_files() -> dict[str, Path]:
     return files
 
 
+def code_json(files: Mapping[str, Path]) -> dict[str, str]:
+    """Return ``code.json``: a hash of the scripts among these files, as they are on disk now."""
+    digest = hashlib.sha256()
+    for name, path in sorted(files.items()):
+        if name.endswith(".js"):
+            # The file may have been removed since it was listed.
+            with suppress(OSError):
+                digest.update(name.encode() + b"\0" + path.read_bytes() + b"\0")
+    return {"sha256": digest.hexdigest()}
+
+
 def file_response(path: Path) -> Response:
     """Return a response that sends a file, with support for range requests."""
     try:
@@ -113,7 +127,12 @@ def file_response(path: Path) -> Response:
         return missing()
     if not stat.S_ISREG(status.st_mode):
         return missing()
-    return FileResponse(path, media_type=TYPES[path.suffix], stat_result=status)
+    # The web UI keeps a log's index while the ETag stays the same. Starlette's own ETag would miss
+    # a change that preserves the size and the modification time.
+    etag = f'"{status.st_size:x}-{status.st_mtime_ns:x}-{status.st_ctime_ns:x}"'
+    return FileResponse(
+        path, headers={"ETag": etag}, media_type=TYPES[path.suffix], stat_result=status
+    )
 
 
 def small_file(path: Path) -> Response:
@@ -156,11 +175,35 @@ def _entry(folder: Path, files: list[str]) -> dict[str, Any]:
         "title": _text(run, "title"),
         "scenario": _text(run, "scenario") or _text(verdict, "scenario"),
         "world": _text(run, "world") or _text(verdict, "world"),
+        "protocol": _protocol(run),
         "verdict": result if result in {"ok", "violated", "unknown"} else None,
         **({"partly": True} if is_partly_checked(verdict) else {}),
+        **({"is_empty": True} if _is_empty_live_run(verdict, files) else {}),
         "files": files,
         "bytes": _size(folder / "events.jsonl") if "events.jsonl" in files else 0,
     }
+
+
+def _protocol(run: Mapping[str, Any]) -> str:
+    """Return the protocol's name, or an empty text if the run has no ``run.json``."""
+    return (_text(run, "protocol") or SINGLE.name) if run else ""
+
+
+def _is_empty_live_run(verdict: Mapping[str, Any], files: list[str]) -> bool:
+    """Return whether a live run ended as planned, without a command or an event of any instance."""
+    not_checked = verdict.get("not_judged")
+    expectations = verdict.get("expectations")
+    return (
+        verdict.get("scenario") == "live"
+        and verdict.get("verdict") == "unknown"
+        # A live run saves its commands in this file.
+        and "scenario.yaml" not in files
+        and verdict.get("events") == 0
+        and isinstance(not_checked, dict)
+        and not_checked.get("lines") == 0
+        and isinstance(expectations, list)
+        and all(isinstance(check, dict) and check.get("met") for check in expectations)
+    )
 
 
 def _size(path: Path) -> int:

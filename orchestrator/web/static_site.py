@@ -24,7 +24,6 @@ from typing import Any, Final
 
 import click
 
-from orchestrator.results.index.file import ColumnsError, write_columns
 from orchestrator.results.run_files import is_run_file
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -36,7 +35,7 @@ from orchestrator.web.assets.exercises import exercises_json
 from orchestrator.web.assets.pyodide import pyodide_files, sandbox_json
 from orchestrator.web.assets.pyodide_snapshot import NAME as STARTED
 from orchestrator.web.derived import CannotMake, Derived
-from orchestrator.web.files import PAGE, PageError, find_run, list_runs, page_files
+from orchestrator.web.files import PAGE, PageError, code_json, find_run, list_runs, page_files
 from orchestrator.web.manual.build import write_manual
 from orchestrator.web.security import policy_of
 from orchestrator.web.site_files.names import HASH_LENGTH, content_hash
@@ -202,6 +201,7 @@ def _write_web_ui(app: Path, *, is_bundled: bool) -> dict[str, str]:
         elif not (is_bundled and name.endswith(".js")):
             shutil.copyfile(path, _output_path(app, name))
     _output_path(app, "catalogue.json").write_bytes(compact(CATALOGUE))
+    _output_path(app, "code.json").write_bytes(compact(code_json(files)))
     _output_path(app, "verbs.json").write_bytes(compact(page_verbs()))
     _output_path(app, "live.json").write_bytes(compact(_NOT_LIVE))
     return bundler.bundle(pages, app) if is_bundled else pages
@@ -229,9 +229,8 @@ def _write_runs(out: Path, logs: Path, run_folders: Sequence[Path]) -> None:
     derived = Derived()
     for folder in run_folders:
         try:
-            write_columns(folder)
-            derived.find(folder, "why.json")
-        except (CannotMake, ColumnsError) as error:
+            derived.find(folder)
+        except CannotMake as error:
             click.echo(f"{folder.name}: {error}", err=True)
         _copy_run(folder, out / "runs" / folder.name)
     entries = [entry for entry in list_runs(logs) if entry["run"] in names]
@@ -246,6 +245,9 @@ def _copy_run(folder: Path, copy: Path) -> None:
     run_description = object_in(folder / "run.json")
     for path in sorted(folder.iterdir()):
         if path.is_symlink() or not path.is_file() or path.name.startswith("."):
+            continue
+        # Releases before 3.0.0 wrote this index, which nothing reads.
+        if path.name == "columns.bin":
             continue
         if path.name == "run.json":
             _output_path(copy, path.name).write_bytes(json_without_source(path.read_bytes()))

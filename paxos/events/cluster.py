@@ -20,7 +20,7 @@ _CRASHES: Final = frozenset({"kill", "stop", "power_loss"})
 
 def empty(members: Iterable[str] = ()) -> State:
     """Return the state before the first event, with the members if they are already known."""
-    state: State = {"members": [], "nodes": {}, "faults": [], "cuts": [], "turning_points": []}
+    state: State = {"members": [], "nodes": {}, "faults": [], "cuts": []}
     return _with_members(state, list(members))
 
 
@@ -35,83 +35,61 @@ def follow(state: State, event: Event) -> State:
     """Return the state after one more event, which must be valid."""
     state = _with_writer_up(state, event)
     handler = _HANDLERS.get(event["event"])
-    return state if handler is None else handler(state, event, event_id_of(event))
+    return state if handler is None else handler(state, event)
 
 
-def gone_down(before: State, after: State) -> list[str]:
-    """Return the nodes that are down in ``after`` but were not in ``before``."""
-    return [
-        node
-        for node, view in after["nodes"].items()
-        if view["status"] == "down" and before["nodes"].get(node, _UNSEEN)["status"] != "down"
-    ]
-
-
-def cuts_links(event: Event) -> bool:
-    """Return whether the event is a fault that cuts links between nodes."""
-    return event["event"] == "fault_applied" and event["fault"] in LINK_FAULTS
-
-
-def turned(state: State, name: str, kind: str, instance: int | None) -> State:
-    """Return the state with one more turning point (key moment), at the event with ID ``name``."""
-    point = {"line": name, "kind": kind, "instance": instance}
-    return {**state, "turning_points": [*state["turning_points"], point]}
-
-
-def _on_run_started(state: State, event: Event, _name: str) -> State:
+def _on_run_started(state: State, event: Event) -> State:
     return _with_sizes(_with_members(state, event["members"]), event)
 
 
-def _on_node_started(state: State, event: Event, name: str) -> State:
+def _on_node_started(state: State, event: Event) -> State:
     node = event["node"]
     incarnation = event["incarnation"]
     state = _with_sizes(_with_members(state, event["members"]), event)
     state = _with_node(state, node, status="up", incarnation=incarnation, ended_by=None, gate=[])
-    state = _with_cuts(state)
-    return turned(state, name, "restart", None) if incarnation > 1 else state
+    return _with_cuts(state)
 
 
-def _on_gate_changed(state: State, event: Event, _name: str) -> State:
+def _on_gate_changed(state: State, event: Event) -> State:
     return _with_cuts(_with_node(state, event["node"], gate=event["rules"]))
 
 
-def _on_fault_applied(state: State, event: Event, name: str) -> State:
+def _on_fault_applied(state: State, event: Event) -> State:
     fault = event["fault"]
     targets = event["targets"]
     entry = {field: event[field] for field in ("fault", "targets", "mechanism", "detail")}
-    state = {**state, "faults": [*state["faults"], {**entry, "line": name}]}
+    state = {**state, "faults": [*state["faults"], {**entry, "line": event_id_of(event)}]}
     if fault in _CRASHES:
         for node in targets:
-            state = _ended(state, node, fault, name)
+            state = _ended(state, node, fault)
         return state
     if fault == "pause":
-        return turned(_with_status(state, targets, "up", "paused"), name, "pause", None)
+        return _with_status(state, targets, "up", "paused")
     if fault in LINK_FAULTS:
-        return turned(_with_cuts(state), name, "wall", None)
+        return _with_cuts(state)
     return state
 
 
-def _on_fault_undone(state: State, event: Event, name: str) -> State:
+def _on_fault_undone(state: State, event: Event) -> State:
     index = _last_fault(state["faults"], event)
     faults = [fault for position, fault in enumerate(state["faults"]) if position != index]
     state = {**state, "faults": faults}
     if event["fault"] == "pause":
-        resumed = _with_status(state, event["targets"], "paused", "up")
-        return turned(resumed, name, "resume", None)
+        return _with_status(state, event["targets"], "paused", "up")
     if event["fault"] in LINK_FAULTS:
-        return turned(_with_cuts(state), name, "heal", None)
+        return _with_cuts(state)
     return state
 
 
-_HANDLERS: Final[dict[str, Callable[[State, Event, str], State]]] = {
+_HANDLERS: Final[dict[str, Callable[[State, Event], State]]] = {
     "run_started": _on_run_started,
     "node_started": _on_node_started,
-    "node_stopped": lambda state, event, name: _ended(state, event["node"], "stop", name),
-    "failpoint_hit": lambda state, event, name: _ended(
-        state, event["node"], "power_loss" if event.get("power") else "failpoint", name
+    "node_stopped": lambda state, event: _ended(state, event["node"], "stop"),
+    "failpoint_hit": lambda state, event: _ended(
+        state, event["node"], "power_loss" if event.get("power") else "failpoint"
     ),
-    "power_lost": lambda state, event, name: _ended(state, event["node"], "power_loss", name),
-    "node_exited": lambda state, event, name: _ended(state, event["of"], "exit", name),
+    "power_lost": lambda state, event: _ended(state, event["node"], "power_loss"),
+    "node_exited": lambda state, event: _ended(state, event["of"], "exit"),
     "gate_changed": _on_gate_changed,
     "fault_applied": _on_fault_applied,
     "fault_undone": _on_fault_undone,
@@ -133,13 +111,13 @@ def _with_writer_up(state: State, event: Event) -> State:
     return _with_node(state, node, status="up", incarnation=event["incarnation"])
 
 
-def _ended(state: State, node: str, cause: str, name: str) -> State:
+def _ended(state: State, node: str, cause: str) -> State:
     view = state["nodes"].get(node)
     if view is not None and view["status"] == "down":
         # `node_exited` does not say why the node exited, so a later event may supply the cause.
         return _with_node(state, node, ended_by=cause) if view["ended_by"] == "exit" else state
     state = _with_node(state, node, status="down", ended_by=cause, gate=[])
-    return turned(_with_cuts(state), name, "kill", None)
+    return _with_cuts(state)
 
 
 def _with_status(state: State, targets: list[str], old: str, new: str) -> State:

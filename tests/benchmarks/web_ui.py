@@ -24,7 +24,6 @@ from typing import Any, Final
 
 from playwright.sync_api import Browser, CDPSession, Page, sync_playwright
 
-from orchestrator.results.index.file import is_current, write_columns
 from tests.support.core.big_log import write_log
 from tests.support.machine import browser_path
 from tests.support.web.page import choose
@@ -104,12 +103,7 @@ def main() -> None:
     options = asked.parse_args()
     home = Path(tempfile.gettempdir()) / "paxos-page-bench"
     for size in options.sizes:
-        folder = home / str(size)
-        write_log(folder / "events.jsonl", size)
-        if not is_current(folder):
-            began = time.process_time()
-            write_columns(folder)
-            say(f"index of {size:,} lines: {time.process_time() - began:.1f} s")
+        write_log(home / str(size) / "events.jsonl", size)
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=browser_path(), args=FLAGS)
         if options.sizes:
@@ -118,8 +112,8 @@ def main() -> None:
                 first = browser.new_page()
                 first.request.get(f"{url}stories.json", timeout=_LIMIT_MS)
                 first.close()
-                say("\n| Run | First drawn | Dropped, in | Pan | Pan, far out | Zoom | Memory |")
-                say("|---|---|---|---|---|---|---|")
+                say("\n| Run | First | Again | From file | Pan | Pan, far out | Zoom | Memory |")
+                say("|---|---|---|---|---|---|---|---|")
                 for size in options.sizes:
                     say(recorded(browser, url, home, size, options.rounds))
         if options.live and options.rates:
@@ -133,8 +127,9 @@ def main() -> None:
 
 
 def recorded(browser: Browser, url: str, home: Path, size: int, rounds: int) -> str:
-    """Open, pan, zoom and load from a file a run of ``size`` events. Return a table row."""
+    """Open twice, pan, zoom and load from a file a run of ``size`` events. Return a table row."""
     served_ms: list[float] = []
+    again_ms: list[float] = []
     dropped_ms: list[float] = []
     moves: list[tuple[Moves, Moves, Moves]] = []
     memory: list[float] = []
@@ -142,13 +137,16 @@ def recorded(browser: Browser, url: str, home: Path, size: int, rounds: int) -> 
         page = opened(browser)
         page.goto(f"{url}#run={size}")
         served_ms.append(drawn(page, size))
+        page.reload()
+        again_ms.append(drawn(page, size))
         moves.append((pans(page), far_pans(page), frames(page, 0, -60)))
         memory.append(memory_of(browser, page))
         page.context.close()
         dropped_ms.append(dropped(browser, url, home, size))
     near, far, zooms = (middle([triple[place] for triple in moves]) for place in range(3))
     return (
-        f"| {size:,} events | {median(served_ms) / 1000:.2f} s | {median(dropped_ms) / 1000:.2f} s "
+        f"| {size:,} events | {median(served_ms) / 1000:.2f} s | {median(again_ms) / 1000:.2f} s "
+        f"| {median(dropped_ms) / 1000:.2f} s "
         f"| {near} | {far} | {zooms} | {median(memory):.0f} MB |"
     )
 

@@ -8,7 +8,6 @@ from node.multi import codec
 from node.multi.network import check_event_id
 from node.multi.services import LAST_CHANGE_SLOT
 from node.wire.limits import NUMBER_LIMIT
-from orchestrator.results.index.file import ColumnsError, encode_columns
 from paxos.events import encode
 from paxos.multi.copy_detection.witness import Start, Witness
 from paxos.multi_protocol.calls import NUMBERS_PER_INCARNATION, Calls
@@ -24,6 +23,7 @@ from paxos.storage.segment_names import segment_indexes, segment_name
 from paxos.storage.virtual import VirtualFiles
 from tests.support.core.log_builder import build
 from tests.support.paths import ROOT
+from tests.support.web.indexer import column_of, index_of
 
 TEN_CENTURIES_S = 1000 * 366 * 24 * 3600
 """100 years at ten times a rate."""
@@ -103,9 +103,8 @@ def test_events():
 def test_events_in_the_web_ui():
     limit = highest("Events since a start, in the web UI")
     event = build("client n1 apple")[0]
-    assert encode_columns(encode(event | {"seq": limit}), [], "log")
-    with pytest.raises(ColumnsError):
-        encode_columns(encode(event | {"seq": limit + 1}), [], "log")
+    assert column_of(index_of(encode(event | {"seq": limit})), "lines.seq") == [limit]
+    assert str(limit) in index_of(encode(event | {"seq": limit + 1}))
 
 
 def test_starts():

@@ -9,7 +9,7 @@ tests of Multi-Paxos data.
 import json
 import shutil
 from collections.abc import Iterable, Mapping
-from functools import cache, reduce
+from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
@@ -21,7 +21,6 @@ from node.state.formatting import read_directory
 from paxos.check import check_and_replay_path
 from paxos.events import Event, node_key
 from paxos.events.event_format import logged_value
-from paxos.events.fold import empty, fold
 from paxos.protocol import node_name
 from paxos.recorder import stored_fields
 from paxos.simulator.fuzz import rare_collections
@@ -42,6 +41,7 @@ from tests.released.played import (
 from tests.released.records import for_records, is_latest, kept
 from tests.support.node_cluster import accept, cluster, prepare
 from tests.support.web.nodejs import ask_node
+from tests.support.web.reducer import assert_terminal_agrees
 from tests.support.web.server import Page, serving
 
 BOTH_PROTOCOLS: Final = ("", "multi")
@@ -231,7 +231,7 @@ def test_exported_logs_get_the_same_verdict(release: Path) -> None:
 
 @for_records("runs", subfolders=BOTH_PROTOCOLS)
 def test_web_ui_reads_released_runs(release: Path, tmp_path: Path) -> None:
-    """Old events pass validation, and the JavaScript and Python reducers reach the same state."""
+    """Old events pass validation, and the JavaScript and Python reducers agree."""
     runs = {
         name: events_of((tmp_path / run / "events.jsonl").read_bytes())
         for name, run in install_runs(release, tmp_path).items()
@@ -239,12 +239,12 @@ def test_web_ui_reads_released_runs(release: Path, tmp_path: Path) -> None:
     read = ask_node("../../released/page.mjs", {"runs": list(runs.values())})
     for (name, events), folded in zip(runs.items(), read["folded"], strict=True):
         assert folded["problems"] == [], name
-        assert folded["state"] == json.loads(json.dumps(reduce(fold, events, empty()))), name
+        assert_terminal_agrees(events, folded["state"])
 
 
 @for_records("runs", subfolders=BOTH_PROTOCOLS)
 def test_runs_are_listed_and_served(release: Path, tmp_path: Path) -> None:
-    """The server lists each run, serves its files, and rebuilds the derived files."""
+    """The server lists each run, serves its files, and rebuilds ``why.json``."""
     names = install_runs(release, tmp_path)
     with serving(tmp_path) as url:
         page = Page(url)
@@ -257,8 +257,7 @@ def test_runs_are_listed_and_served(release: Path, tmp_path: Path) -> None:
             for file in (folder / "events.jsonl", *folder.glob("scenario.yaml")):
                 assert page.get(f"runs/{run}/{file.name}")[2] == file.read_bytes(), name
             (folder / "why.json").unlink()
-            for derived in ("why.json", "columns.bin"):
-                assert page.get(f"runs/{run}/{derived}")[0] == 200, (name, derived)
+            assert page.get(f"runs/{run}/why.json")[0] == 200, name
 
 
 @for_records("runs.json", subfolders=BOTH_PROTOCOLS)

@@ -48,7 +48,7 @@ from orchestrator.utils.paths import PROJECT
 from orchestrator.verification.explore import MESSAGES
 from orchestrator.web import create_app
 from orchestrator.web.assets.stories import list_stories
-from orchestrator.web.derived import NAMES
+from orchestrator.web.derived import NAME as WHY
 from orchestrator.web.files import page_files
 from orchestrator.web.security import TOKEN_HEADER
 from paxos.events import CATALOGUE
@@ -253,8 +253,7 @@ def _server() -> Found:
         path = re.sub(r"\{\w+(:path)?\}", lambda part: "**" if part[1] else "*", route.path)  # type: ignore[attr-defined]
         for method in route.methods - {"HEAD"}:  # type: ignore[attr-defined]
             yield f"{method} {path}", ""
-    for name in NAMES:
-        yield f"GET /runs/*/{name}", ""
+    yield f"GET /runs/*/{WHY}", ""
     for source in (PROJECT / "orchestrator" / "web").rglob("*.py"):
         for name in re.findall(r'query_params\.get\("(\w+)"', _text(source)):
             yield f"?{name}=", ""

@@ -17,12 +17,17 @@ from tests.released.interface import read_interface
 from tests.released.interface_kept import lost
 
 RECORD: Final = Path(__file__).with_name("interface.json")
+REMOVED: Final = frozenset({"GET /runs/*/columns.bin"})
+"""The names in the record that were removed on purpose. Each has an upgrade step in the changelog."""
 
 
 def read_record() -> dict[str, dict[str, Any]]:
-    """Return the interface of the last release."""
+    """Return the interface of the last release, without the names that were removed on purpose."""
     record: dict[str, dict[str, Any]] = json.loads(RECORD.read_text(encoding="utf-8"))
-    return record
+    return {
+        section: {name: fact for name, fact in facts.items() if name not in REMOVED}
+        for section, facts in record.items()
+    }
 
 
 def record_text(interface: dict[str, dict[str, Any]]) -> str:

@@ -132,10 +132,32 @@ export const get = (path, request, allowed) => download(words.notLoaded(path), (
 /**
  * Fetch a file and read it. Unlike `get`, this also retries if the response breaks off.
  * @template T
- * @param {string} path @param {(response: Response) => Promise<T>} read @param {number[]} [allowed] as for `get`
+ * @param {string} path @param {(response: Response) => Promise<T>} read
  */
-export function getBody(path, read, allowed) {
-  return download(words.notLoaded(path), async () => read(await fetchOnce(path, undefined, allowed)));
+export function getBody(path, read) {
+  return download(words.notLoaded(path), async () => read(await fetchOnce(path)));
+}
+
+/**
+ * Download a large file.
+ * @param {string} path @param {(count: number) => void} counted called with the number of bytes so far
+ */
+export function getLarge(path, counted) {
+  // The lab's own server does not compress a range. On the same machine, that would only cost time.
+  /** @type {RequestInit} */
+  const request = "version" in site() ? {} : { headers: { Range: "bytes=0-" }, cache: "no-store" };
+  return download(words.notLoaded(path), async () => {
+    const { body } = await fetchOnce(path, request);
+    let count = 0;
+    const counter = new TransformStream({
+      transform(piece, stream) {
+        count += piece.length;
+        counted(count);
+        stream.enqueue(piece);
+      },
+    });
+    return new Response(body?.pipeThrough(counter)).blob();
+  });
 }
 
 /** @param {string} path @returns {Promise<any>} */

@@ -1,6 +1,6 @@
 // Opens a run of any size. All events of a short run are kept in memory. For a long run only the
-// index is kept, and events are loaded on demand from the server or the file. The server provides
-// the index for its own runs; a worker builds the index for a dropped file.
+// index is kept, and events are loaded on demand from the server or the file. A worker builds
+// the index, and index_cache.js keeps that of a served run for the next opening.
 
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
 /** @import {Reader} from "../log/store.js" */
@@ -16,15 +16,18 @@ import { LineStore } from "../log/store.js";
 import { gapNotices } from "../log/gaps.js";
 import { buildTimeline, indexedTimeline, withVerdict, withWhy } from "../log/timeline.js";
 import { decodeColumns } from "../log/columns.js";
-import { LoadError, get, getBody, isLost, retried } from "../log/loader.js";
+import { LoadError, get, getLarge, isLost, retried } from "../log/loader.js";
 import { fetchFiles, readFiles } from "../log/source.js";
 import { logWords } from "../log/words.js";
 import { words } from "../words.js";
-import { bytesOf } from "../log/packing.js";
+import { cacheEntryOf } from "./index_cache.js";
 import { workerAt } from "../log/trusted.js";
 
 /** The maximum size of a log that is kept in memory. */
 export const MEMORY_BYTES = 5_000_000;
+
+/** The part of the progress bar that stands for the download of a long log. The rest is for indexing. */
+const DOWNLOAD_PART = 0.2;
 
 /** @typedef {(part: number) => void} Progress from 0 to 1 */
 /** @typedef {{name: string, timeline: Timeline, notice: string | null, meta: any}} Opened */
@@ -48,21 +51,27 @@ export async function openAt(catalogue, address, files, name, progress = () => {
  * @param {string} name @param {Progress} progress @param {number} bytes
  */
 async function openLongAt(catalogue, address, given, name, progress, bytes) {
-  const log = `${address}/${MERGED}`;
-  // A Multi-Paxos run is indexed by slot, which the server's index does not do.
-  const columns = runTable(given)?.protocol === "multi" ? null : await getBody(`${address}/columns.bin`, (response) => readIndex(response, progress), [404]);
+  const path = `${address}/${MERGED}`;
+  const members = membersOf(runTable(given));
+  /** @param {ArrayBuffer} columns */
+  const open = (columns) => withColumns(catalogue, columns, given, name, (size) => rangesOf(path, size));
+  const entry = await cacheEntryOf(path, { catalogue, members });
   try {
-    const index = columns === null ? null : decodeColumns(columns);
-    const opened = index?.small.size === bytes ? withColumns(catalogue, index, given, name, rangesOf(log, bytes)) : null;
-    if (opened !== null && opened.timeline.run?.protocol !== "multi") return opened;
+    const cached = await entry.read();
+    if (cached !== null) return open(cached);
   } catch (error) {
     // A `LogError` is about an accompanying file such as run.json, so rebuilding the index would
     // not help.
     if (error instanceof LogError) throw error;
     console.warn(error);
   }
-  // The index is missing, damaged or for another log, so build it in the browser.
-  return openLong(catalogue, new File([await getBody(log, (response) => response.blob())], MERGED), given, name, progress);
+  const log = new File([await getLarge(path, (count) => progress(DOWNLOAD_PART * Math.min(count / bytes, 1)))], MERGED);
+  /** @type {Progress} */
+  const indexed = (part) => progress(DOWNLOAD_PART + (1 - DOWNLOAD_PART) * part);
+  return openLong(catalogue, log, given, name, indexed, async (columns) => {
+    await entry.write(columns);
+    return open(columns);
+  });
 }
 
 /**
@@ -75,8 +84,11 @@ export async function openDropped(catalogue, dropped, name, progress = () => {})
   const logs = logsAmong(files.map((file) => file.name));
   const long = files.find((file) => logs.length === 1 && file.name === logs[0] && file.size > MEMORY_BYTES);
   const given = await readFiles(long === undefined ? files : files.filter((file) => isCompanion(file.name)));
-  const opened = long === undefined ? openShort(catalogue, given, name) : openLong(catalogue, long, given, name, progress);
-  return withoutForeignVerdict(await opened, given);
+  if (long === undefined) return withoutForeignVerdict(await openShort(catalogue, given, name), given);
+  /** @type {Reader} */
+  const read = (from, to) => long.slice(from, to).text();
+  const opened = await openLong(catalogue, long, given, name, progress, (columns) => withColumns(catalogue, columns, given, name, () => read));
+  return withoutForeignVerdict(opened, given);
 }
 
 /**
@@ -119,14 +131,15 @@ export function openTexts(catalogue, texts, name, run = openFiles(catalogue, tex
   }
 }
 
-/** @param {Catalogue} catalogue @param {File} log @param {Map<string, string>} given @param {string} name @param {Progress} progress */
-async function openLong(catalogue, log, given, name, progress) {
+/**
+ * @param {Catalogue} catalogue @param {File} log @param {Map<string, string>} given @param {string} name @param {Progress} progress
+ * @param {(columns: ArrayBuffer) => Opened | Promise<Opened>} openIndex opens a single-decree run from its index
+ */
+async function openLong(catalogue, log, given, name, progress, openIndex) {
   await checkLimits(log, log.name);
   if (await startsAsMulti(log)) return (await loadMulti()).openFile(catalogue, log, given, name, progress);
   const request = { blob: log, name: log.name, catalogue, members: membersOf(runTable(given)) };
-  const index = decodeColumns(await retried(() => madeIndex(request, progress)));
-  if (index === null) throw new LogError(logWords.notIndexed);
-  return withColumns(catalogue, index, given, name, (from, to) => log.slice(from, to).text());
+  return openIndex(await retried(() => madeIndex(request, progress)));
 }
 
 /**
@@ -149,16 +162,18 @@ function madeIndex(request, progress) {
 }
 
 /**
- * @param {Catalogue} catalogue @param {Index} index @param {Map<string, string>} given @param {string} name @param {Reader} read
+ * @param {Catalogue} catalogue @param {ArrayBuffer} encoded the index @param {Map<string, string>} given @param {string} name
+ * @param {(size: number) => Reader} readerOf returns the reader of the log, which has this size in bytes
  * @returns {Opened}
  */
-function withColumns(catalogue, index, given, name, read) {
+function withColumns(catalogue, encoded, given, name, readerOf) {
+  const index = decodeColumns(encoded);
+  if (index === null || !leadsNowhereElse(catalogue, index)) throw new Error("the log's index is damaged");
   const { tables, small } = index;
-  if (!leadsNowhereElse(catalogue, index)) throw new Error("the index leads out of its tables");
   const meta = runTable(given);
   const known = /** @type {import("../log/core.js").Known} */ ({ ...small, tables, names: namesIn(tables, small.nodes) });
   const { count, columns } = tables.lines;
-  const store = new LineStore(columns.size, count, read, (trouble) => core.loaded(trouble));
+  const store = new LineStore(columns.size, count, readerOf(small.size), (trouble) => core.loaded(trouble));
   const shared = sharedLines(tables);
   const core = new Core(catalogue, known, (at) => shared.get(at) ?? store.line(at), meta);
   core.store = store;
@@ -200,14 +215,6 @@ function sharedLines({ shared, sharedText }) {
   const lines = new Map();
   for (let place = 0; place < shared.count; place += 1) lines.set(shared.columns.at[place], JSON.parse(rows[place]));
   return lines;
-}
-
-/** Download the server's index, or return null if it has none. @param {Response} response @param {Progress} progress */
-async function readIndex({ status, headers, body }, progress) {
-  if (status === 404 || body === null) return null;
-  // If the server compresses the response, this is the compressed size, so progress is capped at 1.
-  const total = Number(headers.get("Content-Length"));
-  return bytesOf(body, (count) => progress(total > 0 ? Math.min(count / total, 1) : 0), total);
 }
 
 /**

@@ -25,7 +25,11 @@ export const FIRST_STORY = "tour";
 export function makeOpener({ get, update }, catalogue) {
   /** Counts the requests. Only the latest may change the page. */
   let latest = 0;
-  const progress = (/** @type {number} */ part) => update((now) => ({ ...now, progress: part }));
+  /** Show the progress in whole percent, so that a download does not render the page for every piece. @param {number} part */
+  function progress(part) {
+    const rounded = Math.ceil(part * 100) / 100;
+    if (rounded !== get().progress) update((now) => ({ ...now, progress: rounded }));
+  }
 
   /** @returns {Promise<import("../state/app.js").RunEntry[]>} */
   async function fetchRuns() {

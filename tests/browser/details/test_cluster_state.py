@@ -1,4 +1,4 @@
-"""The cluster state in the web UI matches Python's reducer at the same event."""
+"""The cluster state in the web UI matches its reducer's state at the same event."""
 
 from collections.abc import Iterator
 from typing import Any, Final
@@ -7,7 +7,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from paxos.events import Event, event_id_of, narrate
-from paxos.events.fold import empty, fold
+from tests.support.web import reducer
 from tests.support.web.drawing import SCRIPT
 from tests.support.web.nodejs import ask_node
 from tests.support.web.page import settled
@@ -59,12 +59,10 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 
 def moments(events: list[Event]) -> list[tuple[int, Any]]:
-    """Return each key moment's position, with the state that Python's reducer has there."""
-    states = [empty()]
-    for event in events:
-        states.append(fold(states[-1], event))
+    """Return each key moment's position, with the state that the reducer has there."""
+    states = reducer.states(events)
     names = {point["line"] for point in states[-1]["turning_points"]}
-    return [(i, states[i + 1]) for i, event in enumerate(events) if event_id_of(event) in names]
+    return [(i, states[i]) for i, event in enumerate(events) if event_id_of(event) in names]
 
 
 def shown_instance(events: list[Event], at: int) -> str:

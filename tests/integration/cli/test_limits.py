@@ -10,7 +10,6 @@ import sys
 import pytest
 
 from orchestrator.live.scenario_export import as_yaml
-from orchestrator.results.index.file import ColumnsError, encode_columns
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from paxos import limits
@@ -151,12 +150,10 @@ def test_oversized_log_is_refused(tmp_path, name):
 
 
 @pytest.mark.parametrize("name", LINES if THOROUGH else ["blank lines", "long line", "nesting"])
-def test_index_and_sandbox_apply_the_limits_on_lines(name):
-    """The web server has these two readers of its own."""
+def test_sandbox_applies_the_limits_on_lines(name):
+    """The web server has this reader of its own."""
     make, expected = LINES[name]
     data = LOG + make()
-    with pytest.raises(ColumnsError, match=expected):
-        encode_columns(data, [], "log")
     reply, _ = answer(json.dumps({"do": "judge", "jsonl": data.decode()}), {})
     assert expected in json.loads(reply)["error"]
 

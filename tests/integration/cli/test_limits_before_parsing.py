@@ -8,7 +8,6 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
-from orchestrator.results.index import file as index_file
 from orchestrator.scenarios import yaml_limits
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
@@ -151,17 +150,6 @@ LOG_EXCESS = pytest.mark.parametrize(
     ],
     ids=["nesting", "entries", "blank"],
 )
-
-
-@LOG_EXCESS
-def test_web_server_finds_an_excess_before_indexing(monkeypatch, excess, expected):
-    monkeypatch.setattr(blocks, "BLOCK_BYTES", 4096)
-    parsed = calls_of(monkeypatch, index_file, "_parsed")
-    event_count = LOG.count(b"\n")
-    line = event_count + 1 + (100_000 + event_count if excess.isspace() else 0)
-    with pytest.raises(index_file.ColumnsError, match=f"^log, line {line}: .*{expected}"):
-        index_file.encode_columns(LOG + excess, [], "log")
-    assert not parsed
 
 
 @LOG_EXCESS

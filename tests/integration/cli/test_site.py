@@ -37,13 +37,12 @@ class TestFolder:
         app, runs = folder_of(made, "app"), folder_of(made, "runs")
         lists = "catalogue", "verbs", "stories", "variants", "algorithm", "exercises", "scenarios"
         for path in (
-            *(app / f"{name}.json" for name in (*lists, "live", "sandbox")),
+            *(app / f"{name}.json" for name in (*lists, "live", "sandbox", "code")),
             app / "core.zip",
             app / "vendor/lit-html/LICENSE",
             folder_of(made, "pyodide") / "pyodide.asm.wasm",
             runs / "runs.json",
             runs / "runs/20260101-a-run/events.jsonl",
-            runs / "runs/20260101-a-run/columns.bin",
             runs / "runs/20260101-a-run/why.json",
         ):
             assert path.is_file(), path

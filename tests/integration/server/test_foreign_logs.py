@@ -12,14 +12,13 @@ from starlette.types import ASGIApp, Message, Scope
 
 from orchestrator.cli.main import app as command_line
 from orchestrator.live.controller import LiveController, NoRunSource
-from orchestrator.results.index.file import ColumnsError, encode_columns
 from orchestrator.utils.errors import LabError
 from orchestrator.verification.whatif import run_whatif
 from orchestrator.web.app import create_app
 from orchestrator.web.assets.stories import story_files
 from paxos.checker import LogFormatError, check_lines, check_path
-from paxos.events import Event, decode, problems
-from paxos.events.fold import NO_BALLOT, empty, fold
+from paxos.events import Event, cluster, decode, problems
+from paxos.events.event_format import NO_BALLOT
 from paxos.explorer import ProtocolUnderTest
 from paxos.sandbox.logs import read_events
 from paxos.sandbox.recipe import SandboxError
@@ -31,8 +30,9 @@ from paxos.whatif.moment import find_moment
 from paxos.whatif.reconstruction import reconstruct
 from tests.support.core.explorer_cases import protocol_under_test
 from tests.support.paths import DATA
-from tests.support.web.indexer import theirs
+from tests.support.web.indexer import column_of, index_of
 from tests.support.web.nodejs import ask_node
+from tests.support.web.reducer import assert_terminal_agrees, states
 
 FIXTURES = DATA / "fixtures"
 RUN = FIXTURES / "whatif" / "local-late-proposer.jsonl"
@@ -161,26 +161,20 @@ class TestLogFormat:
         assert [problems(event) for event in GOOD] == [[] for _ in GOOD]
         assert answer[: len(GOOD)] == [None for _ in GOOD]
         for event in BAD:
-            with pytest.raises(ColumnsError, match="line 1: "):
-                encode_columns(written([event]).encode(), [], "events.jsonl")
+            assert "line 1" in index_of(written([event]).encode())
         for event, theirs_ in zip(BAD, answer[len(GOOD) :], strict=True):
             (ours,) = problems(event)
             assert theirs_ is not None, event
             assert ours.startswith(theirs_), "the same field, for the same reason"
 
     def test_valid_events_give_the_same_state_in_both_languages(self) -> None:
-        state = empty(["n1", "n2", "n3"])
-        states = []
-        for event in GOOD:
-            state = fold(state, event)
-            states.append(state)
-        request = {"ask": "fold", "lines": GOOD, "members": ["n1", "n2", "n3"]}
-        # The page's integers are doubles.
-        assert json.loads(json.dumps(states)) == ask_node("fold.mjs", request)
+        for count, state in enumerate(states(GOOD), start=1):
+            assert_terminal_agrees(GOOD[:count], state)
 
     def test_member_that_is_not_a_cluster_node_is_accepted(self) -> None:
         """A list of nodes may name the orchestrator, to which no filter rule applies."""
-        state = fold(empty(["orchestrator", "n1", "n2"]), gate({"action": "cut", "source": 2}))
+        state = cluster.empty(["orchestrator", "n1", "n2"])
+        state = cluster.follow(state, gate({"action": "cut", "source": 2}))
         assert state["cuts"] == ["n2>n1"]
 
     @pytest.mark.parametrize("depth", [900, 3_000, 100_000])
@@ -202,8 +196,9 @@ class TestLogFormat:
         with pytest.raises(SandboxError, match="line 5 is not a log event"):
             read_events(text.replace(rows[3], "{\n"))
         text += "\n \n"
-        index = encode_columns(text.encode(), [], "events.jsonl")
-        assert theirs(text.encode(), tmp_path) == index
+        sizes = [len(row.encode()) for row in rows]
+        sizes[3] += len("\n")
+        assert column_of(index_of(text.encode()), "lines.size") == sizes
 
     def test_impossible_timestamp_is_rejected_in_any_event(self, tmp_path: Path) -> None:
         (tmp_path / "events.jsonl").write_text(written(changed("gate_changed", at_ns=10**300)))
@@ -366,14 +361,13 @@ class TestServer:
     def test_derived_file_error_does_not_reveal_the_path(self, logs: Path) -> None:
         app = create_app(logs)
         for run, file, words in (
-            ("clock", "columns.bin", "gate_changed.at_ns is not a valid int"),
             ("clock", "why.json", "run: events.jsonl:"),
             (
                 "members",
                 "why.json",
                 "run: run.json is not a valid run description: 1 is not a node name",
             ),
-            ("text", "columns.bin", "it is not JSON"),
+            ("text", "why.json", "run: events.jsonl:"),
             (
                 "table",
                 "why.json",
@@ -385,12 +379,6 @@ class TestServer:
             assert (status, words in body.decode()) == (422, True), (run, file, body)
             assert str(logs) not in body.decode()
             assert headers["content-security-policy"].startswith("default-src 'none'")
-
-    def test_malformed_metadata_does_not_prevent_indexing(self, logs: Path) -> None:
-        status, _, body = answered(create_app(logs), "/runs/members/columns.bin")
-        assert (status, body[:8]) == (200, b"PXLCOL01")
-        alone = encode_columns((logs / "members" / "events.jsonl").read_bytes(), [], "x")
-        assert body == alone
 
     def test_internal_error_has_the_security_headers(
         self, logs: Path, monkeypatch: pytest.MonkeyPatch

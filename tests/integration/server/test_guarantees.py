@@ -23,7 +23,7 @@ from tests.support.virtual_loop import VirtualLoop
 from tests.support.web.server import Page, live_run, recorded, serving, write_run
 
 RUN: Final = "20260101-a-run"
-MADE: Final = ("why.json", "columns.bin")
+MADE: Final = ("why.json",)
 
 
 class TestGet:

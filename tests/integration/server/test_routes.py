@@ -93,6 +93,7 @@ class TestServedFiles:
         logs = ["events.jsonl", "history.jsonl", *nodes, "orchestrator.jsonl"]
         assert entry["files"] == [*logs, "run.json", "verdict.json"]
         assert entry["bytes"] > 10_000
+        assert entry["protocol"] == "single"
 
     def test_log_is_served_exactly_and_compressed_if_accepted(
         self, address: str, logs: Path
@@ -201,20 +202,12 @@ class TestDerivedFiles:
         assert b"events.jsonl" in body
         assert not (folder / "why.json").exists()
 
-    def test_index_is_built_and_sent_uncompressed(self, made: tuple[str, Path]) -> None:
-        """The index may be 60 MB, so it is never compressed."""
+    def test_index_of_an_earlier_release_is_not_served(self, made: tuple[str, Path]) -> None:
         address, folder = made
-        gzip_too = {"Accept-Encoding": "gzip"}
-        status, headers, body = ask(address, "/runs/one/columns.bin", **gzip_too)
-        assert (status, headers.get_content_type()) == (200, "application/octet-stream")
-        assert "Content-Encoding" not in headers
-        assert (folder / "columns.bin").read_bytes() == body
-        status, _, part = ask(address, "/runs/one/columns.bin", Range="bytes=8-15", **gzip_too)
-        assert (status, part) == (206, body[8:16])
-        (folder / "columns.bin").unlink()
-        (folder / "events.jsonl").write_text("no log\n", encoding="utf-8")
-        status, _, sentence = ask(address, "/runs/one/columns.bin")
-        assert (status, sentence[-2:]) == (422, b".\n")
+        (folder / "columns.bin").write_bytes(b"PXLCOL01")
+        assert ask(address, "/runs/one/columns.bin")[0] == 404
+        (entry,) = json.loads(ask(address, "/runs.json")[2])["runs"]
+        assert "columns.bin" not in entry["files"]
 
     def test_symlink_in_place_of_a_derived_file_is_not_followed(
         self, made: tuple[str, Path], tmp_path: Path
@@ -228,10 +221,9 @@ class TestDerivedFiles:
         assert b"secret" not in body
         assert secret.read_text("utf-8") == '{"secret": 1}'
 
-    @pytest.mark.parametrize("name", ["why.json", "columns.bin"])
     @pytest.mark.parametrize("log", ["events.jsonl", "n1.jsonl", "run.json"])
     def test_nothing_is_derived_from_a_symlink_or_a_pipe(
-        self, made: tuple[str, Path], tmp_path: Path, log: str, name: str
+        self, made: tuple[str, Path], tmp_path: Path, log: str
     ) -> None:
         """A link could lead out of the directory, and opening a pipe would block forever."""
         address, folder = made
@@ -239,22 +231,12 @@ class TestDerivedFiles:
         secret.write_text('{"secret": 1}\n', encoding="utf-8")
         (folder / log).unlink(missing_ok=True)
         (folder / log).symlink_to(secret)
-        status, _, body = ask(address, f"/runs/one/{name}")
+        status, _, body = ask(address, "/runs/one/why.json")
         assert (status, b"a symbolic link" in body) == (422, True)
         (folder / log).unlink()
         os.mkfifo(folder / log)
-        status, _, body = ask(address, f"/runs/one/{name}")
+        status, _, body = ask(address, "/runs/one/why.json")
         assert (status, b"not a regular file" in body) == (422, True)
-
-    def test_no_index_is_made_of_a_log_that_is_too_long(
-        self, made: tuple[str, Path], monkeypatch: pytest.MonkeyPatch
-    ) -> None:
-        """The index is built in memory. An existing one is still served."""
-        address, folder = made
-        monkeypatch.setattr("orchestrator.web.derived._COLUMNS_LIMIT_BYTES", 1_000)
-        status, _, body = ask(address, "/runs/one/columns.bin")
-        assert (status, b"the limit is 0 MB" in body) == (422, True)
-        assert not (folder / "columns.bin").exists()
 
     @pytest.mark.parametrize("run", ["latest", "..", "no-such-run"])
     def test_nothing_is_derived_outside_the_logs_directory(self, address: str, run: str) -> None:

@@ -1,5 +1,5 @@
-// Runs the web UI's indexer on logs, for comparison with the Python indexer. Reads a JSON request
-// from standard input and prints a JSON reply.
+// Runs the web UI's indexer on logs. Reads a JSON request from standard input and
+// prints a JSON reply.
 import { readFileSync, writeFileSync } from "node:fs";
 import { POINTS, SHAPES, digestOf, samplePlaces } from "../../../web/log/columns.js";
 import { equal, problem } from "../../../web/log/lines.js";

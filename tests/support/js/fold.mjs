@@ -1,5 +1,5 @@
-// Runs the web UI's log processing, for the tests that compare it with the Python version. Reads a
-// JSON request from standard input and prints a JSON reply.
+// Runs the web UI's log processing. Reads a JSON request from standard input and
+// prints a JSON reply.
 import { readFileSync } from "node:fs";
 import { problem } from "../../../web/log/lines.js";
 import { bundled, levelOf, narrate } from "../../../web/log/narration.js";
@@ -19,6 +19,18 @@ const answers = {
       states.push(state);
     }
     return states;
+  },
+  /** The state after the last line. */
+  last: () => lines.reduce(fold, empty(request.members ?? [])),
+  /** Whether each state is still the same after all later lines. */
+  isPure() {
+    const states = [empty([])];
+    const texts = lines.map((line) => {
+      const text = JSON.stringify(states.at(-1));
+      states.push(fold(states.at(-1), line));
+      return text;
+    });
+    return texts.every((text, at) => text === JSON.stringify(states[at]));
   },
   narrate: () => lines.map((line) => [levelOf(catalogue, line), narrate(catalogue, line)]),
   bundled: () => bundled(catalogue, lines).map(({ count, text }) => [count, text]),

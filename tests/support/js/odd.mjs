@@ -10,7 +10,7 @@ globalThis.requestAnimationFrame = () => 0;
 console.warn = () => {};
 
 const { LogError } = await import("../../../web/log/files.js");
-const { openAt, openDropped, openTexts } = await import("../../../web/open/log.js");
+const { openDropped, openTexts } = await import("../../../web/open/log.js");
 const { digestOf, samplePlaces } = await import("../../../web/log/columns.js");
 const { LogReader } = await import("../../../web/log/reading.js");
 const { makeOpener } = await import("../../../web/open/run.js");
@@ -81,26 +81,6 @@ const answers = {
     } catch (error) {
       return { said: error instanceof LogError ? error.message : `threw ${error.stack}` };
     }
-  },
-  /**
-   * A long log that is served with this index: what its lines say, and what was fetched as a whole.
-   * `index` and `log` are in base64; `told` is how long the server says that a file is.
-   */
-  async served({ index, log, told }) {
-    const [bytes, columns] = [log, index].map((text) => Buffer.from(text, "base64"));
-    const whole = [];
-    globalThis.fetch = async (path, { headers } = {}) => {
-      const body = path.endsWith("columns.bin") ? columns : bytes;
-      const range = /bytes=(\d+)-(\d+)/.exec(headers?.Range ?? "");
-      if (range === null) {
-        whole.push(path.split("/").at(-1));
-        return new Response(body, { headers: { "Content-Length": String(told ?? body.length) } });
-      }
-      return new Response(body.subarray(Number(range[1]), Number(range[2]) + 1), { status: 206 });
-    };
-    const { timeline } = await openAt(catalogue, "runs/x", ["events.jsonl"], "x", () => {}, bytes.length);
-    const events = Array.from({ length: 60 }, (_, at) => timeline.eventOf(at) ?? null);
-    return { events, count: timeline.length, chosen: timeline.chosen.length, same: (await timeline.text()) === bytes.toString(), whole };
   },
 };
 

@@ -1,11 +1,9 @@
 """The web UI's drawing of a log, recorded on a fake canvas in Node.js, with names for colours."""
 
 from dataclasses import dataclass
-from functools import reduce
 from typing import Any, Final
 
 from paxos.events import Event, event_id_of
-from paxos.events.fold import empty, fold
 from paxos.simulator import World
 from tests.support.web.nodejs import ask_node
 
@@ -77,11 +75,6 @@ def drawn(
     about = {"ask": "view", "lines": events, "verdict": verdict, "flights": flights}
     view = ask_node(SCRIPT, {**about, "change": change})
     return Drawing(lines=events, **view)
-
-
-def folded(events: list[Event]) -> Any:
-    """The state after all lines, as Python folds it."""
-    return reduce(fold, events, empty())
 
 
 def place_of(events: list[Event], name: str) -> int:

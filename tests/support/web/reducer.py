@@ -1,9 +1,12 @@
 """Sample events for the web UI's reducer, and a helper that runs it in Node.js."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from functools import reduce
 from typing import Any
 
 from paxos.events import CATALOGUE, SCHEMA_VERSION, Event, event_id_of
+from paxos.events.event_format import NO_BALLOT
+from paxos.events.fold import empty, fold
 from tests.support.core.log_builder import ORCHESTRATOR, LogBuilder
 from tests.support.web.nodejs import ask_node
 
@@ -12,6 +15,35 @@ FIVE = ["n1", "n2", "n3", "n4", "n5"]
 
 def page(ask: str, lines: list[Any]) -> Any:
     return ask_node("fold.mjs", {"ask": ask, "lines": lines})
+
+
+def states(lines: list[Event]) -> list[Any]:
+    """Return the web UI's state after each event."""
+    return list(page("fold", lines))
+
+
+def folded(lines: list[Event], members: Sequence[str] = ()) -> Any:
+    """Return the web UI's state after all events."""
+    return ask_node("fold.mjs", {"ask": "last", "lines": lines, "members": list(members)})
+
+
+def assert_terminal_agrees(lines: list[Event], page_state: Any) -> None:
+    """Check that Python's reducer reaches the same cluster, disks and chosen values."""
+    state = reduce(fold, lines, empty())
+    for field in ("members", "quorums", "nodes", "faults", "cuts"):
+        assert state.get(field) == page_state.get(field), field
+    for instance in {*state["instances"], *page_state["instances"]}:
+        ours = state["instances"].get(instance, {"disks": {}, "chosen": []})
+        theirs = page_state["instances"][instance]
+        choices = [{k: v for k, v in choice.items() if k != "line"} for choice in theirs["chosen"]]
+        assert ours["chosen"] == choices, instance
+        disks = {node: acceptor["disk"] for node, acceptor in theirs["acceptors"].items()}
+        assert _written(ours["disks"]) == _written(disks), instance
+
+
+def _written(disks: dict[str, Any]) -> dict[str, Any]:
+    blank = {"promised": NO_BALLOT, "accepted": None}
+    return {node: disk for node, disk in disks.items() if disk != blank}
 
 
 def fault(builder: LogBuilder, event: str, verb: str, targets: list[str], **detail: Any) -> None:

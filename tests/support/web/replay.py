@@ -6,8 +6,8 @@ import pytest
 from playwright.sync_api import Browser, Page
 
 from paxos.events import Event, bundled, event_id_of
-from paxos.events.fold import empty, fold
 from tests.support.web.page import awaited, settled, visiting
+from tests.support.web.reducer import folded
 
 
 def run(name: str, **moment: str | int) -> str:
@@ -37,9 +37,7 @@ def place(events: list[Event], event_type: str, count: int = 1) -> int:
 
 def points(events: list[Event]) -> list[int]:
     """The places of the turning points, each once."""
-    state = empty()
-    for event in events:
-        state = fold(state, event)
+    state = folded(events)
     index = {event_id_of(event): position for position, event in enumerate(events)}
     return sorted({index[point["line"]] for point in state["turning_points"]})
 

@@ -6,7 +6,8 @@ import pytest
 
 from paxos.events import Event
 from tests.support.core.log_builder import build
-from tests.support.web.drawing import Drawing, drawn, folded, place_of
+from tests.support.web.drawing import Drawing, drawn, place_of
+from tests.support.web.reducer import folded
 
 TWO_CHOSEN = """
     client n1 apple

@@ -11,12 +11,12 @@ from tests.support.web.drawing import (
     Drawing,
     Item,
     drawn,
-    folded,
     is_cross,
     is_head,
     middle,
 )
 from tests.support.web.nodejs import ask_node
+from tests.support.web.reducer import folded
 
 
 def flying(events: list[Event]) -> list[Any]:

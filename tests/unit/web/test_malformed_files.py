@@ -7,10 +7,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.results.index.file import encode_columns
 from paxos.events import decode, encode, event_id_of
 from tests.support.core.log_formats import FORMS, OTHERS, PLAIN
-from tests.support.web.drawing import long_run
 from tests.support.web.malformed_logs import LINES, ODD, text_of, with_proposer
 from tests.support.web.nodejs import ask_node
 
@@ -164,75 +162,6 @@ class TestFormats:
         assert dropped("given.jsonl", loose) == {"text": log.decode(), "count": len(rows)}
         broken = loose.replace(rows[900], b'{"v":\n')
         assert "invalid at line 903" in dropped("given.jsonl", broken)["said"]
-
-
-@pytest.fixture(scope="module")
-def log() -> bytes:
-    """A log so long that its index is asked for."""
-    content = b"".join(map(encode, long_run(22_000)))
-    assert len(content) > 5_000_000
-    return content
-
-
-@pytest.fixture(scope="module")
-def right(log: bytes) -> bytes:
-    return encode_columns(log, [], "events.jsonl")
-
-
-def served(log: bytes, index: bytes, **more: int) -> Any:
-    """Return the web UI's result for a log and an index."""
-    parts = {"log": log, "index": index}
-    coded = {name: base64.b64encode(part).decode() for name, part in parts.items()}
-    return ask("served", **coded, **more)
-
-
-@pytest.fixture(scope="module")
-def wanted(log: bytes, right: bytes) -> Any:
-    """Return the web UI's result for the log with its correct index."""
-    return served(log, right)
-
-
-class TestDamagedIndexes:
-    """A log of more than five megabytes comes with an index that the server keeps beside it."""
-
-    @pytest.mark.parametrize(
-        ("part", "other"),
-        [
-            (b'"members"', b'"nembers"'),
-            (b'"columns":[[', b'"dolumns":[['),
-            (b'"steps":[', b'"stops":['),
-            (b'"nodes":[', b'"modes":['),
-        ],
-    )
-    def test_log_is_read_instead_of_a_damaged_index(
-        self, log: bytes, right: bytes, wanted: Any, part: bytes, other: bytes
-    ) -> None:
-        assert wanted["count"] == log.count(b"\n")
-        assert wanted["chosen"] > 0
-        assert wanted["same"]
-        damaged = right.replace(part, other, 1)
-        assert damaged != right
-        assert len(damaged) == len(right)
-        assert served(log, damaged) == {**wanted, "whole": ["columns.bin", "events.jsonl"]}
-
-    def test_number_outside_its_table_counts_as_damage(
-        self, log: bytes, right: bytes, wanted: Any
-    ) -> None:
-        """Otherwise the web UI would fail whenever the user reached that event."""
-        begin = 16 + int.from_bytes(right[8:12], "little")
-        columns = json.loads(right[16:begin])["columns"]
-        offset = next(place for name, _, _, place in columns if name == "lines.event")
-        damaged = right[: begin + offset] + b"\xff" * 40 + right[begin + offset + 40 :]
-        assert served(log, damaged) == {**wanted, "whole": ["columns.bin", "events.jsonl"]}
-
-
-@pytest.mark.parametrize("part", [0.3, 1.5])
-def test_index_that_the_host_compresses_is_read(
-    log: bytes, right: bytes, wanted: Any, part: float
-) -> None:
-    """Such a host reports the compressed length."""
-    assert wanted["whole"] == ["columns.bin"]
-    assert served(log, right, told=int(len(right) * part)) == wanted
 
 
 def test_the_odd_logs_are_within_the_format() -> None:

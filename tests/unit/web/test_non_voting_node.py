@@ -1,19 +1,13 @@
 """The web UI opens a log in which a non-voting node forwards client requests."""
 
-import json
-from functools import reduce
-
-from orchestrator.results.index.file import encode_columns
-from paxos.events.fold import empty, fold
 from tests.support.core.recovery import world
-from tests.support.web.indexer import theirs
-from tests.support.web.reducer import page
+from tests.support.web import indexer
+from tests.support.web.reducer import assert_terminal_agrees, folded, page
 
 __all__ = ["world"]
 
 
-def test_python_and_the_web_ui_give_the_same_state_and_index(world, tmp_path):
-    state = reduce(fold, world.lines, empty())
+def test_terminal_reducer_and_index_give_the_same_state(world):
     assert not any(page("problem", world.lines))
-    assert page("fold", world.lines)[-1] == json.loads(json.dumps(state))
-    assert theirs(world.log(), tmp_path) == encode_columns(world.log(), [], "events.jsonl")
+    assert_terminal_agrees(world.lines, folded(world.lines))
+    assert indexer.page("differences", lines=world.lines, step=len(world.lines)) == []

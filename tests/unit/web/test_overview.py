@@ -12,13 +12,13 @@ from tests.support.web.drawing import (
     Drawing,
     Item,
     drawn,
-    folded,
     is_cross,
     long_run,
     middle,
     place_of,
 )
 from tests.support.web.nodejs import ask_node
+from tests.support.web.reducer import folded
 from tests.support.web.server import recorded
 
 DUEL: Final = """

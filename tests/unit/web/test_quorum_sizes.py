@@ -1,16 +1,13 @@
 """The web UI reads a run's quorum sizes as Python does."""
 
 import json
-from functools import reduce
 
 import pytest
 
-from orchestrator.results.index.file import encode_columns
 from orchestrator.web.assets.stories import story_files
-from paxos.events.fold import empty, fold
 from tests.support.paths import ROOT
-from tests.support.web.indexer import theirs
-from tests.support.web.reducer import page
+from tests.support.web.indexer import column_of, header_of, index_of
+from tests.support.web.reducer import assert_terminal_agrees, folded
 
 
 def events_of(story):
@@ -18,19 +15,21 @@ def events_of(story):
 
 
 def folded_by_both(lines):
-    state = page("fold", lines)[-1]
-    assert state == json.loads(json.dumps(reduce(fold, lines, empty())))
+    state = folded(lines)
+    assert_terminal_agrees(lines, state)
     return state
 
 
 @pytest.mark.parametrize(
     ("story", "chosen"), [("flexible-quorums", ["apple"]), ("disjoint-quorums", ["apple", "pear"])]
 )
-def test_state_and_index_count_two_acceptors_as_a_phase_2_quorum(story, chosen, tmp_path):
-    choices = folded_by_both(events_of(story))["instances"]["1"]["chosen"]
+def test_state_and_index_count_two_acceptors_as_a_phase_2_quorum(story, chosen):
+    instances = folded_by_both(events_of(story))["instances"]
+    choices = instances["1"]["chosen"]
     assert [(c["value"], len(c["acceptors"])) for c in choices] == [(v, 2) for v in chosen]
-    data = story_files(story)["events.jsonl"]
-    assert theirs(data, tmp_path) == encode_columns(data, [], "events.jsonl")
+    index = index_of(story_files(story)["events.jsonl"])
+    quorums = [header_of(index)["quorums"][code] for code in column_of(index, "chosen.quorum")]
+    assert quorums == [c["acceptors"] for view in instances.values() for c in view["chosen"]]
 
 
 @pytest.mark.parametrize("sizes", [[0, 2], [4, 6], [4], ["4", 2], {"length": 2}])

@@ -1,7 +1,6 @@
-"""Python and its JavaScript port derive the same states, sentences and errors from a log."""
+"""Python and its JavaScript port derive the same facts, sentences and errors from a log."""
 
 import json
-from functools import reduce
 from pathlib import Path
 from typing import Any
 
@@ -17,13 +16,21 @@ from paxos.events import (
     problems,
 )
 from paxos.events.faults import LINK_FAULTS
-from paxos.events.fold import empty, fold, quorum
 from paxos.events.narration import _choice
 from tests.support.core.log_builder import LogBuilder, build
 from tests.support.paths import DATA
-from tests.support.transcripts import assert_stored
 from tests.support.web.nodejs import ask_node
-from tests.support.web.reducer import FIVE, fault, page, samples, spoiled, walls
+from tests.support.web.reducer import (
+    FIVE,
+    assert_terminal_agrees,
+    fault,
+    folded,
+    page,
+    samples,
+    spoiled,
+    states,
+    walls,
+)
 
 FIXTURES = sorted((DATA / "fixtures" / "fold").glob("*.jsonl"))
 SCRIPTS = sorted((DATA / "logs").glob("*.txt"))
@@ -31,10 +38,6 @@ SCRIPTS = sorted((DATA / "logs").glob("*.txt"))
 
 def recorded(path: Path) -> list[Event]:
     return [json.loads(row) for row in path.read_text("utf-8").splitlines()]
-
-
-def after(events: list[Event]) -> dict[str, Any]:
-    return reduce(fold, events, empty())
 
 
 def kinds(state: dict[str, Any]) -> list[str]:
@@ -50,29 +53,21 @@ LOGS = [
 
 class TestPythonAndJavaScript:
     @pytest.mark.parametrize("lines", LOGS)
-    def test_python_and_the_page_fold_every_event_to_the_same_state(
-        self, lines: list[Event]
-    ) -> None:
+    def test_python_and_the_page_agree_after_every_event(self, lines: list[Event]) -> None:
         assert [problem for event in lines for problem in problems(event)] == []
-        state = empty()
-        for event, theirs in zip(lines, page("fold", lines), strict=True):
-            state = fold(state, event)
-            assert json.loads(json.dumps(state)) == theirs, event
+        for count, state in enumerate(states(lines), start=1):
+            assert_terminal_agrees(lines[:count], state)
 
     def test_both_fold_every_example_log_of_the_checker_alike(self) -> None:
         events = [build(path.read_text("utf-8")) for path in SCRIPTS]
         assert len(events) > 20
         together = [event for log in events for event in log]
-        states = page("fold", together)
-        state = empty()
-        for event in together:
-            state = fold(state, event)
-        assert json.loads(json.dumps(state)) == states[-1]
+        for log in (*events, together):
+            assert_terminal_agrees(log, folded(log))
 
     @pytest.mark.parametrize("path", FIXTURES, ids=lambda path: path.stem)
     def test_a_recorded_run_folds_to_its_recorded_state(self, path: Path) -> None:
-        text = json.dumps(after(recorded(path)), ensure_ascii=False, indent=1)
-        assert_stored(path.with_suffix(".json"), text + "\n")
+        assert folded(recorded(path)) == json.loads(path.with_suffix(".json").read_bytes())
 
     @pytest.mark.parametrize("lines", LOGS)
     def test_both_bundle_the_same_events_to_the_same_sentences(self, lines: list[Event]) -> None:
@@ -98,11 +93,7 @@ class TestPythonAndJavaScript:
 class TestFold:
     def test_a_state_is_never_changed_by_a_later_event(self) -> None:
         """The web UI caches states and returns to them."""
-        states, texts = [empty()], []
-        for event in walls():
-            texts.append(json.dumps(states[-1]))
-            states.append(fold(states[-1], event))
-        assert [json.dumps(state) for state in states[:-1]] == texts
+        assert page("isPure", walls())
 
     def test_a_value_is_chosen_when_a_majority_has_it_on_disk(self) -> None:
         """The second of three disks makes the choice, before any reply."""
@@ -111,8 +102,8 @@ class TestFold:
             "n1 gets accept 1.n1 apple\nn1 disk 1.n1 with 1.n1 apple\n"
             "n2 gets accept 1.n1 apple\nn2 disk 1.n1 with 1.n1 apple\n"
         )
-        assert after(events[:-1])["instances"]["1"]["chosen"] == []
-        (choice,) = after(events)["instances"]["1"]["chosen"]
+        assert folded(events[:-1])["instances"]["1"]["chosen"] == []
+        (choice,) = folded(events)["instances"]["1"]["chosen"]
         assert (choice["acceptors"], choice["line"]) == (["n1", "n2"], event_id_of(events[-1]))
 
     def test_a_reply_that_runs_ahead_of_the_disk_makes_the_choice(self) -> None:
@@ -122,23 +113,23 @@ class TestFold:
             "n1 gets accept 1.n1 apple\nn1 accepted 1.n1 apple\n"
             "n2 gets accept 1.n1 apple\nn2 accepted 1.n1 apple\n"
         )
-        (choice,) = after(events)["instances"]["1"]["chosen"]
+        (choice,) = folded(events)["instances"]["1"]["chosen"]
         assert choice["line"] == event_id_of(events[-1])
 
     def test_kill_clears_the_memory_and_keeps_the_disk(self) -> None:
         """Until the node is back, its memory is lost; then it is what the disk says."""
         script = "phase1 1.n1 by n1 n2\nn2 killed\n"
-        down = after(build(script))
+        down = folded(build(script))
         assert down["nodes"]["n2"]["status"] == "down"
         acceptor = down["instances"]["1"]["acceptors"]["n2"]
         assert acceptor == {"memory": None, "disk": {"promised": "1.n1", "accepted": None}}
-        back = after(build(script + "n2 back 1.n1\n"))
+        back = folded(build(script + "n2 back 1.n1\n"))
         assert back["instances"]["1"]["acceptors"]["n2"]["memory"] == acceptor["disk"]
         assert kinds(back)[-2:] == ["kill", "restart"]
 
     def test_a_disk_without_a_record_is_blank_after_a_restart(self) -> None:
         """A node that lost its disk has promised nothing, as far as it knows."""
-        state = after(build("phase1 1.n1 by n1 n2\nn2 killed\nn2 back\n"))
+        state = folded(build("phase1 1.n1 by n1 n2\nn2 killed\nn2 back\n"))
         acceptor = state["instances"]["1"]["acceptors"]["n2"]
         assert acceptor["disk"] == acceptor["memory"] == {"promised": "0.n0", "accepted": None}
 
@@ -146,7 +137,7 @@ class TestFold:
         builder = LogBuilder()
         builder.say("phase1", "1.n1", "by", "n1", "n2")
         fault(builder, "fault_applied", "pause", ["n2"])
-        state = after(builder.events)
+        state = folded(builder.events)
         assert state["nodes"]["n2"]["status"] == "paused"
         assert state["instances"]["1"]["acceptors"]["n2"]["memory"] is not None
 
@@ -155,11 +146,11 @@ class TestFold:
         builder.start(5)
         fault(builder, "fault_applied", "isolate", ["n5"])
         builder.say("n1", "prepare", "1.n1", "to", "n2", "n5")
-        state = after(builder.events)
+        state = folded(builder.events)
         assert [message["to"] for message in state["messages"]] == ["n2"]
         assert (state["lost_count"], len(state["cuts"])) == (1, 8)
         fault(builder, "fault_undone", "isolate", ["n5"])
-        assert after(builder.events)["cuts"] == []
+        assert folded(builder.events)["cuts"] == []
 
     def test_a_bridge_is_cut_pair_by_pair(self) -> None:
         """n3 still sees both sides, so no pair with it is cut."""
@@ -167,7 +158,7 @@ class TestFold:
         builder.start(5)
         pairs = [["n1", "n4"], ["n1", "n5"], ["n2", "n4"], ["n2", "n5"]]
         fault(builder, "fault_applied", "partition", FIVE, pairs=pairs)
-        cuts = after(builder.events)["cuts"]
+        cuts = folded(builder.events)["cuts"]
         assert len(cuts) == 8
         assert not any("n3" in cut for cut in cuts)
 
@@ -176,11 +167,11 @@ class TestFold:
         builder.start(3)
         way = {"from": ["n1"], "to": ["n2"]}
         fault(builder, "fault_applied", "cut one way", ["n1", "n2"], **way)
-        assert after(builder.events)["cuts"] == ["n1>n2"]
+        assert folded(builder.events)["cuts"] == ["n1>n2"]
 
     def test_a_second_chosen_value_is_a_violation(self) -> None:
         """The state shows what the log says, even if that is unsafe."""
-        state = after(walls())
+        state = folded(walls())
         values = [choice["value"] for choice in state["instances"]["3"]["chosen"]]
         assert values == ["apple", "pear"]
         assert kinds(state).count("violation") == 2
@@ -192,12 +183,12 @@ class TestFold:
             "n3 learns 1.n1 apple by n1 n2\n"
         )
         expected = ["propose", "quorum", "chosen", "learned", "all_learned"]
-        assert kinds(after(events)) == expected
+        assert kinds(folded(events)) == expected
 
     def test_members_can_come_from_outside_the_log(self) -> None:
         """A piece of a log may begin after its nodes have started."""
-        assert quorum(empty(FIVE)) == 3
-        assert empty(FIVE)["nodes"]["n5"]["status"] == "unseen"
+        assert folded([], FIVE)["members"] == FIVE
+        assert folded([], FIVE)["nodes"]["n5"]["status"] == "unseen"
 
 
 def test_web_ui_has_the_same_link_faults() -> None:

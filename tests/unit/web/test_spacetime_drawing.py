@@ -10,12 +10,12 @@ from tests.support.web.drawing import (
     Drawing,
     Item,
     drawn,
-    folded,
     is_cross,
     is_head,
     middle,
     place_of,
 )
+from tests.support.web.reducer import folded
 from tests.support.web.server import recorded, scripted
 from tests.support.web.tools import verdict_json
 

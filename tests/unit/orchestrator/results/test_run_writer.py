@@ -16,9 +16,8 @@ from click.testing import CliRunner
 from orchestrator.cli.main import app
 from orchestrator.harness.simulation import play_sim
 from orchestrator.results import writer as collecting
-from orchestrator.results.checking import Work, begun, check_and_explain
+from orchestrator.results.checking import Replay, check_and_explain, replaying
 from orchestrator.results.staging import aside_of, clear_leftovers, held, made, part_of
-from orchestrator.results.worker import COLUMNS, CONFORMANCE
 from orchestrator.results.writer import Result, collect
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.paths import LabPaths
@@ -67,7 +66,7 @@ class TestLongRun:
         monkeypatch.setattr(collecting, "LONG_COUNT", 1)
         long = collected(tmp_path / "long").folder
         names = {path.name for path in short.iterdir()}
-        assert {path.name for path in long.iterdir()} == {*names, "columns.bin"}
+        assert {path.name for path in long.iterdir()} == names
         for name in names:
             assert (long / name).read_bytes() == (short / name).read_bytes(), name
         assert [re.sub(r"\d+", "N", sentence) for sentence in messages] == [
@@ -97,7 +96,7 @@ class TestLongRun:
     ) -> None:
         """A worker may run out of memory, for example. The verdict is the same."""
         folder = collected(tmp_path).folder
-        monkeypatch.setattr(Work, "result", lambda _work: None)
+        monkeypatch.setattr(Replay, "result", lambda _work: None)
         verdict, _ = check_and_explain(folder, is_long=True)
         assert verdict.as_json() == check_and_replay_path(folder).as_json()
 
@@ -109,13 +108,13 @@ class TestLongRun:
         for name in ("orchestrator", "paxos"):
             (tmp_path / f"{name}.py").write_text("raise SystemExit('not the lab')\n", "utf-8")
         monkeypatch.chdir(tmp_path)
-        with begun(CONFORMANCE, folder) as work:
+        with replaying(folder) as work:
             assert work.result() is not None
 
     def test_job_stops_when_its_context_exits(self, tmp_path: Path) -> None:
-        with begun(CONFORMANCE, tmp_path) as work:
+        with replaying(tmp_path) as work:
             assert work.result() is None
-        with pytest.raises(RuntimeError), begun(COLUMNS, collected(tmp_path).folder) as work:
+        with pytest.raises(RuntimeError), replaying(collected(tmp_path).folder) as work:
             raise RuntimeError
         assert work._process.returncode is not None
 

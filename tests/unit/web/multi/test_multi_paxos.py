@@ -5,13 +5,13 @@ from functools import cache
 
 import pytest
 
-from orchestrator.results.index.file import encode_columns
 from paxos.checker import check_lines
 from paxos.checker.multi.log_facts import LogFacts
 from paxos.checker.multi.projection import project
 from paxos.events import event_id_of, logged_value, narrate, problems
 from tests.support.multi.cluster import random_run
 from tests.support.multi.lock_traffic import lock_traffic
+from tests.support.web.indexer import header_of, index_of
 from tests.support.web.multi_runs import (
     broken_scenario,
     steady,
@@ -254,5 +254,5 @@ def test_faults_in_slots_above_32_bits_are_indexed_and_shown():
         header = {name: last[name] for name in ("v", "node", "incarnation")}
         last = header | {"seq": last["seq"] + 1, "at_ns": 1000 * len(lines), "instance": slot}
         lines.append(last | fields)
-    assert encode_columns(text_of(lines).encode(), [], "events.jsonl")
+    assert header_of(index_of(text_of(lines).encode()))
     assert ask("slots", lines)["e3:1"]["chosen"] == ["fruit=fig"]

@@ -9,7 +9,6 @@ from hypothesis import strategies as st
 
 from orchestrator.console.explanations import why_text
 from orchestrator.results.checking import check_and_explain
-from orchestrator.results.index.file import write_columns
 from orchestrator.utils.errors import LabError
 from orchestrator.web import derived
 from paxos import check
@@ -236,12 +235,12 @@ def test_the_replay_and_whatif_do_not_apply():
         whatif(STEADY, "end")
 
 
-def test_the_reducer_the_index_and_the_server_accept_a_run(tmp_path, logs):
+def test_the_reducer_and_the_server_accept_a_run(tmp_path, logs):
     lines, state = logs[3], empty()
     for line in lines:
         state = fold(state, line)
-    assert state["line_count"] == len(lines)
-    assert write_columns(written(tmp_path, lines)).stat().st_size
+    assert state["members"]
+    written(tmp_path, lines)
     assert json.loads(derived._why(tmp_path / "why.json").read_bytes()) == explain(lines)
 
 

@@ -1,13 +1,8 @@
-"""Tests of the run index: Python and JavaScript write the same bytes, which match a fold.
-
-``web/log/{columns,indexer,reading}.js`` is the JavaScript port of
-``orchestrator/results/index/``. It runs in Node. Without Node these tests are skipped, or fail
-if CI=true.
-"""
+"""The web UI's index of a log: its content matches the reducer's states."""
 
 import json
+import math
 import struct
-import tempfile
 from pathlib import Path
 from typing import Any
 
@@ -15,25 +10,14 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from orchestrator.harness.simulation import play_sim
-from orchestrator.results.index.file import (
-    NAME,
-    ColumnsError,
-    encode_columns,
-    is_current,
-    write_columns,
-)
-from orchestrator.results.writer import collect
-from orchestrator.scenarios.files import FOLDER, read_scenario
-from orchestrator.utils.paths import LabPaths
 from orchestrator.web.assets.stories import story_files
-from paxos.events import CATALOGUE, Event, encode, event_id_of
+from paxos.events import CATALOGUE, Event, event_id_of
 from paxos.simulator.fuzz import run_seed
 from tests.support.core.big_log import log_lines
 from tests.support.core.log_builder import build
 from tests.support.paths import DATA
 from tests.support.thorough import THOROUGH
-from tests.support.web.indexer import page, theirs
+from tests.support.web.indexer import column_of, header_of, index_of, page
 from tests.support.web.reducer import samples, spoiled, walls
 
 FIXTURES = sorted((DATA / "fixtures" / "fold").glob("*.jsonl"))
@@ -87,37 +71,33 @@ LOGS = [
 ]
 
 
-class TestPythonAndJavaScript:
+class TestReading:
     @pytest.mark.parametrize("lines", [*LOGS, pytest.param(odd(), id="odd")])
-    def test_python_and_javascript_write_the_same_bytes(
-        self, lines: list[Event], tmp_path: Path
-    ) -> None:
+    def test_index_does_not_depend_on_the_size_of_the_pieces(self, lines: list[Event]) -> None:
         data = written(lines)
-        ours = encode_columns(data, [], "events.jsonl")
-        assert theirs(data, tmp_path) == ours
-        assert theirs(data, tmp_path, piece=1_021) == ours
+        index = index_of(data)
+        assert column_of(index, "lines.size") == [len(row) for row in data.splitlines(True)]
+        assert column_of(index, "lines.seq") == [event["seq"] for event in lines]
+        assert index_of(data, piece=1_021) == index
 
-    def test_both_indexers_agree_on_every_example_log(self, tmp_path: Path) -> None:
-        """The logs cover broken protocols and unusual legal runs."""
-        events = [event for path in SCRIPTS for event in build(path.read_text("utf-8"))]
-        data = b"".join(encode(event) for event in events)
-        assert theirs(data, tmp_path) == encode_columns(data, [], "events.jsonl")
+    def test_awkward_values_are_kept(self) -> None:
+        assert header_of(index_of(written(odd())))["values"] == [line["value"] for line in odd()]
 
-    def test_both_indexers_include_the_members_from_run_json(self, tmp_path: Path) -> None:
+    def test_members_from_run_json_are_included(self) -> None:
         """A piece of a log may begin after its nodes have started."""
         data = written(recorded(FIXTURES[0])[40:])
         members = ["n1", "n2", "n3", "n4", "n5", "n6", "n7"]
-        ours = encode_columns(data, members, "events.jsonl")
-        assert theirs(data, tmp_path, members=members) == ours
-        assert ours != encode_columns(data, [], "events.jsonl")
+        assert header_of(index_of(data, members=members))["members"] == members
+        assert header_of(index_of(data))["members"] != members
 
-    def test_both_indexers_omit_an_unfinished_last_line(self, tmp_path: Path) -> None:
-        """A log may be read while it is written; a whole line without its end counts."""
-        data = written(recorded(FIXTURES[0]))
-        whole = encode_columns(data, [], "events.jsonl")
-        for cut in (data[:-1], data[:-9]):
-            ours = encode_columns(cut, [], "events.jsonl")
-            assert theirs(cut, tmp_path) == ours != whole
+    @pytest.mark.parametrize(("missing_bytes", "is_torn"), [(0, False), (1, False), (9, True)])
+    def test_unfinished_last_line_is_omitted(self, missing_bytes: int, is_torn: bool) -> None:
+        """A log may be read while it is written. A line that lacks only its newline counts."""
+        events = recorded(FIXTURES[0])
+        data = written(events)
+        index = index_of(data[: len(data) - missing_bytes])
+        assert header_of(index)["torn"] == is_torn
+        assert len(column_of(index, "lines.seq")) == len(events) - is_torn
 
     @pytest.mark.parametrize(
         "broken",
@@ -133,26 +113,16 @@ class TestPythonAndJavaScript:
             ),
         ],
     )
-    def test_both_indexers_name_the_malformed_line(self, broken: bytes, tmp_path: Path) -> None:
-        data = written(recorded(FIXTURES[0])[:5]) + broken + b"\n"
-        said = theirs(data, tmp_path)
-        assert isinstance(said, str)
-        assert "6" in said
-        with pytest.raises(ColumnsError, match=r"events\.jsonl, line 6: "):
-            encode_columns(data, [], "events.jsonl")
+    def test_malformed_line_is_named(self, broken: bytes) -> None:
+        assert "line 6" in index_of(written(recorded(FIXTURES[0])[:5]) + broken + b"\n")
 
     @pytest.mark.parametrize("data", [b"", b"not a log", b"\x00\x01"])
-    def test_non_log_file_is_rejected(self, data: bytes, tmp_path: Path) -> None:
-        assert isinstance(theirs(data, tmp_path), str)
-        with pytest.raises(ColumnsError):
-            encode_columns(data, [], "events.jsonl")
+    def test_non_log_file_is_rejected(self, data: bytes) -> None:
+        assert isinstance(index_of(data), str)
 
-    def test_both_indexers_validate_each_line(self) -> None:
+    def test_each_line_is_validated(self) -> None:
         assert all(page("checks", lines=[*samples()]))
         assert not any(page("checks", lines=[*spoiled()]))
-        for line in spoiled():
-            with pytest.raises(ColumnsError):
-                encode_columns(written([line]), [], "x")  # type: ignore[list-item]
 
 
 class TestColumns:
@@ -167,6 +137,11 @@ class TestColumns:
         if step == 7 and len(lines) > 1_000:
             lines = lines[:1_000]
         assert page("differences", lines=lines, step=step) == []
+
+    def test_columns_match_a_fold_of_every_example_log(self) -> None:
+        """The logs cover broken protocols and unusual legal runs."""
+        for path in SCRIPTS:
+            assert page("differences", lines=build(path.read_text("utf-8")), step=7) == [], path
 
     @pytest.mark.parametrize(
         ("table", "column"),
@@ -191,7 +166,7 @@ class TestColumns:
 
     def test_index_begins_with_its_magic_and_a_header_that_names_its_columns(self) -> None:
         """Every column is aligned to eight bytes, so that it can be used without copying."""
-        index = encode_columns(written(walls()), [], "events.jsonl")
+        index = index_of(written(walls()))
         assert index[:8] == b"PXLCOL01"
         (length,) = struct.unpack("<I", index[8:12])
         small = json.loads(index[16 : 16 + length])
@@ -226,9 +201,7 @@ def timed(events: list[Event], ahead_s: dict[str, float], set_s: float = 0) -> l
 
 def times(events: list[Event]) -> list[float]:
     """Return the events' times according to the index, in milliseconds."""
-    data = encode_columns(written(events), [], "events.jsonl")
-    begin = 16 + int.from_bytes(data[8:12], "little")
-    return list(struct.unpack_from(f"<{len(events)}d", data, begin))
+    return column_of(index_of(written(events)), "lines.ms")
 
 
 STORY = [json.loads(row) for row in story_files("partition")["events.jsonl"].splitlines()]
@@ -264,13 +237,11 @@ class TestClocks:
             assert corrected[index] == pytest.approx(right[index], abs=60)
 
     @pytest.mark.parametrize(("ahead_s", "set_s"), OFF)
-    def test_javascript_gives_the_same_times_also_live(
-        self, ahead_s: dict[str, float], set_s: float, tmp_path: Path
+    def test_a_growing_log_gets_the_same_times(
+        self, ahead_s: dict[str, float], set_s: float
     ) -> None:
         """Later events may revise the estimate of the skew."""
         events = timed(STORY, ahead_s, set_s)
-        data = written(events)
-        assert theirs(data, tmp_path) == encode_columns(data, [], "events.jsonl")
         answer = page("times", lines=events, step=7)
         assert answer["ms"] == times(events)
         # What only closes the log has no place of its own.
@@ -280,7 +251,7 @@ class TestClocks:
 
     @pytest.mark.parametrize(("behind_s", "begun_ms"), [(1800, 1000), (3, 3000)])
     def test_new_run_with_a_slow_clock_starts_recently(
-        self, behind_s: int, begun_ms: float, tmp_path: Path
+        self, behind_s: int, begun_ms: float
     ) -> None:
         """No message has constrained the clocks yet, so a few seconds may have passed."""
         begin = next(event for event in timed(STORY, {}) if event["event"] == "run_started")
@@ -288,45 +259,13 @@ class TestClocks:
         asked = {**{name: asked[name] for name in CATALOGUE["header"]}, "event": "gate_changed"}
         events = [{**asked, "rules": []}, {**begin, "behind": ["n1/1/9"]}]
         assert times(events) == [0, pytest.approx(begun_ms)]
-        assert theirs(written(events), tmp_path) == encode_columns(written(events), [], "x")
 
     @settings(max_examples=30, deadline=None)
     @given(st.randoms(use_true_random=False), st.sampled_from([10**3, 10**10, 2**62]))
-    def test_absurd_timestamps_give_the_same_result_in_both(self, rng: Any, most: int) -> None:
+    def test_absurd_timestamps_give_finite_times(self, rng: Any, most: int) -> None:
         """An untrusted log may contain any timestamp."""
         events = [{**event, "at_ns": rng.randrange(most)} for event in timed(STORY, {})]
-        data = written(events)
-        with tempfile.TemporaryDirectory() as folder:
-            assert theirs(data, Path(folder)) == encode_columns(data, [], "events.jsonl")
-
-
-class TestFiles:
-    def test_an_index_is_written_beside_its_log_and_is_current(self, tmp_path: Path) -> None:
-        (tmp_path / "events.jsonl").write_bytes(written(walls()))
-        assert not is_current(tmp_path)
-        assert write_columns(tmp_path) == tmp_path / "columns.bin"
-        assert is_current(tmp_path)
-        assert sorted(path.name for path in tmp_path.iterdir()) == ["columns.bin", "events.jsonl"]
-
-    @pytest.mark.parametrize("change", ["longer", "other bytes", "torn index", "other version"])
-    def test_an_index_of_another_log_is_not_current(self, tmp_path: Path, change: str) -> None:
-        log = tmp_path / "events.jsonl"
-        log.write_bytes(written(walls()))
-        path = write_columns(tmp_path)
-        if change == "longer":
-            log.write_bytes(log.read_bytes() + b"{")
-        elif change == "other bytes":
-            log.write_bytes(log.read_bytes().replace(b'"at_ns":1', b'"at_ns":2'))
-        elif change == "torn index":
-            path.write_bytes(path.read_bytes()[:20])
-        else:
-            path.write_bytes(b"PXLCOL00" + path.read_bytes()[8:])
-        assert not is_current(tmp_path)
-
-    def test_directory_without_a_log_is_rejected(self, tmp_path: Path) -> None:
-        with pytest.raises(ColumnsError, match=r"events\.jsonl cannot be read"):
-            write_columns(tmp_path)
-        assert list(tmp_path.iterdir()) == []
+        assert [math.isfinite(ms) for ms in times(events)] == [True] * len(events)
 
 
 class TestLines:
@@ -348,14 +287,3 @@ class TestLines:
         logged = [(event["seq"], event.get("value")) for event in report["lines"]]
         assert logged == [(events[place]["seq"], events[place].get("value")) for place in places]
         assert report["text"] == "".join(f"{row}\n" for row in rows[500:520])
-
-
-def test_a_long_run_is_indexed_when_it_is_collected(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """The web UI then need not wait for the index. A short run needs none."""
-    place, played = play_sim(read_scenario(FOLDER / "basic.yaml"), 5, 7, "short")
-    assert not (collect(LabPaths(tmp_path), place, played).folder / NAME).exists()
-    monkeypatch.setattr("orchestrator.results.writer.LONG_COUNT", 50)
-    place, played = play_sim(read_scenario(FOLDER / "basic.yaml"), 5, 7, "long")
-    assert is_current(collect(LabPaths(tmp_path), place, played).folder)

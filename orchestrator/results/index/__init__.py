@@ -1,1 +1,0 @@
-"""The binary index of a run's log, ``columns.bin``, which the web UI uses for long runs."""
