@@ -73,7 +73,7 @@ const focus = makeFocus(store);
 const live = makeLive(base, () => catalogue, player.toggle);
 const sandbox = makeSandbox({ ...base, playOn: player.on }, () => catalogue, (step, cursor) => void commands.give(step, cursor));
 /** @type {import("./state/actions.js").Acts} */
-const acts = { ...base, engine: sandbox.engine, fork: sandbox.fork, openSandbox: sandbox.open, judge: () => void sandbox.judge(), link: () => address.link() };
+const acts = { ...base, openRun, engine: sandbox.engine, fork: sandbox.fork, openSandbox: sandbox.open, judge: () => void sandbox.judge(), link: () => address.link() };
 const address = makeAddress(acts, live, sandbox.returnTo, () => offers, () => welcome(store, player.on));
 const commands = makeCommands(acts, live, sandbox);
 const show = makeStage(store, acts, player, { ...commands, delivers: sandbox.delivers, waits: sandbox.waits });
@@ -145,6 +145,12 @@ const pageActs = {
 function elsewhere(open) {
   update(left);
   return open();
+}
+
+/** Open a run. An active run opens in Live cluster. @type {import("./state/actions.js").Acts["openRun"]} */
+async function openRun(run, at, instance, slot) {
+  const isActive = await live.openIfActive({ run, at: typeof at === "string" ? at : undefined, instance, slot });
+  if (!isActive) await opener.openRun(run, at, instance, slot);
 }
 
 /** Open the newest run, which may have been recorded after the list of runs was fetched. */

@@ -5,7 +5,7 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
 /** @import {Acts} from "../state/actions.js" */
-/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Checks} from "../log/timeline.js" */
 /** @import {Step} from "../state/command.js" */
 /** @import {Answer} from "./api.js" */
 /** @import {LinkedMoment} from "./linked_moment.js" */
@@ -13,7 +13,6 @@
 
 import { isChange } from "../command/voters.js";
 import { readVariants } from "../learn/list.js";
-import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
 import { isMulti, loadMulti } from "../open/protocol.js";
 import { getJson } from "../log/loader.js";
 import { folderOf } from "../log/source.js";
@@ -21,29 +20,32 @@ import { withKnownSource } from "../recipe/own_code.js";
 import { sentenceOf } from "../state/actions.js";
 import * as change from "../state/app.js";
 import { skippedToNow } from "../state/cursor.js";
-import { isFollowing, isPlaying, paused, wentLive } from "../state/playback.js";
+import { isPlaying, paused, wentLive } from "../state/playback.js";
 import { nothing } from "../vendor/lit-html/lit-html.js";
 import { askLive, askScenarios, changeResult, post } from "./api.js";
 import { makeConnection } from "./connection.js";
 import { Feed } from "./feed.js";
 import { hasArrived, showMoment } from "./linked_moment.js";
+import { withEvents } from "./reader.js";
 import { otherScenarios, scenarioStatus } from "./scenario_view.js";
 import { hasReachedStop, isStepping, makeScenarioFinder, stopAfter } from "./scenarios.js";
 import { liveBeside, liveStage } from "./view.js";
 import { scenario as scenarioTexts, live as texts } from "./words.js";
 
 /**
- * @param {Pick<Acts, "get" | "update" | "announce" | "trouble" | "openRun">} acts @param {() => Catalogue} catalogue
+ * @param {Pick<Acts, "get" | "update" | "announce" | "trouble" | "openRun" | "refreshRuns">} acts
+ * @param {() => Catalogue} catalogue
  * @param {() => void} togglePlayback
  */
 export function makeLive(acts, catalogue, togglePlayback) {
   const { get, update } = acts;
-  /** The latest verdict and explanations, which may arrive before their events. @type {Record<string, any>} */
-  let early = {};
+  /** The latest verdict and explanations, which may arrive before their events. @type {Checks} */
+  let checks = {};
   /** The code for Multi-Paxos runs, once it has loaded. @type {Awaited<ReturnType<typeof loadMulti>> | null} */
   let multi = null;
-  /** The events that wait for that code. @type {Line[] | null} */
-  let waiting = null;
+  let isLoadingMulti = false;
+  /** The events that wait for that code, or for the user's return to this section. @type {Line[]} */
+  let waiting = [];
   /** The moment that a link names, until its event has arrived. @type {LinkedMoment | null} */
   let linked = null;
 
@@ -62,25 +64,33 @@ export function makeLive(acts, catalogue, togglePlayback) {
 
   /** @param {Line[]} lines */
   function arrived(lines) {
-    if (waiting === null && (multi !== null || !lines.some(isMulti))) return add(lines);
-    waiting = [...(waiting ?? []), ...lines];
-    if (waiting.length > lines.length) return;
-    loadMulti().then(
-      (loaded) => {
-        const held = waiting ?? [];
-        [multi, waiting] = [loaded, null];
-        if (held.length > 0) add(held);
-      },
-      (error) => acts.trouble(sentenceOf(error)),
-    );
+    waiting = waiting.concat(lines);
+    showArrived();
   }
 
-  /** @param {Line[]} lines */
-  function add(lines) {
+  /** Show the events that wait, and the checker's latest results. */
+  function showArrived() {
     const before = get();
-    update((now) => grown(now, lines));
-    if (before.mode === "live" && before.live.watched !== null) playScenario(before, lines);
+    if (before.mode !== "live") return;
+    if (multi === null && waiting.some(isMulti)) return void loadMultiCode();
+    const lines = waiting.splice(0);
+    update((now) => withEvents(now, lines, checks, { catalogue: catalogue(), multi }));
+    if (before.live.watched !== null && lines.length > 0) playScenario(before, lines);
     showLinked();
+  }
+
+  /** After a failure, the next events cause another attempt. */
+  async function loadMultiCode() {
+    if (isLoadingMulti) return;
+    isLoadingMulti = true;
+    try {
+      multi = await loadMulti();
+    } catch (error) {
+      return acts.trouble(sentenceOf(error));
+    } finally {
+      isLoadingMulti = false;
+    }
+    showArrived();
   }
 
   /**
@@ -98,77 +108,14 @@ export function makeLive(acts, catalogue, togglePlayback) {
     if (!isPlaying(get()) && (isNew || hasMore)) togglePlayback();
   }
 
-  /** @param {App} now @param {Line[]} lines @returns {App} */
-  function grown(now, lines) {
-    if (now.mode !== "live") return now;
-    const { watched } = now.live;
-    const info = watched ?? now.live.info;
-    const shown = now.source?.kind === "live" ? now.timeline : null;
-    if (multi !== null && shown?.multi) return multi.grown(now, lines, early);
-    const startRun = lines.some(isMulti) ? multi?.startRun : undefined;
-    if (now.timeline !== null && shown !== null && startRun === undefined) {
-      if (watched === null) known(now.timeline, lines);
-      const { length } = now.timeline;
-      const timeline = caughtUp(extended(now.timeline, lines), length);
-      return change.regrown(now, timeline, now.cursor, isFollowing(now));
-    }
-    const meta = {
-      members: info?.members ?? [],
-      world: info?.world,
-      ...(info?.classes ? { classes: info.classes } : {}),
-      before: now.live.before,
-      title: watched
-        ? scenarioTexts.title(watched.scenario, watched.title)
-        : texts.title(info?.world, info?.members ?? []),
-    };
-    // The first events of a Multi-Paxos run need not show its protocol.
-    const earlier = shown === null ? [] : Array.from({ length: shown.length }, (_, at) => shown.line(at));
-    const timeline =
-      startRun?.(catalogue(), [...earlier, ...lines], meta, early) ??
-      buildTimeline(catalogue(), { lines, meta, verdict: early.verdict ?? null, why: early.why ?? null });
-    const source = { kind: /** @type {const} */ ("live"), name: info?.run ?? "live" };
-    const opened = change.opened(now, { timeline, name: source.name, source, notice: null, meta });
-    return change.regrown(opened, timeline, timeline.length - 1, true);
-  }
-
-  /**
-   * Apply the verdict and explanations again if they refer to events that arrived after them.
-   * @param {Timeline} timeline @param {number} before its previous length
-   */
-  function caughtUp(timeline, before) {
-    const { verdict, why } = early;
-    const judged = verdict?.feed_count > before ? withVerdict(timeline, verdict) : timeline;
-    return why?.feed_count > before ? withWhy(judged, why) : judged;
-  }
-
-  /**
-   * Record the names of new instances. The orchestrator logs `propose_invoked` for an instance
-   * before any node mentions it.
-   * @param {Timeline} timeline @param {Line[]} lines
-   */
-  function known(timeline, lines) {
-    const names = timeline.core.instanceNames;
-    if (names.size === 0) return;
-    const given = Object.entries(get().live.info?.instances ?? {});
-    for (const { event, instance } of lines) {
-      if (event !== "propose_invoked" || names.has(instance)) continue;
-      names.set(instance, given.find(([, number]) => number === instance)?.[0] ?? texts.instance(names.size + 1));
-    }
-  }
-
   /** @param {"live" | "verdict" | "why" | "ended"} name @param {any} content */
   function onMessage(name, content) {
     // An ended part reports no run, although the run may continue. `ended` follows, and asks the server.
     if (name === "live")
       return content.run === null ? undefined : set({ info: withKnownSource(content, get().live.info) });
     if (name === "ended") return void (get().live.watched === null ? onEnded(content) : scenarioEnded(content));
-    early = { ...early, [name]: content };
-    update((now) => {
-      if (now.timeline === null || now.source?.kind !== "live") return now;
-      if (now.timeline.multi) return grown(now, []);
-      const timeline = name === "verdict" ? withVerdict(now.timeline, content) : withWhy(now.timeline, content);
-      return { ...now, timeline };
-    });
+    checks = { ...checks, [name]: content };
+    showArrived();
   }
 
   /** Show a scenario from its first event. @param {Announced} scenario */
@@ -221,6 +168,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
       feed.close();
       forget();
     }
+    showArrived();
     await attach();
     if (get().live.info?.state !== undefined) await finder.restart();
   }
@@ -240,6 +188,25 @@ export function makeLive(acts, catalogue, togglePlayback) {
     return true;
   }
 
+  /**
+   * Show a run in this section if it is active, because its directory lacks the nodes' events until it is saved.
+   * Return whether it is. @param {LinkedMoment} moment
+   */
+  async function openIfActive(moment) {
+    if (get().runs?.find(({ run }) => run === moment.run)?.verdict !== null) return false;
+    if (!(await openMoment(moment, () => true))) {
+      // The run may have been saved since the list was fetched.
+      await acts.refreshRuns();
+      return false;
+    }
+    update((now) => ({ ...now, sheet: null }));
+    if (moment.at === undefined) {
+      linked = null;
+      goLive();
+    }
+    return true;
+  }
+
   function showLinked() {
     if (linked === null || !hasArrived(get(), linked)) return;
     showMoment(acts, linked).catch((error) => acts.trouble(sentenceOf(error)));
@@ -248,8 +215,8 @@ export function makeLive(acts, catalogue, togglePlayback) {
 
   /** Clear the previous run from the view. */
   function forget() {
-    early = {};
-    waiting = null;
+    checks = {};
+    waiting = [];
     set({ ended: null, watched: null, stop: null, hasNewCommand: false });
     update((now) => wentLive({ ...now, timeline: null, source: null, meta: null, cursor: -1 }));
   }
@@ -265,6 +232,8 @@ export function makeLive(acts, catalogue, togglePlayback) {
   }
 
   const begin = () => {
+    // The second click of a double click comes before the button has disappeared.
+    if (get().live.busy !== null) return;
     forget();
     void run("begin", texts.beginning);
   };
@@ -275,7 +244,9 @@ export function makeLive(acts, catalogue, togglePlayback) {
     void readVariants(/** @type {any} */ (acts));
   }
   const startActs = { begin, choose, open: (/** @type {string} */ name) => void acts.openRun(name) };
-  const end = () => void run("end", texts.ending);
+  const end = () => {
+    if (get().live.busy === null) void run("end", texts.ending);
+  };
 
   /** Jump to the newest event, and follow the run again. */
   function goLive() {
@@ -288,6 +259,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
     ask,
     enter,
     openMoment,
+    openIfActive,
     goLive,
     /** Attach when live mode is entered, and disconnect when it is left. @param {boolean} here */
     modeChanged(here) {

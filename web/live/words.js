@@ -3,8 +3,6 @@
 import { words } from "../words.js";
 
 export const live = {
-  /** The name that the server gives an instance. @param {number} count */
-  instance: (count) => `live-${count}`,
   begin: "Start a live run",
   /** @param {number} count */
   beginLocal: (count) => `Start ${words.counted(count, "local node")}`,

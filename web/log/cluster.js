@@ -15,7 +15,7 @@ import { PARTITION_FAULTS } from "./partitions.js";
 /** The event types that affect every instance. */
 const SHARED = new Set([
   "run_started", "node_started", "node_ready", "node_stopped", "failpoint_hit", "power_lost", "node_exited", "disk_read",
-  "gate_changed", "fault_applied", "fault_undone",
+  "gate_changed", "fault_applied", "fault_undone", "log_closed",
 ]);
 
 export class Cluster {
@@ -72,8 +72,11 @@ export class Cluster {
       if (before.nodes[node]?.status === view.status) continue;
       const open = this.openNode.get(node);
       if (open !== undefined) this.nodeSpans[open].to = at;
+      // Without run.json, a node may be unknown until its first event.
+      const isLate = open === undefined && at > 0 && view.status !== "unseen";
+      if (isLate) this.nodeSpans.push({ node, status: "unseen", how: null, from: 0, to: at });
       this.openNode.set(node, this.nodeSpans.length);
-      this.nodeSpans.push({ node, status: view.status, how: view.ended_by, from: open === undefined ? 0 : at, to: OPEN });
+      this.nodeSpans.push({ node, status: view.status, how: view.ended_by, from: open === undefined && !isLate ? 0 : at, to: OPEN });
     }
   }
 

@@ -12,6 +12,7 @@ import { FaultPhases } from "./fault_phases.js";
 import { membersOf } from "./files.js";
 import { Names } from "./names.js";
 import { recordedSizes } from "./quorums.js";
+import { RunInstances } from "./run_instances.js";
 import { ValueColours, earlierValues } from "./values.js";
 
 /**
@@ -59,13 +60,12 @@ export class Core {
     this.latency = null;
     /** Set if the events are the projection of a Multi-Paxos slot. @type {import("../multi/run.js").SlotView | null} */
     this.multi = null;
-    /** @type {Line | null} */ this.run = null;
     /** The quorum sizes of phase 1 and phase 2, or null for majorities. @type {number[] | null} */
     this.quorums = null;
     this.sharedCount = 0;
-    this.given = meta?.instances ?? null;
+    this.meta = meta;
     this.states = new States(membersOf(meta));
-    /** @type {Map<number, string>} */ this.instanceNames = namesOf(this.given);
+    this.runInstances = new RunInstances();
     this.count = 0;
     /** The number of times that clock correction has changed the times of earlier events. */
     this.timesChanged = 0;
@@ -117,18 +117,46 @@ export class Core {
     this.onLoaded();
   }
 
-  /** Process the entries that were added to the columns since the last call. */
-  extend() {
+  /** The `run_started` event, or null if there is none. */
+  get run() {
+    return this.runInstances.started;
+  }
+
+  /**
+   * Process the entries that were added to the columns since the last call. If they change what an
+   * earlier event means, return a new core, because the views cache what they derive from a core.
+   * @returns {Core}
+   */
+  extended() {
+    if (!this.#readInstances()) return this.#deriveNewEntries();
+    return new Core(this.catalogue, this.known, this.lineAt, this.meta).extended();
+  }
+
+  /** Find the run's instances in the new events. Return whether that affects events that are already processed. */
+  #readInstances() {
+    const { count, columns } = this.tables.lines;
+    const before = this.run;
+    let affectsEarlier = false;
+    for (let at = this.count; at < count; at += 1) {
+      const added = this.runInstances.add(this.eventAt(at), columns.instance[at], () => this.lineAt(at));
+      affectsEarlier ||= added.some((instance) => this.firstAt.has(instance));
+    }
+    if (this.run === before) return affectsEarlier;
+    // The nodes log their start before `run_started`, which names the members for those events too.
+    this.states = new States(membersOf(this.run));
+    return this.count > 0;
+  }
+
+  #deriveNewEntries() {
     const { tables } = this;
     const count = tables.lines.count;
-    this.run ??= this.#firstRun();
     this.ours = withCapacity(this.ours, count);
     this.current = withCapacity(this.current, count);
     const of = tables.lines.columns.instance;
     const sorted = this.instances.length;
     for (let at = this.count; at < count; at += 1) {
       const instance = of[at];
-      if (this.eventAt(at) === "earlier_state") this.#addEarlier(instance, at);
+      if (this.eventAt(at) === "earlier_state") this.earlierStates.set(instance, (this.earlierStates.get(instance) ?? new Set()).add(at));
       const mine = this.isMine(instance);
       this.ours[at] = mine ? 1 : 0;
       this.current[at] = instance !== 0 && mine ? instance : at === 0 ? 0 : this.current[at - 1];
@@ -151,36 +179,12 @@ export class Core {
     this.endings.extend(tables.flights.count, changed);
     this.reaches.extend(tables.flights.count, changed);
     this.ballotEnds.extend(tables.ballots.count);
+    return this;
   }
 
-  /**
-   * Return whether an instance belongs to this run. A restarted node also recovers the instances of
-   * earlier runs from its disk.
-   * @param {number} instance
-   */
+  /** Return whether an instance belongs to this run. @param {number} instance */
   isMine(instance) {
-    return instance === 0 || this.instanceNames.size === 0 || this.instanceNames.has(instance);
-  }
-
-  /** Make an instance from before the run one of its own. @param {number} instance @param {number} at */
-  #addEarlier(instance, at) {
-    this.earlierStates.set(instance, (this.earlierStates.get(instance) ?? new Set()).add(at));
-    if (this.instanceNames.size > 0) this.instanceNames.set(instance, `earlier:${instance}`);
-    // A node that restarted has already logged this instance.
-    if (this.firstAt.has(instance) && !this.instances.includes(instance)) this.instances.push(instance);
-  }
-
-  #firstRun() {
-    const first = this.tables.shared.full("at").find((/** @type {number} */ at) => this.eventAt(at) === "run_started");
-    const run = first === undefined ? null : (this.lineAt(first) ?? null);
-    if (run !== null && this.given === null) {
-      this.instanceNames = namesOf(run.instances);
-      // Start over, because the earlier events were processed without knowing this run's instances.
-      this.count = 0;
-      this.firstAt.clear();
-      this.instances.length = this.points.length = this.chosen.length = this.pointCount = this.choiceCount = 0;
-    }
-    return run;
+    return this.runInstances.has(instance);
   }
 
   /** Keep the first valid quorum sizes of the log, as the reducer does. */
@@ -298,12 +302,6 @@ export class Core {
     Object.assign(line, { kind, source, to, accepted }, ballot === null ? {} : { ballot }, value === null ? {} : { value });
     return promised === null ? line : Object.assign(line, { promised });
   }
-}
-
-/** @param {any} instances @returns {Map<number, string>} */
-function namesOf(instances) {
-  const pairs = Object.entries(instances ?? {}).filter(([, number]) => Number.isInteger(number));
-  return new Map(pairs.map(([name, number]) => [/** @type {number} */ (number), name]));
 }
 
 /**

@@ -1,9 +1,10 @@
-// The index of a run, built once when the run is opened. It records what happened to each message,
-// when nodes were up, which links were cut, when a value was chosen and which nodes learned it.
+// The index of a run. It records what happened to each message, when nodes were up, which links
+// were cut, when a value was chosen and which nodes learned it.
 // indexer.js builds the index, and columns.js stores it.
 //
-// `extended` adds events to a timeline. It returns a new object that shares its buffers with the
-// old one, which must not be used afterwards.
+// `extended` adds events to a timeline, and building a timeline is extending an empty one. The result
+// depends on the events, and not on the pieces in which they arrive. It shares its buffers with the
+// old timeline, which must not be used afterwards.
 
 /** @import {Catalogue, Level, Line, Proposal, State, Value} from "./types.d.ts" */
 /** @import {Verdict, Violation} from "./verdict.js" */
@@ -46,13 +47,21 @@ export { causality, neighbours } from "./causes.js";
 /** @typedef {{at: number, kind: string, instance: number | null}} Point */
 /** @typedef {{instance: number, node: string, value: Value, from: number, to: number}} LearnedSpan `to` may be OPEN */
 /** @typedef {{instance: number, ballot: string, proposer: string, from: number, to: number, quorumAt: number, end: "chosen" | "refused" | "open"}} BallotSpan */
+/** @typedef {{verdict?: any, why?: any}} Checks the contents of verdict.json and why.json, which are untrusted */
+/**
+ * @typedef {object} Results the checks, with each event that they cite looked up in the log
+ * @property {Checks} checks
+ * @property {Verdict | null} verdict
+ * @property {Map<number, Why[]>} why
+ * @property {Set<string>} missing the IDs of the cited events that the log lacks so far
+ */
 
 export class Timeline {
   /** Not private, because compare/draw.js derives objects from a timeline. @type {ReturnType<typeof shownFaults> | undefined} */
   cachedFaults;
 
   /**
-   * @param {Core} core @param {{verdict: Verdict | null, judged: number, why: Map<number, Why[]>}} results
+   * @param {Core} core @param {Results} results
    * @param {{indexer: Indexer, kept: MemoryLines} | null} growing
    */
   constructor(core, results, growing) {
@@ -61,14 +70,14 @@ export class Timeline {
     this.length = core.count;
     this.verdict = results.verdict;
     /** The number of events that the verdict covers. For these, only the verdict decides what is a violation. */
-    this.judged = results.judged;
+    this.judged = results.verdict === null ? 0 : (results.verdict.lines ?? core.count);
     /** The checker's explanations, by event position. */
     this.why = results.why;
     this.results = results;
     this.growing = growing;
     /** The positions of the Accept requests that violate a rule. @type {Set<number>} */
     this.groundless = new Set((results.verdict?.violations ?? []).filter(({ request }) => request !== null).map(({ at }) => at));
-    this.points = judgedPoints(core.points, results, this.groundless);
+    this.points = judgedPoints(core.points, this, this.groundless);
     this.members = core.known.members;
     this.quorums = core.quorums;
     /** The voters of a Multi-Paxos slot, unless all members vote. @type {string[] | undefined} */
@@ -77,7 +86,7 @@ export class Timeline {
     this.lanes = [...[...this.members].sort(compareNodes), ...core.known.nodes.filter((node) => node.startsWith("g")).sort(compareNodes)];
     /** The instances of this run, in ascending order. */
     this.instances = core.instances;
-    this.instanceNames = core.instanceNames;
+    this.instanceNames = core.runInstances.names;
     this.chosen = core.chosen;
     this.values = core.colours.styles;
     /** The position at which each scenario step begins, and each step's heading. */
@@ -207,70 +216,74 @@ export class Timeline {
   }
 }
 
-/**
- * Index a run that is in memory.
- * @param {Catalogue} catalogue
- * @param {{lines: Line[], meta: any, verdict: any, why?: any}} run
- * @returns {Timeline}
- */
-export function buildTimeline(catalogue, { lines, meta, verdict, why }) {
+/** Return an in-memory timeline without events. @param {Catalogue} catalogue @param {any} meta the contents of run.json, or null */
+export function emptyTimeline(catalogue, meta) {
   const growing = { indexer: new Indexer(catalogue, membersOf(meta)), kept: new MemoryLines() };
   const core = new Core(catalogue, growing.indexer, (at) => growing.kept.get(at), meta);
-  growing.kept.changed = (trouble) => core.loaded(trouble);
-  grow(core, growing, lines);
-  return new Timeline(core, readResults(core, verdict, why), growing);
+  return new Timeline(core, readResults(core, {}), growing);
 }
 
 /**
  * Return a timeline with more events. The cost depends on the number of new events, not on the
- * length of the run.
+ * length of the run, unless they add an instance to the run that earlier events have mentioned.
  * @param {Timeline} timeline an in-memory timeline, which must not be used afterwards @param {Line[]} lines
  * @returns {Timeline}
  */
-export function extended({ core, growing, results }, lines) {
+export function extended({ core: before, growing, results }, lines) {
   if (growing === null) throw new Error("a run that was read from an index does not grow");
-  grow(core, growing, lines);
-  return new Timeline(core, results, growing);
+  const { indexer, kept } = growing;
+  for (const line of lines) kept.push(line, indexer.add(line));
+  if (indexer.clocks.settle()) before.timesChanged += 1;
+  const core = before.extended();
+  kept.changed = (trouble) => core.loaded(trouble);
+  // The checker's results may arrive before the events that they cite.
+  const isOutdated = results.missing.values().some((id) => core.known.names.get(id) >= 0);
+  return new Timeline(core, isOutdated ? readResults(core, results.checks) : results, growing);
 }
 
-/** @param {Core} core @param {{indexer: Indexer, kept: MemoryLines}} growing @param {Line[]} lines */
-function grow(core, { indexer, kept }, lines) {
-  for (const line of lines) kept.push(line, indexer.add(line));
-  if (indexer.clocks.settle()) core.timesChanged += 1;
-  core.extend();
+/**
+ * Index a run that is in memory.
+ * @param {Catalogue} catalogue
+ * @param {{lines: Line[], meta: any} & Checks} run
+ */
+export function buildTimeline(catalogue, { lines, meta, verdict, why }) {
+  return withChecks(extended(emptyTimeline(catalogue, meta), lines), { verdict, why });
 }
 
 /**
  * Create a timeline from a stored index. Its events are loaded on demand.
- * @param {Core} core @param {any} verdict @param {any} why
+ * @param {Core} core one that has processed no entries yet @param {any} verdict @param {any} why
  */
 export function indexedTimeline(core, verdict, why) {
-  core.extend();
-  return new Timeline(core, readResults(core, verdict, why), null);
+  return new Timeline(core.extended(), readResults(core, { verdict, why }), null);
 }
 
-/**
- * Return the timeline with a different verdict.
- * @param {Timeline} timeline @param {any} verdict verdict.json's content, or null
- */
-export function withVerdict({ core, growing, results }, verdict) {
-  return new Timeline(core, { ...readResults(core, verdict, null), why: results.why }, growing);
+/** Return the timeline with these results of the checker. @param {Timeline} timeline @param {Checks} checks */
+export function withChecks(timeline, checks) {
+  const { core, growing, results } = timeline;
+  const isSame = checks.verdict === results.checks.verdict && checks.why === results.checks.why;
+  return isSame ? timeline : new Timeline(core, readResults(core, checks), growing);
 }
 
-/**
- * Return the timeline with different explanations.
- * @param {Timeline} timeline @param {any} why why.json's content, or null
- */
-export function withWhy({ core, growing, results }, why) {
-  return new Timeline(core, { ...results, why: readWhys(why, core.known.names) }, growing);
-}
+/** Return the timeline with a different verdict. @param {Timeline} timeline @param {any} verdict */
+export const withVerdict = (timeline, verdict) => withChecks(timeline, { ...timeline.results.checks, verdict });
 
-/** @param {Core} core @param {any} verdict @param {any} why @returns {Timeline["results"]} */
-function readResults(core, verdict, why) {
-  const { names } = core.known;
-  const read = verdict === null || verdict === undefined ? null : readVerdict(verdict, names, core.catalogue);
-  const judged = read === null ? 0 : (read.lines ?? core.count);
-  return { verdict: read, judged, why: readWhys(why, names) };
+/** Return the timeline with different explanations. @param {Timeline} timeline @param {any} why */
+export const withWhy = (timeline, why) => withChecks(timeline, { ...timeline.results.checks, why });
+
+/** @param {Core} core @param {Checks} checks @returns {Results} */
+function readResults({ known, catalogue }, checks) {
+  const { verdict = null, why = null } = checks;
+  /** @type {Set<string>} */
+  const missing = new Set();
+  const names = {
+    get(/** @type {string} */ id) {
+      const at = known.names.get(id);
+      if (at < 0) missing.add(id);
+      return at;
+    },
+  };
+  return { checks, verdict: verdict === null ? null : readVerdict(verdict, names, catalogue), why: readWhys(why, names), missing };
 }
 
 /**
@@ -362,7 +375,7 @@ export function pointsUpTo(points, at) {
  * Reconcile the indexer's turning points with the verdict. For the events that the verdict covers,
  * it decides which are violations. An Accept that violates a rule is not shown as the required
  * adoption of a reported value.
- * @param {Point[]} points @param {Timeline["results"]} results @param {Set<number>} groundless
+ * @param {Point[]} points @param {Pick<Timeline, "verdict" | "judged">} timeline @param {Set<number>} groundless
  */
 function judgedPoints(points, { verdict, judged }, groundless) {
   if (verdict === null) return points;

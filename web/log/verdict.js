@@ -36,7 +36,7 @@ import { plain } from "./narration.js";
 /**
  * Read the contents of `verdict.json`, tolerating missing fields and wrong types.
  * @param {any} raw
- * @param {Names} index maps event IDs to positions
+ * @param {Pick<Names, "get">} index maps event IDs to positions
  * @param {Catalogue} catalogue
  * @returns {Verdict}
  */
@@ -72,7 +72,7 @@ export function readVerdict(raw, index, catalogue) {
 const ruleAndReason = (entry) => ({ rule: list(entry?.rules).map(text).join(", "), reason: text(entry?.reason) });
 
 /**
- * @param {any} entry @param {Names} index
+ * @param {any} entry @param {Pick<Names, "get">} index
  * @returns {Violation}
  */
 function violation(entry, index) {
@@ -123,7 +123,7 @@ export function asJudged(line, verdict) {
   return { ...line, reported_by: null, reported_ballot: null, wanted: null };
 }
 
-/** @param {any} event an event or an event ID @param {Names} index @returns {Quoted} */
+/** @param {any} event an event or an event ID @param {Pick<Names, "get">} index @returns {Quoted} */
 function quoted(event, index) {
   const name = nameOf(event);
   return { name, at: index.get(name) };
@@ -136,7 +136,7 @@ function nameOf(event) {
 
 /**
  * Split a text into plain parts and references to events.
- * @param {string} evidence @param {Names} index
+ * @param {string} evidence @param {Pick<Names, "get">} index
  */
 function evidenceOf(evidence, index) {
   const parts = evidence.split(/((?:n\d+|g\d|orchestrator)\/\d+\/\d+)/);

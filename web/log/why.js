@@ -12,7 +12,7 @@
  */
 
 /**
- * @param {any} raw why.json's content, or null @param {Names} names
+ * @param {any} raw why.json's content, or null @param {Pick<Names, "get">} names
  * @returns {Map<number, Why[]>}
  */
 export function readWhys(raw, names) {

@@ -1,9 +1,9 @@
 // Seeded random walks through the web UI's state, for tests/unit/web/live/test_playback_walks.py. Reads
-// {web, welcome, lines, protocol, seeds, stepCount} as JSON from standard input; `web` is the URL of the web UI's
+// {web, welcome, lines, seeds, stepCount} as JSON from standard input; `web` is the URL of the web UI's
 // folder. The live cluster is a recorded log, whose events arrive in random portions.
 import { readFileSync } from "node:fs";
 
-const { web, welcome, lines, protocol, seeds, stepCount } = JSON.parse(readFileSync(0, "utf-8"));
+const { web, welcome, lines, seeds, stepCount } = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 
 // Modules look at the browser when they are loaded. Nothing is drawn here.
@@ -15,8 +15,9 @@ const change = await load("state/app.js");
 const cursor = await load("state/cursor.js");
 const playback = await load("state/playback.js");
 const { makeStore } = await load("state/store.js");
-const { buildTimeline, extended, stateAt } = await load("log/timeline.js");
-const { grown, startRun } = await load("multi/growing.js");
+const { buildTimeline, stateAt } = await load("log/timeline.js");
+const { withEvents } = await load("live/reader.js");
+const multi = await load("multi/index.js");
 const { selectSlot } = await load("multi/picker.js");
 
 /** Playback must come to rest within this many ticks. */
@@ -53,13 +54,7 @@ async function walk(seed) {
     if (get().mode !== "live" || receivedCount === loggedCount) return;
     const fresh = lines.slice(receivedCount, loggedCount);
     receivedCount = loggedCount;
-    update((app) => {
-      if (app.timeline?.multi) return grown(app, fresh, {});
-      if (app.timeline !== null) return change.regrown(app, extended(app.timeline, fresh), app.cursor, playback.isFollowing(app));
-      const timeline = protocol === "multi" ? startRun(catalogue, fresh, null, {}) : buildTimeline(catalogue, { lines: fresh, meta: null, verdict: null });
-      const run = { timeline, name: "live", source: { kind: "live", name: "live" }, notice: null, meta: null };
-      return change.regrown(change.opened(playback.wentLive(app), run), timeline, timeline.length - 1, true);
-    });
+    update((app) => withEvents(app.timeline === null ? playback.wentLive(app) : app, fresh, {}, { catalogue, multi }));
   }
 
   /** Advance as the page's timers do: only the stage's animation moves a cursor that follows. */

@@ -67,7 +67,6 @@ def rests(protocol, seeds, web=WEB):
         "web": web.as_uri(),
         "welcome": log_of("single"),
         "lines": log_of(protocol),
-        "protocol": protocol,
         "seeds": list(seeds),
         "stepCount": 40,
     }
