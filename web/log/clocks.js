@@ -6,8 +6,6 @@
 // is sent, and the orchestrator cannot read an event before it is written. If the timestamps
 // violate these bounds, all times of a clock are shifted by the same amount, and no further than
 // necessary. Otherwise the timestamps are left unchanged.
-//
-// orchestrator/results/index/clocks.py implements the same algorithm: change them together.
 
 /** @import {Table} from "./columns.js" */
 /** @import {Names} from "./names.js" */

@@ -1,12 +1,11 @@
 // Columnar storage for the index of a run: growable typed arrays with one entry per event, message
-// or time span. Drawing a frame reads only the visible entries. The index of a long run is stored
-// as `columns.bin`, whose arrays are used directly, without parsing.
+// or time span. Drawing a frame reads only the visible entries. The index of a long run is
+// serialized into one buffer, whose arrays are used directly, without parsing.
 //
-// File layout: an 8-byte magic string; the length of a JSON header as a 32-bit integer; a 32-bit
+// Its layout: an 8-byte magic string; the length of a JSON header as a 32-bit integer; a 32-bit
 // zero; the header, padded with spaces to a multiple of 8 bytes; then the arrays, each aligned to 8
 // bytes. All numbers are little-endian. The header lists each array's name, type, length and offset
 // from the end of the header. It also holds small data, such as names, values and partitions.
-// orchestrator/results/index/file.py writes the same bytes.
 
 const MAGIC = "PXLCOL01";
 /** The end position of a span that has not ended in this log. */
@@ -135,7 +134,7 @@ export function encodeColumns(tables, small) {
       end += padded(tables[table].count * ARRAYS[type].BYTES_PER_ELEMENT);
     }
   }
-  const text = new TextEncoder().encode(ascii(JSON.stringify({ ...small, columns })));
+  const text = new TextEncoder().encode(JSON.stringify({ ...small, columns }));
   const begin = 16 + padded(text.length);
   const bytes = new Uint8Array(begin + end);
   bytes.set(new TextEncoder().encode(MAGIC));
@@ -177,43 +176,4 @@ export function decodeColumns(buffer) {
 /** @param {number} length */
 function padded(length) {
   return (length + 7) & ~7;
-}
-
-/**
- * Escape non-ASCII characters, including lone surrogates, so that Python and JavaScript write the
- * same bytes.
- * @param {string} json
- */
-function ascii(json) {
-  return json.replace(/[\u007f-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
-}
-
-/* --- detecting a stale index --------------------------------------------------- */
-
-const SAMPLE_BYTES = 4096;
-const SAMPLE_COUNT = 16;
-
-/**
- * Return the byte ranges that are hashed to fingerprint a file.
- * @param {number} size @returns {[number, number][]} the start and end of each range
- */
-export function samplePlaces(size) {
-  if (size <= SAMPLE_BYTES * SAMPLE_COUNT) return [[0, size]];
-  return Array.from({ length: SAMPLE_COUNT }, (_, index) => {
-    const from = Math.floor(((size - SAMPLE_BYTES) * index) / (SAMPLE_COUNT - 1));
-    return [from, from + SAMPLE_BYTES];
-  });
-}
-
-const CRC = Uint32Array.from({ length: 256 }, (_, byte) => {
-  let rest = byte;
-  for (let bit = 0; bit < 8; bit += 1) rest = rest & 1 ? (rest >>> 1) ^ 0xedb88320 : rest >>> 1;
-  return rest;
-});
-
-/** Return the CRC-32 of the concatenated pieces. @param {Uint8Array[]} pieces */
-export function digestOf(pieces) {
-  let rest = 0xffffffff;
-  for (const piece of pieces) for (const byte of piece) rest = CRC[(rest ^ byte) & 0xff] ^ (rest >>> 8);
-  return ((rest ^ 0xffffffff) >>> 0).toString(16).padStart(8, "0");
 }

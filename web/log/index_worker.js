@@ -4,7 +4,6 @@
 // Request: {blob, name, catalogue, members}. Replies: {part} with the progress from 0 to 1, and
 // finally {columns: ArrayBuffer} or {trouble: error message}.
 
-import { digestOf, samplePlaces } from "./columns.js";
 import { LogError } from "./files.js";
 import { LogReader } from "./reading.js";
 
@@ -30,6 +29,5 @@ async function indexed({ blob, name, catalogue, members }) {
     postMessage({ part: Math.min((from + PIECE_BYTES) / blob.size, 1) });
   }
   await next;
-  const samples = await Promise.all(samplePlaces(blob.size).map(async ([from, to]) => new Uint8Array(await blob.slice(from, to).arrayBuffer())));
-  return reader.end(blob.size, digestOf(samples));
+  return reader.end(blob.size);
 }

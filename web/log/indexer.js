@@ -3,8 +3,7 @@
 // write to one `Draft`.
 //
 // Tests check that the result equals that of the slower approach: running the reducer over the log
-// and comparing consecutive states. orchestrator/results/index/file.py writes the same columns,
-// byte for byte: change them together.
+// and comparing consecutive states.
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 

@@ -23,10 +23,9 @@ export async function unpacked(bytes, most = Infinity) {
  * Read a stream to its end.
  * @param {ReadableStream<Uint8Array>} stream
  * @param {(count: number) => void} [counted] called with the number of bytes so far; it may throw to stop reading
- * @param {number} [expected] the estimated size in bytes
  */
-export async function bytesOf(stream, counted, expected = 0) {
-  let [bytes, count] = [new Uint8Array(expected), 0];
+export async function bytesOf(stream, counted) {
+  let [bytes, count] = [new Uint8Array(0), 0];
   const write = (/** @type {Uint8Array} */ piece) => {
     counted?.(count + piece.length);
     bytes = withCapacity(bytes, count + piece.length);

@@ -1,5 +1,5 @@
 // Builds an index incrementally from the bytes of a log. Used by tests and by the worker that
-// indexes a dropped file.
+// indexes a long log.
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
@@ -99,10 +99,10 @@ export class LogReader {
 
   /**
    * Finish reading, and return the serialized index.
-   * @param {number} size of the file in bytes @param {string} digest the checksum of the file's `samplePlaces`
+   * @param {number} size of the file in bytes
    * @returns {ArrayBuffer}
    */
-  end(size, digest) {
+  end(size) {
     // Every complete line ends with a newline, so invalid text after the last one is a truncated
     // line.
     const wrong = this.finish();
@@ -110,7 +110,7 @@ export class LogReader {
     const { tables, clocks, events, nodes, ballots, values, quorums, members, nodeSpans, walls, steps } = this.indexer;
     if (tables.lines.count === 0) throw new LogError(torn ? words.badLine(this.name, 1, wrong, true) : words.emptyLog(this.name));
     clocks.settle();
-    return encodeColumns(tables, { size, digest, torn, events, nodes, ballots, values, quorums, members, nodeSpans, walls, steps });
+    return encodeColumns(tables, { size, torn, events, nodes, ballots, values, quorums, members, nodeSpans, walls, steps });
   }
 }
 

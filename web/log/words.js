@@ -3,7 +3,6 @@
 export const logWords = {
   contradicts: (/** @type {string} */ name, /** @type {number} */ number) =>
     `${name}, line ${number}: this line contradicts the ones before it, so the log cannot be shown.`,
-  notIndexed: "The index of this log is damaged or was written by another version. Reload the page; if that does not help, delete columns.bin from the run's folder.",
   changed: "The log has changed since it was opened: open it again.",
   /** @param {string} why the error message */
   notHere: (why) => `Some events are shown without their details until they can be read. ${why}`,

@@ -1,7 +1,7 @@
 // Runs the web UI's indexer on logs. Reads a JSON request from standard input and
 // prints a JSON reply.
 import { readFileSync, writeFileSync } from "node:fs";
-import { POINTS, SHAPES, digestOf, samplePlaces } from "../../../web/log/columns.js";
+import { POINTS, SHAPES } from "../../../web/log/columns.js";
 import { equal, problem } from "../../../web/log/lines.js";
 import { LogReader } from "../../../web/log/reading.js";
 import { empty, fold } from "../../../web/log/reducer.js";
@@ -21,8 +21,7 @@ const answers = {
     const reader = new LogReader(catalogue, "events.jsonl", members ?? []);
     try {
       for (let at = 0; at < data.length; at += piece) reader.take(new Uint8Array(data.subarray(at, at + piece)));
-      const samples = samplePlaces(data.length).map(([begin, end]) => data.subarray(begin, end));
-      writeFileSync(to, Buffer.from(reader.end(data.length, digestOf(samples))));
+      writeFileSync(to, Buffer.from(reader.end(data.length)));
       return null;
     } catch (error) {
       return error.message;

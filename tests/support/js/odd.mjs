@@ -11,7 +11,6 @@ console.warn = () => {};
 
 const { LogError } = await import("../../../web/log/files.js");
 const { openDropped, openTexts } = await import("../../../web/open/log.js");
-const { digestOf, samplePlaces } = await import("../../../web/log/columns.js");
 const { LogReader } = await import("../../../web/log/reading.js");
 const { makeOpener } = await import("../../../web/open/run.js");
 const { makeStore } = await import("../../../web/state/store.js");
@@ -38,8 +37,7 @@ globalThis.Worker = class {
       this.onmessage({ data: { trouble: error.message } });
       return;
     }
-    const samples = await Promise.all(samplePlaces(blob.size).map(async ([from, to]) => new Uint8Array(await blob.slice(from, to).arrayBuffer())));
-    this.onmessage({ data: { columns: reader.end(blob.size, digestOf(samples)) } });
+    this.onmessage({ data: { columns: reader.end(blob.size) } });
   }
 
   terminate() {}
