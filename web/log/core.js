@@ -256,6 +256,7 @@ export class Core {
     return {
       id: this.nameOf(sent),
       kind: KINDS[columns.kind[place]],
+      carrier: this.multi?.events[sent]?.line.carrier,
       source: known.nodes[columns.source[place]],
       to: known.nodes[columns.to[place]],
       instance: columns.instance[place] || null,

@@ -28,6 +28,7 @@ export { causality, neighbours } from "./causes.js";
  * @typedef {object} Flight the history of one message; times are event positions, or -1 for none
  * @property {string} id
  * @property {string} kind
+ * @property {string} [carrier] for a Learn in a Multi-Paxos slot, the kind of the real message
  * @property {string} source
  * @property {string} to
  * @property {number | null} instance
