@@ -8,7 +8,7 @@ import { cursorIn, framed, isShown, refitted, staged } from "./scenes.js";
 import { moveFocus } from "./focus.js";
 import { atPendingPlace, learned, sceneOf } from "../state/learn.js";
 import { isList } from "./list.js";
-import { aspectShown } from "./variants.js";
+import { aspectShown, showsEditor } from "./variants.js";
 import { lacksStory, variantKey, wantedStory } from "./wanted_story.js";
 import { words } from "./words.js";
 import { loadCourse, prepareExercises } from "./write.js";
@@ -39,7 +39,7 @@ export function learnDrawn(app, acts) {
   if (page === null || isList(app)) opening = null;
   if (page === null) return;
   if (page === "write") return prepareExercises(app, acts);
-  if (page === "variant" && app.learn.repair.open) return loadCourse(app.learn, acts);
+  if (showsEditor(app)) return loadCourse(app.learn, acts);
   // A story may have arrived since this frame began.
   showWanted(acts.get(), acts);
 }
@@ -142,12 +142,12 @@ function glide(acts, key, from, to) {
   gliding = requestAnimationFrame(step);
 }
 
-/** Show a newly opened variant at its harm. @param {App} app @param {Acts} acts */
+/** Show a newly opened variant at its harm or its cause. @param {App} app @param {Acts} acts */
 function showVariant(app, acts) {
   if (wantedStory(app) === null) return;
   const key = variantKey(app);
   acts.update((now) => {
-    const moved = aspectShown(now, "harm");
+    const moved = aspectShown(now, now.learn.aspect);
     if (moved.timeline === null) return now;
     const last = moved.timeline.length - 1;
     return learned(framed(moved, [0, last]), { arrived: key, trouble: null });

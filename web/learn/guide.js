@@ -39,7 +39,7 @@ export function guide(app, acts) {
   const [inText, forward] = waysOn(app, acts, here);
   const body = withDefinitions(caption, marked);
   return html`
-    <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-tour=${page === "tour"} data-hides=${here.beat.hides?.join(" ") ?? nothing} ?data-simplified=${here.beat.simplified} ?data-arrived=${app.learn.pending === null && app.learn.arrived === sceneOf(app)?.key}>
+    <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-tour=${page === "tour"} data-hides=${here.beat.hides?.join(" ") ?? nothing} ?data-simplified=${here.beat.simplified} ?data-lists=${here.beat.lists !== undefined} ?data-arrived=${app.learn.pending === null && app.learn.arrived === sceneOf(app)?.key}>
       <div class="guide-head">
         ${page === "tour" ? steps(acts, guideId, here) : html`<span class="muted">${words.lesson}</span>`}
         <span class="guide-name">${text.title}</span>
@@ -57,7 +57,7 @@ export function guide(app, acts) {
           ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${lacksStory(app) ? nothing : trouble(app)} ${page === "tour" ? nothing : brokenSoFar(app)}
         </div>
         ${hasClients ? gridInGuide(app, acts) : nothing}
-        ${here.beat.open === undefined ? nothing : opening(acts, here, text, guideId, inText)}
+        ${here.beat.offersChallenge ? opening(acts, here, text, guideId, inText) : nothing}
       </div>
       ${buttons(app, acts, forward)}
     </section>
@@ -178,7 +178,6 @@ function brokenSoFar(app) {
 function opening(acts, here, text, challenge, button) {
   const { recipe, formerRecipe } = CHALLENGES[challenge];
   const { variant } = formerRecipe ?? recipe;
-  const { story } = /** @type {import("./scenes.js").Opening} */ (here.beat.open);
   return html`
     ${text.section === undefined ? nothing : html`<p class="small muted">${words.paper} ${text.section}</p>`}
     ${text.source === undefined ? nothing : html`<p class="small muted">${text.source}</p>`}
@@ -187,8 +186,8 @@ function opening(acts, here, text, challenge, button) {
       <p class="guide-ways">
         ${button}
         ${variant === null
-          ? html`<button @click=${() => openWholeRun(acts, story)}>${words.openWhole}</button>`
-          : html`<button @click=${() => openVariant(acts, variant)}>${words.seeChange}</button>`}
+          ? html`<button @click=${() => openWholeRun(acts, here.beat.story)}>${words.openWhole}</button>`
+          : html`<button @click=${() => openVariant(acts, variant, { aspect: "cause" })}>${words.seeChange}</button>`}
       </p>
     </div>
   `;
@@ -226,7 +225,7 @@ const allRulesOpened = (app) => ({ ...app, algorithm: { ...app.algorithm, dialog
 function waysOn(app, acts, here) {
   const { guideId } = app.learn;
   const forward = forwardButton(app, acts, here);
-  if (here.beat.open === undefined) return [nothing, forward];
+  if (!here.beat.offersChallenge) return [nothing, forward];
   const start = html`<button class="primary" data-learn="sandbox" @click=${() => intoSandbox(acts, CHALLENGES[guideId].recipe, guideId)}>${words.openSandbox}</button>`;
   return phone.matches && mayGoOn(app) ? [forward, start] : [start, forward];
 }

@@ -13,7 +13,7 @@ import { NO_RESULT, learned, left } from "../state/learn.js";
 import { resultOf } from "../state/progress.js";
 import { interrupted } from "../state/playback.js";
 import { liveStep } from "./next_steps.js";
-import { filtered, storyOf } from "./variants.js";
+import { filtered, showsEditor, storyOf } from "./variants.js";
 import { words } from "./words.js";
 
 /** Open the list of lessons. Its link is `#lessons`. @param {Acts} acts */
@@ -37,7 +37,7 @@ function openList(acts, page) {
 /** Return whether the open page has no run to show, and so fills the window: a list, the editor, or a variant without a story. @param {App} app */
 export function isList(app) {
   const { page, variants, repair } = app.learn;
-  if (page === "write" || (page === "variant" && repair.open)) return !repair.showsRun;
+  if (page === "write" || showsEditor(app)) return !repair.showsRun;
   return page === "lessons" || page === "variants" || (page === "variant" && variants !== null && storyOf(app) === null);
 }
 
@@ -66,11 +66,14 @@ export function loadError(app, acts) {
   return html`<p class="reveal warn"><span role="alert">${trouble}</span> ${retryButton(app, retry)}</p>`;
 }
 
-/** Open one variant, optionally with one of its stories. @param {Acts} acts @param {string} variant @param {string} [story] */
-export function openVariant(acts, variant, story = "") {
+/**
+ * Open one variant, by default at the harm in its default story.
+ * @param {Acts} acts @param {string} variant @param {Partial<Pick<App["learn"], "story" | "aspect">>} [shown]
+ */
+export function openVariant(acts, variant, { story = "", aspect = "harm" } = {}) {
   acts.update((now) => {
     const { repair } = now.learn;
-    return learned(now, { page: "variant", variant, story, arrived: "", trouble: null, repair: { ...repair, ...NO_RESULT, open: false } });
+    return learned(now, { page: "variant", variant, story, aspect, arrived: "", trouble: null, repair: { ...repair, ...NO_RESULT, open: false } });
   });
   // The list may have been scrolled down.
   scrollTo({ top: 0 });

@@ -12,7 +12,7 @@ import { liveStep } from "./next_steps.js";
 import { recordPass } from "./shown_solution.js";
 import { brokenSource, correctSource, isSetting, repairable } from "./variants.js";
 import { words } from "./words.js";
-import { replaceDraft, workbench } from "./workbench.js";
+import { replaceDraft, scrollToPart, workbench } from "./workbench.js";
 import { showRunButton } from "./write_run.js";
 
 /** Open or close the editor. It replaces the run, so the focus must move. @param {Acts} acts @param {boolean} open */
@@ -50,6 +50,7 @@ export function repair(app, acts, variant) {
   const showSolution = () => {
     recordResult(key, "shown");
     replaceDraft(acts, task, task.solution);
+    scrollToPart(".editor");
   };
   const buttons = html`
     <button @click=${showSolution}>${words.showCorrect}</button>

@@ -25,6 +25,7 @@ import { paused } from "../state/playback.js";
  * @property {string[]} [focus] the nodes that the caption mentions; the ring dims the others. By default, the nodes of the current event
  * @property {{kind?: string, source?: string, to?: string}[]} [messages] with `focus`, the only messages to draw while the ring is at rest
  * @property {string[]} [clients] the only nodes whose clients the ring draws
+ * @property {Record<string, string[]>} [lists] each node's own list of voters, which the ring shows in place of the log's spares
  * @property {string} [decider] the node that decides alone, in a scene without majorities
  * @property {[string[], string[]]} [majorities] two majorities, which the ring outlines together with their overlap
  */
@@ -39,12 +40,7 @@ import { paused } from "../state/playback.js";
 /**
  * One caption of a guide. `simplified` marks a run of an incomplete protocol, for which the checker's results are hidden.
  * `hides` names the parts that have not been introduced yet, or would distract; learn.css selects them.
- * @typedef {Scene & {question?: Question, figure?: "durable", simplified?: boolean, hides?: ("promises" | "roles" | "results" | "legend" | "moments" | "replicas" | "grid" | "voters" | "rules")[], open?: Opening}} Beat
- */
-
-/**
- * The end of a guide, which offers its challenge and a story.
- * @typedef {{story: string}} Opening
+ * @typedef {Scene & {question?: Question, figure?: "durable", simplified?: boolean, hides?: ("promises" | "roles" | "results" | "legend" | "moments" | "replicas" | "grid" | "voters" | "rules")[], offersChallenge?: boolean}} Beat
  */
 
 /** The margin on each side of a scene's window, in slots. */

@@ -1,5 +1,5 @@
-// The page of one broken variant: its harm, its diff, where it occurred, its runs and the
-// evidence of the violation. It is shown beside the ring.
+// The page of one broken variant, beside the ring. It shows either the harm, or the cause with its diff.
+// Where the bug occurred, its runs, the evidence of the violation and the grid of slots are folded away.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
@@ -14,7 +14,7 @@ import { facts, loadError, offered, openVariants, openVariant } from "./list.js"
 import { repair, repairButton } from "./repair.js";
 import { isShown } from "./scenes.js";
 import { guided, left } from "../state/learn.js";
-import { asSentence, aspectShown, defaultStory, spotsOf, storyOf, variantOf } from "./variants.js";
+import { asSentence, aspectShown, defaultStory, showsEditor, spotsOf, storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
@@ -41,7 +41,7 @@ export function variantStage(app, acts) {
 function description(app, acts, variant) {
   const isMulti = variant.protocol === "multi";
   const headline = html`<p class="variant-change">${variant.change}</p>`;
-  if (!isMulti && app.learn.repair.open) return html`${headline} ${repair(app, acts, variant)}`;
+  if (!isMulti && showsEditor(app)) return html`${headline} ${repair(app, acts, variant)}`;
   return html`
     ${headline}
     <p class="guide-ways">
@@ -49,9 +49,26 @@ function description(app, acts, variant) {
       ${isMulti ? nothing : repairButton(acts, variant)}
     </p>
     ${explanation(app, variant)}
-    <p class="small variant-facts">${facts(variant)}</p>
+    ${app.learn.aspect === "cause" ? changedCode(app, variant) : nothing}
+    <details class="variant-more">
+      <summary>${words.moreAboutVariant}</summary>
+      ${background(app, acts, variant)}
+    </details>
+  `;
+}
+
+/** Render the diff, which is folded for a student who has come to fix the bug. @param {App} app @param {Variant} variant */
+function changedCode(app, variant) {
+  if (!app.learn.isFixing || variant.protocol === "multi") return change(variant);
+  return html`<details class="hidden-change"><summary>${words.showChange}</summary>${change(variant)}</details>`;
+}
+
+/** @param {App} app @param {Acts} acts @param {Variant} variant */
+function background(app, acts, variant) {
+  const isMulti = variant.protocol === "multi";
+  return html`
     <div class="variant-columns">
-      <div>${app.learn.isFixing && !isMulti ? html`<details class="hidden-change"><summary>${words.showChange}</summary>${change(variant)}</details>` : change(variant)}</div>
+      <p class="small variant-facts">${facts(variant)}</p>
       <div>
         ${isMulti ? html`<h3>${words.consequenceTitle}</h3><p class="small">${variant.consequence}</p>` : html`<h3>${words.seenIn} ${variant.seen_in}</h3>`}
         <p class="small">${variant.story}</p>
@@ -64,10 +81,11 @@ function description(app, acts, variant) {
 
 /** @param {App} app @param {Acts} acts @param {App["learn"]["aspect"]} aspect */
 function aspectButton(app, acts, aspect) {
+  const story = storyOf(app);
   return html`<button
     data-aspect=${aspect}
     aria-pressed=${app.learn.aspect === aspect}
-    ?disabled=${!isShown(app, storyOf(app) ?? "")}
+    ?disabled=${story !== null && !isShown(app, story)}
     @click=${() => acts.update((now) => aspectShown(now, aspect))}
   >${words.aspects[aspect]}</button>`;
 }
@@ -136,7 +154,7 @@ function stories(app, acts, variant) {
       : html`<p class="guide-ways" role="group" aria-label=${words.storiesTitle}>
           ${variant.stories.map(
             (name) =>
-              html`<button aria-pressed=${name === shown} @click=${() => openVariant(acts, variant.name, name)}>
+              html`<button aria-pressed=${name === shown} @click=${() => openVariant(acts, variant.name, { story: name })}>
                 ${words.storyName(name)}
               </button>`,
           )}

@@ -39,6 +39,7 @@ export const variantWords = {
   mayStall: "Safe, but may never finish",
   notReached: "Shortest counterexample: unknown",
   aspects: { harm: "The harm", cause: "The cause" },
+  moreAboutVariant: "More about this bug",
   noHarmYet: "This run violates a rule, but ends before that does any harm.",
   /**
    * The harm and the cause in a variant's default story, where the checker has no sentence or an unclear one.
@@ -83,6 +84,10 @@ export const variantWords = {
     "leader-reads-alone": { cause: "n1 replied from its own store, without checking that it is still the leader." },
     "no-sessions": { cause: "The client repeated its write, and the store did not recognise it as a repeat." },
     "watch-skips-gap": { cause: "n3 caught up from a snapshot, which holds the keys but not their earlier changes." },
+    "edited-lists": {
+      harm: "Alice and Bob both get the lock. n1 counted two of its three voters, and n3 three of its five. These two majorities share no node.",
+      cause: "The lists of n3, n4 and n5 have been edited to name five voters. No slot records that, so n1 and n2 still treat n4 and n5 as spares.",
+    },
     "snapshot-without-voters": { cause: "n4 skips the change with a snapshot, and keeps its old list of five voters." },
     "expire-ignores-renewal": {
       harm: "B gets the lock, although A has renewed its lease in time and still relies on it.",

@@ -120,6 +120,13 @@ export function repairable(variant) {
   return brokenSource(variant).trim() !== "" && correctSource(variant) !== "";
 }
 
+/** Return whether a variant's page shows its editor. A link may ask for one that the variant lacks. @param {App} app */
+export function showsEditor(app) {
+  const variant = variantOf(app);
+  const hasEditor = variant === undefined || (variant.protocol !== "multi" && repairable(variant));
+  return app.learn.page === "variant" && app.learn.repair.open && hasEditor;
+}
+
 /** Turn the checker's text into a sentence without event IDs, which the evidence lists. @param {string} text */
 export function asSentence(text) {
   const plain = text.replaceAll(/ \(n\d+\/\d[^)]*\)/g, "").replace(/until n\d+\/[\d/]+/, "until later").replace(/\.?$/, ".");

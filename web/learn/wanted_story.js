@@ -5,15 +5,15 @@
 import { sceneOf } from "../state/learn.js";
 import { isList } from "./list.js";
 import { isShown } from "./scenes.js";
-import { storyOf } from "./variants.js";
+import { showsEditor, storyOf } from "./variants.js";
 
 /** @param {App} app */
 export const variantKey = (app) => `variant/${app.learn.variant}/${storyOf(app) ?? ""}`;
 
 /** Return the story that the open guide or variant still has to show, or null. @param {App} app */
 export function wantedStory(app) {
-  const { page, arrived, repair } = app.learn;
-  if (page === "variant") return repair.open || isList(app) || arrived === variantKey(app) ? null : storyOf(app);
+  const { page, arrived } = app.learn;
+  if (page === "variant") return showsEditor(app) || isList(app) || arrived === variantKey(app) ? null : storyOf(app);
   const wanted = sceneOf(app);
   return wanted === null || wanted.key === arrived ? null : wanted.scene.story;
 }

@@ -82,7 +82,7 @@ function earlierCode(acts, task) {
   const restore = (/** @type {string} */ draft) => {
     focusEditor();
     replaceDraft(acts, task, draft);
-    requestAnimationFrame(() => document.querySelector(".editor")?.scrollIntoView({ block: "nearest" }));
+    scrollToPart(".editor");
   };
   const item = (/** @type {string} */ draft) => html`<li>
     <button data-action="restore-code" @click=${() => restore(draft)}>${words.restoreCode}</button>
@@ -151,12 +151,13 @@ function checkProgress({ learn, sandbox }) {
   </p>`;
 }
 
-/** Scroll to the result. The focus stays where it is, for the next attempt. */
-function showResult() {
+/** Scroll to a part of the page once it is drawn. The focus stays where it is, for the next attempt. @param {string} selector */
+export function scrollToPart(selector) {
   const behavior = matchMedia("(prefers-reduced-motion: reduce)").matches ? "auto" : "smooth";
-  const result = () => document.querySelector(".check-status");
-  requestAnimationFrame(() => result()?.scrollIntoView({ block: "nearest", behavior }));
+  requestAnimationFrame(() => document.querySelector(selector)?.scrollIntoView({ block: "nearest", behavior }));
 }
+
+const showResult = () => scrollToPart(".check-status");
 
 /**
  * Run a check and show its progress. Return its result, if that is about the code on the screen.

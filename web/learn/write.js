@@ -12,7 +12,7 @@ import { brokenRule, failedCall } from "./failed_call.js";
 import { loadError } from "./list.js";
 import { asSentence } from "./variants.js";
 import { words } from "./words.js";
-import { workbench } from "./workbench.js";
+import { scrollToPart, workbench } from "./workbench.js";
 import { atFaultButton } from "./write_at_fault.js";
 import { checkOf } from "./write_check.js";
 import { solutions } from "./write_drafts.js";
@@ -127,6 +127,7 @@ function exercisePage(app, acts, course, exercise) {
     const next = (helpCount + 1) % texts.more.length;
     if (next > 1 && solutionOf(name) === null) recordResult(exerciseId(name), "shown");
     acts.update((now) => checkChanged(now, { helpCount: next }));
+    if (next > 0) scrollToPart("[data-help]:last-child");
   };
   const help = html`
     ${brokenRule(course, rule, [answer?.call?.clause, answer?.violation?.clause])}

@@ -165,7 +165,7 @@ export const INTRO = [
       broken(N5_ACCEPT, LAST_THREE, { algorithm: "2a" }),
       broken(CHOSEN_AGAIN, ALL, {
         majorities: BOTH,
-        open: { story: BROKEN },
+        offersChallenge: true,
       }),
     ],
   },

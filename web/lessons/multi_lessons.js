@@ -19,7 +19,6 @@ const EDITED_LISTS = "broken-multi--edited-lists";
 
 const ALL = ["n1", "n2", "n3"];
 const FIVE = [...ALL, "n4", "n5"];
-const EDITED = ["n3", "n4", "n5"];
 
 /** The last message of a broadcast. @param {string} kind @param {string} node @param {number} slot */
 const sent = (kind, node, slot) => ({ event: `multi_${kind}_sent`, node, slot, to: "n3" });
@@ -75,7 +74,14 @@ const BOB_ANSWERED = replied({ node: "n3", slot: LOCK_SLOT });
  */
 const GROWING = { story: SPARES, algorithm: false, focus: FIVE, hides: ["replicas"] };
 /** @type {Omit<Beat, "at">} */
-const EDITING = { ...GROWING, story: EDITED_LISTS, slot: LOCK_SLOT, clients: [], hides: ["replicas", "grid", "rules"] };
+const EDITING = {
+  ...GROWING,
+  story: EDITED_LISTS,
+  slot: LOCK_SLOT,
+  clients: [],
+  lists: { n1: ALL, n2: ALL, n3: FIVE, n4: FIVE, n5: FIVE },
+  hides: ["replicas", "grid", "rules"],
+};
 
 const { idle, adds, paused, wrote150, writes110, wrote110, refused } = activities;
 
@@ -107,7 +113,7 @@ export const MULTI_LESSONS = [
         story: SHORT_PROMISE,
         slot: 2,
         at: { event: "multi_accepted_sent", node: "n3", slot: 2, to: "n1" },
-        open: { story: LOG },
+        offersChallenge: true,
       },
       // The rules mention no-ops, and so would answer a question of the next lesson.
     ].map((beat) => /** @type {Beat} */ ({ ...beat, algorithm: false })),
@@ -146,7 +152,7 @@ export const MULTI_LESSONS = [
         at: applied("n1", 5),
         focus: ALL,
         algorithm: false,
-        open: { story: CRASH },
+        offersChallenge: true,
       },
     ],
   },
@@ -177,7 +183,7 @@ export const MULTI_LESSONS = [
         story: OLD_LEADER,
         slot: 3,
         at: replied({ node: "n1", slot: 3 }),
-        open: { story: LOCAL_READS },
+        offersChallenge: true,
       },
     ],
   },
@@ -197,7 +203,7 @@ export const MULTI_LESSONS = [
       },
       {
         ...locking(23, answered(23), refused, wrote150, true),
-        open: { story: LOCK },
+        offersChallenge: true,
       },
     ],
   },
@@ -215,14 +221,14 @@ export const MULTI_LESSONS = [
       { ...GROWING, slot: CHANGE_SLOT, at: { event: "epoch_started", epoch: 2, nth: 5 }, clients: [] },
       { ...GROWING, slot: slotIn(2, 1), at: answered(slotIn(2, 1)) },
       { ...GROWING, slot: slotIn(2, 2), at: answered(slotIn(2, 2)) },
-      { ...EDITING, at: { event: "commands_received", node: "n5", "commands.0.op": "voters" }, focus: EDITED },
+      { ...EDITING, at: { event: "commands_received", node: "n5", "commands.0.op": "voters" } },
       {
         ...EDITING,
         at: answered(LOCK_SLOT),
         clients: ["n1"],
         ...asking(2, { at: BOB_ANSWERED, clients: ["n1", "n3"] }),
       },
-      { ...EDITING, at: BOB_ANSWERED, open: { story: SPARES } },
+      { ...EDITING, at: BOB_ANSWERED, offersChallenge: true },
     ],
   },
 ];

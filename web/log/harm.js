@@ -51,6 +51,11 @@ const DESCRIBED = {
     harm: { event: "commands_answered", node: "n3", nth: -1 },
     cause: { event: "leases_timed_out", node: "n1" },
   },
+  // The run goes on until n2 accepts the second value too, which hides the two majorities.
+  "broken-multi--edited-lists": {
+    harm: { event: "command_completed", nth: -1 },
+    cause: { event: "commands_received", node: "n5", "commands.0.op": "voters" },
+  },
   "broken-multi--snapshot-without-voters": { cause: { event: "snapshot_installed", node: "n4" } },
 };
 

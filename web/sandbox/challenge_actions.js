@@ -12,7 +12,7 @@
 /** @import {SandboxStore} from "./store.js" */
 
 import { sentenceOf } from "../state/actions.js";
-import { rememberFirstClosed } from "../state/challenges.js";
+import { rememberFirstClosed, rememberOwnRun } from "../state/challenges.js";
 import { guided, learned } from "../state/learn.js";
 import { shownBranch } from "../state/sandbox.js";
 import { partAfter } from "./challenge_card.js";
@@ -59,6 +59,7 @@ export function makeChallengeActions({ store, runner, display, attempts, opener,
     show: (challenge) => void showSolution(challenge).catch(report),
     restart({ recipe }) {
       attempts.storeMoves({ commands: [] });
+      rememberOwnRun(false);
       void opener.open(recipe);
     },
     /** Switch between all controls and only those that the challenge needs. */

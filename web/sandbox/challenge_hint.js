@@ -24,8 +24,7 @@ export async function updateHint(app, { get, set }, runner) {
   const { advice } = get().sandbox;
   if (
     !challenge ||
-    // The first challenge is offered for clusters of any size, but its solution is for one size.
-    branch?.recipe.nodes !== challenge.recipe.nodes ||
+    branch === null ||
     // The hint is closed, or the student has made no move.
     commands.length <= challenge.recipe.commands.length
   ) {

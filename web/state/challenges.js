@@ -36,6 +36,7 @@ import { TOUR_KEY, placesOf } from "../lessons/guides.js";
 export const CHALLENGES = { ...SINGLE_CHALLENGES, ...MULTI_CHALLENGES };
 
 const FIRST_CLOSED_KEY = "first-challenge";
+const OWN_RUN_KEY = "sandbox-own-run";
 
 /** @param {string} id @returns {Challenge | undefined} undefined if the ID is unknown */
 export function challengeOf(id) {
@@ -43,15 +44,23 @@ export function challengeOf(id) {
   // Released links also name the tour's challenge "tour".
   const guideId = id === "tour" ? TOUR_KEY : id;
   const page = guideId === TOUR_KEY ? "tour" : "exhibit";
-  const place = placesOf(page, guideId).findIndex(({ beat }) => beat.open !== undefined);
+  const place = placesOf(page, guideId).findIndex(({ beat }) => beat.offersChallenge);
   return { ...CHALLENGES[id], id, guide: place < 0 ? null : { page, id: guideId, place } };
 }
 
-/** Whether a new run offers the first challenge. @param {Recipe} recipe */
-export function offersFirstChallenge({ scenario, commands, variant, manual, protocol, quorums }) {
-  const isEmpty = protocol !== "multi" && scenario === null && commands.length === 0 && variant === null && !manual;
-  return isEmpty && !quorums && kept("localStorage", FIRST_CLOSED_KEY) === null;
+/** Whether a new run offers the first challenge. Only the run that the sandbox opens by itself does. @param {Recipe} recipe */
+export function offersFirstChallenge(recipe) {
+  const isDefault = recipe.commands.length === 0 && beginsLike(recipe, CHALLENGES.first.recipe);
+  const isOwn = kept("sessionStorage", OWN_RUN_KEY) === "true";
+  return isDefault && !isOwn && kept("localStorage", FIRST_CLOSED_KEY) === null;
 }
+
+/**
+ * Record whether the student has started this tab's latest run. Its recipe may equal the default one, and a reload must
+ * still tell the two apart.
+ * @param {boolean} isOwn
+ */
+export const rememberOwnRun = (isOwn) => keep("sessionStorage", OWN_RUN_KEY, String(isOwn));
 
 /** Do not offer the first challenge again in this browser. */
 export const rememberFirstClosed = () => keep("localStorage", FIRST_CLOSED_KEY, "closed");

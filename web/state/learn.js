@@ -12,7 +12,7 @@ import { storedPredictions } from "./predictions.js";
 
 /**
  * @typedef {object} Repair the check of the code in the editor: a variant's fix, or an exercise
- * @property {boolean} open whether a variant's page shows the editor
+ * @property {boolean} open whether the user has asked for the editor on a variant's page
  * @property {boolean} showsRun whether the ring shows the violation in `answer`, in place of the editor
  * @property {number} helpCount 1 shows an exercise's hint, and 2 also its solution
  * @property {boolean} running
@@ -81,6 +81,14 @@ export function checkChanged(app, part) {
 /** Whether a run with the student's code is shown in place of the editor. @param {Pick<App, "learn">} app */
 export function showsOwnRun({ learn }) {
   return (learn.page === "write" || learn.page === "variant") && learn.repair.showsRun;
+}
+
+/**
+ * Whether a variant's page shows only its harm: the ring and one sentence. The code and the rule belong to the cause.
+ * @param {Pick<App, "learn">} app
+ */
+export function showsOnlyHarm({ learn }) {
+  return learn.page === "variant" && learn.aspect === "harm" && !learn.repair.showsRun;
 }
 
 /** Open an exercise of "Write Paxos". @param {App} app @param {number} [exercise] @returns {App} */
@@ -187,11 +195,12 @@ export function hidesFuture(app) {
 
 /** Return the URL hash of the open guide or list; empty if none is open. @param {App} app */
 export function learnHash(app) {
-  const { page, guideId, variant, exercise, isFixing } = app.learn;
+  const { page, guideId, variant, exercise, isFixing, aspect, repair } = app.learn;
   const fix = isFixing ? "&fix" : "";
   if (page === "lessons") return page;
   if (page === "variants") return page + fix;
-  if (page === "variant") return `variant=${variant}${fix}`;
+  const part = repair.open ? "&editor" : aspect === "cause" ? "&cause" : "";
+  if (page === "variant") return `variant=${variant}${fix}${part}`;
   if (page === "write") return exercise === 0 ? page : `write=${exercise}`;
   const here = placeOf(app);
   if (here === null) return "";
@@ -219,6 +228,7 @@ export function followed(app, fields) {
   const variant = fields.get("variant");
   if (variant === null) return null;
   // The result of one variant's repair must not be shown for another.
-  const repair = { ...app.learn.repair, ...NO_RESULT, open: false };
-  return learned(app, { page: "variant", variant, isFixing, story: "", arrived: "", trouble: null, repair });
+  const repair = { ...app.learn.repair, ...NO_RESULT, open: fields.has("editor") };
+  const aspect = fields.has("cause") ? "cause" : "harm";
+  return learned(app, { page: "variant", variant, aspect, isFixing, story: "", arrived: "", trouble: null, repair });
 }

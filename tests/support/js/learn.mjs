@@ -60,7 +60,7 @@ process.stdout.write(
       const texts = (key.startsWith("exhibit/") ? words.lessons : words.tour)[id];
       const { question } = beat;
       const [guide, lesson] = key.split("/");
-      const open = beat.open && { ...beat.open, recipe: CHALLENGES[guide === "exhibit" ? lesson : guide].recipe };
+      const open = beat.offersChallenge && { recipe: CHALLENGES[guide === "exhibit" ? lesson : guide].recipe };
       return {
         key,
         scene: scene(beat),

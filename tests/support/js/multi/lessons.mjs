@@ -9,9 +9,9 @@ import { multiLessons } from "../../../../web/lessons/multi_words.js";
 
 const stories = JSON.parse(readFileSync(0, "utf-8"));
 
-function screen(key, { story, slot, at, lock }, caption) {
+function screen(key, { story, slot, at, lock, lists }, caption) {
   const lines = stories[story];
-  return { key, story, slot, caption, lock, at: findInLog({ length: lines.length, event: (position) => lines[position] }, at) };
+  return { key, story, slot, caption, lock, lists, at: findInLog({ length: lines.length, event: (position) => lines[position] }, at) };
 }
 
 /** The screens of one beat: its caption, and the caption after its question. */
