@@ -196,6 +196,15 @@ export const words = {
     status: "Status",
     prevote: "PreVote",
   }),
+  /**
+   * Name a message. The view of a Multi-Paxos slot has a Learn in place of each message that reports the choice.
+   * @param {{kind: string, carrier?: string}} message @returns {string}
+   */
+  messageName({ kind, carrier }) {
+    if (carrier === undefined) return words.kinds[kind] ?? kind;
+    // A Commit may travel in a later slot's Accept.
+    return carrier === "accept" ? "Commit" : carrier[0].toUpperCase() + carrier.slice(1);
+  },
   /** @param {number} flying @param {number} held @param {number} lost */
   flights: (flying, held, lost) =>
     `${counted(flying, "message")} in flight${held > 0 ? `, ${held} held` : ""} · ${lost.toLocaleString("en")} lost so far`,
