@@ -238,7 +238,7 @@ export function extended({ core: before, growing, results }, lines) {
   const core = before.extended();
   kept.changed = (trouble) => core.loaded(trouble);
   // The checker's results may arrive before the events that they cite.
-  const isOutdated = results.missing.values().some((id) => core.known.names.get(id) >= 0);
+  const isOutdated = [...results.missing].some((id) => core.known.names.get(id) >= 0);
   return new Timeline(core, isOutdated ? readResults(core, results.checks) : results, growing);
 }
 

@@ -21,11 +21,25 @@ const { wentLive } = await load("state/playback.js");
 const { withEvents } = await load("live/reader.js");
 const { openFiles } = await load("log/files.js");
 const { stateAt } = await load("log/timeline.js");
-const { openShort } = await load("open/log.js");
+const { LogReader } = await load("log/reading.js");
+const { MEMORY_BYTES, openDropped, openShort } = await load("open/log.js");
 const { captionOf, turnsOf } = await load("ring/key_moments.js");
 const { layout } = await load("spacetime/layout.js");
 const { columnsAt, rowsAt } = await load("multi/cells.js");
 const multi = await load("multi/index.js");
+
+// The index of a long log is built in this thread.
+globalThis.window = globalThis;
+globalThis.location = { origin: "null" };
+globalThis.Worker = class {
+  async postMessage({ blob, name, members }) {
+    const reader = new LogReader(catalogue, name, members);
+    reader.take(await blob.bytes());
+    this.onmessage({ data: { columns: reader.end(blob.size) } });
+  }
+
+  terminate() {}
+};
 
 /** How often a tab is compared with a reloaded one before the log ends. */
 const RELOAD_COUNT = 3;
@@ -132,6 +146,7 @@ function feedInPieces(seed) {
 /** Compare a saved run with a tab that got all its events in one piece. */
 async function compareSaved(way, opening, checks) {
   const { timeline } = await opening;
+  await timeline.core.store?.want(lines.keys());
   const live = fed(newTab(), lines, checks).timeline;
   if (live.multi === null) return compare(way, shownOf(timeline), shownOf(live));
   for (const slot of live.multi.run.log.slots) {
@@ -139,12 +154,16 @@ async function compareSaved(way, opening, checks) {
   }
 }
 
-const shown = request.seeds.flatMap(feedInPieces);
-const log = files.get("events.jsonl");
-await compareSaved("the run's folder", openShort(catalogue, files, "run"), CHECKS);
-await compareSaved("events.jsonl alone", openShort(catalogue, new Map([["events.jsonl", log]]), "run"), {});
-if (meta.protocol === "multi") {
-  await compareSaved("a long file", multi.openFile(catalogue, new File([log], "events.jsonl"), files, "run", () => {}), CHECKS);
+/** Return the run's files, with the log padded until it is too long to be kept in memory. */
+function withLongLog() {
+  const width = Math.ceil(MEMORY_BYTES / lines.length);
+  const log = lines.map((line) => `${JSON.stringify(line).padEnd(width)}\n`).join("");
+  return [...files].map(([name, text]) => new File([name === "events.jsonl" ? log : text], name));
 }
+
+const shown = request.seeds.flatMap(feedInPieces);
+await compareSaved("the run's folder", openShort(catalogue, files, "run"), CHECKS);
+await compareSaved("events.jsonl alone", openShort(catalogue, new Map([["events.jsonl", files.get("events.jsonl")]]), "run"), {});
+await compareSaved("a long log", openDropped(catalogue, withLongLog(), "run"), CHECKS);
 const proposals = lines.flatMap(({ event, instance }, at) => (event === "propose_invoked" ? [{ at, instance }] : []));
 process.stdout.write(JSON.stringify({ differences, shown, proposals }));
