@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Final, Self
 
-from paxos.events import Event
+from paxos.events.event_format import Event
 
 EPOCH_SLOT_COUNT: Final = 1_000_000_000
 """The length of an epoch, unless ``node_started`` lists a lower one."""
