@@ -1,5 +1,5 @@
-// The algorithm panel: the rules of Paxos, with the current one highlighted and filled in.
-// The tour, the lessons and their challenges show only the current rule.
+// The algorithm panel: the rule of Paxos that applies now, with its current values. Outside the tour and the
+// lessons, it also shows the rules that a broken variant changes. A dialog has all rules.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Store} from "../state/store.js" */
@@ -9,11 +9,10 @@
 
 import { keep, kept } from "../utils/storage.js";
 import { canUndo, shownChallenge } from "../state/challenges.js";
-import { sceneOf } from "../state/learn.js";
+import { sceneOf, showsOnlyHarm } from "../state/learn.js";
 import { getJson } from "../log/loader.js";
 import { MAX_BATCH_CHARS } from "../log/values.js";
 import { showsWelcome } from "../state/welcome.js";
-import { turnAt, turnsOf } from "../ring/key_moments.js";
 import { styledValue } from "../ring/parts.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { scrollToRule } from "./code.js";
@@ -30,6 +29,7 @@ const MAX_VALUE_CHARS = 12;
 function isOffered(app) {
   // The details view needs the space, and the list of broken variants has no run of its own.
   if (app.timeline === null || app.details || app.learn.page === "variants") return false;
+  if (showsOnlyHarm(app)) return false;
   // An exercise shows its own rule.
   if (app.learn.page === "write") return false;
   // A newcomer reads the welcome card first.
@@ -99,7 +99,10 @@ function panel(app, bug, act) {
   const current = open || isCourse ? currentRule(app) : null;
   // Until the student's first move, the current rule would be that of the challenge's set-up.
   const only = isChallenge && !canUndo(app) ? undefined : current?.rule;
-  const shown = RULES.filter((rule) => !isCourse || (rule === only && rule === (scene?.algorithm ?? rule)));
+  const isCurrent = (/** @type {Rule} */ rule) => rule === only && rule === (scene?.algorithm ?? rule);
+  const shown = RULES.filter((rule) => isCurrent(rule) || (!isCourse && bug?.rules.includes(rule)));
+  // Outside the course the panel stays open between rules, so that the caption and its buttons do not move.
+  const isUnused = isCourse && shown.length === 0;
   const letters = app.timeline?.multi ? words.multiLetters : words.letters;
   const classes = (/** @type {Rule} */ rule) =>
     `${rule === current?.rule ? "active" : ""} ${bug?.rules.includes(rule) ? "changed" : ""}`;
@@ -114,16 +117,13 @@ function panel(app, bug, act) {
   const item = (rule) =>
     html`<li class=${classes(rule)} data-rule=${rule}
       aria-current=${rule === current?.rule}>${row(app, rule, current, bug, isCourse)}</li>`;
-  const isAtStart = turnAt(turnsOf(app), app.cursor) === 0;
-  const ruleList = () => html`<ol class="plain algorithm-rules" ?data-at-start=${isAtStart}>
-    ${shown.map(item)}
-  </ol>`;
+  const ruleList = () => html`<ol class="plain algorithm-rules">${shown.map(item)}</ol>`;
   return html`
-    <section class="algorithm ${open && shown.length > 0 ? "open" : ""}" aria-label=${words.title}
+    <section class="algorithm ${open && !isUnused ? "open" : ""}" aria-label=${words.title}
       ?hidden=${scene !== undefined && shown.length === 0}>
       <div class="algorithm-head">
         <button class="algorithm-toggle" aria-expanded=${open} title=${open ? words.hide : words.show}
-          ?data-unused=${shown.length === 0}
+          ?data-unused=${isUnused}
           @click=${act.toggle}>
           <svg viewBox="0 0 12 12" aria-hidden="true"><path d="M4 2l4 4-4 4" /></svg>${words.title}
         </button>

@@ -22,16 +22,11 @@ export function limitHeight(rules, heightPx) {
 /** Scroll to the main rule. Start at a marked rule above it if both fit. @param {HTMLElement} rules */
 export function scrollToMainRule(rules) {
   const main = mainRule(rules);
-  const isAtStart = rules.hasAttribute("data-at-start");
-  const key = [main?.textContent, main?.offsetTop, rules.clientHeight, isAtStart].join();
+  const key = [main?.textContent, main?.offsetTop, rules.clientHeight].join();
   // The reader may have scrolled to another rule.
   if (key === scrolledFor.get(rules)) return;
   scrolledFor.set(rules, key);
-  if (main === null) {
-    // Later in a run, as after a crash, the list stays still.
-    if (isAtStart) rules.scrollTop = 0;
-    return;
-  }
+  if (main === null) return;
   const first = /** @type {HTMLElement} */ (rules.querySelector("li.changed, li.active"));
   const bothFit = main.offsetTop + main.offsetHeight - first.offsetTop <= rules.clientHeight;
   rules.scrollTop = (bothFit ? first : main).offsetTop;

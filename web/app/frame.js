@@ -10,7 +10,11 @@ import { PICKED } from "../log/formats.js";
 import { ring as ringWords } from "../ring/ring_words.js";
 import { reworded } from "../log/quorum_wording.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { offeredRuns } from "../state/app.js";
+import { sandbox as sandboxWords } from "../sandbox/words.js";
 import { words } from "../words.js";
+
+const PROTOCOLS = new Map(Object.entries(sandboxWords.protocols));
 
 /**
  * The run bar: the run's origin, its verdict and the current mode's controls.
@@ -73,6 +77,11 @@ function instanceNumber(app, numbers, narrow) {
 function instances(app, narrow) {
   const timeline = /** @type {import("../log/timeline.js").Timeline} */ (app.timeline);
   if (timeline.instances.length > LISTED) return instanceNumber(app, timeline.instances, narrow);
+  // The log names the instances that a live run adds only when it is closed.
+  const isActive = app.mode === "live" && app.source?.name === app.live.info?.run;
+  const liveNames = Object.entries((isActive && app.live.info?.instances) || {});
+  const nameOf = (/** @type {number} */ number) =>
+    timeline.instanceNames.get(number) ?? liveNames.find(([, named]) => named === number)?.[0];
   return html`
     <span class="field">
       <label class="muted" for="instance">${words.instance}</label>
@@ -81,7 +90,7 @@ function instances(app, narrow) {
         ${timeline.instances.map(
           (number) =>
             html`<option value=${number} ?selected=${app.instance === number}>
-              ${words.instanceName(number, timeline.instanceNames.get(number))}
+              ${words.instanceName(number, nameOf(number))}
             </option>`,
         )}
       </select>
@@ -97,8 +106,10 @@ function instances(app, narrow) {
  */
 
 /** @param {App} app @param {ChooserActs} act */
-function runList({ runs, runsProblem, trouble }, act) {
-  if (runs === null) return html`<p class="muted">${trouble === null ? words.loadingPage : nothing}</p>`;
+function runList(app, act) {
+  const { runsProblem, trouble } = app;
+  const runs = offeredRuns(app);
+  if (app.runs === null) return html`<p class="muted">${trouble === null ? words.loadingPage : nothing}</p>`;
   if (runs.length === 0) return runsProblem === null ? html`<p class="muted">${words.noRuns}</p>` : nothing;
   return html`<ul class="plain runs columns">
     ${runs.map((entry) => html`<li>${runCard(entry, act)}</li>`)}
@@ -160,12 +171,14 @@ function files(act) {
 
 /** @param {RunEntry} entry @param {ChooserActs} act */
 function runCard(entry, act) {
+  const protocol = PROTOCOLS.get(entry.protocol ?? "");
   return html`
     <button class="run" @click=${() => act.run(entry.run)}>
       <strong>${entry.title === "" ? entry.run : entry.title}</strong>
       <span class="muted">${entry.run}</span>
       <span>
         ${entry.scenario === "" ? nothing : html`<span class="chip">${entry.scenario}</span>`}
+        ${protocol === undefined ? nothing : html`<span class="chip" data-protocol=${entry.protocol}>${protocol}</span>`}
         ${entry.world === "" ? nothing : html`<span class="chip">${words.worlds[entry.world] ?? entry.world}</span>`}
         ${entry.verdict === null ? html`<span class="chip">${words.noVerdict}</span>` : verdictText(entry.partly && entry.verdict === "ok" ? "partly" : entry.verdict)}
       </span>

@@ -6,7 +6,7 @@
 import { guideTitle } from "../learn/guide.js";
 import { leadsWithWelcome, showsWelcome } from "../state/welcome.js";
 import { isSimplified } from "../state/challenges.js";
-import { tabOf } from "../state/app.js";
+import { offeredRuns, tabOf } from "../state/app.js";
 import { hasLatency } from "../latency/index.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { marksAt } from "../details/verdict_panel.js";
@@ -37,13 +37,15 @@ export function header(app, act, headline) {
   const hidesRun = isSimplified(app) || app.sheet === "reach";
   // The first screen plays only the beginning of its run, which the title and the verdict are not about.
   const describesRun = !hidesRun && !leadsWithWelcome(app);
+  // A guide and a variant's page describe the violation themselves.
+  const explainsRun = guideTitle(app) !== null || app.learn.page === "variant";
   const theme = app.theme === "dark" ? words.light : words.dark;
   const latest = latestRun(app);
   const sheet = (/** @type {Sheet} */ name, /** @type {unknown} */ label) =>
     html`<button class="wide" aria-expanded=${app.sheet === name} @click=${() => act.sheet(name)}>${label}</button>`;
   const key = (/** @type {string} */ name) => (app.shortcuts ? html`<kbd>${name}</kbd>` : nothing);
   const runTools = html`
-    ${headline !== undefined && guideTitle(app) === null && marksAt(app).mark === "violated" ? headline : nothing}
+    ${headline !== undefined && !explainsRun && marksAt(app).mark === "violated" ? headline : nothing}
     ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
     ${describesRun ? verdict(app, act) : nothing}
     <button aria-pressed=${app.details} @click=${act.details}>${texts.details} ${key("d")}</button>
@@ -84,8 +86,8 @@ function manualLink(classes) {
 const hasTools = (app) => app.details || !(showsWelcome(app) || app.learn.page === "lessons" || guideTitle(app) !== null);
 
 /** Return the user's newest run, or null if there is none. The server lists the newest first. @param {App} app */
-export function latestRun({ runs }) {
-  return runs?.[0] ?? null;
+export function latestRun(app) {
+  return offeredRuns(app)[0] ?? null;
 }
 
 /** Return the section that is shown, or null on the first screen, which belongs to none. @param {App} app @returns {Section | null} */

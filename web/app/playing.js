@@ -4,10 +4,11 @@
 /** @import {Command} from "../utils/keys.js" */
 /** @import {Store} from "../state/store.js" */
 
+import { retriesEnd } from "../ring/key_moments.js";
 import { speedChanged } from "../ring/speed.js";
 import { readingMs } from "../ring/time.js";
 import * as change from "../state/app.js";
-import { keptLive, playToggled, played, playedTo, rushed, skippedToNow } from "../state/cursor.js";
+import { keptLive, playToggled, played, playedTo, reached, rushed, skippedToNow } from "../state/cursor.js";
 import { interrupted, isPlaying } from "../state/playback.js";
 import { seesFuture } from "../details/event_panel.js";
 import { laneWidth } from "../spacetime/layout.js";
@@ -24,6 +25,13 @@ const calm = matchMedia("(prefers-reduced-motion: reduce)");
 /** With reduced motion, a long caption on the stage extends the delay. @param {App} app */
 const calmPauseMs = (app) => Math.max(PLAY_CALM_MS, change.isStaged(app) && app.timeline !== null ? readingMs(app) : 0);
 
+/** Advance by one tick. The stage passes over equal retries at once. @param {App} app */
+function ticked(app) {
+  const next = played(app, calm.matches);
+  const end = change.isStaged(next) && isPlaying(next) ? retriesEnd(next) : -1;
+  return end < 0 ? next : reached(next, end);
+}
+
 /** Keep a live run that is followed at its newest event. The store applies this after every change. @param {App} app */
 export const settled = (app) => keptLive(app, calm.matches);
 
@@ -39,7 +47,7 @@ export function makePlayer({ get, update }) {
     ticking = window.setTimeout(() => {
       if (!isPlaying(get())) return;
       // ring/time.js animates the stage, so step here only in the details or with reduced motion.
-      if (!change.isStaged(get()) || calm.matches) update((now) => played(now, calm.matches));
+      if (!change.isStaged(get()) || calm.matches) update(ticked);
       tick();
     }, wait);
   }

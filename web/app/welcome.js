@@ -8,6 +8,7 @@ import { framed } from "../learn/scenes.js";
 import { find } from "../log/moments.js";
 import { withTerms } from "../learn/terms.js";
 import { leadsWithWelcome, showsWelcome } from "../state/welcome.js";
+import { offeredRuns } from "../state/app.js";
 import { latestRun } from "./header.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
@@ -83,7 +84,7 @@ export function welcomeCard(app, act) {
 function latestRunOffer(app, act) {
   const latest = latestRun(app);
   if (latest === null) return nothing;
-  const count = app.runs?.length ?? 0;
+  const count = offeredRuns(app).length;
   return html`<p class="latest-run small">
     <span class="muted">${words.latestRun}</span>
     <button class="link" @click=${() => act.choose.run(latest.run)}>${latest.title || latest.run}</button>

@@ -111,7 +111,7 @@ function commandValue(value) {
  * Replace unprintable characters, including line breaks.
  * @param {string} text
  */
-function printable(text) {
+export function printable(text) {
   return text.replace(UNPRINTABLE, "\uFFFD");
 }
 

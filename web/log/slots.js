@@ -5,9 +5,18 @@ import { EPOCH_SLOT_COUNT } from "./epochs.js";
 /** Return the number in a slot's name, which is its instance in a projection. @param {number} slot */
 export const instanceOfSlot = (slot) => slot % EPOCH_SLOT_COUNT;
 
+/** Return the epoch in a slot's name. @param {number} slot */
+export const epochInName = (slot) => Math.floor(slot / EPOCH_SLOT_COUNT);
+
+/** Return what follows the word "slot" in a sentence: `17`, or `17 of epoch 2`. @param {number} slot */
+export function slotInWords(slot) {
+  const epoch = epochInName(slot);
+  return epoch === 0 ? String(slot) : `${instanceOfSlot(slot)} of epoch ${epoch}`;
+}
+
 /** Return `17` for slot 17 of the first epoch, and `e2:17` for slot 17 of epoch 2. @param {number} slot */
 export function slotName(slot) {
-  const epoch = Math.floor(slot / EPOCH_SLOT_COUNT);
+  const epoch = epochInName(slot);
   return epoch === 0 ? String(slot) : `e${epoch}:${instanceOfSlot(slot)}`;
 }
 

@@ -6,8 +6,10 @@
 import { briefText, isCheck, isPulse, isUpkeep, shortData } from "../log/commands.js";
 import { parsed } from "../log/files.js";
 import { isOfKind, valueKey } from "../log/lines.js";
+import { printable } from "../log/narration.js";
 import { VALUE_COLOURS, ValueColours, shortText, valueText } from "../log/values.js";
 import { hexColour } from "../spacetime/palette.js";
+import { operationWords } from "./operations/words.js";
 import { multiWords as words } from "./words.js";
 
 const MAX_KEY_CHARS = 16;
@@ -29,6 +31,14 @@ function withRanges(names) {
   return marked.join(" ").replace(/(?: –)+ /g, "–");
 }
 
+/** Cut out the middle of a long text, because related keys and values often differ only at their end. @param {Value} value @param {number} maxChars */
+function withBothEnds(value, maxChars) {
+  const letters = [...valueText(value)];
+  if (letters.length <= maxChars || typeof value !== "string") return shortText(value, maxChars);
+  const half = Math.floor(maxChars / 2);
+  return `${letters.slice(0, half).join("")}…${letters.slice(half + 1 - maxChars).join("")}`;
+}
+
 /** @param {{op: string, key: string, value?: Value}} command */
 function commandName(command) {
   const { op, key, value } = command;
@@ -37,9 +47,11 @@ function commandName(command) {
   if (op === "voters") return shortText(`${op} ${withRanges(valueText(value ?? ""))}`, MAX_BRIEF_CHARS);
   const brief = briefText(command, shortData(MAX_KEY_CHARS));
   if (brief !== null) return shortText(brief, MAX_BRIEF_CHARS);
+  // etcd's clients send a zero byte for the lowest key.
+  if (op === "range" && key === "\0") return operationWords.wholeRange;
   const subject =
-    shortText(key, MAX_KEY_CHARS) +
-    (value === undefined || op === "admit" ? "" : `=${shortText(value, MAX_VALUE_CHARS)}`);
+    withBothEnds(key, MAX_KEY_CHARS) +
+    (value === undefined || op === "admit" ? "" : `=${withBothEnds(value, MAX_VALUE_CHARS)}`);
   return op === "put" ? subject : `${shortText(op)} ${subject}`;
 }
 
@@ -49,7 +61,8 @@ function commandName(command) {
  */
 export function batchName(commands) {
   if (commands.length === 0) return words.noOp;
-  const first = commandName(commands.find((command) => !isInternal(command) && !isUpkeep(command)) ?? commands[0]);
+  const named = commands.find((command) => !isInternal(command) && !isUpkeep(command)) ?? commands[0];
+  const first = printable(commandName(named));
   return commands.length === 1 ? first : `${first} +${commands.length - 1}`;
 }
 

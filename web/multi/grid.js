@@ -7,16 +7,19 @@
 /** @import {MultiRun, SlotView} from "./run.js" */
 
 import { diskCondition, isStateGone } from "../log/disk_conditions.js";
-import { isSpare } from "../log/quorums.js";
+import { isSpare, votersOf } from "../log/quorums.js";
 import { stateAt } from "../log/timeline.js";
 import { ring as ringWords } from "../ring/ring_words.js";
+import { shortened } from "../ring/shorten.js";
+import { widthOf } from "../ring/text.js";
 import { asLine } from "../spacetime/palette.js";
+import { isSimplified } from "../state/challenges.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words as general } from "../words.js";
 import { NO_OP_COLOUR, colourAt } from "./batches.js";
 import { columnsAt, rowsAt } from "./cells.js";
 import { selectSlot } from "./picker.js";
-import { slotName } from "../log/slots.js";
+import { epochInName, slotInWords, slotName } from "../log/slots.js";
 import { multiWords } from "./words.js";
 
 const words = multiWords.grid;
@@ -24,6 +27,8 @@ const [MIN_COLUMNS, MAX_COLUMNS, MAX_PHONE_COLUMNS] = [3, 24, 8];
 /** The least width of a slot's column, and the width of the two outer columns together, as in multi.css. */
 const [COLUMN_EM, OUTER_EM] = [5.6, 7.6];
 const WIDE_COLUMN_EM = 8.2;
+/** What a column's padding, a cell's border and a tick take from a batch's name, and the name's font, as in multi.css. */
+const [CELL_MARGINS_EM, NAME_EM, MIN_NAME_PX] = [1.7, 0.86, 10.5];
 /** The longest name of a slot that fits above a narrow column. */
 const MAX_HEADING_CHARS = 7;
 
@@ -43,6 +48,25 @@ function columnCount(columnEm) {
   return Math.min(
     Math.max(count, MIN_COLUMNS),
     matchMedia("(max-width: 760px)").matches ? MAX_PHONE_COLUMNS : MAX_COLUMNS,
+  );
+}
+
+/**
+ * Return the text to draw for each batch's name. The style sheet cuts a long name at its end, so a name is shortened
+ * here only if it would then look like another.
+ * @param {string[]} names all that the grid shows @param {number} count of columns
+ */
+function distinctNames(names, count) {
+  const grid = document.querySelector(".slot-grid");
+  if (grid === null) return new Map();
+  const emPx = Number.parseFloat(getComputedStyle(grid).fontSize);
+  const roomPx = (grid.clientWidth - OUTER_EM * emPx) / count - CELL_MARGINS_EM * emPx;
+  const fits = (/** @type {string} */ text) => widthOf(text, Math.max(NAME_EM * emPx, MIN_NAME_PX)) <= roomPx;
+  return new Map(
+    names.map((name) => {
+      const distinct = shortened(name, names, fits);
+      return [name, distinct === shortened(name, [], fits) ? name : distinct];
+    }),
   );
 }
 
@@ -75,6 +99,8 @@ export function slotGrid(app, acts) {
   const { chosen, rows } = rowsAt(run.log, timeline.members, at, columns);
   defineColours(Math.max(...columns.map(({ slot }) => run.log.replicas.batchesOf(slot).length)));
   const { nodes } = stateAt(timeline, app.cursor);
+  const batches = [chosen, ...rows.map(({ cells }) => cells)].flat().flatMap((cell) => cell.batches);
+  const names = distinctNames([...new Set(batches.map(({ name }) => name))], count);
 
   const isInUse = (/** @type {number} */ slot) => run.log.earlierSlots.has(slot) || run.log.spanOf(slot).opened <= at;
   /** Select a slot. The moment stays, unless nothing has happened in the slot yet. @param {number} slot */
@@ -114,7 +140,7 @@ export function slotGrid(app, acts) {
       const joins = cell.state === "snapshot" && cells[index - 1]?.state === "snapshot";
       return html`<td class="${look(column)} ${column.slot >= promisedFrom ? "promised" : ""}" data-slot=${column.name}
         ?data-spare=${node !== undefined && isSpareIn(column, node)}
-        @click=${() => void select(column.slot)}>${drawCell(cell, column, joins)}</td>`;
+        @click=${() => void select(column.slot)}>${drawCell(cell, column, joins, names)}</td>`;
     });
 
   const epochEnd = (/** @type {Column} */ { slot }) =>
@@ -123,7 +149,7 @@ export function slotGrid(app, acts) {
   const hint = (column) => (column.endsEpoch ? epochEnd(column) : column.followsUpkeep ? words.upkeepBefore : nothing);
   /** @param {Column} column */
   const heading = (column) => html`<th scope="col" class=${look(column)} data-slot=${column.slot} title=${hint(column)}>
-    <button aria-label=${column.isFolded ? words.folded(column.name) : multiWords.slotTitle(column.name)}
+    <button aria-label=${column.isFolded ? words.folded(column.name) : multiWords.slotTitle(slotInWords(column.slot))}
       aria-pressed=${column.slot === selected} aria-disabled=${!run.log.hasSlot(column.slot)}
       tabindex=${column.slot === selected ? 0 : -1}
       @click=${() => void select(column.slot)}>${column.followsUpkeep ? "… " : ""}${column.name}</button>
@@ -160,13 +186,20 @@ export function slotGrid(app, acts) {
       <td class="promise" title=${promised}>${ballot}</td>
     </tr>`;
   });
+  const lastEpoch = epochInName(columns[columns.length - 1].slot);
   const legend = [
     ...words.legend,
     ...(view.hasSpares ? [words.spareLegend] : []),
+    ...(lastEpoch > 0 ? [words.epochLegend(lastEpoch)] : []),
     ...(columns.some((one) => one.followsUpkeep) ? [words.upkeepLegend] : []),
   ].map((part) => html`<span>${part}</span> `);
+  const voters =
+    view.hasSpares && !isSimplified(app)
+      ? html`<p class="slot-voters" data-voters=${votersOf(timeline).join(" ")}>${view.votersText(app.cursor)}</p>`
+      : nothing;
   return html`
     <div class="slot-grid">
+      ${voters}
       <table aria-label=${words.label}>
         <thead @keydown=${walk}>
           <tr>
@@ -180,15 +213,23 @@ export function slotGrid(app, acts) {
           ${nodeRows}
         </tbody>
       </table>
-      <p class="slot-legend muted">${legend}</p>
+      <p class="slot-legend muted" ?data-unused=${run.log.slots.length === 0}>${legend}</p>
     </div>
   `;
 }
 
-/** @param {Cell} cell @param {Column} column @param {boolean} joins whether it continues the snapshot on its left */
-function drawCell(cell, { isSkipped }, joins) {
+/**
+ * @param {Cell} cell @param {Column} column @param {boolean} joins whether it continues the snapshot on its left
+ * @param {Map<string, string>} names the text to draw for each batch's name
+ */
+function drawCell(cell, { isSkipped }, joins, names) {
   const { state, batches, ballot, failures } = cell;
-  const details = [ballot, isSkipped && words.states.skipped, failures && words.failedWhy(failures.count)];
+  const details = [
+    ballot,
+    isSkipped && words.states.skipped,
+    failures && words.failedWhy(failures.count),
+    batches.some(({ name }) => name === multiWords.internalRead || name === multiWords.pulse) && words.labsRead,
+  ];
   const text = [batches.map(({ name }) => name).join(", "), words.states[state], ...details]
     .filter(Boolean)
     .join(" · ");
@@ -196,7 +237,7 @@ function drawCell(cell, { isSkipped }, joins) {
   const isNamed = state === "gap" || (state === "snapshot" && !joins);
   const content = isNamed
     ? html`<small>${words.states[state]}</small>`
-    : batches.map(({ name, colour }) => html`<b class="sv${colour}">${name}</b>`);
+    : batches.map(({ name, colour }) => html`<b class="sv${colour}">${names.get(name) ?? name}</b>`);
   return html`<div class="cell ${state} ${joins ? "joins" : ""} ${batches.length === 1 ? `sv${batches[0].colour}` : ""}"
     ?data-failed=${failures?.isAll} role="img" aria-label=${text} title=${text}>
     ${content}

@@ -114,7 +114,7 @@ export function slotPicker(view, acts) {
         <button aria-label=${words.previous} title=${words.previous} aria-disabled=${rank === 0}
           @click=${() => step(-1)}>‹</button>
         <input id="slot" type="text" autocomplete="off" maxlength="17" size=${Math.max(last.length, view.name.length, 2)}
-          aria-label=${words.slot} .value=${view.name} @change=${entered} />
+          aria-label=${words.slot} title=${view.title} .value=${view.name} @change=${entered} />
         <span class="muted">${words.of(last)}</span>
         <button aria-label=${words.next} title=${words.next} aria-disabled=${rank >= slots.length - 1}
           @click=${() => step(1)}>›</button>

@@ -7,7 +7,7 @@
 /** @import {Row} from "./labels.js" */
 
 import { isSimplified } from "../state/challenges.js";
-import { sceneOf } from "../state/learn.js";
+import { sceneOf, showsOnlyHarm, showsOwnRun } from "../state/learn.js";
 import { NO_BALLOT, isOfKind } from "../log/lines.js";
 import { quorum } from "../log/quorums.js";
 import { reworded } from "../log/quorum_wording.js";
@@ -27,10 +27,12 @@ import { ring as texts } from "./ring_words.js";
 export function evidenceOf(app, geo) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const violation = violationAt(app);
+  // The numbers refer to a list that the tour, a variant's page and a simplified challenge hide.
+  const isVariant = app.learn.page === "variant" && !app.details && !showsOwnRun(app);
+  const hasNumbers = !(isSimplified(app) || app.learn.page === "tour" || isVariant);
   const proof = (violation === null ? [] : provedBy(timeline, violation)).map((one, index) => ({
     ...one,
-    // The numbers refer to a list that the tour and a simplified challenge hide.
-    pin: isSimplified(app) || app.learn.page === "tour" ? 0 : index + 1,
+    pin: hasNumbers ? index + 1 : 0,
   }));
   /**
    * @param {string[]} names
@@ -65,6 +67,8 @@ export function evidenceOf(app, geo) {
   );
   const counted = countedMajorities(timeline, app.cursor, geo);
   if (counted.length > 0) return { majorities: counted, evidence: [] };
+  // The rest of this proof is the mistake, which a variant's page shows as the cause.
+  if (chosen.length > 0 && isVariant && showsOnlyHarm(app)) return { majorities: chosen, evidence: [] };
   const majorities =
     chosen.length > 0 ? chosen : (sceneOf(app)?.scene.majorities ?? []).map((names) => majority(names, null, [], 0));
   /** @type {EvidenceItem[]} */

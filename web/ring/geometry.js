@@ -17,6 +17,7 @@
  * @property {boolean} [batches] whether values are Multi-Paxos batches, whose names are longer
  * @property {boolean} [isPlain] whether to leave out instances, ballots, reply counts, timers and unfinished disk writes
  * @property {boolean} [hidesPromises] whether the tour's style sheet hides each node's promise
+ * @property {string[]} [rivals] the values of the instance, which must not look alike when they are cut
  * @property {boolean} small whether the ring is about as small as on a phone
  * @property {[Box, Box]} corners reserved at the top: left for the current instance, right for the other instances
  * @property {Map<string, Circle>} spots by node, in clockwise order

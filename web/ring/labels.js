@@ -4,11 +4,12 @@
 /** @import {Value} from "../log/types.d.ts" */
 /** @import {Box, Geometry, Point, Size} from "./geometry.js" */
 
-import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
+import { MAX_BATCH_CHARS, styleOf, valueText } from "../log/values.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { xy } from "./geometry.js";
 import { MIN_TEXT_PX } from "./geometry.js";
 import { ring as texts } from "./ring_words.js";
+import { shortenedTo } from "./shorten.js";
 import { widthOf } from "./text.js";
 
 /**
@@ -40,7 +41,11 @@ export function measured(rows, font, pin = 0) {
 }
 
 /** A value, shortened for a label. @param {Value} value @param {Geometry} geo */
-export const valueIn = (value, { small, batches }) => shortText(value, batches ? MAX_BATCH_CHARS : small ? 8 : 12);
+export const valueIn = (value, { small, batches, rivals = [] }) =>
+  shortenedTo(valueText(value), rivals, batches ? MAX_BATCH_CHARS : small ? 8 : 12);
+
+/** The values of the instance, shortened for a label. @param {Geometry} geo */
+export const rivalsIn = (geo) => (geo.rivals ?? []).map((text) => valueIn(text, geo));
 
 /** The CSS class that sets `--of-value`. @param {Timeline} timeline @param {Value | null | undefined} value */
 export const colourOf = (timeline, value) => (value == null ? "" : `sv${styleOf(timeline.values, value).index}`);
@@ -50,9 +55,9 @@ export const colourOf = (timeline, value) => (value == null ? "" : `sv${styleOf(
  * @param {Flight} flight @param {Geometry} geo @param {boolean} [narrow] put the arguments on a row of their own
  * @returns {Row[]}
  */
-export function messageRows({ kind, ballot, value, accepted, promised }, geo, narrow = false) {
+export function messageRows({ kind, carrier, ballot, value, accepted, promised }, geo, narrow = false) {
   const carried = ["prepare", "promise", "nack"].includes(kind) ? null : value;
-  const parts = texts.message(kind, [
+  const parts = texts.message({ kind, carrier }, [
     ...(ballot === null || geo.isPlain ? [] : [ballot]),
     ...(carried === null ? [] : [valueIn(carried, geo)]),
   ]);

@@ -78,6 +78,22 @@ export function messagesOf(timeline, cursor, state, instance, { ms, now }, isMan
 }
 
 /**
+ * Of the held messages of one kind and value on one link, let the newest stand for all. Each retry adds one.
+ * @param {Message[]} messages
+ * @returns {Map<number, number>} by place, how many messages a held message stands for: 0 for an older one
+ */
+export function newestHeld(messages) {
+  const held = messages.filter((message) => message.held && !message.manual);
+  const links = Map.groupBy(
+    held.toSorted((one, other) => other.flight.sent - one.flight.sent),
+    ({ flight }) => JSON.stringify([flight.source, flight.to, flight.kind, flight.value, flight.accepted?.value]),
+  );
+  return new Map(
+    [...links.values()].flatMap((copies) => copies.map(({ place }, age) => [place, age === 0 ? copies.length : 0])),
+  );
+}
+
+/**
  * @param {Flight} flight
  * @param {string | null} held the node whose gate holds it
  * @param {Float64Array} ms

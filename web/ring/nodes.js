@@ -11,13 +11,14 @@ import { isStateGone } from "../log/disk_conditions.js";
 import { NO_BALLOT } from "../log/lines.js";
 import { isSpare } from "../log/quorums.js";
 import { instanceOf } from "../log/reducer.js";
-import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
+import { MAX_BATCH_CHARS, styleOf, valueText as fullText } from "../log/values.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 import { badgeTexts } from "./badges.js";
 import { MIN_TEXT_PX, minNodeText, segment, tagWidth } from "./geometry.js";
-import { colourOf, valueIn } from "./labels.js";
+import { colourOf, rivalsIn, valueIn } from "./labels.js";
 import { ring as texts } from "./ring_words.js";
+import { shortenedTo } from "./shorten.js";
 import { fitted, startWithin, widthOf } from "./text.js";
 
 /** @typedef {{leader: string | null, disk: string | null}} Role the tags of a Multi-Paxos node */
@@ -37,6 +38,7 @@ import { fitted, startWithin, widthOf } from "./text.js";
  * @property {Badge | undefined} badge
  * @property {Role | undefined} role
  * @property {Tag[]} tags
+ * @property {string[]} rivals the values of the instance, which must not look alike when they are cut
  * @property {boolean} showsBallots
  * @property {boolean} showsPromise
  */
@@ -52,9 +54,10 @@ const MIN_BATCH_PX = 8;
 
 /**
  * @param {State} state @param {number} instance @param {Geometry} geo @param {Badge[]} badges @param {string[]} shared the nodes that are in both majorities
- * @param {(node: string) => Role | undefined} roleOf @param {(node: string) => Condition} diskOf @returns {NodeShape[]}
+ * @param {(node: string) => Role | undefined} roleOf @param {(node: string) => Condition} diskOf
+ * @param {Record<string, string[]>} [lists] each node's own list of voters, to show in place of its role @returns {NodeShape[]}
  */
-export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = () => "healthy") {
+export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = () => "healthy", lists = undefined) {
   const view = instanceOf(state, instance);
   return [...geo.spots].map(([name, spot]) => {
     const { status = "up", change } = state.nodes[name] ?? {};
@@ -78,9 +81,10 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = (
       [memory.promised !== disk.promised || hasNewVote, "volatile", texts.notOnDisk(record), texts.unsynced(record)],
       [learned !== null, "learned", texts.learned(isRepeated ? "" : valueIn(learned ?? "", geo)).trim()],
     ]).find(([applies]) => applies);
-    const upper = isSpare(state, name)
+    const roleTag = isSpare(state, name)
       ? tag("spare", [[texts.spare, above].filter(Boolean).join(", "), texts.spare], spot, -1, geo)
       : above && tag(above === role?.disk ? "halted" : "proposer", [above], spot, -1, geo);
+    const upper = lists === undefined ? roleTag : tag("list", texts.ownList(lists[name]), spot, -1, geo);
     const tags = [
       ...(upper ? [upper] : []),
       ...(below === undefined ? [] : [tag(below[1], /** @type {string[]} */ (below.slice(2)), spot, 1, geo)]),
@@ -91,7 +95,7 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = (
       status,
       change,
       isGuest: !state.members.includes(name),
-      isSpare: isSpare(state, name),
+      isSpare: lists === undefined && isSpare(state, name),
       memory,
       disk,
       diskCondition,
@@ -99,6 +103,7 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = (
       badge,
       role,
       tags,
+      rivals: geo.rivals ?? [],
       showsBallots: !geo.isPlain,
       showsPromise: !geo.hidesPromises,
     };
@@ -113,8 +118,11 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf, diskOf = (
  * @param {Geometry} geo
  * @returns {Tag}
  */
-function tag(kind, wordings, spot, side, { tagFont }) {
-  const { text: shown, font } = fitted(wordings, tagFont, tagWidth(spot) - tagFont, Math.min(tagFont, MIN_TEXT_PX));
+function tag(kind, wordings, spot, side, geo) {
+  const { tagFont } = geo;
+  const rivals = kind === "learned" ? rivalsIn(geo).map(texts.learned) : [];
+  const minSize = Math.min(tagFont, MIN_TEXT_PX);
+  const { text: shown, font } = fitted(wordings, tagFont, tagWidth(spot) - tagFont, minSize, rivals);
   return {
     kind,
     text: wordings[0],
@@ -170,8 +178,9 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
     </g>`;
 }
 
-/** @param {Timeline} timeline @param {import("../log/types.d.ts").Value} value */
-const valueText = (timeline, value) => shortText(value, timeline.multi ? MAX_BATCH_CHARS : 10);
+/** @param {Timeline} timeline @param {import("../log/types.d.ts").Value} value @param {string[]} rivals */
+const valueText = (timeline, value, rivals) =>
+  shortenedTo(fullText(value), rivals, timeline.multi ? MAX_BATCH_CHARS : 10);
 
 /**
  * Return a node's accessible name. It starts with the visible text, so that speech input can find the node.
@@ -180,13 +189,13 @@ const valueText = (timeline, value) => shortText(value, timeline.multi ? MAX_BAT
  * @param {NodeRow[]} rows
  */
 function nodeLabel(timeline, node, notice, rows) {
-  const { name, status, change = status, memory, disk, learned, badge, role, tags, showsBallots } = node;
+  const { name, status, change = status, memory, disk, learned, badge, role, tags, rivals, showsBallots } = node;
   const withBallot = (/** @type {string} */ word, /** @type {string} */ ballot) =>
     showsBallots ? `${word} ${ballot}` : word;
   const vote = (/** @type {Memory["accepted"]} */ one) =>
     one === null
       ? texts.nothingAccepted
-      : `${withBallot(texts.accepted, one.ballot)} ${valueText(timeline, one.value)}`;
+      : `${withBallot(texts.accepted, one.ballot)} ${valueText(timeline, one.value, rivals)}`;
   const promise = memory.promised === NO_BALLOT ? texts.nothingPromised : withBallot(texts.promised, memory.promised);
   const parts = new Set([
     name,
@@ -197,7 +206,7 @@ function nodeLabel(timeline, node, notice, rows) {
     ...tags.map(({ text }) => text),
     words.changes[change] ?? words.statuses[change],
     memory.accepted && vote(memory.accepted),
-    learned !== null && texts.learned(valueText(timeline, learned)),
+    learned !== null && texts.learned(valueText(timeline, learned, rivals)),
     ...(badge === undefined ? [role?.leader, role?.disk] : badgeTexts(badge)),
   ]);
   return [...parts].filter(Boolean).join(", ");
@@ -252,7 +261,7 @@ function promised({ spot: { x, y, r }, memory, disk, showsBallots }) {
  * The lower half: filled with the value's colour once it is on disk, and dashed before that.
  * @param {Timeline} timeline @param {NodeShape} node @returns {NodeRow}
  */
-function accepted(timeline, { spot, memory, disk, showsBallots }) {
+function accepted(timeline, { spot, memory, disk, rivals, showsBallots }) {
   const { x, y, r } = spot;
   const shown = disk.accepted ?? memory.accepted;
   if (shown === null) {
@@ -263,11 +272,12 @@ function accepted(timeline, { spot, memory, disk, showsBallots }) {
       ${textRow("minor", x, y + r * 0.34, noVote)}`;
     return { text: noVote.text, drawing };
   }
-  const text = valueText(timeline, shown.value);
-  const single = fitted([text], r * 0.29, r * 1.45, minNodeText(r));
+  const text = valueText(timeline, shown.value, rivals);
+  const rivalTexts = rivals.map((rival) => valueText(timeline, rival, rivals));
+  const single = fitted([text], r * 0.29, r * 1.45, minNodeText(r), rivalTexts);
   const isTooLong = single.text !== text || single.font < r * 0.19;
   const hasRoomForTwo = r * BATCH_ROW >= MIN_BATCH_PX;
-  const rows = timeline.multi && isTooLong && hasRoomForTwo ? twoRows(text, r) : [single];
+  const rows = timeline.multi && isTooLong && hasRoomForTwo ? twoRows(text, r, rivalTexts) : [single];
   const size = Math.min(...rows.map(({ font }) => font));
   const unsaved = memory.accepted?.ballot === disk.accepted?.ballot ? null : memory.accepted;
   const tone = disk.accepted === null ? "volatile" : "on-value";
@@ -297,15 +307,19 @@ function accepted(timeline, { spot, memory, disk, showsBallots }) {
   return { text: joinWords([word, ballot, rows.map((row) => row.text).join("")]), drawing };
 }
 
-/** Fit a batch's name into two rows. If its halves do not fit, fill the first row. @param {string} text @param {number} r */
-function twoRows(text, r) {
+/**
+ * Fit a batch's name into two rows. If its halves do not fit, fill the first row.
+ * @param {string} text @param {number} r @param {string[]} rivals
+ */
+function twoRows(text, r, rivals) {
   const widths = [r * 1.6, r * 1.3];
   const even = halves(text);
   const minSize = Math.min(MIN_TEXT_PX, r * BATCH_ROW);
   const start = startWithin(text, minSize, widths[0]);
   const fits = even.every((half, index) => widthOf(half, minSize) <= widths[index]);
   const rows = fits ? even : [start, text.slice(start.length)];
-  return rows.map((row, index) => fitted([row], r * 0.19, widths[index], minSize));
+  const rivalEnds = rivals.filter((rival) => rival.startsWith(rows[0])).map((rival) => rival.slice(rows[0].length));
+  return rows.map((row, index) => fitted([row], r * 0.19, widths[index], minSize, rivalEnds));
 }
 
 /**

@@ -10,7 +10,7 @@ import { compareNodes, sameValue } from "../log/lines.js";
 import { pointsUpTo } from "../log/timeline.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { MIN_TEXT_PX } from "./geometry.js";
-import { colourOf, valueIn } from "./labels.js";
+import { colourOf, rivalsIn, valueIn } from "./labels.js";
 import { ring as texts } from "./ring_words.js";
 import { fitted, widthOf } from "./text.js";
 
@@ -78,8 +78,11 @@ export function drawResults(timeline, cursor, instance, view, geo, decider) {
       ? nothing
       : svg`<text class="minor end" x=${end} y=${font * (TOP + 3.5)}
         font-size=${minor}>${texts.moreChosen(more)}</text>`;
+  const { multi } = timeline;
+  const titles = multi ? [multi.title, multi.words.slotTitle(multi.name), multi.name] : [texts.instance(instance)];
+  const heading = () => line("instance", fitted(titles, font * 1.2, left.width).text, 0.8, font * 1.2);
   return svg`<g class="results" data-slot=${timeline.multi?.slot ?? nothing}>
-    ${geo.isPlain ? nothing : line("instance", timeline.multi?.title ?? texts.instance(instance), 0.8, font * 1.2)}
+    ${geo.isPlain || (instance === 0 && !multi) ? nothing : heading()}
     ${result}
     <g class="other-instances">
       ${others}
@@ -113,9 +116,11 @@ function phrase(timeline, geo, parts, x, y, font, anchor) {
   const words = parts.filter((part) => typeof part === "string");
   const wordsWidth = widthOf(words.join(""), MIN_TEXT_PX) + (parts.length - 1) * space * MIN_TEXT_PX;
   const valueWidth = (geo.corners[0].width - wordsWidth) / (parts.length - words.length) - padding * MIN_TEXT_PX;
+  const fit = (/** @type {Value} */ value) =>
+    fitted([valueIn(value, geo)], font, valueWidth, MIN_TEXT_PX, rivalsIn(geo)).text;
   const pieces = parts.map((part) => {
     const value = typeof part === "string" ? null : part.value;
-    const text = typeof part === "string" ? part : fitted([valueIn(part.value, geo)], font, valueWidth).text;
+    const text = typeof part === "string" ? part : fit(part.value);
     return { text, value, ems: widthOf(text, font) / font + (value === null ? 0 : padding) };
   });
   const ems = pieces.reduce((sum, piece) => sum + piece.ems + space, -space);

@@ -12,8 +12,8 @@ const duration = (ms) => (ms < 1000 ? `${Math.round(ms)} ms` : `${Number((ms / 1
 
 export const ring = {
   // Instances
-  /** @param {number} number 0 before the first client request */
-  instance: (number) => (number === 0 ? "No instance yet" : `Instance ${number}`),
+  /** @param {number} number */
+  instance: (number) => `Instance ${number}`,
   earlier: "from before this run",
   nothingChosen: "nothing chosen yet",
   /** @param {string} node */
@@ -37,6 +37,8 @@ export const ring = {
   /** For a node that is too small for the words above. */
   short: { promised: "prom.", accepted: "acc.", nothingAccepted: "no vote", noneAccepted: "none acc." },
   spare: "spare",
+  /** A node's own list of voters, from the longest wording to the shortest. @param {string[]} voters */
+  ownList: (voters) => [`list: ${voters.join(" ")}`, `lists ${voters.length} voters`],
   guest: "external",
   /** Describe a node's fault, or return null if it has none. @param {Partial<NodeView>} [node] */
   condition({ status, ended_by, change } = {}) {
@@ -71,22 +73,24 @@ export const ring = {
   outcomes: { waiting: "waiting…", failed: "failed", unknown: "outcome unknown", lost: "no reply" },
 
   // Messages
-  /** @param {string} kind @param {string[]} fields @returns {[string, string]} the name and the arguments */
-  message: (kind, fields) => [words.kinds[kind] ?? kind, fields.length === 0 ? "" : `(${list(fields)})`],
+  /** @param {Pick<Flight, "kind" | "carrier">} flight @param {string[]} fields @returns {[string, string]} the name and the arguments */
+  message: (flight, fields) => [words.messageName(flight), fields.length === 0 ? "" : `(${list(fields)})`],
   /** @param {string} ballot @param {string} value */
   reports: (ballot, value) => `reports (${ballot}, ${value})`,
   /** @param {string} ballot */
   hasPromised: (ballot) => `promised ${ballot}`,
   /** The sandbox uses the name of its fault. Captions of recorded runs describe a slow network. @param {string} mode */
   held: (mode) => (mode === "sandbox" ? "held" : "delayed"),
+  /** @param {number} count @param {string} held */
+  newestOf: (count, held) => `newest of ${count.toLocaleString("en")} ${held}`,
   waitsForLink: "delayed by the partition",
   outlastsCut: "sent during the partition",
   stale: "stale ballot",
   /** @param {string} held */
   staleAnd: (held) => `stale, ${held}`,
   /** @param {Flight} flight @param {string} text of its label @param {string} held */
-  messageLabel: ({ kind, source, to }, text, held) =>
-    `${words.messageTitle(words.kinds[kind], source, to)}: ${text}${held ? `, ${held}` : ""}`,
+  messageLabel: (flight, text, held) =>
+    `${words.messageTitle(words.messageName(flight), flight.source, flight.to)}: ${text}${held ? `, ${held}` : ""}`,
   /** @param {number} delayed @param {number} flying @param {string} held */
   collapsed: (delayed, flying, held) =>
     delayed === 0
@@ -137,6 +141,7 @@ export const ring = {
     ["reports (1.n1, apple)", "the highest proposal that the sender of a Promise has accepted"],
     ["stale ballot", "a receiver has already promised a higher ballot"],
     ["delayed or held, dashed arrow", "the network is holding the message back"],
+    ["newest of 60 held", "retries have sent this kind of message again and again; only the newest are drawn"],
     ["4 messages delayed", "messages that the caption does not mention; click to show them"],
     ["promised, accepted", "the acceptor's state; dashed while it is not on disk yet"],
     ["learned", "this node knows which value is chosen"],

@@ -3,6 +3,7 @@
 
 /** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
+/** @import {InstanceView} from "../log/types.d.ts" */
 /** @import {EvidenceItem, Majority} from "./evidence.js" */
 /** @import {Box, Circle, Geometry, Point, Route} from "./geometry.js" */
 /** @import {Label, Placed} from "./labels.js" */
@@ -13,6 +14,7 @@ import { isAsking, sceneOf } from "../state/learn.js";
 import { isPlaying } from "../state/playback.js";
 import { instanceOf } from "../log/reducer.js";
 import { stateAt } from "../log/timeline.js";
+import { valueText } from "../log/values.js";
 import { attentionOf } from "./attention.js";
 import { badgesOf, placeProgress } from "./badges.js";
 import { placeClients } from "./clients.js";
@@ -20,9 +22,10 @@ import { evidenceOf } from "./evidence.js";
 import { shownInstance } from "./shown_instance.js";
 import { along, centreOf, gapTo, route, towards } from "./geometry.js";
 import { measured, messageRows } from "./labels.js";
-import { lossesOf, messagesOf } from "./messages.js";
+import { lossesOf, messagesOf, newestHeld } from "./messages.js";
 import { nodesOf } from "./nodes.js";
 import { restMs } from "./pace.js";
+import { proposersOf } from "./proposers.js";
 import { earlierInstance, withRecovered } from "./recovered.js";
 import { ring as texts } from "./ring_words.js";
 import { Space, crossings } from "./space.js";
@@ -37,14 +40,15 @@ const LABEL_FRACTIONS = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74, 0.18, 0.82];
 const DOT_SHIFTS = Array.from({ length: 41 }, (_, index) => Math.ceil(index / 2) * (index % 2 === 0 ? -0.04 : 0.04));
 
 /**
- * @param {App} app @param {Geometry} geo @param {Clock} clock
+ * @param {App} app @param {Geometry} layout @param {Clock} clock
  * @param {{isManual: (place: number) => boolean, expanded: boolean}} options `expanded`: also show the messages that the caption does not mention
  */
-export function sceneFor(app, geo, clock, { isManual, expanded }) {
+export function sceneFor(app, layout, clock, { isManual, expanded }) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const instance = earlierInstance(app) ?? shownInstance(app);
   const state = stateAt(timeline, app.cursor, instance);
   const view = instanceOf(state, instance);
+  const geo = { ...layout, rivals: valuesOf(view) };
   const moving = isPlaying(app) || Math.abs(clock.now - restMs(clock.ms, app.cursor)) > 60;
 
   const { majorities, evidence } = evidenceOf(app, geo);
@@ -54,8 +58,11 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const beat = sceneOf(app)?.scene;
   // A beat that lists its messages may ask about one that was sent before its receiver crashed.
   const all = messagesOf(timeline, app.cursor, state, instance, clock, isManual, (beat?.messages?.length ?? 0) > 0);
+  // A beat chooses its messages itself.
+  const newest = newestHeld(beat === undefined ? all : []);
+  const isOlderCopy = (/** @type {Message} */ { place }) => place !== app.selected && newest.get(place) === 0;
   const isMentioned = (/** @type {Message} */ message) =>
-    message.manual || message.place === app.selected || (proving ? inProof.includes(message.place) : attention.mentions(message));
+    message.manual || message.place === app.selected || (proving ? inProof.includes(message.place) : attention.mentions(message) && !isOlderCopy(message));
   const [mentioned, others] = [all.filter(isMentioned), all.filter((message) => !isMentioned(message))];
   const drawn = expanded ? all : mentioned;
   const routed = withRoutes(isAsking(app) ? drawn.map((one) => ({ ...one, late: false })) : drawn, geo);
@@ -69,7 +76,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
     replies: beat?.decider === undefined ? badge.replies : null,
   }));
   const shared = majorities.length === 2 ? majorities[0].nodes.filter((node) => majorities[1].nodes.includes(node)) : [];
-  const nodes = nodesOf(withRecovered(app, state, instance), instance, geo, badges, shared, (node) => timeline.multi?.roleOf(node, app.cursor), (node) => diskCondition(timeline, node, app.cursor));
+  const nodes = nodesOf(withRecovered(app, state, instance), instance, geo, badges, shared, (node) => timeline.multi?.roleOf(node, app.cursor), (node) => diskCondition(timeline, node, app.cursor), beat?.lists);
   const cuts = partitionsOf(state, geo);
   const space = new Space(geo, [...geo.corners, ...nodes.flatMap(({ tags }) => tags.map(({ box }) => box))]);
   space.circles.push(...cuts.flatMap(({ ends }) => ends).map((end) => ({ ...end, r: geo.r * 0.1 })));
@@ -85,8 +92,10 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const outside = active.map((badge) => placeProgress(badge, space, true));
   // Messages that wait for a click need their dots more than their labels.
   const early = new Map(routed.filter(({ manual }) => manual).map((message) => [message, placeDot(message, space)]));
-  const labels = grouped(routed.filter(({ place }) => !inProof.includes(place))).flatMap((group) => {
-    const placed = placeGroup(group, space, lines, texts.held(beat?.saysHeld ? "sandbox" : app.mode));
+  const labels = grouped(routed.filter((message) => !inProof.includes(message.place) && !isOlderCopy(message))).flatMap((group) => {
+    const heldText = texts.held(beat?.saysHeld ? "sandbox" : app.mode);
+    const heldCount = group.reduce((sum, { place }) => sum + (newest.get(place) || 1), 0);
+    const placed = placeGroup(group, space, lines, heldCount > group.length ? texts.newestOf(heldCount, heldText) : heldText);
     return placed === null ? [] : [{ ...placed, messages: group }];
   });
   const progress = active.flatMap((badge, index) => outside[index] ?? placeProgress(badge, space, false) ?? []);
@@ -99,6 +108,16 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   }));
   const losses = lossesOf(timeline, app.cursor, geo, clock);
   return { app, timeline, geo, instance, state, view, nodes, bright, partitions, majorities: outlined, evidence: placedEvidence, clients, progress, messages, labels, count, expanded, losses };
+}
+
+/** Return the texts of the values that are proposed, accepted or learned in an instance. @param {InstanceView} view */
+function valuesOf(view) {
+  const values = [
+    ...Object.values(proposersOf(view)).map(({ wanted }) => wanted),
+    ...Object.values(view.acceptors).flatMap(({ memory, disk }) => [memory?.accepted?.value, disk.accepted?.value]),
+    ...[...Object.values(view.learned), ...view.chosen].map(({ value }) => value),
+  ];
+  return [...new Set(values.flatMap((value) => (value == null ? [] : valueText(value))))];
 }
 
 /** @param {Message[]} messages @param {Geometry} geo @returns {Routed[]} */

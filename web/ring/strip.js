@@ -18,7 +18,7 @@ const IN_SIGHT = 11;
 /** The key moments that only a Multi-Paxos slot has, and whose signs they borrow. @type {Record<string, string>} */
 const SLOT_SIGNS = { election: "stuck", prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "yield", leases_timed_out: "yield", command_completed: "answered", commands_answered: "answered" };
 /** The same for the key moments of both protocols that have no sign. @type {Record<string, string>} */
-const BORROWED_SIGNS = { disk: "kill", refused: "kill", rejected: "stuck" };
+const BORROWED_SIGNS = { disk: "kill", refused: "kill", rejected: "stuck", retries: "stuck" };
 /** The same for the key moments that only real nodes have. @type {Record<string, string>} */
 const REAL_SIGNS = { cutting: "wall", leaking: "wall", healing: "heal", crashing: "kill", stopping: "kill", restarting: "restart", pausing: "pause", resuming: "resume", delayed: "step" };
 

@@ -8,7 +8,6 @@
 
 import { narrate } from "../log/narration.js";
 import { overlapWarning, sizesText } from "../log/quorum_wording.js";
-import { votersOf } from "../log/quorums.js";
 import { stateAt } from "../log/timeline.js";
 import { slotExit } from "../state/app.js";
 import { isSimplified } from "../state/challenges.js";
@@ -59,22 +58,22 @@ export function stage(app, act, { picker, grid, gridPlace, clients, headline, as
     `,
     aboveCaption: aside === nothing ? challenge : nothing,
     caption: aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside,
-    belowCaption: html`${gridPlace === "beside" && disk === nothing ? grid : nothing} ${disk} ${act.algorithm(app, disk === nothing)} <div class="beside">${unlessSimplified([guessed(app.timeline), slotVoters(app), quorumSizes(app.timeline), beside])}</div>`,
-    foot: unlessSimplified(html`<div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>`),
+    belowCaption: html`${gridPlace === "beside" && disk === nothing ? grid : nothing} ${disk} ${act.algorithm(app, disk === nothing)} <div class="beside">${unlessSimplified([guessed(app.timeline), quorumSizes(app.timeline), beside])}</div>`,
+    foot: unlessSimplified(html`<div class="stage-foot" ?data-idle=${isIdle(app)}>${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>`),
   });
 }
+
+/** @param {App} app */
+const isOwnCluster = ({ mode }) => mode === "live" || mode === "sandbox";
+
+/** A sandbox or a live cluster has nothing to play until the user gives a command. @param {App} app */
+const isIdle = (app) => isOwnCluster(app) && turnsOf(app).length === 1;
 
 /** Return the ring's accessible name, which says which nodes vote and which cannot reach each other. @param {App} app */
 function ringName({ timeline, cursor }) {
   const { members, cuts } = stateAt(/** @type {Timeline} */ (timeline), cursor);
   const voters = timeline?.multi?.hasSpares ? [timeline.multi.votersText(cursor)] : [];
   return [words.ringLabel, ...voters, ...describeCuts(members, cuts).map((text) => `${text}.`)].join(" ");
-}
-
-/** Name the voters of the slot shown, in a run with spares. @param {App} app */
-function slotVoters({ timeline, cursor }) {
-  if (!timeline?.multi?.hasSpares) return nothing;
-  return html`<p class="small" data-voters=${votersOf(timeline).join(" ")}>${timeline.multi.votersText(cursor)}</p>`;
 }
 
 /** Render the stage of a run that is still loading. @param {unknown} caption any text that does not depend on the run */
@@ -129,14 +128,13 @@ function sentence(app, act, hint, clients, headline) {
   const predict = timeline.run?.predict;
   const last = place === turns.length - 1 && app.cursor >= turns[place].rest && slotExit(app) === null;
   const first = place === 0 && app.cursor <= turns[0].rest && (app.staysInSlot || !timeline.multi?.turnAcross(turns, app.cursor, -1));
-  // A sandbox or a live cluster has nothing to play until the user gives a command.
-  const own = app.mode === "live" || app.mode === "sandbox";
-  const asks = place === 0 && predict && !own && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
-  const say = html`<p class="say" id="say" data-kind=${turns[place].kind}><span>${partitionPreview(app, timeline.members) ?? headline ?? styledParts(timeline, caption.parts)}</span></p>`;
+  const asks = place === 0 && predict && !isOwnCluster(app) && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
+  const preview = partitionPreview(app, timeline.members);
+  const say = html`<p class="say" id="say" data-kind=${turns[place].kind} ?data-idle=${isIdle(app) && preview === null}><span>${preview ?? headline ?? styledParts(timeline, caption.parts)}</span></p>`;
   if (isSimplified(app)) return say;
   return html`
     ${say}
-    <div class="go" ?hidden=${own && turns.length === 1}>
+    <div class="go" ?hidden=${isIdle(app)}>
       <button ?disabled=${first} @click=${act.back}>${texts.back}</button>
       <button class="primary" @click=${act.play}>${isAdvancing(app) ? texts.pause : last ? texts.again : violation === null ? texts.play : texts.goOn}</button>
       <button ?disabled=${last} @click=${act.next}>${texts.next}</button>

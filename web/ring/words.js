@@ -19,6 +19,8 @@ export const stage = {
   fasterTitle: "Faster (key: ])",
   strip: "Key moments",
   asking: "question",
+  /** @param {number} count */
+  times: (count) => (count === 1 ? "once" : `${count.toLocaleString("en")} times`),
   toCome: "Still to come",
   /** @param {number} count */
   earlier: (count) => `${count.toLocaleString("en")} earlier`,

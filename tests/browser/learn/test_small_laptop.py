@@ -61,21 +61,13 @@ def test_the_numbers_of_the_evidence_stay_below_the_ring(visit: Visit) -> None:
     assert page.evaluate(NUMBERS_IN_RING) == 0
 
 
-def test_the_rules_that_do_not_fit_can_be_scrolled_into_view(visit: Visit) -> None:
+def test_the_current_rule_fits_without_scrolling(visit: Visit) -> None:
     page = visit("#story=basic")
     ready(page)
     page.keyboard.press("End")
-    rules = page.locator(".algorithm-rules li")
-    expect(rules.last).to_be_in_viewport(ratio=0.95)
-    expect(rules.first).not_to_be_in_viewport(ratio=0.95)
-    assert_accessible(page)
-    rules.last.hover()
-    page.mouse.wheel(0, -1000)
-    expect(rules.first).to_be_in_viewport(ratio=0.95)
-    # A render for the same moment keeps the reader's position.
-    page.keyboard.press("]")
     settled(page)
-    expect(rules.first).to_be_in_viewport(ratio=0.95)
+    expect(page.locator(".algorithm-rules li")).to_be_in_viewport(ratio=0.95)
+    assert_accessible(page)
 
 
 def test_the_page_of_a_variant_shows_the_clause_that_it_contradicts(visit: Visit) -> None:

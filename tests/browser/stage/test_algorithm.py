@@ -28,8 +28,9 @@ class TestPanel:
     def test_the_highlighted_rule_follows_the_caption(self, visit: Visit) -> None:
         page = visit("#story=late-proposer", **CALM)
         active = page.locator(".algorithm-rules .active")
-        expect(page.locator(".algorithm-rules li")).to_have_count(6)
-        expect(active).to_have_count(0)
+        rules = page.locator(".algorithm-rules li")
+        expect(page.locator(".algorithm-all")).to_be_visible()
+        expect(rules).to_have_count(0)
         for _ in range(2):
             page.keyboard.press("ArrowRight")
         expect(active).to_have_attribute("data-rule", "1a")
@@ -37,19 +38,17 @@ class TestPanel:
         page.keyboard.press("ArrowRight")
         expect(active).to_have_attribute("data-rule", "2a")
         expect(active).to_contain_text("reports: none, none, none; v = apple")
+        expect(rules).to_have_count(1)
         expect(page.locator(".algorithm .changed")).to_have_count(0)
 
-    def test_the_rules_scroll_back_to_the_first_at_the_start_of_a_run(self, visit):
+    def test_the_buttons_stay_in_place_when_a_rule_appears(self, visit):
         page = visit("#story=late-proposer", viewport={"width": 1366, "height": 650}, **CALM)
-        first = page.locator(".algorithm-rules [data-rule='1a']")
-        expect(first).to_be_in_viewport(ratio=0.99)
+        ready(page)
+        before = page.locator(".go").bounding_box()
         for _ in range(3):
             page.keyboard.press("ArrowRight")
-        expect(page.locator(".algorithm-rules .active")).to_have_attribute("data-rule", "2a")
-        expect(first).not_to_be_in_viewport(ratio=0.99)
-        page.keyboard.press("Home")
-        expect(page.locator(".algorithm-rules .active")).to_have_count(0)
-        expect(first).to_be_in_viewport(ratio=0.99)
+        expect(page.locator(".algorithm-rules [data-rule='2a']")).to_be_in_viewport(ratio=0.99)
+        assert page.locator(".go").bounding_box() == before
 
     def test_one_click_shows_the_python_and_the_bug(self, visit: Visit) -> None:
         page = visit(BROKEN, **CALM)
@@ -80,11 +79,11 @@ class TestPanel:
         [("promise-not-raised", "paxos.md"), ("commit-any-ballot", "multi-paxos.md")],
     )
     def test_all_rules_are_those_of_the_docs_with_the_clause_marked(self, visit, variant, document):
-        page = visit(f"#variant={variant}", viewport={"width": 1366, "height": 650}, **CALM)
+        page = visit(f"#variant={variant}&cause", viewport={"width": 1366, "height": 650}, **CALM)
         rules = [text for *_, text in table_rows(ROOT / "docs/explanation" / document, "The rules")]
         page.locator(".algorithm-all").click()
+        expect(page.locator(".algorithm-list [data-rule]")).to_contain_text(rules)
         for place in (".algorithm-rules", ".algorithm-list"):
-            expect(page.locator(f"{place} [data-rule]")).to_contain_text(rules)
             expect(page.locator(f"{place} mark")).to_have_text(CLAUSES[variant][0].text)
         expect(page.locator(".algorithm-list [data-rule]").last).to_be_in_viewport(ratio=1)
         assert_accessible(page)
@@ -98,7 +97,7 @@ class TestPanel:
         expect(page.locator("dialog code").first).to_contain_text("def begin")
 
     def test_the_panel_stays_hidden_after_a_reload(self, visit: Visit) -> None:
-        page = visit("#story=basic", **CALM)
+        page = visit(BROKEN, **CALM)
         toggle = page.get_by_role("button", name="The algorithm")
         toggle.click()
         expect(page.locator(".algorithm-rules")).to_have_count(0)
@@ -112,7 +111,7 @@ class TestPanel:
         toggle = page.get_by_role("button", name="The algorithm")
         expect(toggle).to_have_attribute("aria-expanded", "false")
         toggle.click()
-        expect(page.locator(".algorithm-rules li:visible")).to_have_count(6)
+        expect(page.locator(".algorithm-rules .changed")).to_be_visible()
         assert page.evaluate("document.documentElement.scrollWidth") == SIZES["phone"]["width"]
 
     @pytest.mark.parametrize("size", ["laptop", "projector"] if THOROUGH else ["laptop"])

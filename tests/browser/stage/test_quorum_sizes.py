@@ -19,10 +19,12 @@ def assert_no_majority(page):
 def test_proposer_waits_for_the_quorum_of_its_phase(visit, event, fields, dot_count):
     page = open_at(visit, "flexible-quorums", event, **fields)
     expect(page.locator("#ring .progress circle")).to_have_count(dot_count)
-    expect(page.locator('.algorithm [data-rule="2a"]')).to_contain_text("phase 1 quorum (4)")
-    expect(page.locator('.algorithm [data-rule="learn"]')).to_contain_text("phase 2 quorum (2)")
     expect(page.locator('[data-quorums="4,2"]')).to_be_visible()
     expect(page.locator("[data-warning]")).to_have_count(0)
+    page.locator(".algorithm-all").click()
+    rules = page.locator(".algorithm-list")
+    expect(rules.locator('[data-rule="2a"]')).to_contain_text("phase 1 quorum (4)")
+    expect(rules.locator('[data-rule="learn"]')).to_contain_text("phase 2 quorum (2)")
 
 
 @pytest.mark.parametrize("story", ["flexible-quorums", "disjoint-quorums"])

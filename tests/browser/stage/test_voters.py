@@ -52,6 +52,8 @@ def test_tag_follows_the_slot_and_stays_on_a_crashed_node(visit: Visit) -> None:
     expect_spares(page, "n1", "n2")
     expect(node(page, "n1")).to_have_accessible_name(re.compile("spare, crashed"))
     expect(page.locator("[data-voters]")).to_have_attribute("data-voters", "n3 n4 n5")
+    expect(page.locator("[data-voters]")).to_be_in_viewport(ratio=1)
+    expect(page.locator("#ring .instance")).to_have_text("Epoch 3, slot 1")
     expect(page.locator("#ring")).to_have_accessible_name(re.compile("n3, n4, n5"))
     expect(page.locator("#story")).to_contain_text(page.locator("#say").inner_text())
     assert_accessible(page)

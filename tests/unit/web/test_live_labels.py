@@ -34,6 +34,18 @@ def test_status_names_majority_leader_and_waiting_messages(change, has_majority,
 def test_batch_is_not_named_after_the_read_of_a_replacement():
     own, put = {"op": "get", "key": READ_KEY}, {"op": "put", "key": "x", "value": "1"}
     assert ask_node("live_labels.mjs", {"batches": [[own], [own, put]]}) == [
-        "health check",
+        "lab's health check",
         "x=1 +1",
     ]
+
+
+def test_batch_names_are_printable():
+    batches = [[{"op": op, "key": key}] for op, key in [("range", "\0"), ("get", "a\n\u202eb")]]
+    whole_range, odd_key = ask_node("live_labels.mjs", {"batches": batches})
+    assert whole_range == "range"
+    assert odd_key.isprintable()
+
+
+def test_batch_names_keep_the_end_of_a_long_key():
+    batches = [[{"op": "get", "key": f"/registry/services/web-{number}"}] for number in (1, 2)]
+    assert len(set(ask_node("live_labels.mjs", {"batches": batches}))) == 2
