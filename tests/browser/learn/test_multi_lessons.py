@@ -5,7 +5,8 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.support.multi.stories import MULTI_LESSONS, multi_lessons
+from paxos.events.event_format import event_id_of
+from tests.support.multi.stories import MULTI_LESSONS, events_of, multi_lessons
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.lessons import expect_caption, lesson_words, stage
@@ -104,7 +105,9 @@ def test_known_bug_shows_its_diff_evidence_and_lesson(visit: Visit) -> None:
     page = visit("#variants", **CALM)
     page.locator("#variant-text").fill("multi-paxos")
     stage(page).get_by_role("button", name=re.compile("^leader-reads-alone")).click()
+    page.locator("[data-aspect=cause]").click()
     expect(stage(page).locator(".diff-row.add").first).to_contain_text("on_requested")
+    page.locator(".variant-more > summary").click()
     expect(stage(page).locator('.violations [data-rule="linearizable"]').first).to_be_visible()
     expect(page.locator(".slot-grid")).to_be_visible()
     stage(page).locator('[data-lesson="reads"]').click()
@@ -126,3 +129,30 @@ def test_multi_paxos_code_is_loaded_only_when_its_story_is_opened(visit: Visit) 
     story.click()
     expect(page.locator(".slot-grid")).to_be_visible()
     assert any(map(needed.search, urls))
+
+
+def test_edited_lists_are_drawn_in_place_of_the_voters_of_the_log(visit: Visit) -> None:
+    page = visit("#exhibit=voters.7", **CALM)
+    lists = page.locator("#ring .tag.list")
+    expect(lists).to_contain_text([re.compile(f"{last}$") for last in ["n3"] * 2 + ["n5"] * 3])
+    expect(page.locator("#ring [data-spare]")).to_have_count(0)
+    expect(page.locator("[data-voters]")).to_be_hidden()
+
+
+@pytest.mark.parametrize("lesson", ["log", "voters"])
+def test_see_the_whole_run_opens_the_run_in_view(visit: Visit, lesson: str) -> None:
+    last = multi_lessons()[lesson]["screens"][-1]
+    page = visit(f"#exhibit={last['key']}", **CALM)
+    stage(page).get_by_role("button", name="See the whole run").click()
+    expect(page).to_have_url(re.compile(f"#story={last['story']}"))
+
+
+def test_the_ring_calls_a_commit_a_commit(visit: Visit) -> None:
+    commit = next(
+        event
+        for event in events_of("multi-log")
+        if event["event"] == "multi_commit_sent" and event["to"] == "n3"
+    )
+    page = visit(f"#story=multi-log&slot=1&at={event_id_of(commit)}", **CALM)
+    expect(page.locator("#ring [aria-label^=Commit]").first).to_be_attached()
+    expect(page.locator("#ring")).not_to_contain_text("Learn")

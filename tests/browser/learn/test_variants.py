@@ -68,7 +68,7 @@ def test_the_list_of_variants_is_filtered(wide: Page) -> None:
 
 def test_a_variant_shows_its_change_at_the_violation(wide: Page) -> None:
     name = "promise-omits-accepted"
-    page = go(wide, f"#variant={name}")
+    page = go(wide, f"#variant={name}&cause")
     (variant,) = [v for v in variants_json()["variants"] if v["name"] == name]
     for kind, mark, word in (("add", "+", "added"), ("del", "\N{MINUS SIGN}", "removed")):
         rows = stage(page).locator(f".diff-row.{kind}")
@@ -76,6 +76,7 @@ def test_a_variant_shows_its_change_at_the_violation(wide: Page) -> None:
         expect(rows.locator("code")).to_have_text(texts)
         expect(rows.locator(".diff-mark").first).to_have_text(mark)
         expect(rows.locator(".visually-hidden").first).to_have_text(f"{word}:")
+    page.locator(".variant-more > summary").click()
     expect(stage(page)).to_contain_text("Violates R2 (honest promise)")
     expect(stage(page)).to_contain_text(f"Shortest counterexample: {variant['steps']} steps")
     stage(page).get_by_role("button", name="Shortest counterexample").click()
@@ -106,12 +107,13 @@ def test_every_card_names_its_rule_and_gives_one_figure(wide: Page) -> None:
 
 def test_number_reused_shows_its_diff_and_the_reused_ballot(visit: Callable[..., Page]) -> None:
     page = visit("#variant=number-reused", details=False, **VISIT)
+    stage(page).locator("[data-aspect=cause]").click()
     expect(stage(page).locator(".diff-row.del code")).to_have_text("return stored")
     expect(stage(page).locator(".diff-note")).to_contain_text("recover() at each restart")
-    stage(page).locator("[data-aspect=cause]").click()
     for name in ("n2", "n3"):
         expect(page.locator(f"#ring .node[aria-label^={name}]")).to_contain_text("1.n1")
     expect(page.locator("#ring")).to_contain_text("Prepare(1.n1)")
+    page.locator(".variant-more > summary").click()
     stage(page).locator('[data-lesson="numbers"]').click()
     expect(page).to_have_url(re.compile("#exhibit=numbers$"))
 
@@ -150,6 +152,7 @@ def test_repair_on_the_server_engine_says_how_to_get_pyodide(visit: Callable[...
     expect(stage(page).locator(".needs-pyodide code")).to_have_text("make pyodide")
     expect(stage(page).get_by_role("button", name="Run", exact=True)).to_be_disabled()
     stage(page).get_by_role("button", name="Close the editor").click()
+    page.locator(".variant-more > summary").click()
     stage(page).get_by_role("button", name="Open in the sandbox").click()
     expect(page).to_have_url(re.compile("#sandbox="))
     expect(page.locator("#ring .result-broken")).to_be_visible()
@@ -167,7 +170,7 @@ NOT_TWO_CHOSEN = {
     "Stale read": "leader-reads-alone",
     "Write applied twice": "no-sessions snapshot-without-sessions",
     "Lost write": "commit-any-ballot",
-    "the lock": "expire-ignores-renewal expire-without-log",
+    "the lock": "edited-lists expire-ignores-renewal expire-without-log",
     "skipped the change": "watch-skips-gap",
 }
 """The unsafe variants whose harm is not two chosen values, by a phrase that describes it."""
@@ -184,7 +187,6 @@ def test_every_variant_opens_on_its_harm_with_the_cause_in_view(visit: Callable[
         page.evaluate(f"location.hash = '#variant={name}'")
         expect(stage(page).locator(".guide-name")).to_have_text(name)
         expect(page.locator("[data-aspect=harm][aria-pressed=true]")).to_be_enabled()
-        expect(stage(page).locator(".diff-row")).to_have_count(len(variant["diff"]))
         if name in HARMS:
             expect(sentence).to_contain_text(HARMS[name])
         elif variant["breaks"] != "liveness":
@@ -193,6 +195,7 @@ def test_every_variant_opens_on_its_harm_with_the_cause_in_view(visit: Callable[
         expect(sentence, name).to_be_in_viewport(ratio=0.9)
         harm = sentence.inner_text()
         cause.click()
+        expect(stage(page).locator(".diff-row")).to_have_count(len(variant["diff"]))
         expect(sentence).not_to_have_text(harm)
         expect(sentence).not_to_have_text(variant["change"])
         # A wrong reply to a client can be its own cause.
@@ -265,6 +268,7 @@ def test_open_in_sandbox_waits_for_the_list_of_stories(visit: Callable[..., Page
             held.append(route)
 
     page = visit("#variant=small-quorum", prepare=lambda page: page.route("**/stories.json", hold))
+    page.locator(".variant-more > summary").click()
     fork = stage(page).get_by_role("button", name="Open in the sandbox")
     expect(fork).to_be_disabled()
     is_released = True
@@ -430,7 +434,6 @@ def test_a_fix_is_recorded_and_its_code_survives_a_reload(browser: Browser, addr
         stage(page).get_by_role("button", name="Run", exact=True).click()
         expect(stage(page).locator(".answer-card.ok")).to_be_visible()
         page.reload()
-        page.locator("#repair-start").click()
         expect(page.locator(".cm-content")).to_have_text("# mine")
         expect(stage(page).locator(".write-reference")).to_contain_text("round, node_id")
         stage(page).get_by_role("button", name="All variants").click()
@@ -443,10 +446,12 @@ def test_someone_who_came_to_fix_a_bug_sees_its_diff_only_on_request(visit) -> N
     page.locator("[data-step=repair] a").click()
     stage(page).locator(".variant").filter(has_text="promise-omits-accepted").click()
     expect(page).to_have_url(re.compile("omits-accepted&fix$"))
+    page.locator("[data-aspect=cause]").click()
+    expect(page.locator(".hidden-change")).to_be_visible()
     expect(page.locator(".diff")).to_be_hidden()
     page.locator(".hidden-change summary").click()
     expect(page.locator(".diff")).to_be_visible()
-    go(page, "#variant=one-promise")
+    go(page, "#variant=one-promise&cause")
     expect(page.locator(".diff")).to_be_visible()
 
 

@@ -56,7 +56,7 @@ class TestLists:
         page = followed(shared, "#variants")
         stage(page).locator(".variant", has_text="number-reused").first.click()
         expect(stage(page).locator(".guide-name")).to_have_text("number-reused")
-        expect(stage(page).locator(".diff-row.add").first).to_be_visible()
+        expect(stage(page).locator(".variant-aspect")).to_be_visible()
         expect(page).to_have_url(re.compile("#variant=number-reused$"))
         expect(page.locator("#now-title")).to_contain_text("Violation")
 

@@ -56,7 +56,7 @@ def violation(page: Page) -> None:
 
 def variant(page: Page) -> None:
     """Wait until the variant's change is shown beside the run that it breaks."""
-    expect(page.locator(".variant-stage")).to_contain_text("Seen in")
+    expect(page.locator(".variant-stage .diff")).to_be_visible()
 
 
 def sandbox(page: Page) -> None:
@@ -83,7 +83,7 @@ _SCENES: Final[dict[str, tuple[str, Callable[[Page], None]]]] = {
     "details": ("#story=late-proposer", details),
     "tour": ("#intro=7.2", tour),
     "violation": ("#story=tour--ignore-accepted", violation),
-    "variant": ("#variant=ignore-accepted", variant),
+    "variant": ("#variant=ignore-accepted&cause", variant),
     "sandbox": (f"#sandbox={packed(_RIVALS)}", sandbox),
     "lesson-log": ("#exhibit=log.6", lesson),
     "lesson-gaps": ("#exhibit=gaps.4", lesson),

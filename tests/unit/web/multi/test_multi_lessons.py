@@ -338,6 +338,20 @@ def test_caption_is_true_of_its_moment(screens, key):
     assert set(re.findall(r"Accept\((\S+), (\S+)\)", caption)) <= accepts
 
 
+def test_the_lists_on_the_ring_are_those_by_which_the_leaders_count(screens):
+    screen = screens["voters.8"]
+    opened = [e for e in facts_at(screen).all("slot_opened") if e["slot"] == screen["slot"]]
+    counted = {event["node"]: event.get("voters", list(FIVE)) for event in opened}
+    assert counted == {leader: screen["lists"][leader] for leader in ("n1", "n3")}
+    edited = {node for node, voters in screen["lists"].items() if voters == list(FIVE)}
+    assert edited == set(facts_at(screens["voters.6"]).asked_to_change[1:])
+
+
+def test_the_first_screen_that_shows_an_epoch_defines_it(screens):
+    first = next(screen for screen in screens.values() if screen["slot"] > E1)
+    assert "*epoch*" in first["caption"]
+
+
 def test_questions_explain_every_answer_and_ask_about_a_later_moment(screens):
     """The answer that is marked as right is the one that the run shows."""
     questions = {key: screen["question"] for key, screen in screens.items() if "question" in screen}
