@@ -6,6 +6,7 @@
 /** @import {SandboxActs} from "./view.js" */
 
 import { answersOf, OWN_CLASSES, withAnswers } from "../recipe/own_code.js";
+import { rememberOwnRun } from "../state/challenges.js";
 import { focusField } from "../utils/field.js";
 
 /**
@@ -42,7 +43,10 @@ export function makeViewActions({ store, opener, engine, loadVariants }) {
   return {
     // The engine's loader shows a failure itself.
     start: () => void engine().catch(() => {}),
-    open: (recipe) => void opener.open(withAnswers(recipe, answersOf(get().recipe))),
+    open(recipe) {
+      rememberOwnRun(true);
+      void opener.open(withAnswers(recipe, answersOf(get().recipe)));
+    },
     making: toggleForm,
     back: () => opener.reopen(get().sandbox.earlier[0]),
     fill,
