@@ -3,6 +3,7 @@
 tests/unit/web/live/test_playback_walks.py takes many more walks, without a browser.
 """
 
+import functools
 import json
 import os
 import random
@@ -30,8 +31,10 @@ SOON = {"timeout": LIMIT_MS}
 class User:
     """Uses the page's visible controls. Faults affect only n3, so that n1 decides each request."""
 
-    def __init__(self, page, site, home, protocol):
-        self.page = page
+    def __init__(self, open_tab, site, home, protocol):
+        self.open_tab = open_tab
+        self.page = open_tab()
+        self.other_page = None
         self.site = site
         self.home = home
         self.protocol = protocol
@@ -41,8 +44,12 @@ class User:
         expect(self.page.locator("#ring .flight").first).to_be_attached(**SOON)
         choose(self.page, "Live cluster")
         self.page.locator("#live-protocol").select_option(self.protocol)
-        action(self.page, "begin-run").click()
+        posts = []
+        self.page.on("request", lambda request: posts.append(request.url.rpartition("/")[2]))
+        # Both clicks come before the next frame, which removes the button.
+        action(self.page, "begin-run").evaluate("button => (button.click(), button.click())")
         self.enter()
+        assert posts.count("begin") == 1
 
     def enter(self):
         choose(self.page, "Live cluster")
@@ -70,6 +77,19 @@ class User:
 
     def reload(self):
         self.page.reload()
+        expect(self.page.locator(".chip.now")).to_be_visible(**SOON)
+
+    def switch_tab(self):
+        """Continue in the other tab, which is opened first if there is none."""
+        other = self.other_page or self.open_tab()
+        self.page, self.other_page = other, self.page
+        self.page.bring_to_front()
+        self.enter()
+
+    def open_from_runs(self):
+        choose(self.page, "Tour")
+        choose(self.page, "Runs")
+        self.page.locator(".runs .run", has_text=self.site.live()["run"]).click()
         expect(self.page.locator(".chip.now")).to_be_visible(**SOON)
 
     def press(self, on_stage, in_details):
@@ -102,6 +122,15 @@ class User:
         tool = "#tool-put" if self.protocol == "multi" else "#tool-propose"
         self.give(control(self.page, tool).click, control(self.page, "n1").click)
         self.request_count += 1
+
+    def decide_next(self):
+        """Let another user decide a new instance or slot, with a value that no other one has."""
+        self.request_count += 1
+        request = {"at": "n1", "value": f"v{self.request_count}"}
+        if self.protocol == "multi":
+            self.site.command(put={**request, "key": "x"})
+        else:
+            self.site.command(propose={**request, "instance": "new"})
 
     def use_menu(self, label):
         button = self.page.locator(".node-menu").get_by_role("button", name=label, exact=True)
@@ -164,8 +193,14 @@ def user(browser, tmp_path, protocol):
         lab_web(tmp_path, "--world", "local", "--nodes", "3") as (site, _),
         visiting(browser, site.url) as visit,
     ):
-        page = visit(f"#token={site.token}", details=False, viewport={"width": 1366, "height": 650})
-        user = User(page, site, tmp_path, protocol)
+        open_tab = functools.partial(
+            visit,
+            f"#token={site.token}",
+            details=False,
+            fresh=True,
+            viewport={"width": 1366, "height": 650},
+        )
+        user = User(open_tab, site, tmp_path, protocol)
         user.start_nodes()
         yield user
 
@@ -188,6 +223,14 @@ def test_events_that_arrive_during_the_tour_are_shown_afterwards(user):
     user.rest()
 
 
+@pytest.mark.parametrize("protocol", ["single"])
+def test_the_active_run_opens_from_runs_with_its_latest_decision(user):
+    user.request()
+    user.decide_next()
+    user.open_from_runs()
+    user.rest()
+
+
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_random_walk_comes_to_rest_in_the_present(user, protocol, seed):
@@ -202,8 +245,12 @@ def test_random_walk_comes_to_rest_in_the_present(user, protocol, seed):
         "request": user.request,
         "fault": lambda: user.fault(rng.choice(["Kill", "Pause"])),
         "partition or heal": user.partition_or_heal,
+        "next decision": user.decide_next,
         "reload": user.reload,
+        "other tab": user.switch_tab,
         "rest": user.rest,
     }
-    for name in ["request", *rng.choices(list(steps), k=STEP_COUNT), "rest"]:
+    # Every walk ends with several decisions in a reloaded tab and in a second one.
+    ending = ["next decision", "rest", "reload", "rest", "other tab", "rest"]
+    for name in ["request", *rng.choices(list(steps), k=STEP_COUNT), *ending]:
         steps[name]()
