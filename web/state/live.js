@@ -31,6 +31,8 @@
  * @property {number} [command_count] the number of commands in the run's current part
  * @property {string[]} [down] nodes that are down, as far as the lab knows
  * @property {string[]} [paused]
+ * @property {string[]} [unavailable] nodes that the cluster was started without
+ * @property {boolean} [can_choose] whether a majority has a voting disk
  * @property {Before} [before]
  * @property {Record<string, {outcome: string, sentence: string} | null>} [changes] the results of the latest `add` and `remove` commands by name, oldest first; null while one runs
  * @property {string} [warning] says that the nodes run older code
