@@ -19,7 +19,7 @@ import { SHARE_FIRST } from "./share.js";
 import { pointAfter, pointsUpTo, restOf } from "../log/timeline.js";
 import { SCALE_LEAST, SCALE_MOST, fitScale, laneWidth, layout } from "../spacetime/layout.js";
 
-/** @typedef {{run: string, title: string, scenario: string, world: string, verdict: string | null, partly?: boolean, files: string[], bytes?: number}} RunEntry `bytes` of the merged log */
+/** @typedef {{run: string, title: string, scenario: string, world: string, protocol?: string, verdict: string | null, partly?: boolean, is_empty?: boolean, files: string[], bytes?: number}} RunEntry `bytes` of the merged log */
 /**
  * @typedef {object} StoryEntry a built-in simulated run
  * @property {string} name
@@ -228,6 +228,9 @@ export function messageToggled(app) {
 export function failed(app, trouble, run) {
   return { ...app, busy: null, trouble, retry: { trouble, run } };
 }
+
+/** Return the runs to offer: all except live runs in which nothing happened, which only a link opens. @param {App} app */
+export const offeredRuns = ({ runs }) => (runs ?? []).filter((entry) => !entry.is_empty);
 
 /** Take over the content of runs.json. @param {App} app @param {{runs: RunEntry[], read_problem?: string}} list @returns {App} */
 export function runsListed(app, list) {

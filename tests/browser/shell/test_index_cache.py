@@ -10,13 +10,13 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from orchestrator.web import files
-from paxos.events import encode, narrate
+from paxos.events import Event, encode, narrate
 from tests.support.core.big_log import log_lines
 from tests.support.web.page import visiting
 from tests.support.web.server import serving
 
 RUN = "20260101-a-long-one"
-EVENTS = list(log_lines(22_000))
+EVENT_COUNT = 22_000
 
 _RECORD_PROGRESS = """
     window.parts = [];
@@ -58,22 +58,28 @@ class Tab:
     page: Page
     folder: Path
     workers: list[str]
+    last_event: Event
 
     def is_indexed_again(self) -> bool:
         """Reload, check that the run is shown, and return whether the indexer was started."""
         self.workers.clear()
         self.page.reload()
-        expect(self.page.locator("#now-title")).to_contain_text(f"of {len(EVENTS):,}")
+        expect(self.page.locator("#now-title")).to_contain_text(f"of {EVENT_COUNT:,}")
         self.page.keyboard.press("End")
-        expect(self.page.locator(".sentence")).to_have_text(narrate(EVENTS[-1]))
+        expect(self.page.locator(".sentence")).to_have_text(narrate(self.last_event))
         return any(url.endswith("index_worker.js") for url in self.workers)
 
 
+@pytest.fixture(scope="module")
+def events() -> list[Event]:
+    return list(log_lines(EVENT_COUNT))
+
+
 @pytest.fixture
-def tab(browser: Browser, tmp_path: Path) -> Iterator[Tab]:
+def tab(browser: Browser, events: list[Event], tmp_path: Path) -> Iterator[Tab]:
     folder = tmp_path / RUN
     folder.mkdir()
-    (folder / "events.jsonl").write_bytes(b"".join(map(encode, EVENTS)))
+    (folder / "events.jsonl").write_bytes(b"".join(map(encode, events)))
     (folder / "columns.bin").write_bytes(b"PXLCOL01, as an earlier release left it")
     workers: list[str] = []
 
@@ -84,8 +90,8 @@ def tab(browser: Browser, tmp_path: Path) -> Iterator[Tab]:
     # A damaged index is reported in the console.
     with serving(tmp_path) as address, visiting(browser, address, complains=False) as visit:
         page = visit(f"#run={RUN}", prepare=prepare, reduced_motion="reduce")
-        expect(page.locator("#now-title")).to_contain_text(f"of {len(EVENTS):,}")
-        yield Tab(page, folder, workers)
+        expect(page.locator("#now-title")).to_contain_text(f"of {EVENT_COUNT:,}")
+        yield Tab(page, folder, workers, events[-1])
 
 
 def test_index_is_reused_until_the_log_its_members_or_the_code_change(

@@ -33,7 +33,9 @@ const answers = {
     for (let at = step; at < lines.length; at += step) timeline = extended(timeline, lines.slice(at, at + step));
     // A planted fault: one number of one column is another.
     if (spoil !== undefined) timeline.core.tables[spoil[0]].columns[spoil[1]][spoil[2]] += 1;
-    return [...compare(timeline, lines, members ?? [])];
+    // `run_started` names the members also for the events before it.
+    const started = lines.find(({ event }) => event === "run_started");
+    return [...compare(timeline, lines, started?.members ?? members ?? [])];
   },
   /** When lines were written, and where they stand by time, as it is shown when they came a few at a time. */
   times({ lines, step }) {

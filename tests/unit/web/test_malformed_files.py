@@ -9,6 +9,7 @@ import pytest
 
 from paxos.events import decode, encode, event_id_of
 from tests.support.core.log_formats import FORMS, OTHERS, PLAIN
+from tests.support.web.drawing import long_run
 from tests.support.web.malformed_logs import LINES, ODD, text_of, with_proposer
 from tests.support.web.nodejs import ask_node
 
@@ -162,6 +163,14 @@ class TestFormats:
         assert dropped("given.jsonl", loose) == {"text": log.decode(), "count": len(rows)}
         broken = loose.replace(rows[900], b'{"v":\n')
         assert "invalid at line 903" in dropped("given.jsonl", broken)["said"]
+
+
+@pytest.fixture(scope="module")
+def log() -> bytes:
+    """A log so long that it is opened through an index."""
+    content = b"".join(map(encode, long_run(22_000)))
+    assert len(content) > 5_000_000
+    return content
 
 
 def test_the_odd_logs_are_within_the_format() -> None:

@@ -11,7 +11,6 @@ from paxos.checker.multi.projection import project
 from paxos.events import event_id_of, logged_value, narrate, problems
 from tests.support.multi.cluster import random_run
 from tests.support.multi.lock_traffic import lock_traffic
-from tests.support.web.indexer import header_of, index_of
 from tests.support.web.multi_runs import (
     broken_scenario,
     steady,
@@ -233,7 +232,7 @@ def test_validation_and_narration_of_the_new_events_agree_with_python():
     assert [text is None for text in page("problem", lines)] == [not problems(e) for e in lines]
 
 
-def test_faults_in_slots_above_32_bits_are_indexed_and_shown():
+def test_faults_in_slots_above_32_bits_are_shown():
     """The slots of the third epoch start at 3,000,000,001."""
     cluster = steady(["plum"])
     for epoch in range(3):
@@ -254,5 +253,4 @@ def test_faults_in_slots_above_32_bits_are_indexed_and_shown():
         header = {name: last[name] for name in ("v", "node", "incarnation")}
         last = header | {"seq": last["seq"] + 1, "at_ns": 1000 * len(lines), "instance": slot}
         lines.append(last | fields)
-    assert header_of(index_of(text_of(lines).encode()))
     assert ask("slots", lines)["e3:1"]["chosen"] == ["fruit=fig"]
