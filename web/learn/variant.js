@@ -1,5 +1,5 @@
 // The page of one broken variant, beside the ring. It shows either the harm, or the cause with its diff.
-// Where the bug occurred, its runs, the evidence of the violation and the grid of slots are folded away.
+// Where the bug occurred, its runs and the evidence of the violation are folded away.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
@@ -14,7 +14,7 @@ import { facts, loadError, offered, openVariants, openVariant } from "./list.js"
 import { repair, repairButton } from "./repair.js";
 import { isShown } from "./scenes.js";
 import { guided, left } from "../state/learn.js";
-import { asSentence, aspectShown, defaultStory, showsEditor, spotsOf, storyOf, variantOf } from "./variants.js";
+import { asSentence, aspectShown, defaultStory, showsEditor, spansSlots, spotsOf, storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
@@ -50,7 +50,7 @@ function description(app, acts, variant) {
     </p>
     ${explanation(app, variant)}
     ${app.learn.aspect === "cause" ? changedCode(app, variant) : nothing}
-    <details class="variant-more">
+    <details class="variant-more" ?data-has-grid=${!spansSlots(variant)}>
       <summary>${words.moreAboutVariant}</summary>
       ${background(app, acts, variant)}
     </details>

@@ -4,6 +4,8 @@ import { words as base } from "../words.js";
 
 const { counted } = base;
 
+const APPLIED_TWICE = "Write applied twice: n1 runs the repeated fruit=apple again in slot 3, which overwrites pear.";
+
 export const variantWords = {
   // The list
   variantsTitle: "Broken variants",
@@ -82,11 +84,16 @@ export const variantWords = {
     "unknown-as-failed": { cause: "The request timed out after n1 had sent Accept, so n1 could not know the outcome." },
     "own-value-told": { cause: "n2 has learned apple, but its reply repeats the value that its client proposed." },
     "leader-reads-alone": { cause: "n1 replied from its own store, without checking that it is still the leader." },
-    "no-sessions": { cause: "The client repeated its write, and the store did not recognise it as a repeat." },
+    "no-sessions": {
+      harm: APPLIED_TWICE,
+      cause: "The client repeated its write, and the store did not recognise it as a repeat.",
+    },
+    "snapshot-without-sessions": { harm: APPLIED_TWICE },
     "watch-skips-gap": { cause: "n3 caught up from a snapshot, which holds the keys but not their earlier changes." },
     "edited-lists": {
       harm: "Alice and Bob both get the lock. n1 counted two of its three voters, and n3 three of its five. These two majorities share no node.",
-      cause: "The lists of n3, n4 and n5 have been edited to name five voters. No slot records that, so n1 and n2 still treat n4 and n5 as spares.",
+      cause:
+        "The lists of n3, n4 and n5 have been edited to name five voters. No slot records that, so n1 and n2 still treat n4 and n5 as spares.",
     },
     "snapshot-without-voters": { cause: "n4 skips the change with a snapshot, and keeps its old list of five voters." },
     "expire-ignores-renewal": {

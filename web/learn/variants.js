@@ -127,6 +127,11 @@ export function showsEditor(app) {
   return app.learn.page === "variant" && app.learn.repair.open && hasEditor;
 }
 
+/** Return whether a variant violates a rule of the replicated log, which one slot alone cannot show. @param {Variant} variant */
+export function spansSlots({ breaks }) {
+  return /^(L\d|linearizable)$/.test(breaks);
+}
+
 /** Turn the checker's text into a sentence without event IDs, which the evidence lists. @param {string} text */
 export function asSentence(text) {
   const plain = text.replaceAll(/ \(n\d+\/\d[^)]*\)/g, "").replace(/until n\d+\/[\d/]+/, "until later").replace(/\.?$/, ".");

@@ -28,6 +28,11 @@ def test_the_code_and_the_rule_come_only_with_the_cause(visit: Visit, name: str)
     expect(page.locator(".algorithm")).to_be_visible()
 
 
+def test_a_harm_that_spans_several_slots_keeps_the_grid(visit: Visit) -> None:
+    page = visit("#variant=no-sessions", **LAPTOP)
+    expect(page.locator(".slot-grid")).to_be_visible()
+
+
 def test_edited_lists_opens_while_each_majority_holds_its_own_value(visit: Visit) -> None:
     page = visit("#variant=edited-lists", **LAPTOP)
     expect(page.locator("#ring path.majority")).to_have_count(2)
