@@ -11,6 +11,7 @@ import { NO_BALLOT, compareBallots, equal, sameValue } from "../log/lines.js";
 import { isSpare, quorum, votersOf } from "../log/quorums.js";
 import { instanceOf } from "../log/reducer.js";
 import { isShort, stateAt } from "../log/timeline.js";
+import { wasWriting } from "../log/unsynced.js";
 import { shortText, styleOf } from "../log/values.js";
 import { earlierInstance, withRecovered } from "../ring/recovered.js";
 import { voter } from "../spacetime/signs.js";
@@ -85,11 +86,12 @@ function row(app, state, view, node, pick) {
   const condition = diskCondition(timeline, node, app.cursor);
   const gone = isStateGone(condition) ? html`<i>${words.diskStates[condition]}</i>` : null;
   const unsure = how === "power_loss" && status === "down" && !diskRead(timeline, app.cursor, node);
+  const mayHaveMore = status === "down" && gone === null && !timeline.multi && wasWriting(timeline.core, node, app.cursor) && !diskRead(timeline, app.cursor, node);
   return html`
     <tr class="${active ? "active" : ""} ${app.node === node ? "picked" : ""} ${status}" @click=${() => pick(node)}>
       <th scope="row">${node} ${sign === "" ? nothing : html`<span class="small muted">${sign}</span>`}${condition === "recovered" ? html` <span class="small muted">${words.diskTags.recovered}</span>` : nothing}${isSpare(state, node) ? html` <span class="small muted">${timeline.multi?.words.spare}</span>` : nothing}</th>
       ${cell(memory, (one) => ballotText(one.promised), memory?.promised === disk.promised)}
-      <td>${gone ?? onDisk(ballotText(disk.promised), unsure && disk.promised !== NO_BALLOT)}</td>
+      <td>${gone ?? onDisk(ballotText(disk.promised), unsure && disk.promised !== NO_BALLOT)}${mayHaveMore ? html` <span class="small muted" data-unreported>${detailWords.unreported}</span>` : nothing}</td>
       ${cell(memory, (one) => pairText(timeline, one.accepted), equal(memory?.accepted, disk.accepted))}
       <td>${gone ?? onDisk(pairText(timeline, disk.accepted), unsure && disk.accepted !== null)} ${condition !== "healthy" ? nothing : ahead(timeline, unsyncedAccepted(view, node, disk))}</td>
       <td>${known === undefined ? (status === "down" ? html`<i>${words.lost}</i>` : words.none) : swatch(timeline, known.value)}</td>

@@ -5,12 +5,12 @@
 /** @import {Condition} from "../log/disk_conditions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Line} from "../log/types.d.ts" */
+/** @import {Source} from "../log/unsynced.js" */
 /** @import {MultiLog} from "../multi/log.js" */
 
 import { CONDITION_EVENTS, conditionIn } from "../log/disk_conditions.js";
 import { remembering } from "../log/lists.js";
 
-/** @typedef {Pick<Core, "count" | "eventAt" | "nodeAt" | "lineAt">} Source */
 /**
  * @typedef {object} DiskEvents
  * @property {number[]} positions

@@ -25,6 +25,10 @@ function openNode(app) {
   return node && app.timeline?.members.includes(node) ? node : null;
 }
 
+/** Reading needs the token and an active run. @param {App} app */
+const canReadReal = ({ mode, live }) =>
+  mode === "live" && live.token && Boolean(live.info?.run) && live.ended === null && live.watched === null;
+
 /** @param {string} label @param {() => unknown} click */
 const button = (label, click) => html`<button class="link" @click=${click}>${label}</button>`;
 
@@ -65,7 +69,7 @@ export function makeDiskPanel(acts, readReal) {
 
   /** @param {App} app @param {Timeline} timeline @param {string} node */
   function fromLog(app, timeline, node) {
-    const { rows, page, hasEarlier, beginning } = diskAt(timeline, node, app.cursor, app.disk.page);
+    const { rows, page, hasEarlier, beginning, mayHaveMore } = diskAt(timeline, node, app.cursor, app.disk.page);
     const statuses = { ...words.statuses, ...words.statusesOn[diskCondition(timeline, node, app.cursor)] };
     const styled = (/** @type {Row["parts"][number]} */ part) =>
       typeof part === "string" ? part : styledValue(timeline, part.value, MAX_BATCH_CHARS);
@@ -78,8 +82,11 @@ export function makeDiskPanel(acts, readReal) {
     </li>`;
     return {
       origin: `${words.fromLog} ${words.beginnings[beginning]}`,
-      tools: app.mode === "live" && !app.live.watched ? button(words.read, () => read(node, 0)) : nothing,
-      items: paged(rows.map(item), page, hasEarlier, (to) => set({ page: to })),
+      tools: canReadReal(app) ? button(words.read, () => read(node, 0)) : nothing,
+      items: [
+        paged(rows.map(item), page, hasEarlier, (to) => set({ page: to })),
+        mayHaveMore ? html`<li class="disk-aside" data-unreported>${words.unreported}</li>` : nothing,
+      ],
     };
   }
 
@@ -118,7 +125,7 @@ export function makeDiskPanel(acts, readReal) {
     view(app) {
       const [node, { timeline }] = [openNode(app), app];
       if (node === null || timeline === null) return nothing;
-      const isReal = app.mode === "live" && app.disk.real !== null;
+      const isReal = canReadReal(app) && app.disk.real !== null;
       const { origin, tools, items } = isReal ? fromDisk(app.disk, node) : fromLog(app, timeline, node);
       const condition = isReal ? "healthy" : diskCondition(timeline, node, app.cursor);
       return html`<section class="disk-panel" tabindex="-1" aria-label=${words.title(node)} data-disk=${condition}>

@@ -9,14 +9,14 @@
 /** @import {Part} from "../ring/key_moments.js" */
 /** @import {Incarnation} from "../log/incarnations.js" */
 
-import { conditionIn } from "../log/disk_conditions.js";
+import { conditionIn, diskCondition } from "../log/disk_conditions.js";
 import { afterRecovery, incarnationsOf } from "../log/incarnations.js";
 import { equal } from "../log/lines.js";
 import { countWhile } from "../log/lists.js";
 import { slotName } from "../log/slots.js";
-import { neighbours } from "../log/timeline.js";
+import { neighbours, stateAt } from "../log/timeline.js";
+import { REACH, isRecovered, requestedWrites, unsyncedWrites, wasWriting } from "../log/unsynced.js";
 import { diskEvents, sourceOf } from "./events.js";
-import { REACH, isRecovered, requestedWrites, unsyncedWrites } from "./unsynced.js";
 import { diskWords as words } from "./words.js";
 
 /**
@@ -59,6 +59,10 @@ export function diskAt(timeline, node, cursor, wanted) {
   return {
     rows: [...rows, ...unsynced].sort((one, other) => one.at - other.at),
     page,
+    mayHaveMore:
+      stateAt(timeline, cursor).nodes[node]?.status === "down" &&
+      diskCondition(timeline, node, cursor) === "healthy" &&
+      wasWriting(source, node, now, timeline.multi?.run.log),
     hasEarlier: start > first,
     beginning: beginningOf(opening, reset !== undefined),
   };
@@ -176,7 +180,7 @@ function fateOf(timeline, record, restart) {
  */
 function unsyncedRows(timeline, node, end, restart) {
   const source = sourceOf(timeline);
-  /** @type {(write: import("./unsynced.js").Write, status: Row["status"]) => Row} */
+  /** @type {(write: import("../log/unsynced.js").Write, status: Row["status"]) => Row} */
   const row = (write, status) => ({ at: write.at, status, parts: described(timeline, write) });
   if (timeline.multi === null)
     return unsyncedWrites(source, node, end).map((write) => row(write, fateOf(timeline, write, restart?.ready)));

@@ -8,9 +8,6 @@ const count = (number, noun) => `${number.toLocaleString("en")} ${noun}${number 
 /** A ballot of n0 stands for no promise. @param {string} [ballot] */
 const promise = (ballot) => `promised ${!ballot || ballot.endsWith(".n0") ? "nothing" : ballot}`;
 
-/** The logged names of two failpoints, as in paxos/events/failpoints.py. */
-export const [BEFORE_WRITE, BEFORE_SYNC] = ["before the write", "between the write and its sync"];
-
 export const diskWords = {
   open: "Open its disk",
   title: (/** @type {string} */ node) => `${node}'s disk`,
@@ -51,6 +48,8 @@ export const diskWords = {
   checkpoint: "checkpoint: ",
   recovered: "The restart recovered ",
   killed: "The process was killed. A kill discards no write, synced or not.",
+  unreported:
+    "The node ended before it reported a sync, so its last write may have reached the disk. Its next start shows whether it did.",
   refused: (/** @type {string} */ error) => `The node refused to start: ${error}.`,
   powerFailed: "Power loss. The log does not say how much was discarded.",
   instance: (/** @type {number} */ number) => `instance ${number}: `,

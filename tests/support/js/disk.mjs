@@ -35,6 +35,6 @@ function shown(node) {
     cause: source.lineAt(causeOf(timeline, row)),
   }));
   const conditions = diskChanges(timeline).filter((one) => one.node === node).map((one) => one.condition);
-  return { rows, conditions, isPartial: pages[0].beginning === "unknown", pageCount: pages.length };
+  return { rows, conditions, isPartial: pages[0].beginning === "unknown", pageCount: pages.length, mayHaveMore: pages[0].mayHaveMore };
 }
 process.stdout.write(JSON.stringify(Object.fromEntries(timeline.members.map((node) => [node, shown(node)]))));

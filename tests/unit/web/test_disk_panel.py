@@ -10,6 +10,7 @@ from paxos.events import decode
 from paxos.simulator import World, fuzz
 from paxos.simulator.disk import CLUSTER, SimulatedDisk
 from paxos.simulator.multi import fuzz as multi_fuzz
+from tests.support.core.sandbox_recipes import PEAR, events_of, played
 from tests.support.web.disks import compare_with_disks, panels
 
 
@@ -66,6 +67,26 @@ def test_an_unsynced_vote_stays_until_the_restart_reads_or_misses_it():
         ("instance 2: accepted 1.n1 'pear'", "unsynced", "lost"),
         ("instance 3: accepted 1.n1 'kiwi'", "synced", "synced"),
     ]
+
+
+@pytest.mark.parametrize("protocol", ["single", "multi"])
+@pytest.mark.parametrize(
+    ("point", "then", "may_have_more"),
+    [
+        ("before_sync", [], True),
+        ("before_write", [], False),
+        ("after_reply", [], False),
+        ("before_sync", [{"start": "n3"}], False),
+    ],
+)
+def test_write_may_have_reached_the_disk_of_a_node_killed_before_its_sync(
+    protocol, point, then, may_have_more
+):
+    request = {"single": PEAR, "multi": {"put": {"at": "n2", "key": "x", "value": "1"}}}[protocol]
+    steps = [{"failpoint": {"node": "n3", "point": point}}, request, *then]
+    result = played(*((9_999, step) for step in steps), nodes=3, protocol=protocol)
+    shown = panels(events_of(result), protocol)
+    assert [panel["mayHaveMore"] for panel in shown.values()] == [False, False, may_have_more]
 
 
 def decided(instance_count):

@@ -1,14 +1,17 @@
 // The records that a node began to write, but for which it reported no sync. No event names them, so
 // they are derived from the inputs that the node handled last.
 
-/** @import {Line} from "../log/types.d.ts" */
-/** @import {Source} from "./events.js" */
+/** @import {Core} from "./core.js" */
+/** @import {Line} from "./types.d.ts" */
 
-import { equal } from "../log/lines.js";
-import { BEFORE_SYNC, BEFORE_WRITE } from "./words.js";
+import { incarnationsOf } from "./incarnations.js";
+import { equal } from "./lines.js";
 
+/** @typedef {Pick<Core, "count" | "eventAt" | "nodeAt" | "lineAt">} Source */
 /** @typedef {Record<string, any> & {at: number}} Write the fields of the missing `…_persisted` event; `at` is its cause */
 
+/** The logged names of two failpoints, as in paxos/events/failpoints.py. */
+const [BEFORE_WRITE, BEFORE_SYNC] = ["before the write", "between the write and its sync"];
 /** How many events before a position are searched. */
 export const REACH = 2000;
 /** Each of these shows that a Multi-Paxos node has no earlier write in progress. */
@@ -71,6 +74,18 @@ export function requestedWrites(source, node, end) {
     if (/_received$|_fired$|^slot_applied$/.test(event)) isWritten = false;
   }
   return writes;
+}
+
+/**
+ * Return whether a node had a write in progress at its last event up to a position. If it crashed there, the write may
+ * have reached the disk.
+ * @param {Source} source @param {string} node @param {number} position
+ * @param {object} [multiLog] the log that `source` reads, in a Multi-Paxos run
+ */
+export function wasWriting(source, node, position, multiLog) {
+  const last = incarnationsOf(source, node, multiLog).findLast(({ first }) => first <= position)?.last;
+  if (last === undefined || last > position || source.lineAt(last)?.failpoint === BEFORE_WRITE) return false;
+  return (multiLog === undefined ? unsyncedWrites : requestedWrites)(source, node, last).length > 0;
 }
 
 /** Return whether a recovered state includes a record. @param {Line} found @param {Record<string, any>} write */
