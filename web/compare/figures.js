@@ -6,6 +6,7 @@ import { standingOf } from "../log/verdict.js";
 import { KINDS } from "../log/messages.js";
 import { restOf } from "../log/timeline.js";
 import { shortText } from "../log/values.js";
+import { lostAt } from "../spacetime/message_status.js";
 import { words as base } from "../words.js";
 import { compareWords as words } from "./words.js";
 
@@ -18,9 +19,9 @@ export function figuresOf(timeline) {
   const kinds = new Map();
   let lost = 0;
   for (let place = 0; place < timeline.flightCount; place += 1) {
-    const { kind, fate } = timeline.flight(place);
-    kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
-    if (fate !== "received" && fate !== "open") lost += 1;
+    const flight = timeline.flight(place);
+    kinds.set(flight.kind, (kinds.get(flight.kind) ?? 0) + 1);
+    if (lostAt(timeline, flight) < Infinity) lost += 1;
   }
   // The time until a value is chosen is measured from the first client request.
   const request = timeline.points.find(({ kind }) => kind === "propose")?.at ?? -1;

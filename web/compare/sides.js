@@ -19,15 +19,18 @@ import { compareWords as words } from "./words.js";
 /** Both logs, and a table of all their events, must fit in memory. */
 export const LINES_MOST = 200_000;
 
+/** Only single-decree runs can be aligned. @param {import("../log/timeline.js").Timeline | null} timeline */
+export const canCompare = (timeline) => timeline !== null && !timeline.multi;
+
 /**
  * List the available runs by kind. A choice is `run:NAME`, `story:NAME`, `branch:ID` or `shown:`.
  * @param {App} app @returns {{kind: "own" | "run" | "story" | "branch", choices: Choice[]}[]}
  */
 export function choicesOf(app) {
   return [
-    { kind: /** @type {const} */ ("own"), choices: app.timeline === null ? [] : [{ value: "shown:", text: shownBranch(app)?.name ?? titleOf(app) }] },
-    { kind: /** @type {const} */ ("branch"), choices: app.sandbox.branches.map((one) => ({ value: `branch:${one.id}`, text: one.name })) },
-    { kind: /** @type {const} */ ("run"), choices: (app.runs ?? []).map((one) => ({ value: `run:${one.run}`, text: one.title === "" ? one.run : `${one.title} (${one.run})` })) },
+    { kind: /** @type {const} */ ("own"), choices: !canCompare(app.timeline) ? [] : [{ value: "shown:", text: shownBranch(app)?.name ?? titleOf(app) }] },
+    { kind: /** @type {const} */ ("branch"), choices: app.sandbox.branches.filter((one) => canCompare(one.timeline)).map((one) => ({ value: `branch:${one.id}`, text: one.name })) },
+    { kind: /** @type {const} */ ("run"), choices: (app.runs ?? []).filter((one) => one.protocol !== "multi").map((one) => ({ value: `run:${one.run}`, text: one.title === "" ? one.run : `${one.title} (${one.run})` })) },
     { kind: /** @type {const} */ ("story"), choices: (app.stories ?? []).filter((one) => one.protocol !== "multi").map((one) => ({ value: `story:${one.name}`, text: one.title === "" ? one.name : `${one.title} (${one.name})` })) },
   ].filter(({ choices }) => choices.length > 0);
 }

@@ -7,6 +7,7 @@ from hypothesis import strategies as st
 
 from orchestrator.web.assets.stories import story_files
 from paxos.events import Event, narrate
+from tests.support.core.log_builder import build
 from tests.support.web.server import recorded
 from tests.support.web.tools import (
     ask,
@@ -209,6 +210,12 @@ class TestMatching:
         request = next(event for event in events if event["event"] == "propose_received")
         assert float(figures["Time from first request to chosen value"].split()[0]) > 0
         assert request["at_ns"] > events[0]["at_ns"]
+
+    def test_messages_to_a_node_that_is_still_down_count_as_lost(self) -> None:
+        sentences = "client n1 apple\nn2 killed\nn1 prepare 1.n1 to n2 n3"
+        assert dict(ask("figures", lines=build(sentences)))["Lost messages"] == "1"
+        unharmed = build(sentences.replace("n2 killed", ""))
+        assert dict(ask("figures", lines=unharmed))["Lost messages"] == "0"
 
 
 def test_the_helper_makes_runs_that_agree_at_first() -> None:
