@@ -1,4 +1,4 @@
-// The actions on the current run's branches: add, show, rename and delete. branches.js draws the list.
+// The actions on the current run's branches: add, show, rename, delete and restore. branches.js draws the list.
 
 /** @import {Acts} from "../state/actions.js" */
 /** @import {Branch, Recipe} from "../state/sandbox.js" */
@@ -8,8 +8,8 @@
 
 import { positionOf, runOf } from "../recipe/positions.js";
 import { sentenceOf } from "../state/actions.js";
-import { currentBranch, dropped } from "../state/sandbox.js";
-import { focusField } from "../utils/field.js";
+import { currentBranch, deleted, restored } from "../state/sandbox.js";
+import { drawn, focusField } from "../utils/field.js";
 import { afterOf, lengthOf } from "./places.js";
 import { rewound } from "./recipe.js";
 import { sandbox as texts } from "./words.js";
@@ -58,9 +58,20 @@ export function makeBranchActions({ store, runner, display, moveCursor, announce
 
   /** Delete a branch. If it was on the screen, show the one that takes its place. @param {number} id */
   function drop(id) {
-    set(dropped(get().sandbox, id));
+    set(deleted(get().sandbox, id));
     const branch = currentBranch(get().sandbox);
     if (branch !== null && runOf(branch.timeline) !== runOf(get().timeline)) display.switchTo(branch);
+    // The pressed button is gone.
+    void drawn().then(() => document.getElementById("restore-branch")?.focus({ preventScroll: true }));
+  }
+
+  /** Restore the branch that was deleted last, and show it. */
+  function restore() {
+    const [latest] = get().sandbox.deleted;
+    if (latest === undefined) return;
+    if (!store.canAddBranch()) return showError(texts.tooManyBranches);
+    set(restored(get().sandbox));
+    display.switchTo(latest.branch);
   }
 
   /** Open the field for a branch's new name, or close it. @param {number | null} id */
@@ -86,5 +97,5 @@ export function makeBranchActions({ store, runner, display, moveCursor, announce
     else moveCursor(position);
   }
 
-  return { add, rewind, show: display.switchTo, drop, naming, rename, go };
+  return { add, rewind, show: display.switchTo, drop, restore, naming, rename, go };
 }

@@ -4,6 +4,7 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Branch} from "../state/sandbox.js" */
 
+import { canCompare } from "../compare/sides.js";
 import { styleOf } from "../log/values.js";
 import { typed } from "../utils/field.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
@@ -18,6 +19,7 @@ const HEIGHT = 22;
  * @typedef {object} BranchActs
  * @property {(branch: Branch, cursor?: number) => void} show at the same cursor, unless one is given
  * @property {(id: number) => void} drop
+ * @property {() => void} restore the branch that was deleted last
  * @property {(id: number, name: string) => void} rename
  * @property {(branch: Branch) => void} compare
  * @property {(at: number) => void} go
@@ -26,14 +28,15 @@ const HEIGHT = 22;
 
 /** @param {App} app @param {BranchActs} act */
 export function branchRows(app, act) {
-  const { branches } = app.sandbox;
-  if (branches.length < 2) return nothing;
+  const { branches, deleted } = app.sandbox;
+  if (branches.length < 2 && deleted.length === 0) return nothing;
   const most = Math.max(...branches.map((branch) => eventCount(branch.timeline)));
   return html`
     <section class="branches" aria-label=${texts.branches}>
       <ol class="plain">
         ${ordered(branches).map(([branch, depth]) => row(app, branch, depth, most, act))}
       </ol>
+      ${deleted.length === 0 ? nothing : html`<button class="link" id="restore-branch" @click=${act.restore}>${texts.restoreOne(deleted[0].branch.name)}</button>`}
     </section>
   `;
 }
@@ -77,8 +80,8 @@ function row(app, branch, depth, most, act) {
       ${picture(app, branch, most, current)}
       <span class="branch-acts">
         <button class="small-button" data-action="rename" aria-label=${texts.renameOne(branch.name)} title=${texts.rename} @click=${() => act.naming(branch.id)}>✎</button>
-        ${current ? nothing : html`<button class="small-button" aria-label=${texts.compareOne(branch.name)} title=${texts.compare} @click=${() => act.compare(branch)}>⇄</button>`}
-        <button class="small-button" aria-label=${texts.dropOne(branch.name)} title=${texts.drop} @click=${() => act.drop(branch.id)}>✕</button>
+        ${current || !canCompare(branch.timeline) ? nothing : html`<button class="small-button" aria-label=${texts.compareOne(branch.name)} title=${texts.compare} @click=${() => act.compare(branch)}>⇄</button>`}
+        <button class="small-button" ?disabled=${sandbox.branches.length === 1} aria-label=${texts.dropOne(branch.name)} title=${texts.drop} @click=${() => act.drop(branch.id)}>✕</button>
       </span>
       ${current && parent !== undefined ? origin(branch, parent, act) : nothing}
     </li>
@@ -99,9 +102,16 @@ function naming(branch, branches, act) {
     /** @type {HTMLInputElement} */ (event.target).setCustomValidity(isUsed ? texts.nameUsed : "");
   };
   const key = (/** @type {KeyboardEvent} */ event) => {
-    if (event.key === "Escape") act.naming(null);
+    if (event.key !== "Escape") return;
+    // The field loses the focus next, which would save the typed name.
+    /** @type {HTMLInputElement} */ (event.target).value = branch.name;
+    act.naming(null);
   };
-  return html`<form @submit=${done} @keydown=${key}><input name="name" type="text" maxlength="40" aria-label=${texts.name} .value=${branch.name} @input=${check} /></form>`;
+  // A name that another branch has stays in the field.
+  const left = (/** @type {Event} */ event) => {
+    if (/** @type {HTMLInputElement} */ (event.target).validity.valid) act.rename(branch.id, typed(event));
+  };
+  return html`<form @submit=${done}><input name="name" type="text" maxlength="40" aria-label=${texts.name} .value=${branch.name} @input=${check} @keydown=${key} @blur=${left} /></form>`;
 }
 
 /** Describe the fork in words, with links to it and to the first difference. @param {Branch} branch @param {Branch} parent @param {BranchActs} act */

@@ -65,6 +65,8 @@ export const sandbox = {
   renameOne: (name) => `Rename ${name}`,
   /** @param {string} name */
   dropOne: (name) => `Delete ${name}`,
+  /** @param {string} name */
+  restoreOne: (name) => `Restore ${name}`,
   name: "Name of the branch",
   nameUsed: "Another branch has this name. Choose a different one.",
   compare: "Compare",

@@ -40,6 +40,7 @@ import { isSeeking } from "./playback.js";
  * @property {{name: string, verb: string, text: string}[]} faults the network faults that are active at its end
  * @property {number[]} given for each command, the number of events when it was given
  * @property {number[]} stood for each command, the number of leading events that it cannot have changed
+ * @property {number[]} finished for each command, the number of events when it had been carried out
  * @property {number} closing the number of final events that only close the log
  * @property {string} scenarioWhy why the recipe cannot be exported as a scenario; empty if it can
  * @property {any} scenario the recipe as a scenario
@@ -67,6 +68,12 @@ import { isSeeking } from "./playback.js";
  * @property {string} [slot] the name of the Multi-Paxos slot that was shown
  */
 
+/**
+ * @typedef {object} DeletedBranch
+ * @property {Branch} branch
+ * @property {Pick<Branch, "id" | "at">[]} children the branches that were forked from it, and where
+ */
+
 /** Each branch keeps a complete log in memory. */
 export const MAX_BRANCHES = 12;
 /** Each earlier run keeps the logs of its branches in memory. */
@@ -89,6 +96,7 @@ export const SANDBOX_FIRST = {
   stage: "", // the engine's start-up stage, or why it cannot start
   /** @type {string | null} */ busy: null, // what the engine is computing
   /** @type {Branch[]} */ branches: [],
+  /** @type {DeletedBranch[]} */ deleted: [], // the current run's branches that the user can restore, the latest first
   current: -1, // the id of the branch that is shown; -1 for none
   challenge: false, // whether the first challenge is shown
   /** @type {"hint" | "solution" | null} */ help: null, // what a challenge's card shows below its goal
@@ -176,7 +184,7 @@ export function hasWork({ branches }) {
 export function replaced(now, branch, cursor) {
   const { branches, current, challenge } = now;
   const earlier = hasWork(now) ? [{ branches, current, challenge, cursor }, ...now.earlier].slice(0, MAX_EARLIER_RUNS) : now.earlier;
-  return { ...now, branches: [branch], current: branch.id, whatif: null, naming: null, earlier };
+  return { ...now, branches: [branch], current: branch.id, whatif: null, naming: null, deleted: [], earlier };
 }
 
 /**
@@ -188,7 +196,7 @@ export function broughtBack(now, run, computed, cursor) {
   const { branches, current, challenge } = now;
   const others = now.earlier.filter((one) => one !== run);
   const earlier = branches.length === 0 ? others : [{ branches, current, challenge, cursor }, ...others];
-  return { ...now, branches: computed, current: run.current, challenge: run.challenge, whatif: null, naming: null, earlier };
+  return { ...now, branches: computed, current: run.current, challenge: run.challenge, whatif: null, naming: null, deleted: [], earlier };
 }
 
 /** Delete a branch, and attach its children to its parent. @param {Sandbox} now @param {number} id @returns {Sandbox} */
@@ -199,6 +207,29 @@ export function dropped(now, id) {
   const adopted = (/** @type {Branch} */ child) => ({ ...child, parent: gone.parent, at: Math.min(child.at, gone.at) });
   const branches = left.map((branch) => (branch.parent === id ? measured(adopted(branch), left) : branch));
   return { ...now, branches, current: now.current === id ? (gone.parent ?? branches[0].id) : now.current };
+}
+
+/** Delete a branch so that it can be restored. @param {Sandbox} now @param {number} id @returns {Sandbox} */
+export function deleted(now, id) {
+  const branch = now.branches.find((one) => one.id === id);
+  if (branch === undefined || now.branches.length === 1) return now;
+  const children = now.branches.filter(({ parent }) => parent === id).map((child) => ({ id: child.id, at: child.at }));
+  return { ...dropped(now, id), deleted: [{ branch, children }, ...now.deleted].slice(0, MAX_BRANCHES) };
+}
+
+/** Restore the branch that was deleted last, and give it its children back. @param {Sandbox} now @returns {Sandbox} */
+export function restored(now) {
+  const [{ branch, children }, ...others] = now.deleted;
+  // A challenge's Undo may have removed the parent meanwhile.
+  const parent = now.branches.some(({ id }) => id === branch.parent) ? branch.parent : null;
+  const back = { ...branch, parent, name: unusedName(branch.name, now.branches) };
+  const returned = now.branches.map((one) => {
+    const child = children.find(({ id }) => id === one.id);
+    return child === undefined ? one : { ...one, parent: branch.id, at: child.at };
+  });
+  // IDs grow, so this keeps each parent before its children, as a saved run requires.
+  const all = [...returned, back].sort((one, other) => one.id - other.id);
+  return { ...now, branches: all.map((one) => measured(one, all)), deleted: others };
 }
 
 /**

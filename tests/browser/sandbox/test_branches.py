@@ -50,6 +50,45 @@ class TestBranches:
         expect(branches(page)).to_have_count(0)
         expect(page.locator(".ring .node.paused")).to_have_count(0)
 
+    def test_deleted_branches_are_restored_with_their_forks(self, sandbox: Page) -> None:
+        page = open_recipe(sandbox, recipe(seed=43, commands=[propose("apple")]))
+        for count, node in enumerate(("n2", "n3"), start=2):
+            page.keyboard.press("Home")
+            page.keyboard.press("Shift+ArrowRight")
+            select(page, node)
+            do(page, "Kill")
+            expect(branches(page)).to_have_count(count)
+            page.locator("h1").click()
+        names = page.locator(".branch-name")
+        before = names.evaluate_all("names => names.map((name) => name.className + name.innerText)")
+        origin = page.locator(".branch-origin").inner_text()
+        for name in ("original run", "branch 1"):
+            page.get_by_role("button", name=f"Delete {name}").click()
+        expect(branches(page)).to_have_count(1)
+        restore = page.locator("#restore-branch")
+        expect(restore).to_be_focused()
+        for count in (2, 3):
+            restore.click()
+            expect(branches(page)).to_have_count(count)
+        expect(restore).to_have_count(0)
+        after = names.evaluate_all("names => names.map((name) => name.className + name.innerText)")
+        assert after == before
+        names.last.get_by_role("button").click()
+        expect(page.locator(".branch-origin")).to_have_text(origin, use_inner_text=True)
+
+    def test_name_is_saved_when_its_field_loses_the_focus(self, sandbox: Page) -> None:
+        page = open_recipe(sandbox, recipe(seed=44, commands=[propose("apple")]))
+        page.keyboard.press("Home")
+        page.keyboard.press("Shift+ArrowRight")
+        select(page, "n2")
+        do(page, "Pause")
+        expect(branches(page)).to_have_count(2)
+        for typed, key in (("<b>kept</b>", "Tab"), ("discarded", "Escape")):
+            branches(page).last.locator("[data-action=rename]").click()
+            page.get_by_label("Name of the branch").fill(typed)
+            page.keyboard.press(key)
+            expect(page.locator(".branch-name button").last).to_have_text("<b>kept</b>")
+
     def test_two_branches_are_compared_at_their_first_difference(self, sandbox: Page) -> None:
         page = open_recipe(sandbox, recipe(seed=45, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
