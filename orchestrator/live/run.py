@@ -312,6 +312,8 @@ class LiveRun(Runner):
                 if n in membership.out or conditions.get(n) is Condition.EXITED
             ],
             "paused": [n for n, condition in conditions.items() if condition is Condition.PAUSED],
+            "unavailable": list(membership.out),
+            "can_choose": membership.can_choose,
             "faults": [fault.as_json() for fault in self._situation.in_force.values()],
             "commands": list(self._situation.verbs),
             "command_count": self.recorder.notes.command_count,

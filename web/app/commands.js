@@ -2,32 +2,34 @@
 // accepts none.
 
 /** @import {App} from "../state/app.js" */
-/** @import {State} from "../log/types.d.ts" */
 /** @import {Step} from "../state/command.js" */
 /** @import {World} from "../command/steps.js" */
 /** @import {Acts} from "../state/actions.js" */
 
 import { runsOwnCode } from "../recipe/own_code.js";
 import { answered, filled, formToggled, given } from "../state/command.js";
-import { healStep } from "../command/held.js";
+import { clusterAt, healthyCluster, simulatedWorld, turnAt, withUnavailable } from "../command/cluster.js";
+import { healStep, holdingRules } from "../command/held.js";
 import { nodeMenu } from "../command/menu.js";
 import { commandPanel } from "../command/panel.js";
-import { REQUESTS } from "../command/requests.js";
+import { endsLater } from "../command/requests.js";
 import { order, partitionStep } from "../command/steps.js";
 import { applyTool, toolbar } from "../command/toolbar.js";
-import { inRecipe, describeStep } from "../command/verbs.js";
-import { command as texts } from "../command/words.js";
+import { describeStep } from "../command/verbs.js";
+import { command as texts, obstacles } from "../command/words.js";
 import { statusLine } from "../live/view.js";
 import { live as liveTexts, scenario as scenarioTexts } from "../live/words.js";
 import { drawn, focusField } from "../utils/field.js";
 import { ruleLabel } from "../learn/variant.js";
+import { lineId } from "../log/lines.js";
 import { narrate } from "../log/narration.js";
-import { isChange, votersAt } from "../command/voters.js";
+import { isChange } from "../command/voters.js";
 import { stateAt } from "../log/timeline.js";
 import { positionOf } from "../recipe/positions.js";
 import { lengthOf } from "../sandbox/places.js";
 import { isByHandAt } from "../sandbox/recipe.js";
 import { recipeOf } from "../recipe/recipes.js";
+import { holdsOf, shownChallenge } from "../state/challenges.js";
 import { atEnd, currentBranch, goesOn, inRest, inTurn, shownBranch } from "../state/sandbox.js";
 import { sandbox as sandboxTexts } from "../sandbox/words.js";
 import * as change from "../state/app.js";
@@ -54,19 +56,20 @@ export function makeCommands(acts, live, sandbox) {
     const { mode } = get();
     if (mode !== "live" && mode !== "sandbox") return acts.announce(sandboxTexts.recorded);
     const step = wanted.heal === "all" ? healStep(get(), worldOf(get())?.faults ?? []) : wanted;
-    if (step === null) return acts.announce(texts.onlyChallengeHolds);
+    if (step === null) return acts.announce(obstacles.onlyChallengeHolds);
     nextId += 1;
     const id = nextId;
     const text = describeStep(step, protocolOf(get()));
-    set((now) => given(now, { id, step, text }));
+    set((now) => given(now, { id, step, text, afterEvent: newestEvent(get()) }));
     // The panel reports the outcome, also to screen readers.
     update((now) => ({ ...now, picked: [], panel: "do", ...(change.isStaged(now) ? { node: null, selected: -1 } : {}) }));
     // A live command acts on the present, so the stage returns there to show its result.
     if (mode === "live" && change.isStaged(get()) && !isFollowing(get())) live.goLive();
     const answer = await (mode === "live" ? live.command(step) : sandbox.command(step, cursor)).catch((error) => ({ ok: false, sentence: sentenceOf(error) }));
-    // The server's sentence about a request is for the CLI. Here the reply appears by itself.
-    const isSent = mode === "live" && answer.ok && [...Object.keys(REQUESTS), "workload", "replace"].some((verb) => verb in step);
-    set((now) => answered(now, id, answer.ok, isSent ? texts.requestSent : answer.sentence));
+    const state = !answer.ok ? "refused" : endsLater(step, mode === "live") ? "started" : "done";
+    // The server's sentence about a Multi-Paxos request is for the CLI. Here the reply appears by itself.
+    const isForCli = state === "started" && mode === "live" && protocolOf(get()) === "multi";
+    set((now) => answered(now, id, state, isForCli ? texts.requestSent : answer.sentence));
     // The stage shows a command's effect, so only a refusal needs a message. A live change of the voters may warn.
     const needsMessage = !answer.ok || (mode === "live" && isChange(step));
     const hasNotice = answer.sentence === get().sandbox.answersError?.message;
@@ -109,9 +112,7 @@ export function makeCommands(acts, live, sandbox) {
     const world = worldOf(app);
     if (world !== null) return { world, by: act };
     if (app.timeline === null || app.mode === "live" || recipeOf(app) === null) return null;
-    const { members } = app.timeline;
-    const protocol = protocolOf(app);
-    return { world: { members, ...votersAt(app.timeline, app.cursor), protocol, real: false, kind: "sandbox", instances: [], manual: false, faults: [], knows: (verb) => inRecipe(verb, false, protocol) }, by: forking };
+    return { world: simulatedWorld(app.timeline, positionOf(app), false, []), by: forking };
   }
 
   /** @param {import("../utils/keys.js").Command} key */
@@ -133,7 +134,7 @@ export function makeCommands(acts, live, sandbox) {
       update((now) => ({ ...now, panel: "do", command: { ...now.command, form } }));
       focusField(".form:not(.new-run)");
     }
-    if (key === "kill") order({ [statusOf(app, app.node) === "down" ? "start" : "kill"]: app.node }, world, by);
+    if (key === "kill") order({ [world.nodes[app.node].condition === "down" ? "start" : "kill"]: app.node }, world, by);
   }
 
   /** The menu of the node or message that is selected on the stage. The details view shows a message in a card instead. @param {App} app */
@@ -148,7 +149,7 @@ export function makeCommands(acts, live, sandbox) {
     // The panel has the same buttons.
     if (by === act && app.details && app.panel === "do") return nothing;
     const held = app.mode === "sandbox" && world.manual && !listsHeld(app, world) ? sandbox.held(app) : nothing;
-    return nodeMenu(app, shownState(app, stateAt(timeline, app.cursor)), world, node, by, held);
+    return nodeMenu(app, world, node, by, held);
   }
 
   /** Open or close a tool of the toolbar, and close any menu on the ring. @param {string} form */
@@ -161,18 +162,17 @@ export function makeCommands(acts, live, sandbox) {
   /** The controls below the ring. The details view has its panel instead. @param {App} app */
   function controls(app) {
     const world = worldOf(app);
-    const state = toolbarState(app);
     const status = isWatching(app) ? live.scenarioStatus(app) : statusLine(app);
-    if (state === null || (world === null && status === nothing)) return nothing;
+    if (!hasToolbar(app) || (world === null && status === nothing)) return nothing;
     if (world === null) return html`<div class="stage-controls">${status}</div>`;
-    return html`<div class="stage-controls">${status} ${toolbar(app, state, world, { ...act, tool }, sandbox.branchBar(app))} ${listsHeld(app, world) ? sandbox.held(app) : nothing}</div>`;
+    return html`<div class="stage-controls">${status} ${toolbar(app, world, { ...act, tool }, sandbox.branchBar(app))} ${listsHeld(app, world) ? sandbox.held(app) : nothing}</div>`;
   }
 
   /** Apply the open tool to a clicked node, and return whether it applied. @param {string} node */
   function appliesTool(node) {
     const app = get();
-    const [world, state] = [worldOf(app), toolbarState(app)];
-    return world !== null && state !== null && applyTool(app, state, world, act, node);
+    const world = worldOf(app);
+    return world !== null && hasToolbar(app) && applyTool(app, world, act, node);
   }
 
   return {
@@ -192,8 +192,8 @@ export function makeCommands(acts, live, sandbox) {
     },
     /** @param {App} app */
     splits: (app) => commanded(app)?.world.knows("partition") ?? false,
-    /** @param {App} app @param {State | null} state */
-    panel: (app, state) => panel(app, state, act, sandbox, acts),
+    /** @param {App} app */
+    panel: (app) => panel(app, act, sandbox, acts),
     /** @param {App} app */
     forkOffer: (app) =>
       app.timeline === null || recipeOf(app) === null
@@ -213,39 +213,56 @@ function protocolOf({ mode, live, timeline }) {
 /** Whether the held messages are listed below the toolbar. The ring shows only those of one slot, and delivers none in a live run. @param {App} app @param {World} world */
 const listsHeld = (app, world) => world.manual && (world.protocol === "multi" || app.mode === "live") && change.isStaged(app);
 
-/** Return the state that the toolbar acts on, or null if the stage is not shown alone. @param {App} app */
-function toolbarState(app) {
-  return app.timeline === null || !change.isStaged(app) ? null : shownState(app, stateAt(app.timeline, app.cursor));
-}
+/** Whether the toolbar is shown, which needs the stage alone. @param {App} app */
+const hasToolbar = (app) => app.timeline !== null && change.isStaged(app);
 
-/** Return the status that the buttons use, so that a shortcut does the same as its button. @param {App} app @param {string} node */
-function statusOf(app, node) {
-  return (app.timeline === null ? null : shownState(app, stateAt(app.timeline, app.cursor)))?.nodes[node]?.status ?? "up";
+/** Return the ID of a live Multi-Paxos cluster's newest event. @param {App} app */
+function newestEvent({ mode, timeline }) {
+  const log = mode === "live" ? timeline?.multi?.run.log : undefined;
+  const line = log?.event(log.length - 1);
+  return line ? lineId(line) : null;
 }
 
 /** Describe the cluster that takes commands, or return null if there is none. @param {App} app @returns {World | null} */
 function worldOf(app) {
+  const world = app.mode === "live" ? liveWorld(app) : sandboxWorld(app);
+  if (world === null) return null;
+  // The log does not show a change yet that is on its way to the cluster.
+  const isChangeQueued = app.command.sent.some(({ step, state }) => state === "pending" && isChange(step));
+  return { ...world, isChanging: world.isChanging || isChangeQueued };
+}
+
+/** @param {App} app @returns {World | null} */
+function liveWorld(app) {
+  const { info, token, ended } = app.live;
+  if (!info?.run || !token || ended !== null || isWatching(app)) return null;
+  const { members = [], commands = [], world = "local", instances = {}, faults = [], unavailable = [] } = info;
   const protocol = protocolOf(app);
-  if (app.mode === "live") {
-    const { info, token, ended } = app.live;
-    if (!info?.run || !token || ended !== null || isWatching(app)) return null;
-    const { members = [], commands = [], world = "local", instances = {}, faults = [] } = info;
-    return {
-      ...{ members, protocol, real: world === "docker", kind: world ?? "local", instances: Object.keys(instances), manual: info.held !== undefined },
-      ...(app.timeline && votersAt(app.timeline, Infinity)),
-      knows: (verb) => commands.includes(verb) && !(verb === "propose" && protocol === "multi"),
-      faults: faults.map(asFault),
-    };
-  }
+  const logged = app.timeline === null ? healthyCluster(members) : clusterAt(app.timeline, Infinity);
+  return {
+    ...withUnavailable({ ...logged, members, nodes: { ...healthyCluster(members).nodes, ...logged.nodes } }, unavailable),
+    protocol,
+    real: world === "docker",
+    kind: world,
+    instances: Object.keys(instances),
+    manual: info.held !== undefined,
+    canChoose: info.can_choose ?? true,
+    knows: (verb) => commands.includes(verb) && !(verb === "propose" && protocol === "multi"),
+    faults: faults.map(asFault),
+  };
+}
+
+/** @param {App} app @returns {World | null} */
+function sandboxWorld(app) {
   const branch = shownBranch(app);
   if (branch === null || app.timeline === null) return null;
-  const manual = isByHandAt(branch, atEnd(app) ? Infinity : positionOf(app) + 1);
-  return {
-    ...{ members: app.timeline.members, protocol, real: false, kind: "sandbox", instances: [], manual },
-    ...votersAt(app.timeline, atEnd(app) ? Infinity : app.cursor),
-    knows: (verb) => inRecipe(verb, manual, protocol),
-    faults: atEnd(app) ? branch.faults.map(asFault) : faultsIn(app),
-  };
+  const position = atEnd(app) ? Infinity : positionOf(app);
+  const active = atEnd(app) ? branch.faults.map(asFault) : faultsIn(app);
+  // While a result is playing, the command acts on messages that the cursor has not reached.
+  const holding = goesOn(app) || !active.some(({ held }) => held) ? null : holdingRules(app);
+  const kept = holdsOf(shownChallenge(app));
+  const faults = active.map((fault) => ({ ...fault, isEmpty: holding?.has(fault.name) === false, isKept: kept.includes(fault.name) }));
+  return simulatedWorld(app.timeline, turnAt(branch, position), isByHandAt(branch, position + 1), faults);
 }
 
 /** @param {{name: string, verb: string, text: string}} fault */
@@ -263,25 +280,20 @@ function faultsIn({ timeline, cursor }) {
 }
 
 /**
- * @param {App} app @param {State | null} state @param {any} act
+ * @param {App} app @param {any} act
  * @param {ReturnType<typeof import("../sandbox/controller.js").makeSandbox>} sandbox @param {Acts} acts
  */
-function panel(app, state, act, sandbox, acts) {
+function panel(app, act, sandbox, acts) {
   const world = worldOf(app);
   if (world !== null) {
     const held = sandbox.held(app);
-    return html`${statusLine(app)} ${banner(app, world, acts, sandbox.go)} ${commandPanel(app, shownState(app, state), world, act, world.manual ? held : nothing)}
+    return html`${statusLine(app)} ${banner(app, world, acts, sandbox.go)} ${commandPanel(app, world, act, world.manual ? held : nothing)}
     ${world.manual ? nothing : held} ${app.mode === "sandbox" ? sandbox.exploration(app) : nothing}`;
   }
   if (isWatching(app)) return html`<p class="muted small">${scenarioTexts.readOnly}</p>`;
   if (app.mode === "live") return html`<p class="muted small">${app.live.token ? prose(app.live.info?.why ?? "") : liveTexts.noToken}</p>`;
   if (app.mode === "sandbox") return html`<p class="muted small">${sandboxTexts.how}</p>`;
   return recorded(app, sandbox, acts);
-}
-
-/** Return the state that a command acts on: the latest one for a live cluster or a queued command, or else the one at the cursor. @param {App} app @param {State | null} state */
-function shownState(app, state) {
-  return app.timeline !== null && (app.mode === "live" || goesOn(app)) ? stateAt(app.timeline, app.timeline.length - 1) : state;
 }
 
 /** Say which cluster or event a command will act on. @param {App} app @param {World} world @param {Acts} acts @param {(position: number) => void} go */

@@ -1,23 +1,23 @@
 // The forms of the commands that need input.
 
 /** @import {App} from "../state/app.js" */
-/** @import {State} from "../log/types.d.ts" */
 /** @import {World, CommandActs} from "./steps.js" */
 /** @import {Offer} from "./verbs.js" */
 
 import { typed } from "../utils/field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { instanceOptions } from "./earlier.js";
+import { isLinkCut, isOffered, isOptionOffered } from "./offers.js";
 import { requestInputs, requestStep } from "./requests.js";
 import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, whileOpen } from "./steps.js";
 import { proposeStep } from "../recipe/steps.js";
 import { nextValue } from "./values.js";
-import { allows, allowsOption, conditionOf, offers } from "./verbs.js";
+import { offers } from "./verbs.js";
 import { command as texts } from "./words.js";
 
 /**
  * The verbs that have a custom form.
- * @type {Record<string, (app: App, world: World, act: CommandActs, verb: Offer, node: string, condition: string) => unknown>}
+ * @type {Record<string, (app: App, world: World, act: CommandActs, verb: Offer, node: string) => unknown>}
  */
 const OWN = { propose, put: request, get: request, delete: request, cas: request, partition, cut, rule, release, disk_fault: oneClick, configure };
 
@@ -27,18 +27,17 @@ export function formOf({ name, button }) {
   return name in OWN || button.inputs.length > 0 ? name : null;
 }
 
-/** Render the open form, if it belongs to one of these verbs. @param {Offer[]} verbs @param {App} app @param {State | null} state @param {World} world @param {string | null} node @param {CommandActs} acts @returns {unknown} */
-export function forms(verbs, app, state, world, node, acts) {
+/** Render the open form, if it belongs to one of these verbs. @param {Offer[]} verbs @param {App} app @param {World} world @param {string | null} node @param {CommandActs} acts @returns {unknown} */
+export function forms(verbs, app, world, node, acts) {
   const name = app.command.form ?? "";
   const act = whileOpen(acts, name);
   const verb = verbs.find((one) => formOf(one) === name);
   if (verb === undefined) return nothing;
   const ofNode = verb.button.group === "node";
   if (ofNode && node === null) return html`<p class="muted small">${texts.chooseNode}</p>`;
-  const condition = conditionOf(state, node ?? "");
-  // The node's status may have changed since the form was opened.
-  if (ofNode && !allows(verb, condition, world)) return nothing;
-  if (name in OWN) return OWN[name](app, world, act, verb, node ?? "", condition);
+  // The cluster may have changed since the form was opened.
+  if (!isOffered(verb, ofNode ? node : null, world)) return nothing;
+  if (name in OWN) return OWN[name](app, world, act, verb, node ?? "");
   return form(
     () => order(formStep(verb, act.now().command.fields, ofNode ? node : null, world.members), world, act),
     html`${inputs(app, world, act, verb)} <button class="primary">${texts.give}</button>`,
@@ -144,12 +143,13 @@ function partition(app, world, act) {
 function cut(app, world, act) {
   const endsOf = (/** @type {App} */ now) => world.members.filter((node) => now.picked.includes(node));
   const ends = endsOf(app);
+  const step = (/** @type {App} */ now) => (isLinkCut(endsOf(now), world) ? null : cutStep(endsOf(now)));
   return form(
-    () => giveIf(cutStep(endsOf(act.now())), act),
+    () => giveIf(step(act.now()), act),
     html`
       ${marks(app, world, act, texts.ends)}
-      <p class="sides">${texts.endsAre(ends)}</p>
-      <button class="primary" ?disabled=${cutStep(ends) === null}>${texts.cutIt}</button>
+      <p class="sides">${isLinkCut(ends, world) ? texts.cutAlready : texts.endsAre(ends)}</p>
+      <button class="primary" ?disabled=${step(app) === null}>${texts.cutIt}</button>
     `,
   );
 }
@@ -185,13 +185,12 @@ function rule(app, world, act) {
 
 /** @param {App} _app @param {World} world @param {CommandActs} act */
 function release(_app, world, act) {
-  if (world.faults.length === 0) return html`<p class="small muted">${texts.nothingInForce}</p>`;
   return html`
     <ul class="plain form">
       ${world.faults.map(
-        ({ name, text, held }) => html`<li>
+        ({ name, text, held, isEmpty }) => html`<li>
           <button @click=${() => act.give(held ? { release: { name } } : { heal: [name] })}>${held ? texts.releaseOne(name) : texts.healOne(name)}</button>
-          ${held ? html`<button @click=${() => act.give({ release: { name, first: 1 } })}>${texts.releaseFirst(name)}</button>` : nothing}
+          ${held ? html`<button ?disabled=${isEmpty} @click=${() => act.give({ release: { name, first: 1 } })}>${texts.releaseFirst(name)}</button>` : nothing}
           <span class="small muted">${text}</span>
         </li>`,
       )}
@@ -199,14 +198,14 @@ function release(_app, world, act) {
   `;
 }
 
-/** A button for each option of the verb's one input. @param {App} _app @param {World} world @param {CommandActs} act @param {Offer} verb @param {string} node @param {string} condition */
-function oneClick(_app, world, act, verb, node, condition) {
+/** A button for each option of the verb's one input. @param {App} _app @param {World} world @param {CommandActs} act @param {Offer} verb @param {string} node */
+function oneClick(_app, world, act, verb, node) {
   const [input] = verb.button.inputs;
   return html`
     <ul class="plain form">
       ${input.options.map(
         (option) => html`<li>
-          <button ?disabled=${!allowsOption(option, condition, world)}
+          <button ?disabled=${!isOptionOffered(option, node, world)}
             @click=${() => order(formStep(verb, { [keyOf(input)]: option.name }, node), world, act)}>${option.label}</button>
           <span class="small muted">${option.hint}</span>
         </li>`,

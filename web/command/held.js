@@ -41,6 +41,9 @@ function heldMessages(app) {
   return held;
 }
 
+/** Return the names of the rules that hold a message at the cursor. @param {App} app */
+export const holdingRules = (app) => new Set(heldMessages(app).map(({ rule }) => rule));
+
 /** @param {Line} one @param {Line} other */
 const inSameGroup = (one, other) => one.rule === other.rule && one.kind === other.kind && one.source === other.source;
 

@@ -9,18 +9,27 @@ import { parseSlot } from "../log/slots.js";
 import { verbOf } from "./verbs.js";
 
 /**
- * @typedef {object} World the cluster that takes commands
- * @property {string[]} members
- * @property {string[]} [voters] in Multi-Paxos
- * @property {string} [contact] the node to which the sandbox sends a change of the voters
+ * @typedef {object} Fault an active network fault
+ * @property {string} name
+ * @property {string} text
+ * @property {boolean} held whether it is a `hold`
+ * @property {boolean} [isEmpty] whether it is known to hold no message
+ * @property {boolean} [isKept] whether it belongs to a challenge, so that Heal keeps it
+ */
+
+/**
+ * @typedef {object} Driver what carries out the commands
  * @property {(verb: string) => boolean} knows whether it supports a verb
  * @property {"single" | "multi"} protocol
  * @property {boolean} real whether commands affect real containers
  * @property {string} kind "docker", "local" or "sandbox"
  * @property {string[]} instances the names of the instances that a proposal can target; empty when there is only one
- * @property {{name: string, text: string, held: boolean}[]} faults the active network faults
+ * @property {Fault[]} faults
  * @property {boolean} manual whether delivery is manual
+ * @property {boolean} canChoose false if it refuses proposals, because too few nodes have a voting disk
  */
+
+/** @typedef {import("./cluster.js").Cluster & Driver} World the cluster that takes commands */
 
 /**
  * @typedef {object} CommandActs

@@ -2,27 +2,26 @@
 // live cluster. A button that needs a node opens a row of nodes below the toolbar.
 
 /** @import {App} from "../state/app.js" */
-/** @import {State} from "../log/types.d.ts" */
 /** @import {Step} from "../state/command.js" */
 /** @import {CommandActs, World} from "./steps.js" */
 
 import { canUndo, isSimplified, shownChallenge } from "../state/challenges.js";
 import { shownBranch } from "../state/sandbox.js";
 import { earlierCheckbox, selectedEarlier } from "./earlier.js";
-import { healStep, releaseSteps } from "./held.js";
+import { releaseSteps } from "./held.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { isOffered } from "./offers.js";
 import { asking, reply } from "./panel.js";
 import { REQUESTS, requestInputs, requestStep } from "./requests.js";
 import { order, partitionStep, whileOpen } from "./steps.js";
 import { proposeStep } from "../recipe/steps.js";
 import { nextValue } from "./values.js";
-import { allows, conditionOf, verbOf } from "./verbs.js";
-import { VOTER_VERBS, changesNothing, isChanging, voterStep } from "./voters.js";
-import { command as texts } from "./words.js";
+import { verbOf } from "./verbs.js";
+import { voterStep } from "./voters.js";
+import { command as texts, obstacles } from "./words.js";
 
 /**
- * The tools that act on one node. Each returns its step for a node, or null if its input is incomplete
- * or the step would change nothing.
+ * The tools that act on one node. Each returns its step for a node, or null if its input is incomplete.
  * @type {Record<string, (node: string, app: App, world: World) => Step | null>}
  */
 const NODE_TOOLS = {
@@ -30,8 +29,7 @@ const NODE_TOOLS = {
   put: (node, app) => requestStep("put", node, app),
   get: (node, app) => requestStep("get", node, app),
   cas: (node, app) => requestStep("cas", node, app),
-  add: (node, app, world) =>
-    changesNothing("add", node, world) || isChanging(app) ? null : voterStep("add", node, world),
+  add: (node, _app, world) => voterStep("add", node, world),
   kill: (node) => ({ kill: node }),
   start: (node) => ({ start: node }),
 };
@@ -46,49 +44,49 @@ const formOf = (tool) => `tool-${tool}`;
 const openTool = ({ command, node }) => TOOLS.find((tool) => node === null && formOf(tool) === command.form);
 
 /**
- * Return a tool's step for a node, or null if the node's status rules it out.
- * @param {string} tool @param {string} node @param {App} app @param {State} state @param {World} world
+ * Return a tool's step for a node, or null if it is not offered.
+ * @param {string} tool @param {string} node @param {App} app @param {World} world
  */
-function toolStep(tool, node, app, state, world) {
+function toolStep(tool, node, app, world) {
+  return isToolOffered(tool, node, world) ? NODE_TOOLS[tool](node, app, world) : null;
+}
+
+/** @param {string} tool @param {string | null} node @param {World} world */
+function isToolOffered(tool, node, world) {
   const verb = verbOf({ [tool]: node }, world.protocol);
-  return verb !== undefined && allows(verb, conditionOf(state, node), world)
-    ? NODE_TOOLS[tool](node, app, world)
-    : null;
+  return verb !== undefined && isOffered(verb, node, world);
 }
 
 /**
  * Apply the open tool to a node that was clicked on the ring.
- * @param {App} app @param {State} state @param {World} world @param {CommandActs} act @param {string} node
+ * @param {App} app @param {World} world @param {CommandActs} act @param {string} node
  * @returns {boolean} false if no open tool applies to the node
  */
-export function applyTool(app, state, world, act, node) {
+export function applyTool(app, world, act, node) {
   const tool = openTool(app);
   if (tool === undefined || tool === "release" || !world.members.includes(node)) return false;
   if (tool === "partition") {
     act.mark(node);
     return true;
   }
-  const step = toolStep(tool, node, app, state, world);
+  const step = toolStep(tool, node, app, world);
   if (step !== null) order(step, world, act);
   return step !== null;
 }
 
 /**
- * @param {App} app @param {State} state @param {World} world
+ * @param {App} app @param {World} world
  * @param {CommandActs & {tool: (form: string) => void}} act `tool` opens or closes a tool
  * @param {unknown} status shown instead of the hint while no tool is open
  */
-export function toolbar(app, state, world, act, status) {
-  const isOffered = (/** @type {string} */ tool) => world.knows(tool) && isNeeded(tool, app, world);
-  const tools = TOOLS.filter(isOffered);
+export function toolbar(app, world, act, status) {
+  const isShown = (/** @type {string} */ tool) => world.knows(tool) && isNeeded(tool, app, world);
+  const tools = TOOLS.filter(isShown);
   const open = openTool(app);
   const isUsable = (/** @type {string} */ tool) =>
-    !(tool in NODE_TOOLS) ||
-    tool in REQUESTS ||
-    world.members.some((node) => toolStep(tool, node, app, state, world) !== null);
+    (tool in NODE_TOOLS ? world.members : [null]).some((node) => isToolOffered(tool, node, world));
   // Only Multi-Paxos can return to automatic delivery, so only its toolbar has the switch.
-  const switches = world.protocol === "multi" ? ["by_hand", "automatic"].filter(isOffered) : [];
-  const canHeal = (state.cuts.length > 0 || world.faults.length > 0) && healStep(app, world.faults) !== null;
+  const switches = world.protocol === "multi" ? ["by_hand", "automatic"].filter(isShown) : [];
 
   // aria-disabled, because a disabled button would lose the keyboard focus after its command.
   /** @type {(tool: string, usable: boolean, click: () => void) => unknown} */
@@ -101,14 +99,13 @@ export function toolbar(app, state, world, act, status) {
     if (app.command.asking !== null && app.node === null) return asking(app, world, act);
     if (open === "partition") return sidePicker(app, world, act);
     if (open === "release") return heldPicker(app, world, act);
-    if (open !== undefined) return nodePicker(app, world, act, open, state);
+    if (open !== undefined) return nodePicker(app, world, act, open);
     const latest = reply(app);
     if (isSimplified(app) && !canUndo(app)) return html`<p class="muted">${texts.firstMove}</p>`;
-    if (isSimplified(app) && isChanging(app)) return html`<p class="muted" data-changing>${texts.changing}</p>`;
-    // After a fault or a change of the voters, the reply to an earlier request would read as its result.
+    if (isSimplified(app) && world.isChanging) return html`<p class="muted" data-changing>${obstacles.changing}</p>`;
+    // After a fault, the reply to an earlier request would read as its result.
     const lastStep = shownBranch(app)?.recipe.commands.at(-1)?.do ?? {};
-    if (isSimplified(app))
-      return ["kill", "start", "partition", ...VOTER_VERBS].some((verb) => verb in lastStep) ? nothing : latest;
+    if (isSimplified(app)) return ["kill", "start", "partition"].some((verb) => verb in lastStep) ? nothing : latest;
     const [gesture, hint] = world.knows("partition") ? ["drag", texts.dragHint] : ["click", texts.clickHint];
     if (status === nothing && latest === nothing) return html`<p class="muted" data-hint=${gesture}>${hint}</p>`;
     return html`${latest} ${status}`;
@@ -117,7 +114,7 @@ export function toolbar(app, state, world, act, status) {
   return html`
     <div class="toolbar" role="group" aria-label=${texts.toolbar}>
       ${tools.map((tool) => button(tool, isUsable(tool), () => act.tool(formOf(tool))))}
-      ${isOffered("heal") ? button("heal", canHeal, () => act.give(AT_ONCE.heal)) : nothing}
+      ${isShown("heal") ? button("heal", isUsable("heal"), () => act.give(AT_ONCE.heal)) : nothing}
       ${switches.map((tool) => button(tool, true, () => act.give(AT_ONCE[tool])))}
     </div>
     <div class="toolbar-row">${secondRow()}</div>
@@ -159,14 +156,13 @@ function finish(tool, step, world, act) {
  * @param {World} world
  * @param {CommandActs} act
  * @param {string} tool
- * @param {State} state
  */
-function nodePicker(app, world, act, tool, state) {
-  const stepAt = (/** @type {string} */ node) => toolStep(tool, node, app, state, world);
+function nodePicker(app, world, act, tool) {
+  const stepAt = (/** @type {string} */ node) => toolStep(tool, node, app, world);
   /** @param {string} node */
   const nodeButton = (node) =>
     html`<button ?disabled=${stepAt(node) === null}
-      @click=${() => finish(tool, toolStep(tool, node, act.now(), state, world), world, act)}>${node}</button>`;
+      @click=${() => finish(tool, toolStep(tool, node, act.now(), world), world, act)}>${node}</button>`;
   return html`<div class="tool-nodes" role="group" aria-labelledby="tool-prompt">
     ${tool in REQUESTS ? requestInputs(tool, app, act) : nothing}
     <span id="tool-prompt">${tool === "propose" ? texts.proposeAt(nextValue(app)) : texts.toolPrompts[tool]}</span>

@@ -1,7 +1,6 @@
 // The table of verbs (paxos/scenario/verbs.py, served as verbs.json), and the description of a step.
 // paxos/scenario/verb.py documents the entries.
 
-/** @import {State} from "../log/types.d.ts" */
 /** @import {Step} from "../state/command.js" */
 
 import { slotName } from "../log/slots.js";
@@ -41,36 +40,6 @@ export const offers = (world, ...groups) =>
       ({ name, button }) => groups.includes(button?.group ?? "") && world.knows(name),
     )
   );
-
-/** Return a node's status in the terms of a verb's `needs`. @param {State | null} state @param {string} node */
-export function conditionOf(state, node) {
-  const status = state?.nodes[node]?.status;
-  return status === "down" || status === "paused" ? status : "running";
-}
-
-/**
- * Whether a node meets the `needs` of a verb or option. This mirrors paxos/scenario/obstacles.py: a live run
- * treats "running or paused" as "running".
- * @param {string[]} needs @param {string} condition @param {{kind: string}} world
- */
-function meets(needs, condition, world) {
-  const needsProcess = needs.includes("running") && !needs.includes("down");
-  return needs.includes(condition) && !(condition === "paused" && needsProcess && world.kind !== "sandbox");
-}
-
-/** Whether a node in this condition allows an option. @param {Option} option @param {string} condition @param {{kind: string}} world */
-export const allowsOption = ({ needs = [] }, condition, world) => needs.length === 0 || meets(needs, condition, world);
-
-/**
- * Whether a verb is offered for a node in this condition. It is not if the cluster would refuse it.
- * @param {Verb} verb @param {string} condition @param {{kind: string}} world
- */
-export function allows({ needs, button }, condition, world) {
-  const { shown = [], inputs = [] } = button ?? {};
-  const hasChoice = (/** @type {Input} */ { options }) =>
-    options.length === 0 || options.some((option) => allowsOption(option, condition, world));
-  return meets(needs, condition, world) && (shown.length === 0 || shown.includes(condition)) && inputs.every(hasChoice);
-}
 
 /** Whether the sandbox supports a verb. @param {string} name @param {boolean} manual whether delivery is manual */
 export const inRecipe = (name, manual, protocol = "single") =>

@@ -1,43 +1,38 @@
 // The commands that change the voters of a Multi-Paxos cluster.
 
-/** @import {App} from "../state/app.js" */
+/** @import {MultiLog} from "../multi/log.js" */
 /** @import {Step} from "../state/command.js" */
-/** @import {Timeline} from "../log/timeline.js" */
 /** @import {World} from "./steps.js" */
 
-import { stateAt } from "../log/timeline.js";
-import { positionOf } from "../recipe/positions.js";
-
 export const VOTER_VERBS = ["add", "remove"];
-
-/**
- * Return whether a change is waiting for its reply. A second one would name the same epoch, and so have no effect.
- * @param {Pick<App, "timeline" | "cursor">} app
- */
-export const isChanging = (app) =>
-  app.timeline?.multi?.run.log.history.inProgressAt(positionOf(app)).some(({ op }) => op === "voters") ?? false;
 
 /** @param {Step} step */
 export const isChange = (step) => VOTER_VERBS.some((verb) => verb in step);
 
 /**
- * Return the voters at a cursor, and the node that should take a change: a running leader, or else a running voter.
- * @param {Timeline} timeline @param {number} cursor Infinity for the end of the run @returns {Pick<World, "voters" | "contact">}
+ * Return whether a change is waiting for its reply. A second one would name the same epoch, and so have no effect.
+ * @param {MultiLog} log @param {number} position
  */
-export function votersAt(timeline, cursor) {
-  const { multi, members, length } = timeline;
-  if (multi === null) return {};
-  const { replicas } = multi.run.log;
-  const position = cursor === Infinity ? cursor : multi.momentAt(cursor);
-  const voters = replicas.voters.at(position) ?? members;
-  const { nodes } = stateAt(timeline, Math.min(cursor, length - 1));
-  const running = voters.filter((node) => !["down", "paused"].includes(nodes[node]?.status));
-  return { voters, contact: running.find((node) => replicas.nodeAt(node, position).leads) ?? running[0] ?? voters[0] };
-}
+export const isChangingAt = ({ history, length }, position) =>
+  // The half includes a change that arrives at this very position, and excludes one that is answered there.
+  history.inProgressAt(Math.min(position, length) + 0.5).some(({ op }) => op === "voters");
 
-/** Return whether a verb would leave a node as it is. @param {string} verb @param {string} node @param {World} world */
-export const changesNothing = (verb, node, { members, voters = members }) =>
-  verb === (voters.includes(node) ? "add" : "remove");
+/**
+ * Return the voters at a position, and the node that should take a change: a running leader, or else a running voter.
+ * @param {MultiLog} log @param {string[]} members @param {string[]} running @param {number} position
+ */
+export function votersAt({ replicas }, members, running, position) {
+  const voters = replicas.voters.at(position) ?? members;
+  const ended = replicas.epochStarts.findLast(({ at }) => at <= position)?.ended ?? 0;
+  // A node that has not reached the latest epoch would build the new list from outdated voters.
+  const isCurrent = (/** @type {string} */ node) =>
+    replicas.nodeAt(node, position).compacted >= ended ||
+    replicas.marksOf(ended, position).some((mark) => mark.node === node && mark.state === "applied");
+  const current = running.filter(isCurrent);
+  const able = current.filter((node) => voters.includes(node));
+  const contact = able.find((node) => replicas.nodeAt(node, position).leads) ?? able[0] ?? current[0] ?? null;
+  return { voters, contact };
+}
 
 /**
  * Build the step that adds or removes a node. The sandbox sends only the command, without the step's checks, so that

@@ -7,6 +7,23 @@ const { joined } = words;
 /** @type {Record<string, string>} */
 const HELD_NAMES = { prepare: "Prepares", promise: "Promises", accept: "Accepts", nack: "Nacks", learn: "Learns" };
 
+/** Why a command cannot be given now. */
+export const obstacles = {
+  changing: "The change of the voters is still in progress.",
+  lastVoter: "The last voter cannot be removed.",
+  /** @param {string} node */
+  cannotVote: (node) => `${node} cannot vote with this disk. Replace it before you add it.`,
+  noContact: "A change of the voters needs a running node that knows the current voters.",
+  noMajority: "A change of the voters needs a running, connected majority.",
+  noNewMajority: "The new voters would have no running, connected majority.",
+  noOtherMajority: "Replace needs a running, connected majority without this node.",
+  tooFewDisks: "No value can be chosen, because too few nodes have a voting disk.",
+  noFault: "No network fault is active.",
+  onlyChallengeHolds: "Only the challenge's holds are active, and Heal keeps them. Use Release to deliver their messages.",
+  /** @param {string} node */
+  unavailable: (node) => `${node} is unavailable. \`paxos-lab status\` says why, and what to do.`,
+};
+
 export const command = {
   /** Moves the unit from the label to the value. @param {string} label @param {string} value */
   setting: (label, value) => `${label.replace(" (ms)", "").toLowerCase()} to ${value}${label.endsWith("(ms)") ? " ms" : ""}`,
@@ -33,7 +50,6 @@ export const command = {
     ...{ put: "Put at:", get: "Get at:", cas: "at:", kill: "Kill which node?", start: "Start which node?" },
     ...{ partition: "Select one side:", release: "Release which held messages?", add: "Add which spare?" },
   }),
-  changing: "The change is still in progress.",
   nothingHeld: "No messages are held at this moment.",
   /** @param {{from: string[], kinds: string[]}} release */
   heldGroup: ({ from: [sender], kinds: [kind] }) => `${sender}'s ${HELD_NAMES[kind] ?? `${kind} messages`}`,
@@ -80,7 +96,13 @@ export const command = {
     mismatch: "not changed, because the key does not have the expected value",
     comparison: "the comparison failed",
     unknown: "no reply, so the outcome is unknown",
+    epochEnded: "no effect, because its epoch had ended",
+    notDone: "not completed",
   },
+  /** @param {string[]} added @param {string[]} removed */
+  change: (added, removed) => [...added.map((node) => `add ${node}`), ...removed.map((node) => `remove ${node}`)].join(", ") || "keep the voters",
+  /** @param {string[]} voters */
+  votersAre: (voters) => `done, and ${joined(voters)} ${voters.length === 1 ? "votes" : "vote"}`,
   /** @param {string} reason */
   failed: (reason) => `failed, because ${reason}`,
   /** @param {string} value */
@@ -101,11 +123,10 @@ export const command = {
   ends: "Select the two nodes of the link.",
   /** @param {string[]} ends */
   endsAre: (ends) => (ends.length === 2 ? `${ends[0]} – ${ends[1]}` : "A link needs exactly two nodes."),
+  cutAlready: "This link is already cut.",
   cutIt: "Cut the link",
-  nothingInForce: "No network fault is active.",
   releaseOne: /** @param {string} name */ (name) => `Release ${name}`,
   releaseFirst: /** @param {string} name */ (name) => `Release the oldest of ${name}`,
-  onlyChallengeHolds: "Only the challenge's holds are active, and Heal keeps them. Use Release to deliver their messages.",
   healOne: /** @param {string} name */ (name) => `Heal ${name}`,
   /** @param {number} count */
   earlier: (count) => `${words.counted(count, "earlier command")}`,

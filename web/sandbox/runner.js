@@ -75,6 +75,7 @@ export function makeRunner({ store, engine, catalogue }) {
         faults: result.faults,
         given: result.given,
         stood: result.stood,
+        finished: result.finished,
         scenarioWhy: result.scenario_why ?? "",
         divergence: parentBranch === undefined ? -1 : divergence(parentBranch.text, result.lines),
       };

@@ -7,7 +7,8 @@
  * @property {number} id
  * @property {Step} step
  * @property {string} text the command in words
- * @property {"pending" | "done" | "refused"} state
+ * @property {string | null} afterEvent the ID of a live cluster's newest event when it was given
+ * @property {"pending" | "started" | "done" | "refused"} state "started": the command goes on in the background, and only the log shows its result
  * @property {string} answer the reply of the server or the sandbox
  */
 
@@ -39,7 +40,7 @@ export function filled(now, name, value) {
   return { ...now, fields: { ...now.fields, [name]: value } };
 }
 
-/** @param {Commanding} now @param {Pick<Sent, "id" | "step" | "text">} one @returns {Commanding} */
+/** @param {Commanding} now @param {Pick<Sent, "id" | "step" | "text" | "afterEvent">} one @returns {Commanding} */
 export function given(now, one) {
   const sent = /** @type {Sent} */ ({ ...one, state: "pending", answer: "" });
   const isWrite = "put" in one.step || "cas" in one.step;
@@ -48,8 +49,8 @@ export function given(now, one) {
   return { ...now, fields, writeCount: now.writeCount + Number(isWrite), asking: null, form: null, sent: [sent, ...now.sent].slice(0, KEPT) };
 }
 
-/** @param {Commanding} now @param {number} id @param {boolean} ok @param {string} answer @returns {Commanding} */
-export function answered(now, id, ok, answer) {
-  const sent = now.sent.map((one) => (one.id === id ? { ...one, state: /** @type {Sent["state"]} */ (ok ? "done" : "refused"), answer } : one));
+/** @param {Commanding} now @param {number} id @param {Sent["state"]} state @param {string} answer @returns {Commanding} */
+export function answered(now, id, state, answer) {
+  const sent = now.sent.map((one) => (one.id === id ? { ...one, state, answer } : one));
   return { ...now, sent };
 }

@@ -16,7 +16,7 @@ from paxos.events import Event, encode, event_id_of, narrate
 from tests.benchmarks.feed_load import Simulated, serving_controller
 from tests.support.core.log_builder import build
 from tests.support.web.page import MARKUP, expect_verdict, visiting
-from tests.support.web.sandbox import do, done, nothing_ran, select
+from tests.support.web.sandbox import do, done, nothing_ran, select, started
 from tests.support.web.server import Page, scripted
 
 
@@ -153,7 +153,7 @@ def test_untrusted_text_is_not_markup(browser: Browser, tmp_path: Path) -> None:
         do(page, "Propose…")
         page.locator(".form").get_by_label("Value").fill(MARKUP)
         page.locator(".form").get_by_role("button", name="Apply").click()
-        done(page, "<img")
+        started(page, "<img")
         nothing_ran(page)
 
         place = events.index(accept)

@@ -51,7 +51,7 @@ class TestAfterACommand:
         open_proposal_form(page)
         do(page, "Apply")
         expect(answer(page)).to_contain_text("n4")
-        expect(answer(page)).to_have_class("done")
+        expect(answer(page)).to_have_class("started")
         expect(branches(page)).to_have_count(0)
         commands = unpacked(link_of(page))["commands"]
         assert [next(iter(c["do"])) for c in commands] == ["propose", "partition", "propose"]

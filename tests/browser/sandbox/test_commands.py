@@ -18,6 +18,7 @@ from tests.support.web.sandbox import (
     recipe,
     select,
     slow_engine,
+    started,
 )
 
 
@@ -77,7 +78,7 @@ class TestCursorPosition:
         page.keyboard.press("p")
         expect(page.get_by_label("Value")).to_be_focused()
         page.keyboard.press("Enter")
-        done(page, "ask n2")
+        started(page, "ask n2")
         expect(branches(page)).to_have_count(0)
 
     def test_a_command_after_pausing_forks(self, sandbox: Page) -> None:
@@ -162,7 +163,7 @@ class TestCursorPosition:
         select(page, "n1")
         open_proposal_form(page)
         do(page, "Apply")
-        done(page, "ask n1")
+        started(page, "ask n1")
         settled(page)
         expect(page.locator(".hit")).to_have_count(0)
         expect(page.locator(".choice")).to_contain_text("accepted by")
@@ -257,7 +258,7 @@ class TestBeforeTheEngineAnswers:
         open_proposal_form(page)
         page.locator(".form").get_by_label("Value").fill("fig")
         page.locator(".commands").get_by_role("button", name="Apply", exact=True).dblclick()
-        done(page, "fig")
+        started(page, "fig")
         page.keyboard.press("End")
         expect(page.locator(".ring .node.down")).to_have_count(0)
 

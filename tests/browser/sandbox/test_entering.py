@@ -118,7 +118,7 @@ def test_the_welcome_screen_opens_a_sandbox_that_is_ready_for_a_proposal(
     expect(page.locator(".sentence")).to_contain_text("has started and is idle")
     expect(page.locator(".form").get_by_label("Value")).to_be_visible()
     page.locator(".commands").get_by_role("button", name="Apply", exact=True).click()
-    expect(answer(page)).to_have_class("done")
+    expect(answer(page)).to_have_class("started")
     expect(page.locator(".choice")).to_contain_text("accepted by")
 
 

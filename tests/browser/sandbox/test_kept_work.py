@@ -18,6 +18,7 @@ from tests.support.web.sandbox import (
     propose,
     recipe,
     select,
+    started,
     still,
 )
 from tests.support.web.stage import CALM
@@ -122,7 +123,7 @@ def test_comparison_follows_its_branches_and_ends_with_their_run(page):
     do(page, "Propose…")
     page.locator("#command-value").fill("apple")
     page.keyboard.press("Enter")
-    done(page, "apple")
+    started(page, "apple")
     choose(page, "Compare")
     expect(figures).to_contain_text("apple")
     rename(page, 1, "renamed")

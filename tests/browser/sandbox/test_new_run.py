@@ -16,6 +16,7 @@ from tests.support.web.sandbox import (
     propose,
     recipe,
     select,
+    started,
     unpacked,
 )
 
@@ -36,7 +37,7 @@ class TestNewRun:
         open_proposal_form(page)
         page.locator(".form").get_by_label("Value").fill("apple")
         do(page, "Apply")
-        done(page, "apple")
+        started(page, "apple")
         page.keyboard.press("End")
         expect(page.locator(".choice")).to_contain_text("apple")
 
@@ -51,7 +52,7 @@ class TestNewRun:
         select(page, "n1")
         open_proposal_form(page)
         do(page, "Apply")
-        done(page, "ask n1")
+        started(page, "ask n1")
         page.keyboard.press("End")
         expect(page.locator(".run-bar")).not_to_contain_text("nothing to check yet")
 

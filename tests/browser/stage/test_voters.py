@@ -14,7 +14,7 @@ from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.page import Visit, choose, settled, visiting
 from tests.support.web.python_alone import hide_pyodide
-from tests.support.web.sandbox import played, unpacked
+from tests.support.web.sandbox import packed, played, recipe, started, unpacked
 from tests.support.web.server import lab_web, serving
 from tests.support.web.stage import CALM, node
 
@@ -47,6 +47,12 @@ def change(page: Page, name: str, command: str) -> None:
     expect(page.locator(".busy-chip")).to_have_count(0)
 
 
+def expect_disabled(page: Page, name: str, command: str) -> None:
+    """Open a node's menu, in which this command must be disabled."""
+    node(page, name).click()
+    expect(page.locator("#at").get_by_role("button", name=command)).to_be_disabled()
+
+
 def test_tag_follows_the_slot_and_stays_on_a_crashed_node(visit: Visit) -> None:
     page = visit("#story=multi-grow-and-shrink&slot=e3:1", **CALM)
     expect_spares(page, "n1", "n2")
@@ -76,8 +82,10 @@ def test_sandbox_changes_the_voters_and_keeps_them_in_its_link_and_export(visit:
     change(page, "n3", REMOVE)
     change(page, "n2", REMOVE)
     expect_spares(page, "n2", "n3")
-    change(page, "n1", REMOVE)
-    expect(page.locator("#page")).to_contain_text("last voter")
+    expect(page.locator(".reply[data-outcome=ok]")).to_contain_text("remove n2")
+    expect_disabled(page, "n1", REMOVE)
+    expect(page.locator("[data-obstacle]").first).to_contain_text("last voter")
+    page.keyboard.press("Escape")
     change(page, "n3", ADD)
     expect_spares(page, "n2")
     expect(page).to_have_url(re.compile("&slot=e3"))
@@ -97,6 +105,24 @@ def test_sandbox_changes_the_voters_and_keeps_them_in_its_link_and_export(visit:
     assert verbs == ["remove", "remove", "add"]
 
 
+def test_second_change_waits_for_the_first_one(visit: Visit) -> None:
+    page = visit("#sandbox=multi")
+    expect(page.locator("#tool-put")).to_be_visible(timeout=120_000)
+    change(page, "n3", REMOVE)
+    expect(page.locator(".reply[data-outcome=pending]")).to_contain_text("remove n3")
+    expect_disabled(page, "n2", REMOVE)
+
+
+def test_change_without_a_majority_gets_no_tick(visit: Visit) -> None:
+    made = recipe({"kill": ["n2", "n3"]}, protocol="multi", limits={"lines": 400})
+    page = visit(f"#sandbox={packed(made)}", **CALM)
+    expect(page.locator("#tool-put")).to_be_visible(timeout=120_000)
+    change(page, "n3", REMOVE)
+    page.keyboard.press("d")
+    started(page, "remove n3")
+    expect(page.locator(".reply:not([data-outcome=ok])")).to_contain_text("remove n3")
+
+
 def test_live_cluster_shows_spares_from_its_disks_and_a_late_refusal(
     browser: Browser, tmp_path: Path
 ) -> None:
@@ -112,10 +138,17 @@ def test_live_cluster_shows_spares_from_its_disks_and_a_late_refusal(
             expect_spares(page, "n3")
             site.command(partition=[["n1", "n3"], ["n2"]])
             expect(page.locator(".live-status")).to_have_attribute("data-majority", "false")
+            expect_disabled(page, "n3", ADD)
+            page.keyboard.press("Escape")
+            site.command(heal="all")
             if THOROUGH:
+                # Only an attempt shows that this fault leaves no majority.
+                site.command(drop={"name": "all", "percent": 100})
                 change(page, "n3", ADD)
                 expect(page.locator("#page")).to_contain_text("The voters were not changed")
-            site.command(heal="all")
+                expect(page.locator(".reply[data-outcome=failed]")).to_contain_text("add n3")
+                site.command(heal="all")
             change(page, "n3", ADD)
             expect_spares(page)
+            expect(page.locator(".reply[data-outcome=ok]")).to_contain_text("add n3")
         assert terminal.down()["verdict"] == "ok"

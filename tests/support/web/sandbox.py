@@ -150,6 +150,11 @@ def done(page: Page, text: str = "") -> None:
     _became(page, "done", text)
 
 
+def started(page: Page, text: str = "") -> None:
+    """Assert that the last request has begun, with this text in its description or answer."""
+    _became(page, "started", text)
+
+
 def refused(page: Page, text: str = "") -> None:
     """Assert that the last command was refused, with this text in its description or answer."""
     _became(page, "refused", text)

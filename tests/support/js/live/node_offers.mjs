@@ -1,19 +1,23 @@
 // Lists the steps that a node's menu can build for n2, each with whether it is offered in a condition.
 import { readFileSync } from "node:fs";
+import { healthyCluster, withUnavailable } from "../../../../web/command/cluster.js";
+import { isOffered, isOptionOffered } from "../../../../web/command/offers.js";
 import { formStep, keyOf } from "../../../../web/command/steps.js";
-import { allows, allowsOption, offers, setVerbs } from "../../../../web/command/verbs.js";
+import { offers, setVerbs } from "../../../../web/command/verbs.js";
 
-const { table, kind, protocol, condition } = JSON.parse(readFileSync(0, "utf-8"));
+const { table, kind, protocol, condition, unavailable = [] } = JSON.parse(readFileSync(0, "utf-8"));
 setVerbs(table);
-const world = { kind, protocol, knows: () => true };
+const cluster = healthyCluster(["n1", "n2", "n3"]);
+cluster.nodes.n2 = { ...cluster.nodes.n2, condition, hasEarlierDisk: true };
+const world = { ...withUnavailable(cluster, unavailable), kind, protocol, faults: [], knows: () => true };
 const faults = offers(world, "node").filter(({ role }) => role !== "command");
 const steps = faults.flatMap((verb) => {
   const [input] = verb.button.inputs;
-  const isOffered = allows(verb, condition, world);
-  if (input === undefined) return [[formStep(verb, {}, "n2"), isOffered]];
+  const isVerbOffered = isOffered(verb, "n2", world);
+  if (input === undefined) return [[formStep(verb, {}, "n2"), isVerbOffered]];
   return input.options.map((option) => [
     formStep(verb, { [keyOf(input)]: option.name }, "n2"),
-    isOffered && allowsOption(option, condition, world),
+    isVerbOffered && isOptionOffered(option, "n2", world),
   ]);
 });
 process.stdout.write(JSON.stringify(steps));

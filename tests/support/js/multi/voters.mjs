@@ -1,7 +1,7 @@
 // Plays a Multi-Paxos log that changes its voters, and reports each key moment. Reads {text, verdict, before} as JSON
 // from standard input.
 import { readFileSync } from "node:fs";
-import { votersAt } from "../../../../web/command/voters.js";
+import { clusterAt } from "../../../../web/command/cluster.js";
 import { openFiles } from "../../../../web/log/files.js";
 import { quorum, votersOf } from "../../../../web/log/quorums.js";
 import { slotName } from "../../../../web/log/slots.js";
@@ -47,6 +47,6 @@ const answer = {
   causes: replicas.epochStarts.map(({ epoch }) => replicas.causeOfEpoch(epoch)),
   checks: slots.filter((slot) => replicas.isCheck(slot)).map(slotName),
   shown: votersOf(last),
-  now: votersAt(last, Infinity),
+  now: clusterAt(last, Infinity),
 };
 process.stdout.write(JSON.stringify(answer));

@@ -3,7 +3,7 @@
 import pytest
 
 from orchestrator.backends.base import Condition
-from orchestrator.backends.membership import Membership
+from orchestrator.backends.membership import Absence, Membership
 from orchestrator.live.commands import Situation, read_orders
 from orchestrator.live.refusal import Refusal
 from paxos.scenario.multi.protocols import page_verbs
@@ -51,6 +51,23 @@ class TestOffers:
             more = {"protocol": protocol} if protocol == "multi" else {}
             refused = played(*commands, nodes=3, **more)["refused"]
             assert is_offered == (not refused), (step, refused)
+
+
+@pytest.mark.parametrize("protocol", WRITES)
+def test_live_menu_offers_only_a_replacement_for_an_unavailable_node(protocol):
+    request = {"table": page_verbs(), "kind": "local", "protocol": protocol, "condition": "down"}
+    steps = ask_node("live/node_offers.mjs", request | {"unavailable": ["n2"]})
+    offered = [step for step, is_offered in steps if is_offered]
+    assert offered == ([{"replace": {"node": "n2"}}] if protocol == "multi" else [])
+
+    out = {"n2": Absence("lost", "its disk is lost")}
+    membership = Membership("local", MEMBERS, out, protocol=protocol)
+    situation = Situation(MEMBERS, {"live-1": 1}, hurts_disks=True, membership=membership)
+    conditions = dict.fromkeys(("n1", "n3"), Condition.RUNNING)
+    for step in offered:
+        assert read_orders(step, situation, conditions)
+    with pytest.raises(Refusal):
+        read_orders({"start": "n2"}, situation, conditions)
 
 
 @pytest.mark.parametrize(
