@@ -4,9 +4,8 @@
 import { readFileSync } from "node:fs";
 import { openFiles } from "../../../web/log/files.js";
 import { lineId } from "../../../web/log/lines.js";
-import { LogReader } from "../../../web/log/reading.js";
 import { buildTimeline, extended, stateAt } from "../../../web/log/timeline.js";
-import { openAt } from "../../../web/open/log.js";
+import { openDropped } from "../../../web/open/log.js";
 import { isMulti } from "../../../web/open/protocol.js";
 import { geometry } from "../../../web/ring/geometry.js";
 import { captionOf, turnsOf } from "../../../web/ring/key_moments.js";
@@ -14,6 +13,7 @@ import { messagesOf } from "../../../web/ring/messages.js";
 import { paceOf } from "../../../web/ring/pace.js";
 import { partitionsOf } from "../../../web/ring/partitions.js";
 import { currentInstance } from "../../../web/state/app.js";
+import "./index_in_thread.mjs";
 
 // lit-html needs a document when it loads, and the ring measures its texts on a canvas.
 const context = { measureText: ({ length }) => ({ width: length * 7 }) };
@@ -30,14 +30,10 @@ const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalog
 const text = readFileSync(path, "utf-8");
 const { lines } = openFiles(catalogue, new Map([[LOG, text]]), path);
 
-/** Open the log from an index, as a server provides it. Blank lines make it long enough for that. */
+/** Open the log from an index. Blank lines make it long enough for that. */
 async function indexed() {
   const bytes = Buffer.from(text + `${" ".repeat(9999)}\n`.repeat(500));
-  const reader = new LogReader(catalogue, LOG, []);
-  reader.take(bytes);
-  const columns = reader.end(bytes.length, "");
-  globalThis.fetch = async (address) => new Response(String(address).endsWith(LOG) ? bytes : columns);
-  const { timeline } = await openAt(catalogue, "run", [LOG], path, undefined, bytes.length);
+  const { timeline } = await openDropped(catalogue, [new File([bytes], LOG)], path);
   // The phases must not depend on events that are not loaded yet.
   void timeline.walls;
   await timeline.core.store.want(lines.keys());

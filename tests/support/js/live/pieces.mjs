@@ -2,6 +2,7 @@
 // JSON from standard input: the URL of the web UI's folder, and the texts of a run's files by name.
 import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
+import "../index_in_thread.mjs";
 
 const request = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
@@ -21,25 +22,11 @@ const { wentLive } = await load("state/playback.js");
 const { withEvents } = await load("live/reader.js");
 const { openFiles } = await load("log/files.js");
 const { stateAt } = await load("log/timeline.js");
-const { LogReader } = await load("log/reading.js");
 const { MEMORY_BYTES, openDropped, openShort } = await load("open/log.js");
 const { captionOf, turnsOf } = await load("ring/key_moments.js");
 const { layout } = await load("spacetime/layout.js");
 const { columnsAt, rowsAt } = await load("multi/cells.js");
 const multi = await load("multi/index.js");
-
-// The index of a long log is built in this thread.
-globalThis.window = globalThis;
-globalThis.location = { origin: "null" };
-globalThis.Worker = class {
-  async postMessage({ blob, name, members }) {
-    const reader = new LogReader(catalogue, name, members);
-    reader.take(await blob.bytes());
-    this.onmessage({ data: { columns: reader.end(blob.size) } });
-  }
-
-  terminate() {}
-};
 
 /** How often a tab is compared with a reloaded one before the log ends. */
 const RELOAD_COUNT = 3;

@@ -1,5 +1,6 @@
 """The events alone decide what the web UI shows, in whichever pieces and files they arrive."""
 
+import json
 import shutil
 import zipfile
 
@@ -46,11 +47,16 @@ PLANTED_BUGS = {
 }
 
 
-def fed(run, web=WEB):
-    """Feed a run to the web UI in every way, and return the report of pieces.mjs."""
+def fed(run, web=WEB, without=()):
+    """Feed a run to the web UI in every way, and return the report of pieces.mjs.
+
+    The event types in ``without`` are left out of the log.
+    """
     with zipfile.ZipFile(run) as archive:
         paths = {path.rpartition("/")[2]: path for path in archive.namelist()}
         files = {name: archive.read(paths[name]).decode() for name in FILES & paths.keys()}
+    rows = files["events.jsonl"].splitlines(keepends=True)
+    files["events.jsonl"] = "".join(row for row in rows if json.loads(row)["event"] not in without)
     return ask_node("live/pieces.mjs", {"web": web.as_uri(), "files": files, "seeds": list(SEEDS)})
 
 
@@ -67,6 +73,11 @@ def test_a_run_on_kept_disks_shows_each_instance_from_its_first_proposal_on():
         proposals = [each for each in report["proposals"] if each["at"] < shown["eventCount"]]
         assert {proposal["instance"] for proposal in proposals} <= set(shown["instances"])
     # The restarted nodes have also logged instance 2, in which this run never proposes.
+    assert report["shown"][-1]["instances"] == [1, 3, 4, 5]
+
+
+def test_an_external_clients_instance_is_shown_before_the_log_is_closed():
+    report = fed(KEPT_DISKS, without=["propose_invoked", "log_closed"])
     assert report["shown"][-1]["instances"] == [1, 3, 4, 5]
 
 
