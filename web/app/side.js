@@ -12,7 +12,7 @@ import { words } from "../words.js";
 
 /** What each panel holds, in the order of their tabs. @type {Record<Panel, (app: App, act: PageActs, state: State | null) => unknown>} */
 const PANELS = {
-  do: (app, { doing, disk }, state) => [doing(app, state), disk.opener(app)],
+  do: (app, { doing, disk }) => [doing(app), disk.opener(app)],
   verdict: (app, { acts }) => verdictPanel(app, acts),
   learn: (app, { acts }) => learnPanel(app, acts),
   find: (app, { acts }) => findPanel(app, acts),

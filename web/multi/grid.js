@@ -149,7 +149,8 @@ export function slotGrid(app, acts) {
   const hint = (column) => (column.endsEpoch ? epochEnd(column) : column.followsUpkeep ? words.upkeepBefore : nothing);
   /** @param {Column} column */
   const heading = (column) => html`<th scope="col" class=${look(column)} data-slot=${column.slot} title=${hint(column)}>
-    <button aria-label=${column.isFolded ? words.folded(column.name) : multiWords.slotTitle(slotInWords(column.slot))}
+    <button aria-label=${column.isFolded ? words.folded(column.name) : multiWords.slotTitle(column.name)}
+      title=${hint(column) === nothing && !column.isFolded ? multiWords.slotTitle(slotInWords(column.slot)) : nothing}
       aria-pressed=${column.slot === selected} aria-disabled=${!run.log.hasSlot(column.slot)}
       tabindex=${column.slot === selected ? 0 : -1}
       @click=${() => void select(column.slot)}>${column.followsUpkeep ? "… " : ""}${column.name}</button>

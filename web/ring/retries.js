@@ -9,9 +9,9 @@
 /** Each failed attempt has one of these: a timeout, or in Multi-Paxos a Prepare. */
 const COUNTED = new Set(["stuck", "prepare"]);
 /** An attempt may also have these. */
-const PARTS = new Set([...COUNTED, "quorum", "yield", "election", "retries"]);
-/** Any other key moment ends a series of retries. A proposer may go on after its client's request has timed out. */
-const IN_SERIES = new Set([...PARTS, "answered"]);
+const PARTS = new Set([...COUNTED, "quorum", "yield", "election", "leader_resigned", "retries"]);
+/** A proposer may go on after its client's request has timed out. Any other key moment ends a series of retries. */
+const REPLIES = new Set(["answered", "command_completed"]);
 
 /**
  * If a turn repeats an earlier attempt, return the turn that stands for it and for the repeated turns directly
@@ -21,9 +21,12 @@ const IN_SERIES = new Set([...PARTS, "answered"]);
  */
 export function foldedRetry(timeline, turns, turn) {
   if (!COUNTED.has(turn.kind)) return null;
-  const series = turns.slice(turns.findLastIndex(({ kind, say }) => !IN_SERIES.has(kind) || say !== "") + 1);
+  // In Multi-Paxos, "propose" is the leader's Accept, and not a client's request.
+  const isPart = (/** @type {Turn} */ { kind }) => PARTS.has(kind) || (kind === "propose" && timeline.multi !== null);
+  const endsSeries = (/** @type {Turn} */ other) => other.say !== "" || !(isPart(other) || REPLIES.has(other.kind));
+  const series = turns.slice(turns.findLastIndex(endsSeries) + 1);
   const isRepeat = (/** @type {Turn} */ later) =>
-    PARTS.has(later.kind) && series.some((earlier) => earlier.at < later.at && areEqual(timeline, earlier, later));
+    isPart(later) && series.some((earlier) => earlier.at < later.at && areEqual(timeline, earlier, later));
   if (!isRepeat(turn)) return null;
   // Playback must not pass over its visit to another Multi-Paxos slot.
   const isInSameVisit = (/** @type {Turn} */ { at }) => (timeline.multi?.lastBeforeExit(at) ?? Infinity) >= turn.at;
@@ -41,10 +44,12 @@ export function foldedRetry(timeline, turns, turn) {
 /** @param {Timeline} timeline @param {Turn} one @param {Turn} other */
 function areEqual(timeline, one, other) {
   const reasonOf = (/** @type {Turn} */ turn) => timeline.multi?.electionReasonAt(turn.at);
+  const { value } = timeline.core.tables.lines.columns;
   return (
     one.kind === other.kind &&
     timeline.nodeOf(one.at) === timeline.nodeOf(other.at) &&
     timeline.instanceOf(one.at) === timeline.instanceOf(other.at) &&
+    (one.kind !== "propose" || value[one.at] === value[other.at]) &&
     reasonOf(one) === reasonOf(other)
   );
 }

@@ -3,7 +3,8 @@
 /** @import {ClientRequest} from "../../ring/requests.js" */
 /** @import {SlotView} from "../run.js" */
 
-import { shortText } from "../../log/values.js";
+import { MAX_BATCH_CHARS } from "../../log/values.js";
+import { shortenedTo } from "../../ring/shorten.js";
 import { callLabel, replyLabel } from "./labels.js";
 
 /** How many of the latest calls are searched for those that have ended. */
@@ -21,7 +22,7 @@ export function requestsAt(view, cursor, isExact) {
   const [now, event] = [view.momentAt(cursor), view.events[cursor]?.real];
   const count = history.calledBy(now);
   const latest = history.operations.slice(Math.max(count - MAX_CALL_COUNT, 0), count);
-  return [...new Set([...history.inProgressAt(now), ...latest])].flatMap((operation) => {
+  const requests = [...new Set([...history.inProgressAt(now), ...latest])].flatMap((operation) => {
     const { node, start, arrived, answered, end, slot, isProposed } = operation;
     // A change of the voters is drawn only in its own slot. In `edited-lists` it gets none, and never ends.
     if (operation.op === "voters" && slot !== view.slot) return [];
@@ -36,7 +37,18 @@ export function requestsAt(view, cursor, isExact) {
       operation.outcome === "pending" || (answered < 0 && operation.outcome === "unknown") ? "lost" : operation.outcome;
     /** @type {ClientRequest["outcome"]} */
     const outcome = isOver ? result : isLost ? "lost" : "waiting";
-    const [asked, reply] = [callLabel(operation), replyLabel(operation)].map((text) => shortText(text, MAX_CHARS));
+    const [asked, reply] = [callLabel(operation, MAX_BATCH_CHARS), replyLabel(operation, MAX_BATCH_CHARS)];
     return [{ node, asked, outcome, reply: outcome === "ok" ? reply : null, at: isOver ? ended : start }];
   });
+  // The ring draws only each node's latest request.
+  const drawn = [
+    ...new Map(requests.toSorted((one, other) => one.at - other.at).map((one) => [one.node, one])).values(),
+  ];
+  const calls = drawn.map(({ asked }) => asked);
+  const replies = drawn.flatMap(({ reply }) => reply ?? []);
+  return requests.map(({ asked, reply, ...request }) => ({
+    ...request,
+    asked: shortenedTo(asked, calls, MAX_CHARS),
+    reply: reply === null ? null : shortenedTo(reply, replies, MAX_CHARS),
+  }));
 }

@@ -39,3 +39,15 @@ def test_another_proposal_after_the_retries_is_shown_in_full():
     captions, _ = captions_of(PARTITION, propose("apple")["do"], propose("pear", "n2")["do"])
     kinds = [caption["kind"] for caption in captions]
     assert kinds[kinds.index("answered") + 1 :][:3] == ["propose", "quorum", "chosen"]
+
+
+def test_leaders_that_take_turns_in_vain_are_folded():
+    put = {"put": {"key": "x", "value": "apple", "at": "n1"}}
+    result, events = played(recipe(HOLD, put, protocol="multi"))
+    run = {"v": 1, "protocol": "multi"}
+    request = {"text": result["lines"], "verdict": check_lines(events).as_json(), "run": run}
+    kinds = [caption["kind"] for caption in ask_node("captions.mjs", request)]
+    ballots = {event["ballot"] for event in events if event["event"] == "multi_prepare_sent"}
+    assert "retries" in kinds
+    assert kinds.count("prepare") <= 3 < len(ballots)
+    assert kinds.count("propose") < len(ballots) / 2
