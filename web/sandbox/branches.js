@@ -34,7 +34,7 @@ export function branchRows(app, act) {
   return html`
     <section class="branches" aria-label=${texts.branches}>
       <ol class="plain">
-        ${ordered(branches).map(([branch, depth]) => row(app, branch, depth, most, act))}
+        ${branches.length < 2 ? nothing : ordered(branches).map(([branch, depth]) => row(app, branch, depth, most, act))}
       </ol>
       ${deleted.length === 0 ? nothing : html`<button class="link" id="restore-branch" @click=${act.restore}>${texts.restoreOne(deleted[0].branch.name)}</button>`}
     </section>
@@ -81,7 +81,7 @@ function row(app, branch, depth, most, act) {
       <span class="branch-acts">
         <button class="small-button" data-action="rename" aria-label=${texts.renameOne(branch.name)} title=${texts.rename} @click=${() => act.naming(branch.id)}>✎</button>
         ${current || !canCompare(branch.timeline) ? nothing : html`<button class="small-button" aria-label=${texts.compareOne(branch.name)} title=${texts.compare} @click=${() => act.compare(branch)}>⇄</button>`}
-        <button class="small-button" ?disabled=${sandbox.branches.length === 1} aria-label=${texts.dropOne(branch.name)} title=${texts.drop} @click=${() => act.drop(branch.id)}>✕</button>
+        <button class="small-button" aria-label=${texts.dropOne(branch.name)} title=${texts.drop} @click=${() => act.drop(branch.id)}>✕</button>
       </span>
       ${current && parent !== undefined ? origin(branch, parent, act) : nothing}
     </li>

@@ -64,7 +64,7 @@ class TestBranches:
         origin = page.locator(".branch-origin").inner_text()
         for name in ("original run", "branch 1"):
             page.get_by_role("button", name=f"Delete {name}").click()
-        expect(branches(page)).to_have_count(1)
+        expect(branches(page)).to_have_count(0)
         restore = page.locator("#restore-branch")
         expect(restore).to_be_focused()
         for count in (2, 3):

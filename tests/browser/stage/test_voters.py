@@ -106,7 +106,7 @@ def test_sandbox_changes_the_voters_and_keeps_them_in_its_link_and_export(visit:
 
 
 def test_second_change_waits_for_the_first_one(visit: Visit) -> None:
-    page = visit("#sandbox=multi")
+    page = visit("#sandbox=multi", details=False)
     expect(page.locator("#tool-put")).to_be_visible(timeout=120_000)
     change(page, "n3", REMOVE)
     expect(page.locator(".reply[data-outcome=pending]")).to_contain_text("remove n3")
