@@ -208,6 +208,19 @@ def test_the_controls_fit_every_screen(sandbox: Page) -> None:
         assert sandbox.locator(".stage-controls").evaluate(overlaps) == 0, size
 
 
+def test_a_run_that_the_student_starts_has_no_challenge(browser: Browser, sandbox_address) -> None:
+    with visiting(browser, sandbox_address) as visit:
+        page = visit("#sandbox", fresh=True, **CALM)
+        challenge = page.locator(".challenge-card")
+        expect(challenge).to_be_visible(timeout=180_000)
+        page.get_by_role("button", name="New run").click()
+        page.locator("#new-seed").press("Enter")
+        expect(challenge).to_have_count(0)
+        page.reload()
+        expect(page.locator("#tool-propose")).to_be_visible(timeout=180_000)
+        expect(challenge).to_have_count(0)
+
+
 def test_the_first_challenge_is_solved_and_stays_closed(sandbox: Page) -> None:
     challenge = sandbox.locator(".challenge-card")
     click(sandbox, "#tool-partition", "n4", "n5", "Apply")
