@@ -40,5 +40,5 @@ export function votersAt({ replicas }, members, running, position) {
  * @param {string} verb @param {string} node @param {World} world @returns {Step}
  */
 export const voterStep = (verb, node, { kind, contact }) => ({
-  [verb]: kind === "sandbox" ? { nodes: [node], at: [contact] } : node,
+  [verb]: kind === "sandbox" ? { nodes: [node], at: [contact] } : { nodes: [node] },
 });

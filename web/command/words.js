@@ -102,7 +102,7 @@ export const command = {
   /** @param {string[]} added @param {string[]} removed */
   change: (added, removed) => [...added.map((node) => `add ${node}`), ...removed.map((node) => `remove ${node}`)].join(", ") || "keep the voters",
   /** @param {string[]} voters */
-  votersAre: (voters) => `done, and ${joined(voters)} ${voters.length === 1 ? "votes" : "vote"}`,
+  votersAre: (voters) => `done; ${voters.length === 1 ? "the only voter is" : "the voters are"} ${joined(voters)}`,
   /** @param {string} reason */
   failed: (reason) => `failed, because ${reason}`,
   /** @param {string} value */

@@ -42,7 +42,7 @@ export function comparePanel(app, acts) {
         ${now.busy === null ? nothing : html`<p class="muted">${now.busy}</p>`}
         ${now.trouble === null ? nothing : html`<p class="bad">${now.trouble}</p>`}
       </div>
-      ${now.diff === null ? html`<p class="muted">${words.openFirst}</p>` : compared(now, now.diff, acts)}
+      ${now.diff === null ? html`<p class="muted">${app.timeline?.multi?.words.noComparison} ${words.openFirst}</p>` : compared(now, now.diff, acts)}
     </div>
   `;
 }

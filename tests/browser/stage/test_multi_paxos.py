@@ -87,8 +87,8 @@ def test_unsupported_tools_say_so_and_the_export_has_the_real_log(visit):
         page.locator("[aria-describedby=share-log]").click()
     assert download.value.path().read_text("utf-8") == text_of(with_gap())
     choose(page, "Compare")
-    page.locator(".compare select").first.select_option(label="current run: gap")
     expect(page.locator(".compare")).to_contain_text("Multi-Paxos runs cannot be compared.")
+    expect(page.locator(".compare option", has_text="current run")).to_have_count(0)
 
 
 def test_dropped_logs_open_and_only_they_load_the_code(visit):
