@@ -18,7 +18,7 @@ FILES = {"events.jsonl", "run.json", "verdict.json", "why.json"}
 KEPT_DISKS = DATA / "fixtures" / "live" / "kept-disks.zip"
 """Instances 1 and 2 are from an earlier run. Two nodes restart, and then a client proposes in 1."""
 SINGLE = ["live-faults", "live-part-2", "promise-omits-accepted-shortest-local"]
-MULTI = ["live-voters-kept", "live-replaced", "broken-local"]
+MULTI = ["live-voters-kept", "live-replaced", "node-states-local", "broken-local"]
 RUNS = [
     KEPT_DISKS,
     *(sorted(RELEASED.glob("runs/*.zip")) if THOROUGH else []),
