@@ -4,14 +4,13 @@
 /** @import {Core} from "./core.js" */
 /** @import {Line} from "./types.d.ts" */
 
+import { BEFORE_SYNC, BEFORE_WRITE } from "./failpoint_words.js";
 import { incarnationsOf } from "./incarnations.js";
 import { equal } from "./lines.js";
 
 /** @typedef {Pick<Core, "count" | "eventAt" | "nodeAt" | "lineAt">} Source */
 /** @typedef {Record<string, any> & {at: number}} Write the fields of the missing `…_persisted` event; `at` is its cause */
 
-/** The logged names of two failpoints, as in paxos/events/failpoints.py. */
-const [BEFORE_WRITE, BEFORE_SYNC] = ["before the write", "between the write and its sync"];
 /** How many events before a position are searched. */
 export const REACH = 2000;
 /** Each of these shows that a Multi-Paxos node has no earlier write in progress. */
