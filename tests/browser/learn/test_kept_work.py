@@ -51,7 +51,7 @@ def run(page):
     ("link", "button"), [("#write=3", "Reset"), (FIX, "Reset"), (FIX, "Show the solution")]
 )
 def test_replaced_drafts_can_be_restored_after_a_reload(visit, link, button):
-    page = visit("#lessons", prepare=with_passing_engine)
+    page = visit("#story=basic", prepare=with_passing_engine)
     editor = open_editor(page, link)
     for draft in ("# first <b>", "# second"):
         replace_code(page, draft)
@@ -91,7 +91,7 @@ def test_file_that_is_dropped_on_the_editor_is_added_to_the_draft(visit):
 
 
 def test_shown_fix_is_not_solved_after_a_reload_but_an_own_fix_is(visit):
-    page = visit("#lessons", prepare=with_passing_engine)
+    page = visit("#story=basic", prepare=with_passing_engine)
     mark = page.locator(".variant [data-result]")
     open_editor(page, FIX)
     press(page, "Show the solution")
