@@ -23,7 +23,7 @@ def rival_quorums(slot: Slot, voters: tuple[str, ...], members: tuple[str, ...])
         quorums = [_quorum(slot, learned, members) for learned in pair]
         sentences = list(map(_sentence, quorums, pair, strict=True))
         if set(first["acceptors"]).isdisjoint(second["acceptors"]):
-            sentences.append("These two groups share no node")
+            sentences.append("The groups that they counted share no node")
         sentence = ". ".join([*sentences, _voters_sentence(voters, members)])
         return {
             "slot": slot.number,
