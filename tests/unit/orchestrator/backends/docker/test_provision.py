@@ -409,7 +409,8 @@ def test_old_compose_is_rejected(tmp_path: Path, engine: Engine, programs: Progr
 @pytest.mark.parametrize(
     ("said", "advised"),
     [
-        ("error: Restore a disk, or format all nodes of the cluster again", True),
+        ('{"error": "disks_lost"}', True),
+        ('{"error": "other"}', False),
         ("PermissionError: [Errno 13] Permission denied: '/app/node/state/files.py'", False),
     ],
 )
@@ -431,7 +432,7 @@ def test_clean_is_advised_for_a_lost_disk_only(
 
     monkeypatch.setattr(provision, "compose_up", refuse)
     message = refusal(tmp_path)
-    assert said.removeprefix("error: ") in message
+    assert said in message
     assert ("make clean" in message) == advised
 
 
