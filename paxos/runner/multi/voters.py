@@ -61,9 +61,9 @@ def newest(states: Iterable[NodeState]) -> NodeState:
     return max(states, key=lambda state: state.epoch)
 
 
-def has_same_voters(one: NodeState, other: NodeState) -> bool:
+def has_same_voters(state: NodeState, other: NodeState) -> bool:
     """Return whether the same nodes vote with the same disks. A full epoch passes both on."""
-    return (one.voters, one.voting_disks) == (other.voters, other.voting_disks)
+    return (state.voters, state.voting_disks) == (other.voters, other.voting_disks)
 
 
 def able_to_vote(

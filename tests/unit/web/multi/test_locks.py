@@ -100,7 +100,7 @@ def test_log_that_starts_in_the_middle_does_not_claim_a_key_with_a_lease():
 def test_batches_have_the_terminals_names():
     opened = [event["commands"] for event in traffic() if event["event"] == "slot_opened"]
     batches = [commands for commands in opened if commands[0]["key"] == ""]
-    names = ask_node("live_labels.mjs", {"batches": batches})
+    names = ask_node("live/labels.mjs", {"batches": batches})
     assert names == [batch_label(commands).replace("''", '""') for commands in batches]
 
 

@@ -6,7 +6,7 @@ from tests.support.web.nodejs import ask_node
 
 
 def shortened(groups, max_chars):
-    return ask_node("shorten.mjs", {"groups": groups, "maxChars": max_chars})
+    return ask_node("ring/shorten.mjs", {"groups": groups, "maxChars": max_chars})
 
 
 def test_a_value_is_cut_at_its_end_unless_the_difference_is_there():

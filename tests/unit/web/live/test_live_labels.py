@@ -26,14 +26,14 @@ N1_MUTE = ["n1>n2", "n1>n3"]
     ],
 )
 def test_status_names_majority_leader_and_waiting_messages(change, has_majority, ending):
-    (status,) = ask_node("live_labels.mjs", {"clusters": [HEALTHY | change]})
+    (status,) = ask_node("live/labels.mjs", {"clusters": [HEALTHY | change]})
     assert status["hasMajority"] is has_majority
     assert status["text"].endswith(ending)
 
 
 def test_batch_is_not_named_after_the_read_of_a_replacement():
     own, put = {"op": "get", "key": READ_KEY}, {"op": "put", "key": "x", "value": "1"}
-    assert ask_node("live_labels.mjs", {"batches": [[own], [own, put]]}) == [
+    assert ask_node("live/labels.mjs", {"batches": [[own], [own, put]]}) == [
         "lab's health check",
         "x=1 +1",
     ]
@@ -41,11 +41,11 @@ def test_batch_is_not_named_after_the_read_of_a_replacement():
 
 def test_batch_names_are_printable():
     batches = [[{"op": op, "key": key}] for op, key in [("range", "\0"), ("get", "a\n\u202eb")]]
-    whole_range, odd_key = ask_node("live_labels.mjs", {"batches": batches})
+    whole_range, odd_key = ask_node("live/labels.mjs", {"batches": batches})
     assert whole_range == "range"
     assert odd_key.isprintable()
 
 
 def test_batch_names_keep_the_end_of_a_long_key():
     batches = [[{"op": "get", "key": f"/registry/services/web-{number}"}] for number in (1, 2)]
-    assert len(set(ask_node("live_labels.mjs", {"batches": batches}))) == 2
+    assert len(set(ask_node("live/labels.mjs", {"batches": batches}))) == 2

@@ -36,7 +36,7 @@ def shown(result, **position):
     request = {
         name: result[name] for name in ("lines", "line_count", "faults", "stood", "finished")
     }
-    return ask_node("offers.mjs", {"table": page_verbs(), "result": request, **position})
+    return ask_node("command/offers.mjs", {"table": page_verbs(), "result": request, **position})
 
 
 def change(verb, node, at="n1"):

@@ -1,22 +1,22 @@
 // Lists the commands that the web UI offers at a position of a sandbox run, and reports its status line there.
 // Reads {table, result, position} as JSON from standard input; without a position, the end of the run is used.
 import { readFileSync } from "node:fs";
-import { simulatedWorld, turnAt } from "../../../web/command/cluster.js";
-import { isOffered, isOptionOffered } from "../../../web/command/offers.js";
-import { latestReport } from "../../../web/command/status.js";
-import { formStep, keyOf } from "../../../web/command/steps.js";
-import { offers, setVerbs } from "../../../web/command/verbs.js";
-import { VOTER_VERBS, voterStep } from "../../../web/command/voters.js";
-import { openFiles } from "../../../web/log/files.js";
-import { buildTimeline } from "../../../web/log/timeline.js";
+import { simulatedWorld, turnAt } from "../../../../web/command/cluster.js";
+import { isOffered, isOptionOffered } from "../../../../web/command/offers.js";
+import { latestReport } from "../../../../web/command/status.js";
+import { formStep, keyOf } from "../../../../web/command/steps.js";
+import { offers, setVerbs } from "../../../../web/command/verbs.js";
+import { VOTER_VERBS, voterStep } from "../../../../web/command/voters.js";
+import { openFiles } from "../../../../web/log/files.js";
+import { buildTimeline } from "../../../../web/log/timeline.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
 globalThis.matchMedia ??= () => ({ matches: false });
-const { openLines } = await import("../../../web/multi/open.js");
-const { viewAt } = await import("../../../web/multi/sandbox.js");
+const { openLines } = await import("../../../../web/multi/open.js");
+const { viewAt } = await import("../../../../web/multi/sandbox.js");
 
-const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
+const catalogue = JSON.parse(readFileSync(new URL("../../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 const { table, result, position = Infinity } = JSON.parse(readFileSync(0, "utf-8"));
 setVerbs(table);
 const files = new Map([["events.jsonl", result.lines]]);
