@@ -49,7 +49,8 @@ export function header(app, act, headline) {
     ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
     ${describesRun ? verdict(app, act) : nothing}
     <button aria-pressed=${app.details} @click=${act.details}>${texts.details} ${key("d")}</button>
-    ${hasLatency(app) ? sheet("latency", texts.latency) : nothing} ${hasTools(app) ? [sheet("share", texts.export), sheet("compare", texts.compare)] : nothing}
+    ${hasLatency(app) ? sheet("latency", texts.latency) : nothing} ${hasTools(app) ? sheet("share", texts.export) : nothing}
+    ${hasCompare(app) ? sheet("compare", texts.compare) : nothing}
   `;
   return html`
     <header class="line">
@@ -84,6 +85,9 @@ function manualLink(classes) {
 
 /** Whether Export and Compare are offered. The first screen, the tour and the lessons have them only in the details. @param {App} app */
 const hasTools = (app) => app.details || !(showsWelcome(app) || app.learn.page === "lessons" || guideTitle(app) !== null);
+
+/** Multi-Paxos runs cannot be compared. @param {App} app */
+const hasCompare = (app) => hasTools(app) && !app.timeline?.multi;
 
 /** Return the user's newest run, or null if there is none. The server lists the newest first. @param {App} app */
 export function latestRun(app) {
@@ -139,7 +143,8 @@ function menu(app, act, theme) {
       ${latest === null ? nothing : item(texts.latest, act.latest)}
       ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : item(texts.replay, act.replay)}
       ${hasLatency(app) ? item(texts.latency, () => act.sheet("latency")) : nothing}
-      ${hasTools(app) ? [item(texts.export, () => act.sheet("share")), item(texts.compare, () => act.sheet("compare"))] : nothing}
+      ${hasTools(app) ? item(texts.export, () => act.sheet("share")) : nothing}
+      ${hasCompare(app) ? item(texts.compare, () => act.sheet("compare")) : nothing}
       ${manualLink("")}
       ${item(words.sheets.help, () => act.sheet("help"))}
       ${document.fullscreenEnabled ? item(texts.fullScreen, act.fullScreen) : nothing} ${item(theme, act.theme)}

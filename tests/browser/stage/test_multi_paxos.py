@@ -12,7 +12,7 @@ from tests.support.web.multi_runs import steady, violating, with_gap, with_secon
 from tests.support.web.page import MARKUP, choose, drop, expect_verdict, visiting
 from tests.support.web.sandbox import nothing_ran
 from tests.support.web.server import serving, text_of, write_run
-from tests.support.web.stage import expect_moment, expect_slot
+from tests.support.web.stage import SIZES, expect_moment, expect_slot
 from tests.support.web.static_site import served
 
 VISIT = {"details": False, "reduced_motion": "reduce"}
@@ -86,9 +86,21 @@ def test_unsupported_tools_say_so_and_the_export_has_the_real_log(visit):
     with page.expect_download() as download:
         page.locator("[aria-describedby=share-log]").click()
     assert download.value.path().read_text("utf-8") == text_of(with_gap())
-    choose(page, "Compare")
-    expect(page.locator(".compare")).to_contain_text("Multi-Paxos runs cannot be compared.")
+    page.evaluate("location.hash = '#compare=run:gap,run:broken'")
+    expect(page.locator(".compare .bad")).to_contain_text("Multi-Paxos runs cannot be compared.")
     expect(page.locator(".compare option", has_text="current run")).to_have_count(0)
+
+
+def test_the_header_and_its_menu_do_not_offer_compare(visit):
+    page = visit("#run=gap&slot=3", **VISIT)
+    expect_slot(page, 3)
+    header = page.locator(".line")
+    expect(header.get_by_role("button", name="Export")).to_be_visible()
+    expect(header.get_by_role("button", name="Compare")).to_have_count(0)
+    page.set_viewport_size(SIZES["phone"])
+    header.get_by_role("button", name="More").click()
+    expect(header.get_by_role("button", name="Export")).to_be_visible()
+    expect(header.get_by_role("button", name="Compare")).to_have_count(0)
 
 
 def test_dropped_logs_open_and_only_they_load_the_code(visit):
