@@ -17,6 +17,11 @@ import { fitted, widthOf } from "./text.js";
 const OTHERS_SHOWN = 2;
 /** The space above the first row, in font sizes. */
 const TOP = 0.3;
+/** The space between the parts of a row, and the padding of a value, in font sizes. */
+const SPACE = 0.25;
+const PADDING = 0.7;
+
+/** @typedef {string | {value: Value}} Part a word or a value */
 
 /**
  * @param {Timeline} timeline
@@ -43,8 +48,7 @@ export function drawResults(timeline, cursor, instance, view, geo, decider) {
   };
   const [first] = view.chosen;
   const second = view.chosen.find(({ value }) => !sameValue(value, first.value));
-  const chosen = (/** @type {(string | {value: Value})[]} */ ...parts) =>
-    phrase(timeline, geo, [texts.chosen, ...parts], x, font * (TOP + 2.2), font, "start");
+  const chosen = (/** @type {Part[]} */ parts) => phrase(timeline, geo, parts, x, font * (TOP + 2.2), font, "start");
   const minor = Math.max(font * 0.84, MIN_TEXT_PX);
   const { shown, more } = otherResults(timeline, cursor, instance);
   const end = right.x + right.width / 2;
@@ -54,13 +58,18 @@ export function drawResults(timeline, cursor, instance, view, geo, decider) {
     geo.isPlain
       ? nothing
       : line("minor", texts.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor);
-  const violation = () => line("violated", texts.twoChosen, 3.5, minor);
+  /** Long values get the whole row. @param {{value: Value}[]} values */
+  const violation = (...values) => {
+    const sentence = [texts.chosen, values[0], texts.and, values[1]];
+    const fits = values.every(({ value }) => widthOf(valueIn(value, geo), MIN_TEXT_PX) <= valueWidth(geo, sentence));
+    return svg`${chosen(fits ? sentence : values)}${line("violated", fits ? texts.twoChosen : texts.bothChosen, 3.5, minor)}`;
+  };
   const result =
     first === undefined || isEarlier
       ? svg`<g class="result-empty">${isEarlier ? line("minor", texts.earlier, 2.2, font) : noChoice}</g>`
       : second === undefined
-        ? svg`<g class="result-chosen">${chosen(first)}${chosenBy()}</g>`
-        : svg`<g class="result-broken">${chosen(first, texts.and, second)}${violation()}</g>`;
+        ? svg`<g class="result-chosen">${chosen([texts.chosen, first])}${chosenBy()}</g>`
+        : svg`<g class="result-broken">${violation(first, second)}</g>`;
   /** @param {(typeof shown)[number]} choice @param {number} row */
   const otherResult = (choice, row) =>
     phrase(
@@ -105,30 +114,32 @@ function otherResults({ chosen }, cursor, instance) {
   return { shown, more: rest };
 }
 
+/** Return the width that a row leaves for each of its values, in the smallest font. @param {Geometry} geo @param {Part[]} parts */
+function valueWidth(geo, parts) {
+  const words = parts.filter((part) => typeof part === "string");
+  const wordsWidth = widthOf(words.join(""), MIN_TEXT_PX) + (parts.length - 1) * SPACE * MIN_TEXT_PX;
+  return (geo.corners[0].width - wordsWidth) / (parts.length - words.length) - PADDING * MIN_TEXT_PX;
+}
+
 /**
  * One row of words and values, scaled to fit a corner. Each value is on its colour.
- * @param {Timeline} timeline @param {Geometry} geo @param {(string | {value: Value})[]} parts
+ * @param {Timeline} timeline @param {Geometry} geo @param {Part[]} parts
  * @param {number} x @param {number} y @param {number} font @param {"start" | "end"} anchor
  */
 function phrase(timeline, geo, parts, x, y, font, anchor) {
-  const space = 0.25;
-  const padding = 0.7;
-  const words = parts.filter((part) => typeof part === "string");
-  const wordsWidth = widthOf(words.join(""), MIN_TEXT_PX) + (parts.length - 1) * space * MIN_TEXT_PX;
-  const valueWidth = (geo.corners[0].width - wordsWidth) / (parts.length - words.length) - padding * MIN_TEXT_PX;
   const fit = (/** @type {Value} */ value) =>
-    fitted([valueIn(value, geo)], font, valueWidth, MIN_TEXT_PX, rivalsIn(geo)).text;
+    fitted([valueIn(value, geo)], font, valueWidth(geo, parts), MIN_TEXT_PX, rivalsIn(geo)).text;
   const pieces = parts.map((part) => {
     const value = typeof part === "string" ? null : part.value;
     const text = typeof part === "string" ? part : fit(part.value);
-    return { text, value, ems: widthOf(text, font) / font + (value === null ? 0 : padding) };
+    return { text, value, ems: widthOf(text, font) / font + (value === null ? 0 : PADDING) };
   });
-  const ems = pieces.reduce((sum, piece) => sum + piece.ems + space, -space);
+  const ems = pieces.reduce((sum, piece) => sum + piece.ems + SPACE, -SPACE);
   const size = Math.max(Math.min(font, geo.corners[0].width / ems), MIN_TEXT_PX);
   let left = anchor === "start" ? x : x - ems * size;
   return pieces.map(({ text, value, ems: wide }) => {
     const [from, width] = [left, wide * size];
-    left += width + space * size;
+    left += width + SPACE * size;
     if (value === null) return svg`<text class="word" x=${from} y=${y} font-size=${size}>${text}</text> `;
     return svg`<rect class="band ${colourOf(timeline, value)}" x=${from} y=${y - size * 0.66} width=${width}
       height=${size * 1.32} rx=${size * 0.35} /><text class="strong on-value" x=${from + width / 2} y=${y}

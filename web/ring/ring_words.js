@@ -24,6 +24,7 @@ export const ring = {
   chosenBy: (acceptors, ballot) =>
     `by ${acceptors.length > 3 ? `${acceptors.length} acceptors` : list(acceptors)} at ${ballot}`,
   twoChosen: "agreement is violated",
+  bothChosen: "violation: both chosen",
   /** @param {number} number */
   instanceChose: (number) => `instance ${number} chose`,
   /** @param {number} count */

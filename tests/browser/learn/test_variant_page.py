@@ -28,6 +28,12 @@ def test_the_code_and_the_rule_come_only_with_the_cause(visit: Visit, name: str)
     expect(page.locator(".algorithm")).to_be_visible()
 
 
+def test_two_long_chosen_values_can_be_told_apart_by_a_word(visit: Visit) -> None:
+    page = visit("#variant=promise-one-slot", **LAPTOP)
+    values = page.locator("#ring .result-broken .on-value")
+    expect(values).to_have_text([re.compile("^cas.*bob$"), re.compile("^cas.*alice$")])
+
+
 def test_a_harm_that_spans_several_slots_keeps_the_grid(visit: Visit) -> None:
     page = visit("#variant=no-sessions", **LAPTOP)
     expect(page.locator(".slot-grid")).to_be_visible()
