@@ -225,7 +225,7 @@ def test_sandbox_proposal_and_manual_delivery(shared: Page) -> None:
     # A cluster that rests has the form for it open.
     opening = () if shared.locator(".form").count() else ("Propose…",)
     press(shared, (*opening, ("Value", "fig"), "Apply"), by_keys=True)
-    done(shared, "ask n2 to have 'fig' chosen")
+    started(shared, "ask n2 to have 'fig' chosen")
     press(shared, ("Manual delivery",), by_keys=True)
     done(shared, "switch to manual delivery")
     linked = unpacked(link_of(shared))

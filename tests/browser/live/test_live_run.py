@@ -26,7 +26,7 @@ from tests.support.web.page import (
     veil,
     visiting,
 )
-from tests.support.web.sandbox import answer, do, done, refused, select
+from tests.support.web.sandbox import answer, do, done, refused, select, started
 from tests.support.web.server import Page, lab_web
 
 
@@ -109,7 +109,7 @@ class TestCommands:
         tab.get_by_label("Instance").last.select_option("new")
         tab.get_by_label("Value").fill("a pear")
         do(tab, "Apply")
-        done(tab, "asked n2 to propose 'a pear'")
+        started(tab, "asked n2 to propose 'a pear'")
         expect(tab.locator(".acceptors tbody")).to_contain_text("a pear")
         expect(tab.locator(".choice")).to_contain_text("accepted by")
 
@@ -136,7 +136,7 @@ class TestCommands:
         expect(tab.get_by_label("Value")).to_be_focused()
         tab.get_by_label("Value").fill("pear")
         tab.keyboard.press("Enter")
-        done(tab, "ask n4 to have 'pear' chosen")
+        started(tab, "ask n4 to have 'pear' chosen")
         tab.locator("h1").click()
         for key in ("Shift+Digit1", "Shift+Digit2"):
             tab.keyboard.press(key)
