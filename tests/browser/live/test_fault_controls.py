@@ -22,6 +22,7 @@ from tests.support.web.sandbox import (
     recipe,
     refused,
     select,
+    started,
     still,
     unpacked,
 )
