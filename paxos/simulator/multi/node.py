@@ -188,7 +188,8 @@ class MultiNode(Node):
             produced = self.replica.step(core_input)
             if self.world.is_correct:
                 broken = broken_invariants(self.replica, produced)
-                broken += self._audit.broken_invariants(self.replica, core_input, produced)
+                if self.world.is_audited:
+                    broken += self._audit.broken_invariants(self.replica, core_input, produced)
                 assert not broken, (
                     f"{self.name} broke an invariant on {core_input!s:.200}: {'; '.join(broken)}"
                 )

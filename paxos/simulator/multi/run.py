@@ -54,6 +54,7 @@ class PlanRun:
         )
         self.world = world
         world.has_pre_vote = True
+        world.is_audited = True
         self.stalls = Stalls(world)
         world.intercept = self._intercept
         self.stores: set[str] = set()

@@ -91,6 +91,8 @@ class MultiWorld(World):
             ``True``, the message is not delivered.
         has_pre_vote: whether the nodes run pre-votes under automatic delivery. By default a broken
             variant does not, because its scenario needs rival leaders.
+        is_audited: whether a mistake that ``audit`` finds ends the run. Only the fuzzer wants that.
+            A scenario, such as a counterexample, goes on and shows the mistake's harm.
         on_store: a hook that is called with the store of each checkpoint.
     """
 
@@ -121,6 +123,7 @@ class MultiWorld(World):
         self.limits = limits
         self.reports_links = reports_links
         self.has_pre_vote = implementation.name is None
+        self.is_audited = False
         self.processes: dict[NodeId, MultiNode] = {}
         self.intercept: Intercept | None = None
         self.on_store: Callable[[str], None] = lambda _store: None
