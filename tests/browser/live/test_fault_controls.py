@@ -249,7 +249,7 @@ def test_disks_that_lie_and_a_power_loss_end_in_a_violation(shared: Page) -> Non
         press(shared, ("Start",), by_keys=True)
         done(shared, f"start {name}")
     press(shared, ("Propose…", ("Value", "pear"), "Apply"), by_keys=True)
-    done(shared, "'pear'")
+    started(shared, "'pear'")
     expect(shared.locator("#tab-verdict")).to_contain_text("✗")
     result, _ = played(unpacked(link_of(shared)))
     assert result["verdict"]["verdict"] == "violated"

@@ -169,4 +169,5 @@ def test_wait_for_a_new_leader_ignores_an_election_that_is_logged_late(terminal,
     log = (terminal.home / "logs/latest/events.jsonl").read_text().splitlines()
     (end,) = (event for event in map(json.loads, log) if event["event"] == "run_finished")
     wait_number = len(YAML(typ="safe").load(file)["steps"])
-    assert end["reason"] == f"step {wait_number}: waited 1 s in vain for leader_elected"
+    timed_out = f"step {wait_number}: waited 1 s, but the log still lacks leader_elected;"
+    assert end["reason"].startswith(timed_out)
