@@ -8,12 +8,12 @@ from tests.support.paths import ROOT
 BUGS = {
     # Each value is a file of paxos/multi_protocol, a piece of its source, and the replacement.
     "checkpoint loses a key": (
-        "kv/store.py",
+        "store.py",
         "data = json.loads(text)",
         "data = json.loads(text); data['entries'].pop('fruit', None)",
     ),
-    "checkpoint loses the sessions": ("kv/store.py", 'data["sessions"].items()', "()"),
-    "checkpoint loses the leases": ("kv/store.py", 'data.get("leases", {}).items()', "()"),
+    "checkpoint loses the sessions": ("store.py", 'data["sessions"].items()', "()"),
+    "checkpoint loses the leases": ("store.py", 'data.get("leases", {}).items()', "()"),
     "replay skips the commands": (
         "replica.py",
         "self.learner.apply(value, ())",
