@@ -71,7 +71,7 @@ def test_the_current_rule_fits_without_scrolling(visit: Visit) -> None:
 
 
 def test_the_page_of_a_variant_shows_the_clause_that_it_contradicts(visit: Visit) -> None:
-    page = visit("#variant=ignore-accepted")
+    page = visit("#variant=ignore-accepted&cause")
     ready(page)
     page.keyboard.press("End")
     expect(page.locator(".algorithm-rules .active:not(.changed)")).to_have_count(1)

@@ -14,7 +14,7 @@ from tests.support.multi.parts import check_in_parts
 from tests.support.paths import ROOT
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.multi_runs import broken_scenario, with_every_outcome
-from tests.support.web.page import MARKUP, expect_verdict, visiting
+from tests.support.web.page import MARKUP, expect_verdict, text_from, visiting
 from tests.support.web.python_alone import hide_pyodide
 from tests.support.web.sandbox import nothing_ran, packed, recipe
 from tests.support.web.server import serving, write_run
@@ -149,7 +149,10 @@ def test_a_verdict_of_release_0_3_keeps_the_usual_caption(visit, logs):
     verdict = json.loads((logs / "old/verdict.json").read_text(encoding="utf-8"))
     page = visit("#run=old", **CALM)
     expect(say(page)).to_have_attribute("data-kind", "violation")
-    expect(say(page)).to_contain_text(verdict["violations"][0]["rule"])
+    captions = text_from(page, "multi/words.js", "CAPTIONS.violation")
+    of_rule = {"rule": verdict["violations"][0]["rule"]}
+    (caption,) = (caption["text"] for caption in captions if caption.get("when") == of_rule)
+    expect(say(page)).to_have_text(caption)
     expect(page.locator(".headline, .headline-link")).to_have_count(0)
 
 
