@@ -92,7 +92,8 @@ def commands_in_source():
                 places[hints.make(target, *("n1" for _ in node.args[1:]))] = place
     for path in (ROOT / "web").glob("*/*words.js"):
         text = re.sub(r"\$\{.*?\}", ANY, path.read_text(encoding="utf-8"))
-        places |= dict.fromkeys(QUOTED.findall(text), path.name)
+        # A template literal escapes its backticks.
+        places |= dict.fromkeys(QUOTED.findall(text.replace("\\`", "`")), path.name)
     return places
 
 

@@ -134,7 +134,7 @@ def test_different_batches_get_different_names():
         "not JSON": "not JSON",
     }
     labels = ask("names", values=[*names, opened["value"]], events=[opened])
-    assert labels == [*names.values(), f"k={'x' * 15}…"]
+    assert labels == [*names.values(), f"k={'x' * 8}…{'x' * 7}"]
 
 
 def test_a_log_that_is_read_from_its_file_shows_the_same():
