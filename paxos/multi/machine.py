@@ -37,7 +37,7 @@ _FIX_THE_CODE: Final = (
 )
 _RESTART: Final = "start again with a new machine. If it exits or calls its replica, fix that first"
 _KEEP_THE_STATE: Final = (
-    "make restore set the whole state, including empty parts such as a drained queue, and start "
+    "let restore set the whole state, including empty parts such as a drained queue, and start "
     f"again. If the stored state is in fact equal to the initial one, see {_REFUSALS}"
 )
 _OTHER_RESULTS: Final = (

@@ -25,7 +25,7 @@ def how_to_make_room(size_bytes: int) -> str:
     """Return the advice for a snapshot that is near its limit or above it."""
     if size_bytes >= MAX_SNAPSHOT_LIMIT_BYTES * _WARNING_SHARE:
         return (
-            "make snapshot return fewer bytes, for example by compression, and restart each node. "
+            "let snapshot return fewer bytes, for example by compression, and restart each node. "
             f"snapshot_limit_bytes can be at most {MAX_SNAPSHOT_LIMIT_BYTES}"
         )
     limit_bytes = min(2 * size_bytes, MAX_SNAPSHOT_LIMIT_BYTES)

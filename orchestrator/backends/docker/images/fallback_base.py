@@ -101,8 +101,8 @@ def _no_build() -> str:
 
 def _other_python() -> str:
     return (
-        "install a standard Python from uv or conda-forge, delete .venv and run "
-        f"`make up PYTHON=/path/to/python3`; or {_no_build()}"
+        "install Paxos Lab with a standard Python from uv or conda-forge (in a clone, delete .venv "
+        f"and give make PYTHON=/path/to/python3); or {_no_build()}"
     )
 
 
