@@ -85,6 +85,7 @@ def test_the_sandbox_reproduces_a_variants_story(
 ) -> None:
     shared.evaluate(f"location.hash = '#variant={variant}'")
     expect(stage(shared).locator(".guide-name")).to_have_text(variant)
+    stage(shared).locator(".variant-more:not([open]) > summary").click()
     stage(shared).get_by_role("button", name=way, exact=True).click()
     events = events_of(story)
     expect(shared.locator("#now-title")).to_contain_text(f"of {len(events):,}")
