@@ -35,6 +35,7 @@ def test_link_opens_the_quoted_moment(page: Page, text: str, link: str) -> None:
     if link.startswith(("#intro", "#exhibit")):
         expect(page.locator(".guide[data-arrived]")).to_be_visible()
     elif link.startswith("#variant="):
+        stage(page).locator(".variant-more:not([open]) > summary").click()
         expect(stage(page).locator(".violations .link").first).to_be_visible()
     # A caption whose event is missing from the run shows a warning.
     expect(stage(page).locator(".warn")).to_have_count(0)
