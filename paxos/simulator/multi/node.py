@@ -47,6 +47,7 @@ class MultiEnvironment(NodeEnvironment, Protocol):
     limits: Limits
     reports_links: bool
     is_correct: bool
+    is_audited: bool
     on_store: Callable[[str], None]
 
     @property
