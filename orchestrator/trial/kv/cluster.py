@@ -21,7 +21,7 @@ from orchestrator.trial.kv.protocol import Message, ProtocolError, encode, quote
 from orchestrator.trial.targets.base import TrialError
 from orchestrator.trial.targets.process import LocalProgram
 from orchestrator.utils.signals import undisturbed
-from paxos.checker.registers.history import Fault, Function, Operation, Value
+from paxos.checker.registers.history import Fault, Function, Operation, Status, Value
 
 NOISE_LIMIT_COUNT: Final = 10_000
 """By how many the lines that nobody waits for may outnumber a node's other lines."""
@@ -49,6 +49,19 @@ class Workload:
     keys: list[int] = field(default_factory=list)
     read_only: Sequence[str] = ()
     diverted_to: int | None = None
+
+
+@dataclass(frozen=True)
+class Traffic:
+    """How many messages the nodes have sent to each other, and how many requests they served."""
+
+    message_count: int = 0
+    served_count: int = 0
+
+    def messages_per_request(self, since: Traffic) -> float:
+        """Return the ratio for the period since an earlier count, to one decimal place."""
+        served_count = max(1, self.served_count - since.served_count)
+        return round((self.message_count - since.message_count) / served_count, 1)
 
 
 class Cluster(contextlib.ExitStack):
@@ -81,6 +94,14 @@ class Cluster(contextlib.ExitStack):
     def starting(self) -> list[Node]:
         """The nodes that run, but have not answered ``init``."""
         return [node for node in self.nodes.values() if node.is_running and not node.is_ready]
+
+    @property
+    def traffic(self) -> Traffic:
+        """The traffic so far, without the messages that a node sent to itself."""
+        return Traffic(
+            sum(count for (sender, dest), count in self.network.counts.items() if sender != dest),
+            sum(op.status is not Status.FAILED for op in self.clients.answered),
+        )
 
     def now_ns(self) -> int:
         """Return the nanoseconds since the cluster was created."""

@@ -20,7 +20,7 @@ from orchestrator.trial.kv.schedule import NoFailover, Schedule
 from orchestrator.trial.kv.waits import StoreTimedOut, Violated
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.targets.base import TrialError
-from paxos.checker.registers import History, Status, Violation, check_history
+from paxos.checker.registers import History, Violation, check_history
 
 _SLOW_FAILOVER_S: Final = 1.5
 _NO_DISK_HINT: Final = "If the program keeps no state on disk, use --no-restarts."
@@ -85,7 +85,9 @@ class PartRun:
                 "the search for a linearization reached its limit",
                 sentence=f"Key {checked.unchecked_keys[0]} had too many requests open at once.",
             )
-        return stopped or StoreResult(Outcome.KEPT, self._summary())
+        return stopped or StoreResult(
+            Outcome.KEPT, self._summary(), messages_per_request=self.schedule.messages_per_request
+        )
 
     @property
     def _disk_hint(self) -> str:
@@ -132,10 +134,12 @@ class PartRun:
     def _summary(self) -> str:
         clients = self._cluster.clients
         count = self.schedule.fault_count
-        served_count = sum(op.status is not Status.FAILED for op in clients.answered)
+        served_count = self._cluster.traffic.served_count
         text = f"{served_count:,} of {len(clients.operations):,} requests served"
         if self._plan.fault:
             text = f"{count} {self._plan.fault}{'' if count == 1 else 's'}; {text}"
+        if (cost := self.schedule.messages_per_request) is not None:
+            text += f"; {cost} messages between nodes per request"
         if clients.uncoded_count:
             text += f"; {clients.uncoded_count:,} errors without an integer code count as unknown"
         waits = self._lab.waits

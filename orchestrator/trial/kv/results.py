@@ -19,9 +19,11 @@ class StoreResult(Result):
     Attributes:
         story_times_s: when each step of the story began. Saving a failed part fills this in.
             A part without a verdict has observations as its story, and no times.
+        messages_per_request: the messages between nodes for each served request, in ``kv.quiet``.
     """
 
     story_times_s: list[float] = field(default_factory=list)
+    messages_per_request: float | None = None
 
     @property
     def page(self) -> Path | None:
@@ -86,5 +88,6 @@ class StoreReport(Report):
         for part, result in zip(data["parts"], self.results.values(), strict=True):
             page = result.page if isinstance(result, StoreResult) else None
             part.setdefault("story_times_s", [])
+            part.setdefault("messages_per_request", None)
             part["page"] = page and str(page)
         return data

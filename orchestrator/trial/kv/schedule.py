@@ -33,10 +33,16 @@ class NoFailover(StoreTimedOut):
 
 
 class Schedule:
-    """The episodes of one part. ``has_begun`` once the store has served reads and writes."""
+    """The episodes of one part.
+
+    Attributes:
+        has_begun: whether the store has served reads and writes.
+        messages_per_request: the cost of a request, once a part without faults has measured it.
+    """
 
     def __init__(self, plan: Plan, lab: Lab, trial: runner.Trial, rng: random.Random) -> None:
         self.has_begun = False
+        self.messages_per_request: float | None = None
         self._plan = plan
         self._lab = lab
         self._trial = trial
@@ -53,6 +59,8 @@ class Schedule:
         lab = self._lab
         _begin(lab)
         self.has_begun = True
+        # The start and the first election are left out, because their length varies.
+        at_start = lab.cluster.traffic
         if self._plan.is_optional:
             _require_failover(lab)
         for episode in self._taking_turns() if self._plan.is_optional else self._in_rounds():
@@ -64,6 +72,8 @@ class Schedule:
             else:
                 fault_episodes.play(lab, episode)
             self._done[episode] += 1
+        if not self._plan.fault:
+            self.messages_per_request = lab.cluster.traffic.messages_per_request(since=at_start)
         if not self._plan.is_optional:
             # A later fault may have destroyed the values of earlier keys.
             lab.requests.read_everywhere(lab.requests.used_keys[-_FINAL_KEY_COUNT:])

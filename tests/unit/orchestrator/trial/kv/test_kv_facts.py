@@ -96,3 +96,39 @@ def test_a_node_that_answers_nothing_takes_no_requests_from_the_others():
     run = try_virtually([], 1, names=["kv.quiet"], create=lambda *x: Mute(*x, options_of([])))
     assert run.report.outcome is Outcome.KEPT
     assert run.seconds < 4
+
+
+class Primary(Raft):
+    """n0 serves all requests. Each costs a message to every node, and perhaps one to forward it."""
+
+    def tick(self, now):
+        self.restart_timer(now)
+
+    def receive(self, now, message):
+        body = message["body"]
+        if body["type"] == "copy":
+            return
+        if self.name != "n0":
+            self.outbox.append({**message, "dest": "n0"})
+            return
+        for name in ("n0", "n1", "n2"):
+            self.send(name, "copy")
+        value = body.get("value", body.get("to", self.store.get(body["key"])))
+        if body["type"] == "cas" and self.store.get(body["key"]) != body["from"]:
+            self.send(message["src"], "error", code=22, in_reply_to=body["msg_id"])
+            return
+        self.store[body["key"]] = value
+        self.send(message["src"], f"{body['type']}_ok", value=value, in_reply_to=body["msg_id"])
+
+
+def test_quiet_part_counts_the_messages_between_nodes_for_each_request():
+    run = try_virtually([], 1, names=["kv.quiet"], create=lambda *x: Primary(*x, options_of([])))
+    [part] = run.report.as_json()["parts"]
+    # Two copies, and two requests in three are forwarded.
+    assert part["messages_per_request"] == pytest.approx(2 + 2 / 3, abs=0.2)
+    assert str(part["messages_per_request"]) in part["detail"]
+
+
+def test_part_with_faults_has_no_count_of_messages():
+    [part] = try_virtually([], 1, names=["kv.pauses"]).report.as_json()["parts"]
+    assert (part["outcome"], part["messages_per_request"]) == (Outcome.KEPT, None)
