@@ -11,6 +11,7 @@ from orchestrator.utils.paths import PROJECT
 from paxos.grading.exercises import file as exercises
 
 LANGUAGES: Final = ("python", "js", "go", "java", "rust")
+"""The languages of the acceptor's skeletons. The other skeletons are ``classes`` and ``store``."""
 
 _SKELETONS: Final = PROJECT / "examples" / "skeletons"
 _PROTO: Final = PROJECT / "proto" / "node" / "wire" / "paxos.proto"
@@ -66,7 +67,8 @@ def _files(language: str, folder: Path) -> tuple[dict[Path, bytes], str]:
         # pip byte-compiles every Python file that it installs.
         if path.is_file() and path.suffix != ".pyc"
     }
-    files[Path(_PROTO_FOLDERS.get(language, ""), _PROTO.name)] = _PROTO.read_bytes()
+    if language in LANGUAGES:
+        files[Path(_PROTO_FOLDERS.get(language, ""), _PROTO.name)] = _PROTO.read_bytes()
     return files, (skeleton / "README.md").read_text(encoding="utf-8")
 
 
