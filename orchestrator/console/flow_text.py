@@ -74,7 +74,7 @@ def transcript_of(
     used = {event["instance"] for event in events if event["event"] == "propose_invoked"}
     instances = shown_instances(scenario, events)
     flow = Flow(FaultPhases().arrange(events), instances, required, is_manual=scenario.manual)
-    rows = _shortened(flow, row_limit)
+    rows = shortened(flow, row_limit)
     new_rows = rows if evidence_ids else unprinted(rows, events, is_at_stop=is_at_stop)
     text = list(_flow_text(flow, new_rows, width, ascii_only=ascii_only))
     if not is_at_stop:
@@ -99,7 +99,7 @@ def _named_instances(events: Sequence[Event]) -> dict[str, int]:
     return next((event["instances"] for event in events if event["event"] == "run_started"), {})
 
 
-def _shortened(flow: Flow, row_limit: int) -> list[Row]:
+def shortened(flow: Flow, row_limit: int) -> list[Row]:
     """Leave out whole ballots, the later ones first, and put a note in their place.
 
     Three kinds of ballot always stay: each proposer's first ballot, a ballot in which a value was
@@ -174,8 +174,7 @@ def message_text(row: Row, members: list[str], width: int, *, ascii_only: bool) 
     """Yield the lines of a row that shows messages."""
     arrow = (("->", "<-") if ascii_only else ("→", "←"))[row.is_reply]
     endpoints = f"{row.hub} {arrow} {'all' if row.peers == set(members) else names(row.peers)}"
-    remarks = "; ".join(_remark(row, remark, peers) for remark, peers in row.remarks.items())
-    remarks = f"[{remarks}]" if remarks else ""
+    remarks = f"[{remarks_text(row)}]" if row.remarks else ""
     start = f"{_INDENT}{endpoints:<{_ENDPOINTS_WIDTH - 2}}  "
     hanging_indent = " " * min(len(_INDENT) + _ENDPOINTS_WIDTH, width // 3)
     *leading_lines, last = wrapped(row.text, width, start, hanging_indent)
@@ -188,6 +187,11 @@ def message_text(row: Row, members: list[str], width: int, *, ascii_only: bool) 
             return
     yield Text(last)
     yield from (Text(line, style) for line in wrapped(remarks, width, hanging_indent))
+
+
+def remarks_text(row: Row) -> str:
+    """Return the remarks of a row, each with the peers that it concerns."""
+    return "; ".join(_remark(row, remark, peers) for remark, peers in row.remarks.items())
 
 
 def _remark(row: Row, remark: str, peers: set[str]) -> str:

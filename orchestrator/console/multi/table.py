@@ -77,7 +77,20 @@ class _Node:
 def closing_table(
     events: Sequence[Event], facts: Facts, width: int, *, is_safe: bool, when: str = "at the end"
 ) -> Iterator[Text]:
-    """Yield the table of slots and nodes, then the store that the applied slots produce.
+    """Yield the lines of :func:`log_table`, under a heading."""
+    rows, sentences = log_table(events, facts, is_safe=is_safe)
+    if rows or sentences:
+        yield Text(f"Replicated log {when}", "bold cyan")
+    if rows:
+        yield from _aligned(rows, facts.members, width)
+    for sentence in sentences:
+        yield from map(Text, wrapped(sentence, width, "  ", "    "))
+
+
+def log_table(
+    events: Sequence[Event], facts: Facts, *, is_safe: bool
+) -> tuple[list[list[str]], list[str]]:
+    """Return rows of a slot, its batch and a cell for each node, and sentences about the store.
 
     After a safety violation the store is left out, because the nodes may hold a different one.
     """
@@ -92,11 +105,8 @@ def closing_table(
     applied = {e["slot"]: e["value"] for e in reversed(facts.of("slot_applied"))}
     values = {e["slot"]: e["value"] for e in facts.of("slot_opened")} | applied
     if not values:
-        return
-    yield Text(f"Replicated log {when}", "bold cyan")
+        return [], []
     shown = {slot: v for slot, v in values.items() if facts.workload_of_batch(v) not in _NOT_SHOWN}
-    if shown:
-        yield from _aligned(_slot_rows(nodes, shown, facts), list(nodes), width)
     up = {name: node for name, node in nodes.items() if not node.is_down}
     sentences = list(_stores(up, applied, facts)) if is_safe else []
     for workload, commands in _NOT_SHOWN.items():
@@ -105,8 +115,7 @@ def closing_table(
             sentences.insert(0, f"Not shown: {slots} with only {commands} (use -v).")
     if down := nodes.keys() - up.keys():
         sentences.append(f"Down, and shown as before the crash: {names(down)}")
-    for sentence in sentences:
-        yield from map(Text, wrapped(sentence, width, "  ", "    "))
+    return _slot_rows(nodes, shown, facts), sentences
 
 
 def _slot_rows(nodes: dict[str, _Node], values: dict[int, object], facts: Facts) -> list[list[str]]:

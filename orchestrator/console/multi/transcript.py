@@ -41,8 +41,7 @@ def multi_transcript_of(
     evidence_ids = set(map(event_id_of, evidence))
     required |= evidence_ids
     facts = Facts(events)
-    flow = MultiFlow(FaultPhases().arrange(events), facts, required)
-    rows = _shortened(with_brief_faults(flow.rows()), row_limit, required)
+    rows = shown_rows(events, facts, required, row_limit)
     new_rows = rows if evidence_ids else unprinted(rows, events, is_at_stop=is_at_stop)
     text = [
         line for row in new_rows for line in _text(row, facts.members, width, ascii_only=ascii_only)
@@ -51,6 +50,14 @@ def multi_transcript_of(
         text += closing_table(events, facts, width, is_safe=not evidence_ids)
     hidden_count = len(facts.sent.keys() - {name for row in rows for name in row.messages})
     return Transcript(text, {name for row in rows for name in row.events}, hidden_count)
+
+
+def shown_rows(
+    events: Sequence[Event], facts: Facts, required: Collection[str], row_limit: int
+) -> list[SlotRow]:
+    """Return the rows of a run, shortened if there are more than ``row_limit``."""
+    flow = MultiFlow(FaultPhases().arrange(events), facts, required)
+    return _shortened(with_brief_faults(flow.rows()), row_limit, required)
 
 
 def _shortened(rows: list[SlotRow], row_limit: int, required: Collection[str]) -> list[SlotRow]:
