@@ -114,8 +114,7 @@ class ManualNetwork:
             # The node then starts phase 1 at once.
             matching = [control_pb2.HandedTimer(timer=fire.timer)]
         if not matching:
-            pending = ", ".join(timer.timer for timer in instance_timers) or "none"
-            raise LabError(f"{fire.lacking()}; its pending timers: {pending}")
+            raise LabError(fire.lacking(timer.timer for timer in instance_timers))
         self._clients.fire(fire.node, matching[-1])
         self.settle(fire.node, limit_s)
 

@@ -1,6 +1,7 @@
 """The :class:`paxos.runner.backend.Backend` interface for real nodes: local processes or containers."""
 
 import contextlib
+import math
 import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
@@ -28,7 +29,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 from paxos.events import Event, event_id_of
 from paxos.protocols import MULTI
-from paxos.runner.backend import KILLED, SECOND, Backend
+from paxos.runner.backend import KILLED, SECOND, Backend, Position
 from paxos.runner.multi.interfaces import MultiInterfaces
 from paxos.runner.outcomes import ClientAnswer, Exit
 from paxos.scenario import IndexedEvents
@@ -86,6 +87,7 @@ class RealBackend(WatchedBackend):
 
     Attributes:
         settings: the settings that the run has changed.
+        tracks_positions: whether :meth:`positions` will be called.
     """
 
     def __init__(
@@ -108,6 +110,8 @@ class RealBackend(WatchedBackend):
         self._network = NetworkFaults(cluster, clients, self.instances)
         self._manual_network = ManualNetwork(cluster, clients, self.instances)
         self.settings: dict[str, Any] = {}
+        self.tracks_positions = False
+        self._reported_positions: dict[str, Position] = {}
         self._with_outdated_settings: set[str] = set()
         self._armed_power: dict[str, bool] = {}
         self._store = None
@@ -149,6 +153,24 @@ class RealBackend(WatchedBackend):
 
     def undisturbed(self) -> contextlib.AbstractContextManager[None]:
         return undisturbed()
+
+    def positions(self) -> dict[str, Position]:
+        # Events arrive with a delay, so the nodes are asked how many they have written.
+        at_once(self._ask_position, running(self._cluster))
+        positions = super().positions()
+        for node, reported in self._reported_positions.items():
+            positions[node] = max(reported, positions.get(node, reported))
+        return {
+            node: position._replace(seq=math.inf) if self.condition(node) == DOWN else position
+            for node, position in positions.items()
+        }
+
+    def _ask_position(self, node: str) -> None:
+        if self.tracks_positions:
+            # A node that does not answer is exiting on an injected fault.
+            with contextlib.suppress(NodeSilent):
+                info = self._clients.info(node)
+                self._reported_positions[node] = Position(info.incarnation, info.seq)
 
     # --- processes --------------------------------------------------------------------
 
@@ -194,6 +216,7 @@ class RealBackend(WatchedBackend):
             for node, info in zip(nodes, infos, strict=True):
                 self._replacer.note_start(node, info.incarnation)
         self._network.await_links()
+        at_once(self._ask_position, nodes)
         for node in nodes if self.manual else ():
             self._manual_network.started(node, SERVE_LIMIT_S)
         return [info.incarnation for info in infos]
@@ -229,6 +252,7 @@ class RealBackend(WatchedBackend):
         return missed
 
     def pause(self, nodes: Sequence[str]) -> list[str]:
+        at_once(self._ask_position, nodes)
         return at_once(self._cluster.pause, nodes)
 
     def resume(self, nodes: Sequence[str], on_resumed: Callable[[str, str], None]) -> None:

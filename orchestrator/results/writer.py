@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any, Final, Protocol
 
 from orchestrator.results.checking import check_and_explain
+from orchestrator.results.end_state import end_state
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.run_folder import ALL_UNDONE, LONG_COUNT, new_folder, write_verdict
@@ -205,7 +206,7 @@ def _check_expectations(
     events = IndexedEvents(record.instances)
     events.extend(merged)
     operations = {operation.name: operation.number for operation in record.operations.all}
-    run = Run(place.members, events, operations, rows)
+    run = Run(place.members, events, operations, rows, end_state(record, merged))
     count = len(record.scenario.steps)
     noun = "step"
     expected = _ALL_STEPS

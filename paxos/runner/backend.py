@@ -9,7 +9,7 @@ logs and undoes faults. Nodes are identified by their log names (``n1``).
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
-from typing import Any, Final, Protocol
+from typing import Any, Final, NamedTuple, Protocol
 
 from paxos.events import Event
 from paxos.runner.errors import NotPossible
@@ -35,6 +35,18 @@ REFUSED: Final = 3
 
 Way = tuple[str, str]
 """A (sender, receiver) pair. For an undirected link, the lower node comes first."""
+
+
+class Position(NamedTuple):
+    """A place in a node's log. An infinite ``seq`` is the end of an incarnation that has exited."""
+
+    incarnation: int
+    seq: float
+
+    @classmethod
+    def of(cls, event: Event) -> Position:
+        """Return the place of an event."""
+        return cls(event["incarnation"], event["seq"])
 
 
 class Links(Protocol):
@@ -155,6 +167,11 @@ class Backend(ABC):
     @abstractmethod
     def logs(self) -> dict[str, list[Event]]:
         """Return all events of the run so far, grouped by the node that logged them."""
+
+    def positions(self) -> dict[str, Position]:
+        """Return how far each node has written its log."""
+        logs = self.logs()
+        return {node: Position.of(logs[node][-1]) for node in self.members if logs.get(node)}
 
     def line_count(self, *, include_runner: bool) -> int:
         """Return the number of events in the run. ``include_runner`` includes the runner's own."""

@@ -7,7 +7,7 @@ from typing import Any
 from paxos.events.election import OtherElection
 from paxos.events.quorums import sizes_field
 from paxos.protocols import MULTI
-from paxos.runner.backend import MS, Backend
+from paxos.runner.backend import MS, Backend, Position
 from paxos.runner.errors import StepFailed
 from paxos.runner.multi.leader import await_logged_election
 from paxos.runner.new_waits import commands_before_new_waits
@@ -163,6 +163,7 @@ class RunRecord:
         initial_stores: the stores that a Multi-Paxos run began with, by their last slot.
         kept_disks: ``chosen`` and ``memories`` for ``start.json``, if the disks were not empty.
         election: the Multi-Paxos election that the nodes ran, unless it is the current one.
+        after_steps: where each node's log ended after the last step, if an expectation needs that.
     """
 
     scenario: Scenario
@@ -179,6 +180,7 @@ class RunRecord:
     initial_stores: dict[int, str] = field(default_factory=dict)
     kept_disks: dict[str, Any] = field(default_factory=dict)
     election: OtherElection | None = field(default=None, repr=False, kw_only=True)
+    after_steps: dict[str, Position] = field(default_factory=dict, repr=False, kw_only=True)
 
     @property
     def backend(self) -> Backend:
@@ -209,6 +211,11 @@ class RunRecord:
             **sizes_field(scenario.quorums),
         }
         self.player.begin(self.run, heading, starts, self.settings, **extra_fields)
+
+    def end_steps(self) -> None:
+        """Record where the steps end in each node's log. Call this before the faults are undone."""
+        if self.scenario.expects_state:
+            self.after_steps = self.backend.positions()
 
     def end(self, last_seqs: Mapping[str, int | None]) -> None:
         """Record each node's restarts in the run and its last event (``None`` if it is down)."""

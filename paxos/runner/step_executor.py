@@ -1,7 +1,6 @@
 """Execution of a single step. Steps wait for events; time limits use the backend's clock."""
 
 from collections.abc import Mapping
-from dataclasses import replace
 
 from paxos.events import node_key
 from paxos.runner.backend import MS, SECOND, Backend
@@ -121,7 +120,8 @@ class StepExecutor:
             case do.Measure():
                 self._measure(action, limit_s)
             case do.Deliver():
-                self._deliver(action, limit_s)
+                for part in action.parts():
+                    self.backend.manual_control.deliver(part, limit_s)
             case do.Fire():
                 self.backend.manual_control.fire(action, limit_s)
             case _:
@@ -182,10 +182,6 @@ class StepExecutor:
         members = self.backend.members
         # If no node allows it, the backend reports that for the first one.
         return tuple(node for node in members if self.backend.condition(node) in needs) or members
-
-    def _deliver(self, action: do.Deliver, limit_s: float) -> None:
-        for receiver in action.receivers:
-            self.backend.manual_control.deliver(replace(action, to=receiver, then_to=()), limit_s)
 
     def _set_next_round(self, action: do.NextRound) -> None:
         if (condition := self.backend.condition(action.node)) != RUNNING:

@@ -75,13 +75,16 @@ ISOLATED: Final = replace(
 # --- messages: the kind determines the allowed fields --------------------------------
 
 _KIND: Final = Field("kind", shapes.choice(CARRIED), "The kind of the message.")
-_RECEIVERS: Final = replace(
+_ENDS: Final = replace(
     shapes.several(NODE), write=lambda nodes, _: nodes[0] if len(nodes) == 1 else list(nodes)
+)
+ROUTE: Final = (
+    Field("from", _ENDS, "The sender, or several in order.", model_name="senders"),
+    Field("to", _ENDS, "The receiver, or several in order.", model_name="receivers"),
 )
 _ENVELOPE: Final = (
     _KIND,
-    Field("from", NODE, "The sender, which may also be the receiver.", model_name="source"),
-    Field("to", _RECEIVERS, "The receiver, or several in order.", model_name="receivers"),
+    *ROUTE,
     shapes.IN_INSTANCE,
     Field("again", BOOLEAN, "Deliver a duplicate of a message that was already delivered.", False),
 )
@@ -121,9 +124,14 @@ def _message(node: DataNode, names: Names) -> Values:
     if node.data and kind not in tuple(_MESSAGES):
         _ANY_MESSAGE.read(node, names)  # Raises for the kind and any other mistakes.
     kind = _KIND.shape.read(node.at("kind"), names)
-    values = _MESSAGES[kind].read(node, names)
-    first, *others = values.pop("receivers")
-    return {"ballot": None, **values, "to": first, "then_to": tuple(others)}
+    return {"ballot": None, **with_route(_MESSAGES[kind].read(node, names))}
+
+
+def with_route(values: Values) -> Values:
+    """Replace the fields of :data:`ROUTE` with the attributes of a ``Deliver``."""
+    senders, receivers = values.pop("senders"), values.pop("receivers")
+    first = {"source": senders[0], "to": receivers[0]}
+    return {**values, **first, "then_from": senders[1:], "then_to": receivers[1:]}
 
 
 MESSAGE: Final = replace(_ANY_MESSAGE, read=_message)

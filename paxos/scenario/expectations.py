@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from paxos.events import Event, event_id_of
 from paxos.scenario import model as do
+from paxos.scenario.end_state import EndState, check_state
 from paxos.scenario.multi.actions import Reply
 from paxos.scenario.multi.replies import check_reply
 from paxos.scenario.pattern import IndexedEvents, sentence
@@ -31,12 +32,14 @@ class Run:
         events: the run's merged events.
         operations: the operation number of each named proposal.
         figures: the statistics of each measured row, by row name and statistic name.
+        state: the cluster's state after the last step, if the scenario expects one.
     """
 
     members: tuple[str, ...]
     events: IndexedEvents
     operations: Mapping[str, int] = field(default_factory=dict)
     figures: Mapping[str, Mapping[str, float | None]] = field(default_factory=dict)
+    state: EndState = field(default_factory=EndState)
 
 
 def check_expectations(scenario: do.Scenario, run: Run) -> list[Finding]:
@@ -96,8 +99,10 @@ def _check_expectation(expectation: do.Expectation, run: Run) -> Finding:
         met, evidence = check_reply(expected, run.operations.get(expected.of), run.events)
     elif isinstance(expected, do.LearnedExpectation):
         met, evidence = _check_learned(expected, run)
-    else:
+    elif isinstance(expected, do.Measured):
         met, evidence = _check_measured(expected, run)
+    else:
+        met, evidence = check_state(expected, run.state)
     return Finding(expectation.fact, met, evidence)
 
 

@@ -9,11 +9,10 @@ from typing import Final
 
 from paxos.protocols import MULTI
 from paxos.scenario import contents, patterns, steps
-from paxos.scenario.file import EXPECTATION, FILE, MUST_HAPPEN
+from paxos.scenario.file import EXPECTATION, FILE, MULTI_EXPECTATION, MUST_HAPPEN
 from paxos.scenario.multi import fields as multi_fields
 from paxos.scenario.multi.actions import LEADER_VERBS
 from paxos.scenario.multi.protocols import verbs_of
-from paxos.scenario.multi.replies import REPLY
 from paxos.scenario.multi.verbs import MULTI_VERBS
 from paxos.scenario.shapes import REQUIRED, Field, Shape
 from paxos.scenario.shared_rows import Row, SharedRows
@@ -80,14 +79,7 @@ def _paragraphs() -> Iterator[str]:
         _field_list(steps.REPEAT.shape.fields),
     )
     yield from ("### Shared fields", _markdown_table(_FIELD_HEADINGS, shared.rows()))
-    yield from (
-        "### Expectations",
-        "An expectation has exactly one of `answer`, `learned` and `measured`:",
-    )
-    yield _field_table(EXPECTATION.fields)
-    for field in EXPECTATION.fields:
-        if field.shape.fields:
-            yield from (f"**`{field.name}`**:", _field_list(field.shape.fields))
+    yield from _expectation_section("Expectations", EXPECTATION)
     yield from ("### Entries of must_happen", _field_table(MUST_HAPPEN.fields))
     yield from ("### Patterns", _field_table(patterns.RESERVED_FIELDS))
     yield (
@@ -112,8 +104,15 @@ def _multi_paragraphs(shared: SharedRows) -> Iterator[str]:
         yield from _action_section(verb, shared)
     for name in ("deliver", "fire"):
         yield from _action_section(verbs_of(MULTI.name)[name], shared, " in Multi-Paxos")
-    yield from ("### Multi-Paxos expectations", "The only kind is `answer`, with these fields:")
-    yield _field_table(REPLY.fields)
+    yield from _expectation_section("Multi-Paxos expectations", MULTI_EXPECTATION)
+
+
+def _expectation_section(heading: str, expectation: Shape) -> Iterator[str]:
+    yield from (f"### {heading}", "An expectation has exactly one of these fields, besides `fact`:")
+    yield _field_table(expectation.fields)
+    for field in expectation.fields:
+        if field.shape.fields:
+            yield from (f"**`{field.name}`**:", _field_list(field.shape.fields))
 
 
 def _type_table(fields: Iterable[Field]) -> str:

@@ -1,6 +1,7 @@
 """The fields of a scenario file, for the parser and for the schema."""
 
 import re
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
 
@@ -8,7 +9,7 @@ from paxos.events.multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK
 from paxos.protocols import PROTOCOL_NAMES, SINGLE
 from paxos.quorums import NOT_WITH_MULTI, NOT_WITH_VARIANT, problem_with
-from paxos.scenario import contents, shapes
+from paxos.scenario import contents, end_state, shapes
 from paxos.scenario import model as do
 from paxos.scenario.multi import fields as multi_fields
 from paxos.scenario.multi.replies import REPLY
@@ -43,11 +44,29 @@ def _check_bounds(fields: Fields) -> None:
         raise fields.error("give `least`, `most` or both")
 
 
-def _check_expectation(fields: Fields) -> None:
-    if sum(field.name in fields for field in _EXPECTATION_KINDS) != 1:
-        raise fields.error(
-            f"give exactly one of {', '.join(field.name for field in _EXPECTATION_KINDS)}"
-        )
+def _expectation(kinds: tuple[Field, ...], refusals: Mapping[str, str]) -> shapes.Shape:
+    """Return the shape of an expectation that has exactly one of these kinds.
+
+    Args:
+        refusals: the reason to refuse each kind of the other protocol.
+    """
+    names = [field.name for field in kinds]
+
+    def check(fields: Fields) -> None:
+        if sum(name in fields for name in names) != 1:
+            raise fields.error(f"give exactly one of {', '.join(names)}")
+
+    fact = Field("fact", TEXT, "A description of the expectation, for the report.", "")
+    shape = record(*kinds, fact, check=check, oneOf=[{"required": [name]} for name in names])
+
+    def read(node: DataNode, file_names: Names) -> shapes.Values:
+        for name, reason in refusals.items():
+            if isinstance(node.data, Mapping) and name in node.data:
+                raise node.at(name).error(f"{name} {reason}")
+        values: shapes.Values = shape.read(node, file_names)
+        return values
+
+    return replace(shape, read=read)
 
 
 def _check_file(fields: Fields) -> None:
@@ -132,12 +151,13 @@ _EXPECTATION_KINDS: Final = (
     Field("answer", _ANSWER, "The reply that a client must receive.", None),
     Field("learned", _LEARNED, "The value that nodes must have learned by the end.", None),
     Field("measured", _MEASURED, "Bounds on a measured statistic.", None),
+    Field("chosen", end_state.CHOSEN, "A value that is chosen, even if no node knows it.", None),
+    Field("not_chosen", end_state.NOT_CHOSEN, "A value that is not chosen; `{}` for any.", None),
+    Field("acceptor", end_state.ACCEPTOR, "The state on an acceptor's disk.", None),
 )
-EXPECTATION: Final = record(
-    *_EXPECTATION_KINDS,
-    Field("fact", TEXT, "A description of the expectation, for the report.", ""),
-    check=_check_expectation,
-    oneOf=[{"required": [field.name]} for field in _EXPECTATION_KINDS],
+EXPECTATION: Final = _expectation(
+    _EXPECTATION_KINDS,
+    {"voters": "needs Multi-Paxos (`protocol: multi`), but this is single-decree Paxos"},
 )
 MUST_HAPPEN: Final = record(
     Field("fact", TEXT, "A description of the events, for the report."),
@@ -272,14 +292,22 @@ FILE: Final = record(
 """The fields of a scenario file. Only ``title`` is required, and ``steps`` or ``sandbox``."""
 
 _MULTI_RULES: Final = tuple(dict.fromkeys((*RULES, *LOG_RULES)))
-_MULTI_EXPECTATION: Final = record(
-    Field("answer", REPLY, "The reply that a client must receive."), EXPECTATION.fields[-1]
+MULTI_EXPECTATION: Final = _expectation(
+    (
+        Field("answer", REPLY, "The reply that a client must receive.", None),
+        Field("voters", several(shapes.NODE), "All voters, in any order.", None),
+    ),
+    dict.fromkeys(
+        ("learned", "measured", "chosen", "not_chosen", "acceptor"),
+        "is for single-decree Paxos; in Multi-Paxos check the reply to a `get` with `answer`, "
+        "or the events of a slot with `must_happen`",
+    ),
 )
 _MULTI_SHAPES: Final = {
     "pre_vote": BOOLEAN,
     "settings": multi_fields.SETTINGS,
     "steps": multi_fields.with_multi_steps(_STEPS),
-    "expectations": listed(_MULTI_EXPECTATION),
+    "expectations": listed(MULTI_EXPECTATION),
     "breaks": choice(_MULTI_RULES),
     "quorums": replace(QUORUMS.shape, schema={"not": {}}),
 }

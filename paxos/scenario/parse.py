@@ -1,6 +1,7 @@
 """The parser that turns plain data from YAML or JSON into a validated scenario."""
 
 import re
+from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any, Final
 
@@ -8,6 +9,7 @@ from paxos.protocols import MULTI, protocol_info
 from paxos.quorums import overlap_warning
 from paxos.scenario import model as do
 from paxos.scenario import shapes
+from paxos.scenario.end_state import describe_state
 from paxos.scenario.file import (
     FILE,
     INSTANCES,
@@ -25,6 +27,14 @@ from paxos.scenario.shapes import Field
 
 _FLAGS_IN_NOTICE: Final = re.compile(r"(?:Run|Play) it with --world sim --seed ([0-9]{1,100})\b")
 """Scenarios exported before 2.0.0 give their world and seed only in this sentence of ``notice``."""
+_KINDS: Final[Mapping[str, type[do.Expected]]] = {
+    "answer": Answer,
+    "learned": LearnedExpectation,
+    "measured": Measured,
+    "chosen": do.Chosen,
+    "not_chosen": do.NotChosen,
+    "acceptor": do.Acceptor,
+}
 
 
 def parse(name: str, data: object) -> Scenario:
@@ -41,7 +51,7 @@ def parse(name: str, data: object) -> Scenario:
     file_format = MULTI_FILE if names.protocol == MULTI.name else FILE
     values = {"instances": (), **file_format.read(DataNode(data), names)}
     del values["version"]
-    values["expectations"] = tuple(map(_expectation, values["expectations"]))
+    values["expectations"] = tuple(_expectation(entry, names) for entry in values["expectations"])
     flags = _FLAGS_IN_NOTICE.match(values["notice"])
     if flags and values["world"] is None and values["seed"] is None:
         values.update(world="sim", seed=int(flags[1]))
@@ -91,18 +101,19 @@ def _declared_names(document: DataNode) -> FileNames:
     )
 
 
-def _expectation(values: shapes.Values) -> do.Expectation:
-    kinds: dict[str, type[Answer | LearnedExpectation | Measured | Reply]]
-    # The key is present, even if unset, exactly in the single-decree format.
-    if "learned" in values:
-        kinds = {"answer": Answer, "learned": LearnedExpectation, "measured": Measured}
+def _expectation(values: shapes.Values, names: Names) -> do.Expectation:
+    expected: do.Expected
+    if names.protocol == MULTI.name:
+        expected = do.Voters(values["voters"]) if values["voters"] else Reply(**values["answer"])
     else:
-        kinds = {"answer": Reply}
-    (expected,) = (kind(**values[name]) for name, kind in kinds.items() if values[name])
-    return do.Expectation(expected, values["fact"] or describe(expected))
+        (expected,) = (kind(**values[name]) for name, kind in _KINDS.items() if values[name])
+    fact = values["fact"] or describe(expected)
+    if not values["fact"] and isinstance(expected, do.Chosen | do.NotChosen | do.Acceptor):
+        fact += f" in the instance {expected.instance}" * (len(names.instances) > 1)
+    return do.Expectation(expected, fact)
 
 
-def describe(expected: Answer | LearnedExpectation | Measured | Reply) -> str:
+def describe(expected: do.Expected) -> str:
     """Return the default description of an expectation that has no ``fact``."""
     match expected:
         case Reply():
@@ -122,3 +133,5 @@ def describe(expected: Answer | LearnedExpectation | Measured | Reply) -> str:
                 *([] if most is None else [f"at most {most:g}"]),
             ]
             return f"{row}: {figure} is {' and '.join(bounds)}"
+        case _:
+            return describe_state(expected)

@@ -377,8 +377,10 @@ class SimulatedBackend(Backend):
         self.settle(deliver.to, (until_ns - self.now_ns()) / SECOND)
 
     def fire(self, fire: do.Fire, limit_s: float) -> None:
-        if not self._nodes[fire.node].fire(Timer(fire.timer), self.instances[fire.instance]):
-            raise NotPossible(fire.lacking())
+        node = self._nodes[fire.node]
+        instance = self.instances[fire.instance]
+        if not node.fire(Timer(fire.timer), instance):
+            raise NotPossible(fire.lacking(node.pending_timers(instance)))
         self.settle(fire.node, limit_s)
 
     def settle(self, node: str, limit_s: float) -> None:

@@ -258,6 +258,10 @@ class Node:
             )
             self.enqueue(steps.TABLE.intern_input(protocol.TimeoutFired(*key, reachable)))
 
+    def pending_timers(self, instance: int) -> list[protocol.Timer]:
+        """Return the kinds of the timers that are set in an instance."""
+        return [timer for number, timer, _ in self._timers if number == instance]
+
     def fire(self, timer: protocol.Timer, instance: int) -> bool:
         """Fire the most recently set timer of a kind, and return whether there was one."""
         keys = [key for key in self._timers if key[0] == instance and key[1] is timer]

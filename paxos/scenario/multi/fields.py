@@ -6,9 +6,10 @@ from typing import Any, Final
 
 from paxos.events.multi.slots import parse_slot
 from paxos.scenario import shapes
+from paxos.scenario.contents import ROUTE, with_route
 from paxos.scenario.multi import actions
 from paxos.scenario.reading import DataNode, Names
-from paxos.scenario.shapes import BALLOT, BOOLEAN, MS, NODE, Field, Shape, integer, record
+from paxos.scenario.shapes import BALLOT, BOOLEAN, MS, Field, Shape, integer, record
 
 _MAX_SLOT: Final = 10**15
 
@@ -70,15 +71,15 @@ def or_only(first: Field, *others: Field) -> Shape:
     return replace(full, schema={"anyOf": [first.shape.schema, full.schema]}, read=read)
 
 
-MESSAGE: Final = record(
+_MESSAGE: Final = record(
     Field("kind", shapes.choice(actions.MESSAGE_KINDS), "The kind of the message."),
-    Field("from", NODE, "The sender, which may also be the receiver.", model_name="source"),
-    Field("to", NODE, "The receiver."),
+    *ROUTE,
     Field("slot", SLOT, "The message's slot (default: any).", None),
     Field("ballot", BALLOT, "The message's ballot (default: any).", None),
     Field("again", BOOLEAN, "Deliver a duplicate of a message that was already delivered.", False),
     Field("skip", integer(0, 10_000), "How many older matching messages to pass over.", 0),
 )
+MESSAGE: Final = replace(_MESSAGE, read=lambda node, names: with_route(_MESSAGE.read(node, names)))
 
 _SETTINGS: Final = record(
     Field(

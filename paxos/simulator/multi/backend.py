@@ -132,7 +132,7 @@ class MultiSimulatedBackend(SimulatedBackend):
         node = self._world.processes[self._nodes[fire.node].node_id]
         timer = Timer(fire.timer)
         if not (node.fire_timer(timer) or (timer is Timer.ELECTION and node.force_election())):
-            raise NotPossible(fire.lacking())
+            raise NotPossible(fire.lacking(node.timer_numbers))
         self.settle(fire.node, limit_s)
 
     def _oldest(self, deliver: do.Deliver) -> Sent | None:
