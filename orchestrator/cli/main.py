@@ -31,9 +31,6 @@ from paxos.protocols import PROTOCOL_NAMES
 # Import nothing slow here: --help, --version and shell completion must respond at once.
 # ruff: noqa: PLC0415
 
-DEMO: Final = ("basic", "two-proposers", "restart-all", "partition")
-"""The scenarios that ``demo`` runs, in teaching order."""
-
 _ENCODING_ERROR_HANDLER: Final = "paxos-lab"
 _SINGLE_ONLY: Final = (
     *("whatif", "reach", "try", "recover"),
@@ -116,6 +113,7 @@ def demo(nodes: str | None, detail: int, protocol: str = "single") -> None:
     """Show Paxos at work in a few short scenarios, on local processes."""
     with Loading():
         from orchestrator.cli.commands.scenario import run_demo
+        from orchestrator.scenarios.catalog import DEMO
         from orchestrator.scenarios.multi_catalog import MULTI_DEMO
 
     if protocol == "multi":

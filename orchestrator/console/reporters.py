@@ -17,9 +17,10 @@ from orchestrator.console.stops import Stop, show_stop, wait_at_stop
 from orchestrator.results.writer import Result
 from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.paths import LabPaths
+from paxos.checker import OK
 from paxos.events import Event, event_id_of, narrate
 from paxos.events.faults import OUTSIDE
-from paxos.events.subject import subject_of, subject_sentence
+from paxos.events.subject import BUILT_IN, subject_of, subject_sentence
 from paxos.protocols import MULTI
 from paxos.runner.run import RunRecord
 from paxos.scenario import Scenario
@@ -183,7 +184,10 @@ class VerdictReporter(Reporter):
         if classes is not None:
             subjects = [subject_of(None, classes)]
         elections = [result.verdict.election for result in results]
-        paragraph(self._console, subject_sentence(*subjects, elections=elections))
+        has_held = all(result.verdict.verdict == OK for result in results)
+        # The reader assumes the built-in code. If safety did not hold, their edit may be the cause.
+        if set(subjects) != {BUILT_IN} or any(elections) or not has_held:
+            paragraph(self._console, subject_sentence(*subjects, elections=elections))
 
 
 class _SummaryReporter(VerdictReporter):

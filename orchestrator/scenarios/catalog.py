@@ -22,6 +22,8 @@ from orchestrator.utils.text_io import read_text
 
 FOLDER: Final = PROJECT / "scenarios"
 BROKEN: Final = FOLDER / "broken"
+DEMO: Final = ("basic", "two-proposers", "partition", str(FOLDER / "demo/demo-restart-all.yaml"))
+"""The scenarios that ``demo`` runs, in teaching order."""
 DISJOINT_QUORUMS: Final = "disjoint-quorums"
 """The bundled scenario whose quorum sizes are unsafe.
 

@@ -15,8 +15,9 @@ import pytest
 
 from orchestrator.__main__ import main
 from orchestrator.cli.commands import scenario
-from orchestrator.cli.main import DEMO, app
+from orchestrator.cli.main import app
 from orchestrator.scenarios import catalog
+from orchestrator.scenarios.catalog import DEMO
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from tests.support.paths import ROOT
 
@@ -109,7 +110,7 @@ def test_demo_explains_consensus_then_shows_each_scenario_with_its_verdict(
     assert (copy / "logs" / "latest" / "verdict.json").is_file()
 
 
-def test_demo_shows_both_phases_competition_recovery_and_a_partition(
+def test_demo_shows_both_phases_competition_a_partition_and_why_a_value_survives(
     first: subprocess.CompletedProcess[str],
 ) -> None:
     rest = " ".join(first.stdout.split())
@@ -118,11 +119,16 @@ def test_demo_shows_both_phases_competition_recovery_and_a_partition(
         "n1 → all Accept(1.n1, 'apple')",
         "n1 ← all Nack(1.n1), already promised 1.n5",
         "n1 → client 'pear' is chosen; 'apple' is not",
-        "n1 n2 n3 n4 n5 killed with SIGKILL",
-        "restarted from disk: promised 1.n1, accepted (1.n1, 'apple')",
-        "n5 must propose 'apple'",
         "n5 times out in ballot",
         "The partition heals.",
+        "n5 → client 'apple' is chosen; 'pear' is not",
+        "any two majorities overlap",
+        "n1 ← n1 n2 n3 Accepted(1.n1)",
+        "n1 n2 n3 n4 n5 killed with SIGKILL",
+        "overlaps the first one, in n3",
+        "n3 restarted from disk: promised 1.n1, accepted (1.n1, 'apple')",
+        "n5 ← n3 Promise(1.n5), reports (1.n1, 'apple')",
+        "n5 must propose 'apple'",
         "n5 → client 'apple' is chosen; 'pear' is not",
     ):
         assert row in rest, row
@@ -135,8 +141,7 @@ def test_demo_is_short_and_ends_with_the_verdict_and_a_next_step(
     """A slow machine adds a few timeouts and retries to the usual 110 to 115 rows."""
     rows = first.stdout.splitlines()
     assert len(rows) <= 135
-    assert rows[-4].startswith("Safety held: 9 rules checked over ")
-    assert rows[-3] == "This verdict is about the Paxos Lab code that ran (including any edits)."
+    assert rows[-3].startswith("Safety held: 9 rules checked over ")
     assert rows[-2].startswith("Next: ")
     assert "`make demo PROTOCOL=multi`" in rows[-1]
     # Without WORLD=local, `make state` would show the containers if they are up.

@@ -57,6 +57,7 @@ def test_state_shows_the_disks_of_stopped_nodes(paths: LabPaths) -> None:
     output = " ".join(out.file.getvalue().split())
     assert "n1, n2, n3: no process; memory is gone" in output
     assert re.search(rf"n1 .*{re.escape(accepted['n1']['ballot'])} .*'apple'", output)
+    assert output.count("round: ") == 1
 
 
 def test_state_reads_each_disk_once(paths, monkeypatch):

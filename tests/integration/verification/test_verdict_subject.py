@@ -1,4 +1,4 @@
-"""Each verdict says which code it is about."""
+"""A verdict says which code it is about, unless the reader can assume that."""
 
 import json
 
@@ -23,8 +23,7 @@ def printed(home, *words):
 @pytest.mark.parametrize(
     ("command", "subject"),
     [
-        ("scenario basic --world sim --seed 1", BUILT_IN),
-        ("scenario multi-log --world sim --seed 1", BUILT_IN),
+        ("scenario disjoint-quorums --world sim --seed 1", BUILT_IN),
         (f"scenario basic --world sim --seed 1 --variant {VARIANT}", BROKEN),
         ("fuzz --seeds 1..2 --jobs 1", BUILT_IN),
         (f"fuzz --seeds 1..50 --jobs 1 --variant {VARIANT}", BROKEN),
@@ -36,6 +35,13 @@ def printed(home, *words):
 )
 def test_command_names_the_code_that_it_ran(tmp_path, command, subject):
     assert subject_sentence(subject) in printed(tmp_path, *command.split())
+
+
+@pytest.mark.parametrize("name", ["basic", "multi-log"])
+def test_safe_scenario_does_not_name_the_built_in_code(tmp_path, name):
+    text = printed(tmp_path, "scenario", name, "--world", "sim", "--seed", 1)
+    assert "Safety held" in text
+    assert subject_sentence(BUILT_IN) not in text
 
 
 @pytest.mark.parametrize("file", ["", "events.jsonl"])

@@ -71,9 +71,8 @@ def test_scenario_prints_its_question_its_flow_and_then_the_verdict(
 def test_quiet_prints_only_the_verdict(tmp_path: Path) -> None:
     runner = CliRunner(env={HOME_VARIABLE: str(tmp_path)})
     words = ["scenario", "basic", "--world", "sim", "--seed", "7", "--quiet"]
-    row, subject = runner.invoke(app, words).output.splitlines()
+    (row,) = runner.invoke(app, words).output.splitlines()
     assert row.startswith("6 of 6 expectations were met. Safety held: 9 rules ")
-    assert subject == "This verdict is about the Paxos Lab code that ran (including any edits)."
 
 
 def story(name: str) -> list[Event]:
