@@ -12,6 +12,7 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
+from orchestrator.console.acceptor_actions import unshown_actions
 from orchestrator.console.fault_phases import IS_DELAYED, IS_LEAKED, STARTING, TRANSITIONS
 from orchestrator.console.fault_text import delay_text
 from orchestrator.console.rows import (
@@ -86,6 +87,7 @@ class Flow:
         }
         self._filtered_messages = {e["message"] for e in events if e["event"] in _FATES}
         self._is_manual = is_manual
+        self._actions = unshown_actions(events) if is_manual else {}
         self._may_lose = is_manual
         self._runs_own_classes = any(e.get("variant") == OWN_CLASSES for e in events)
         self._state = empty()
@@ -188,6 +190,8 @@ class Flow:
             return self._request(event)
         if _kind_of(event, "_received") in {*_REPLIES, "learn"}:
             return self._receipt(event)
+        if action := self._actions.get(event_id_of(event)):
+            return self._action(Row(Kind.NOTE, action, instance, ballot=event["ballot"]), node)
         if name in _FATES and event["message"] in self._sent:
             return self._filter_row(event)
         match name:
@@ -247,6 +251,13 @@ class Flow:
             if not moves and must_follow(row, other):
                 break
         return self._append(row)
+
+    def _action(self, row: Row, acceptor: str) -> Row:
+        """Add an acceptor's action. Equal actions share a row only if nothing is between them."""
+        if not self._section or _GROUP_KEY(self._section[-1]) != _GROUP_KEY(row):
+            self._append(row)
+        self._section[-1].peers.add(acceptor)
+        return self._section[-1]
 
     def _request(self, sent: Event) -> Row:
         row = self._group(_message_row(sent, sent["node"], sent["to"]))
