@@ -115,9 +115,11 @@ def show_verdict(
             whole(console, text + "\n", style)
         for uncertainty in verdict.unknown[:3] if with_proof else ():
             paragraph(console, f"- {uncertainty.reason}", "yellow")
-        if result.findings and not isinstance(result, StoppedResult):
-            met = f"{_met_count_text(result)} expectations were met. "
-            paragraph(console, met + verdict.sentence(), "red" if result.unmet else style)
+        if not isinstance(result, StoppedResult):
+            text = "A step failed. " if result.failure else ""
+            if result.expectations:
+                text += f"{_met_count_text(result)} expectations were met. "
+            paragraph(console, text + verdict.sentence(), "red" if result.unmet else style)
         else:
             paragraph(console, verdict.sentence(), style)
     if isinstance(result, StoppedResult):
@@ -136,8 +138,8 @@ def _show_stop(console: Console, result: StoppedResult) -> None:
 
 
 def _met_count_text(result: Result) -> str:
-    count = len(result.findings)
-    return f"{count - len(result.unmet)} of {count}"
+    met_count = sum(finding.met for finding in result.expectations)
+    return f"{met_count} of {len(result.expectations)}"
 
 
 def _caught_sentence(result: Result) -> str:
@@ -204,7 +206,7 @@ def show_results(console: Console, results: Sequence[Result], *, with_table: boo
             continue
         for finding in result.unmet:
             text = unmet_text(finding.expectation, finding.evidence)
-            paragraph(console, f"{result.scenario}: NOT as expected: {text}", "red")
+            paragraph(console, f"{result.scenario}: {text}", "red")
 
 
 def show_caught(console: Console, results: Sequence[Result], *, with_table: bool = True) -> None:
@@ -247,9 +249,10 @@ def show_sum(console: Console, results: Sequence[Result]) -> None:
     if stopped:
         text = f"{len(stopped)} of {len(results)} runs stopped early: {', '.join(stopped)}."
         paragraph(console, text, "yellow")
-    unmet = sum(len(result.unmet) for result in results if not isinstance(result, StoppedResult))
-    if unmet:
-        paragraph(console, f"{unmet} expectations were NOT met.", "bold red")
+    failed = sum(bool(result.unmet) for result in results if not isinstance(result, StoppedResult))
+    if failed:
+        text = f"{failed} of {len(results)} runs FAILED a step or an expectation."
+        paragraph(console, text, "bold red")
     events = sum(result.verdict.event_count for result in results)
     verdicts = {result.verdict.verdict for result in results}
     rules = max((len(result.verdict.rules) for result in results), default=0)

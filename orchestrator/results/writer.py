@@ -45,7 +45,7 @@ class Result:
     """The result of a run.
 
     Attributes:
-        findings: the results of the scenario's expectations.
+        findings: whether every step completed, and then the results of the expectations.
         figures: the measured rows, by name.
         breaks: the rule that a broken variant is expected to violate first, if any.
         failure: why the steps stopped early, if they did.
@@ -60,6 +60,11 @@ class Result:
     breaks: str | None
     failure: str | None
     elapsed_s: float
+
+    @property
+    def expectations(self) -> tuple[Finding, ...]:
+        """The results of the file's own expectations and ``must_happen`` entries."""
+        return self.findings[1:]
 
     @property
     def unmet(self) -> list[Finding]:

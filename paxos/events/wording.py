@@ -25,4 +25,5 @@ def display_text(path: str, text: str) -> str:
 
 def unmet_text(expectation: str, evidence: str) -> str:
     """Return the display wording for an unmet expectation and its evidence."""
-    return f"{display_text('expectation', expectation)}: {display_text('evidence', evidence)}"
+    expected = display_text("expectation", expectation)
+    return f'expected "{expected}", got "{display_text("evidence", evidence)}"'
