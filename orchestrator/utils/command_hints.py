@@ -6,12 +6,15 @@ on a cluster's world, size and protocol.
 """
 
 import re
+import shlex
+import shutil
 from typing import Final
 
 from orchestrator.utils import container
 from orchestrator.utils.manual import with_manual_paths
-from orchestrator.utils.resources import IS_INSTALLED
+from orchestrator.utils.resources import CODE, IS_INSTALLED, NAME
 
+_PROGRAM: Final = CODE / ".venv" / "bin" / NAME
 _VALUE: Final = r"(?:'[^']*'|[^` ')])+"
 _MAKE: Final = re.compile(rf"`make ([a-z0-9-]+)((?: [A-Z_]+={_VALUE})*)`")
 _SETTING: Final = re.compile(rf"\b([A-Z_]+)=({_VALUE})")
@@ -50,8 +53,22 @@ def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
 
 
 def command(text: str) -> str:
-    """Rewrite a single command that has no backquotes, like :func:`typed`."""
-    return typed(f"`{text}`").strip("`")
+    """Rewrite a single command, without backquotes, so that it works in the current directory."""
+    if container.IN_CONTAINER or IS_INSTALLED or is_in_clone():
+        return typed(f"`{text}`").strip("`")
+    # Both make and the relative path of the program need the clone's own directory.
+    program, space, arguments = typed(f"`{text}`", installed=True).strip("`").partition(" ")
+    if program == NAME and shutil.which(NAME) != str(_PROGRAM):
+        program = shlex.quote(str(_PROGRAM))
+    return program + space + arguments
+
+
+def is_in_clone() -> bool:
+    """Return whether the current directory is the top of the clone."""
+    try:
+        return CODE.samefile(".")
+    except OSError:
+        return False
 
 
 def _for_container(text: str) -> str:

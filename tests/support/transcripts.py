@@ -69,6 +69,8 @@ class Shell:
 def shell(tmp_path, monkeypatch):
     """A shell in an empty lab directory, with default settings and no Docker engine."""
     monkeypatch.chdir(tmp_path)
+    # Outside the clone, a suggested command would have this machine's path of the program.
+    monkeypatch.setattr("orchestrator.utils.command_hints.is_in_clone", lambda: True)
     for name in ("WORLD", "FORCE_COLOR", "PAXOS_LAB_PORT_BASE", "PAXOS_LAB_PROJECT"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
