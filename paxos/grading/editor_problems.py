@@ -19,6 +19,7 @@ from paxos.grading.exercises.missing import Missing
 from paxos.grading.exercises.statements import Skipped
 from paxos.grading.exercises.texts import EXERCISES, Exercise
 from paxos.grading.handler_errors import attribute_hint, content_error, shape_error
+from paxos.grading.versions import web_version_hint
 from paxos.protocol import Effect
 
 Cause = Missing | Skipped | BaseException
@@ -108,7 +109,7 @@ def _wrong_result(exercise: Exercise, problem: str, effects: Sequence[object]) -
 def _exception_problem(error: BaseException, origins: Origins) -> Problem:
     """Describe an exception, with the last line of the student's code that led to it."""
     file_lines = [line for line in error_lines(error, FILE_NAME) if line in origins]
-    text = described(error)
+    text = described(error) + web_version_hint(error)
     printed = printed_before(error)
     if not file_lines:
         # An error about an answer's parameters or result comes from its caller, and names it.

@@ -61,7 +61,8 @@ class VersionFailures:
         self._lines = text.split("\n")
         self._lost_names: set[str] = set()
         for statement in invalid:
-            if _is_grader_older() and self._uses_newer_syntax(statement):
+            line = self._lines[statement.line - 1]
+            if _is_grader_older() and _is_newer_syntax(statement.problem, line):
                 self.add(statement)
 
     def add(self, statement: Skipped) -> None:
@@ -82,18 +83,36 @@ class VersionFailures:
             return _is_grader_older() and _uses_newer_library(cause)
         return cause in self.statements
 
-    def _uses_newer_syntax(self, statement: Skipped) -> bool:
-        line = self._lines[statement.line - 1]
-        return bool(_NEW_UNPACKING.search(statement.problem) or _NEW_LINE.match(line))
-
 
 def version_advice() -> str:
     """Name both versions, and say how to rule out that their difference has caused a failure."""
-    grader, newest = (".".join(map(str, version)) for version in (GRADER_PYTHON, NEWEST_PYTHON))
+    newest = _dotted(NEWEST_PYTHON)
     return (
-        f"This is Python {grader}, and the code may need Python {newest}. "
+        f"This is Python {_dotted(GRADER_PYTHON)}, and the code may need Python {newest}. "
         f"Grade it with Python {newest}: see docs/how-to/grade-submissions.md."
     )
+
+
+def web_version_hint(error: BaseException) -> str:
+    """Return the text that the web UI appends to an error if a newer Python may accept the code."""
+    if isinstance(error, SyntaxError):
+        is_newer = _is_newer_syntax(error.msg, error.text or "")
+    else:
+        is_newer = isinstance(error, Exception) and _uses_newer_library(error)
+    if not (is_newer and _is_grader_older()):
+        return ""
+    return (
+        f". The web UI runs Python {_dotted(GRADER_PYTHON)}, and this code may need Python "
+        f"{_dotted(NEWEST_PYTHON)}. Write it without the newer feature"
+    )
+
+
+def _dotted(version: Sequence[int]) -> str:
+    return ".".join(map(str, version))
+
+
+def _is_newer_syntax(problem: str, line: str) -> bool:
+    return bool(_NEW_UNPACKING.search(problem) or _NEW_LINE.match(line))
 
 
 def _is_grader_older() -> bool:

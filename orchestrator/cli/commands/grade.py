@@ -17,12 +17,14 @@ from orchestrator.cli.commands.grade_confinement import decide_confinement
 from orchestrator.cli.output_file import GRADE_TABLE, check_output
 from orchestrator.console.console import make_console
 from orchestrator.trial.classes import grade_table
+from orchestrator.trial.classes.feedback_folder import FeedbackFolder
 from orchestrator.trial.classes.grading import GradedFile, grade_each
 from orchestrator.trial.classes.submissions import Found, Submission, from_paths, in_folder
 from orchestrator.trial.classes.submitted_files import is_archive, is_python_file
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import interruptible, undisturbed
-from orchestrator.utils.wrapping import text_width
+from orchestrator.utils.terminal import escaped
+from orchestrator.utils.wrapping import text_width, wrapped
 from paxos.grading.exercises.grade import Grade
 from paxos.grading.exercises.source import rename_advice
 
@@ -49,16 +51,20 @@ def grade(
     names: Sequence[str],
     time_s: int | None,
     csv: Path | None,
+    feedback: Path | None,
     *,
     as_json: bool,
     allow_unconfined: bool,
 ) -> int:
-    """Grade the files, write the CSV file, print the results, and return the exit code."""
+    """Grade the files, write the CSV file and the feedback, print the results, and return the exit code."""
     if csv and is_python_file(csv.name):
         raise click.UsageError(f"--csv would overwrite {csv}. Give it a name such as grades.csv.")
     collected = _find(names, [csv, _partial(csv)] if csv else [])
     submissions = collected.submissions
-    is_confined = decide_confinement(names, submissions, time_s, allow_unconfined=allow_unconfined)
+    folder = FeedbackFolder(feedback, submissions, names) if feedback else None
+    is_confined = decide_confinement(
+        names, submissions, time_s, has_feedback=bool(feedback), allow_unconfined=allow_unconfined
+    )
     if csv is None:
         logs = LabPaths.from_environment().logs
         logs.mkdir(parents=True, exist_ok=True)
@@ -95,7 +101,7 @@ def grade(
     finally:
         if files := [graded[submission] for submission in submissions if submission in graded]:
             with undisturbed():
-                _report(files, collected, csv, as_json=as_json)
+                _report(files, collected, csv, folder, as_json=as_json)
     return 0 if all(file.has_passed for file in files) else 1
 
 
@@ -117,25 +123,50 @@ def _find(names: Sequence[str], ignored: Sequence[Path]) -> Found:
     return Found(from_paths(names), [])
 
 
-def _report(files: Sequence[GradedFile], collected: Found, csv: Path, *, as_json: bool) -> None:
-    """Save and print the rows. Those of a run that has failed do not replace an earlier file."""
+def _report(
+    files: Sequence[GradedFile],
+    collected: Found,
+    csv: Path,
+    feedback: FeedbackFolder | None,
+    *,
+    as_json: bool,
+) -> None:
+    """Save and print the rows. Those of a run that has failed do not replace earlier files."""
     total_count = len(collected.submissions)
     is_complete = len(files) == total_count
     has_failed = not is_complete or all(file.submission.problem for file in files)
     if has_failed and csv.is_file():
         csv = _partial(csv)
+    feedback_files: list[Path] = []
     try:
         _write(csv, grade_table.as_csv(files))
+        if feedback and not has_failed:
+            feedback_files = feedback.write(files)
     finally:
         if as_json:
             rows = grade_table.as_json(files)
             report = {"files": rows, "csv": str(csv), "other_files": collected.other_files}
+            if feedback:
+                report["feedback"] = list(map(str, feedback_files))
             click.echo(json.dumps(report, indent=2))
         else:
             click.echo(grade_table.table(files, collected.other_files, text_width()))
     if not as_json:
         extent = "All results" if is_complete else f"Only {len(files)} of {total_count} results"
         click.echo(f"{extent}, with the reason for each failure:\n  {LabPaths.shown(csv)}")
+    if feedback:
+        click.echo(escaped(_feedback_notice(feedback, feedback_files)), err=as_json)
+
+
+def _feedback_notice(feedback: FeedbackFolder, files: Sequence[Path]) -> str:
+    if not files:
+        return "No feedback was written, because the run was interrupted or graded no file."
+    place = feedback.path if files[1:] else files[0]
+    lines = ["Feedback for each student:" if files[1:] else "Feedback:"]
+    lines.append(f"  {LabPaths.shown(place)}")
+    if outdated := ", ".join(file.name for file in feedback.outdated_files()):
+        lines += wrapped(f"Kept from an earlier run, and not in this one: {outdated}", text_width())
+    return "\n".join(lines)
 
 
 def _partial(csv: Path) -> Path:

@@ -18,7 +18,7 @@ from orchestrator.utils.paths import PROJECT, LabPaths
 from orchestrator.utils.resources import CODE, IS_INSTALLED
 from orchestrator.utils.terminal import escaped
 from orchestrator.utils.wrapping import print_error
-from paxos.grading.versions import WEB_PYTHON
+from paxos.grading.versions import NEWEST_PYTHON
 
 _IMAGE: Final = "paxos-lab/grader"
 _GUIDE: Final = "docs/how-to/grade-submissions.md"
@@ -30,6 +30,7 @@ def decide_confinement(
     submissions: Sequence[Submission],
     time_s: int | None,
     *,
+    has_feedback: bool,
     allow_unconfined: bool,
 ) -> bool:
     """Return whether the submissions will be confined. Exit if that is required and impossible.
@@ -46,7 +47,7 @@ def decide_confinement(
     if IN_CONTAINER:
         offer = f"This container controls the Docker engine, so grade in another one.\nSee {_GUIDE}"
     else:
-        offer = _container_offer(names, time_s)
+        offer = _container_offer(names, time_s, has_feedback=has_feedback)
     print_error("nothing was graded: confining the submissions needs Linux with Landlock")
     # An error message would be wrapped, which would break the commands.
     advice = f"\n{offer}\n\nOr repeat your command with --allow-unconfined.\n{_RISK}"
@@ -65,7 +66,7 @@ def _check_location(submissions: Sequence[Submission]) -> None:
             )
 
 
-def _container_offer(names: Sequence[str], time_s: int | None) -> str:
+def _container_offer(names: Sequence[str], time_s: int | None, *, has_feedback: bool) -> str:
     """Return the commands that grade in a container, which can write only to a folder for results."""
     # Like the service `lab`, the container runs as the owner of this folder.
     results = LabPaths.from_environment().logs / "grades"
@@ -76,9 +77,11 @@ def _container_offer(names: Sequence[str], time_s: int | None) -> str:
         [f"{CODE / name}:/code/{name}" for name in PACKAGES] if IS_INSTALLED else [f"{CODE}:/code"]
     )
     read_only = [*code, *(f"{folder}:{folder}" for folder in folders)]
-    python = ".".join(map(str, WEB_PYTHON))
+    python = ".".join(map(str, NEWEST_PYTHON))
     base = os.environ.get("PAXOS_LAB_BASE_IMAGE") or f"python:{python}-slim"
-    limit = [f"--time={time_s}"] if time_s else []
+    options = [f"--time={time_s}"] if time_s else []
+    options += ["--feedback=feedback"] if has_feedback else []
+    feedback = f"The feedback will be in {results / 'feedback'}\n" if has_feedback else ""
     build = [
         ["docker", "build", "-t", _IMAGE, "--build-arg", f"BASE_IMAGE={base}"],
         ["-f", str(PROJECT / "Dockerfile.lab"), str(PROJECT)],
@@ -87,15 +90,15 @@ def _container_offer(names: Sequence[str], time_s: int | None) -> str:
         ["docker", "run", "--rm", "--init", "--network", "none"],
         *(["-v", f"{mount}:ro"] for mount in read_only),
         ["-v", f"{results}:/lab"],
-        [_IMAGE, "try", "--allow-unconfined", "--csv", "grades.csv", *limit],
-        *([str(path)] for path in paths),
+        [_IMAGE, "try", "--allow-unconfined", "--csv", "grades.csv"],
+        *([word] for word in (*options, *map(str, paths))),
     ]
     commands = [[["mkdir", "-p", str(results)]], build, run]
     script = " &&\n  ".join(" \\\n    ".join(map(shlex.join, lines)) for lines in commands)
     return (
         "Grade them in a container, which protects your files:\n\n"
         f"  {script}\n\n"
-        f"The grades will be in {results / 'grades.csv'}\n"
+        f"The grades will be in {results / 'grades.csv'}\n{feedback}"
         "Unless Docker's Linux has Landlock, a submission can still read the others\n"
         f"and forge grades. See {_GUIDE}"
     )

@@ -18,15 +18,17 @@ class Access(NamedTuple):
     Attributes:
         root: the student's folder. A symbolic link that leads out of it is not followed.
         names: the files to copy from the graded file's folder, or ``None`` for all its content.
+        packages: the folder from which the worker imports Paxos Lab.
     """
 
     root: str
     names: Sequence[str] | None
+    packages: str
     is_confined: bool
 
 
 def access_of_each(
-    submissions: Sequence[Submission], *, is_confined: bool
+    submissions: Sequence[Submission], packages: str, *, is_confined: bool
 ) -> dict[Submission, Access]:
     """Decide what each submission may use.
 
@@ -38,12 +40,12 @@ def access_of_each(
 
     def access(path: Path) -> Access:
         if os.path.isdir(path):  # noqa: PTH112 - this raises no OSError
-            return Access(str(path), None, is_confined)
+            return Access(str(path), None, packages, is_confined)
         is_shared = any(
             other != path and other.is_relative_to(path.parent) for other in with_answers
         )
         names = [path.name, *common_modules(path.parent)] if is_shared else None
-        return Access(str(path.parent), names, is_confined)
+        return Access(str(path.parent), names, packages, is_confined)
 
     return {submission: access(path) for submission, path in paths.items()}
 

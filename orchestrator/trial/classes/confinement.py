@@ -1,10 +1,14 @@
 """Confinement of a graded submission with Landlock, Linux's sandbox for unprivileged processes."""
 
 import os
+import shutil
 import site
 import sys
 import sysconfig
-from collections.abc import Iterable
+import tempfile
+import zoneinfo
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
@@ -54,10 +58,27 @@ def can_confine() -> bool:
         return False
 
 
-def worker_environment() -> dict[str, str]:
+@contextmanager
+def copied_packages() -> Iterator[str]:
+    """Yield a temporary folder with a copy of Paxos Lab's packages, for the workers to import.
+
+    Landlock's rules have no effect on some file systems, such as Docker Desktop's bind mounts. A
+    confined process could read nothing of a clone that is stored there.
+    """
+    # A worker needs no data of an installed package, and no bytecode that is still being written.
+    unneeded = shutil.ignore_patterns("carried", "*.pyc.*")
+    with tempfile.TemporaryDirectory(prefix="paxos-grade-", ignore_cleanup_errors=True) as folder:
+        for name in PACKAGES:
+            shutil.copytree(
+                CODE / name, Path(folder, name), ignore=unneeded, ignore_dangling_symlinks=True
+            )
+        yield folder
+
+
+def worker_environment(packages: str) -> dict[str, str]:
     """Return the variables that a worker needs. Its forks could find any others in their memory."""
     kept = {name: os.environ[name] for name in _KEPT_VARIABLES if name in os.environ}
-    return kept | {"PATH": os.defpath, "PYTHONPATH": os.pathsep.join(sys.path)}
+    return kept | {"PATH": os.defpath, "PYTHONPATH": os.pathsep.join([packages, *sys.path])}
 
 
 def readable_paths() -> list[Path]:
@@ -68,6 +89,7 @@ def readable_paths() -> list[Path]:
     prefixes = (sys.prefix, sys.base_prefix)
     paths: list[str | Path] = [
         *_SYSTEM_PATHS,
+        *zoneinfo.TZPATH,
         *(Path(prefix, name) for prefix in prefixes for name in ("bin", "lib", "pyvenv.cfg")),
         *(sysconfig.get_path(name) for name in ("stdlib", "platstdlib")),
         *site.getsitepackages(),

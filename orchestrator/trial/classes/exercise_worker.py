@@ -18,6 +18,7 @@ from typing import Final
 from node import custom_roles
 from orchestrator.trial.classes.access import Access
 from orchestrator.trial.classes.confinement import confine, readable_paths
+from orchestrator.trial.classes.denials import Denials
 from orchestrator.trial.classes.helper_modules import allowing_for_encoding, convert_modules
 from orchestrator.trial.classes.limits import MEMORY_LIMIT_BYTES, Send, Stopped, run_limited
 from orchestrator.trial.classes.results import (
@@ -77,19 +78,18 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str], access: Acces
             result = _grade(path, text, EXERCISE_PARTS.get(part), time_s, fatal, enter)
         except Exception as error:  # No code of the student runs in this process.
             result = ExerciseResult(Outcome.UNUSABLE, sentence=str(CheckerError(error)))
-        result = allowing_for_encoding(result, encoding_errors)
-        if access and access.is_confined:
-            result = _allowing_for_confinement(result)
-        publish(folder, part, asdict(result))
+        publish(folder, part, asdict(allowing_for_encoding(result, encoding_errors)))
 
 
-def _preparation(path: Path, access: Access | None) -> Callable[[], None]:
+def _preparation(path: Path, access: Access | None) -> Callable[[], Denials]:
     """Return the function that a fork calls before it runs any of the file's code."""
     readable = readable_paths()
     scratch = tempfile.gettempdir()
 
-    def enter() -> None:
+    def enter() -> Denials:
+        denials = Denials([path.parent, Path(scratch)])
         if access:
+            denials.watch()
             os.environ.clear()
             os.environ.update(HOME=scratch, TMPDIR=scratch, PATH=os.defpath, USER="student")
         if access and access.is_confined:
@@ -97,6 +97,7 @@ def _preparation(path: Path, access: Access | None) -> Callable[[], None]:
         # Append, so that the user's files cannot shadow Paxos Lab's modules.
         sys.path.append(str(path.parent))
         _link_neighbours(path)
+        return denials
 
     return enter
 
@@ -107,15 +108,20 @@ def _grade(
     exercise: Exercise | None,
     time_s: int,
     fatal: list[Failure],
-    enter: Callable[[], None],
+    enter: Callable[[], Denials],
 ) -> ExerciseResult:
     """Return a part's result. Add to ``fatal`` each statement that stops the file from loading."""
 
     def check(send: Send) -> None:
-        enter()
-        graded = check_answer(text, str(path), exercise, None, lambda _: send(_LOADED), fatal)
+        denials = enter()
+
+        def on_check(_: str) -> None:
+            denials.on_loaded()
+            send(_LOADED)
+
+        graded = check_answer(text, str(path), exercise, None, on_check, fatal)
         try:
-            result = _result(graded, exercise, path)
+            result = denials.allowed_for(_result(graded, exercise, path))
         except Exception as error:
             # Describing an exception runs its __str__, which the student may have written.
             if not (ours := checker_error(error, str(path), lambda: None)):
@@ -139,19 +145,6 @@ def _grade(
             return ExerciseResult(Outcome.OUT_OF_TIME, sentence=sentence, grade=Grade.TIMED_OUT)
         grade = Grade.FAILED if is_loaded else Grade.ERROR
         return ExerciseResult(Outcome.UNUSABLE, sentence=sentence, grade=grade)
-
-
-def _allowing_for_confinement(result: ExerciseResult) -> ExerciseResult:
-    """Leave a result to the lecturer if the answer may be right, and only logs to /tmp, for example."""
-    # A statement that was skipped, such as the import of a helper, leaves its names undefined.
-    lacks_name = any(error.__name__ in result.sentence for error in (NameError, AttributeError))
-    causes = [result.sentence, *(result.skipped if lacks_name else ())]
-    is_denied = any(PermissionError.__name__ in cause for cause in causes)
-    if result.grade is not Grade.FAILED or not is_denied:
-        return result
-    advice = "A submission may use only its own files. Remove this access, and grade again."
-    sentence = f"{result.sentence} {advice}"
-    return replace(result, outcome=Outcome.UNUSABLE, grade=Grade.ERROR, sentence=sentence)
 
 
 def _link_neighbours(path: Path) -> None:

@@ -13,6 +13,7 @@ from orchestrator.trial.classes.grading import GradedFile
 from orchestrator.trial.classes.results import TOGETHER, ExerciseResult
 from orchestrator.trial.classes.submissions import SORTING_SCRIPT
 from orchestrator.trial.report import Outcome, printable
+from orchestrator.utils.manual import with_manual_paths
 from orchestrator.utils.wrapping import wrapped
 from paxos.grading.exercises.grade import Grade
 from paxos.grading.exercises.texts import EXERCISES
@@ -48,7 +49,7 @@ def table(files: Sequence[GradedFile], other_files: Sequence[str], width: int) -
             and (result.grade is not Grade.MISSING or file.submission.problem)
         )
         for reason in [*dict.fromkeys(result.sentence for result in stopped), *file.notes]:
-            rows += wrapped(_one_line(reason), width, "    ")
+            rows += wrapped(_one_line(with_manual_paths(reason)), width, "    ")
     if other_files:
         rows += ["", *wrapped(_one_line(f"Not submissions: {', '.join(other_files)}"), width)]
     legend = ", ".join(f"{number} is {e.name}" for number, e in enumerate(EXERCISES, start=1))
@@ -111,7 +112,7 @@ def _record(file: GradedFile) -> dict[str, Any]:
 
 def _reason(result: ExerciseResult) -> str:
     """Explain a result so that the student can repeat the failing call."""
-    sentences = [result.sentence, result.hint]
+    sentences = [with_manual_paths(result.sentence), result.hint]
     if call := result.call:
         sentences += [f"Input: {'; '.join(call.input)}.", f"Returned: {'; '.join(call.returned)}."]
     return _one_line(" ".join(filter(None, sentences)))

@@ -2,13 +2,14 @@
 
 import re
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from multiprocessing.pool import ThreadPool
 from pathlib import Path
 from typing import Final
 
 from orchestrator.trial.classes import launcher
 from orchestrator.trial.classes.access import Access, access_of_each, is_inside
+from orchestrator.trial.classes.confinement import copied_packages
 from orchestrator.trial.classes.results import (
     EXERCISE_PARTS,
     TOGETHER,
@@ -37,6 +38,7 @@ class GradedFile:
         path: the file that gives the row, or the student's folder if there is none.
         notes: the student's other files, and the statements that were skipped.
         has_other_results: whether the results of another file with answers differ, or are unknown.
+        file_results: the results of ``path`` alone, before other files made any of them doubtful.
     """
 
     submission: Submission
@@ -44,6 +46,7 @@ class GradedFile:
     results: Results
     notes: Sequence[str] = ()
     has_other_results: bool = False
+    file_results: Results = field(default_factory=dict)
 
     @property
     def passed_count(self) -> int:
@@ -64,14 +67,14 @@ def grade_each(
     is_confined: bool,
 ) -> None:
     """Grade the submissions, one for each core at a time, and report each when it is finished."""
-    access = access_of_each(submissions, is_confined=is_confined)
 
     def grade(submission: Submission) -> GradedFile:
         return grade_student(submission, lambda path: _grade_file(path, time_s, access[submission]))
 
     # Unlike an executor, this pool does not wait for its threads after Ctrl-C. Each worker's
     # supervisor ends that worker when this process exits.
-    with ThreadPool() as pool:
+    with copied_packages() as packages, ThreadPool() as pool:
+        access = access_of_each(submissions, packages, is_confined=is_confined)
         for graded in pool.imap_unordered(grade, submissions):
             on_graded(graded)
 
@@ -98,7 +101,8 @@ def grade_student(submission: Submission, grade_file: Callable[[Path], Results])
     attempts = [results for file, results in graded.items() if not _is_starter_file(file, results)]
     results_differ = len({_summary(results) for results in attempts}) > 1
     has_ungraded_answers = any(file.exercises for file in submission.ungraded)
-    return GradedFile(submission, path, row, notes, results_differ or has_ungraded_answers)
+    has_other_results = results_differ or has_ungraded_answers
+    return GradedFile(submission, path, row, notes, has_other_results, graded[best])
 
 
 def _is_starter_file(file: SubmittedFile, results: Results) -> bool:

@@ -107,7 +107,7 @@ def _play_in_worker(
     # Fix the hash seed, so that a class that iterates over a set behaves alike in every trial.
     # NumPy would reserve memory for each core, which counts towards an answer's limit.
     settings = {"PYTHONHASHSEED": "0", "OPENBLAS_NUM_THREADS": "1"}
-    environment = worker_environment() if access else interpreter.surroundings()
+    environment = worker_environment(access.packages) if access else interpreter.surroundings()
     with LocalProgram(argv, environment | settings, inherits_environment=False).node() as worker:
         try:
             worker.start()

@@ -18,7 +18,7 @@ _INDENT: Final = re.compile(r"(?m)^[ \t\xa0]+")
 _COMMENT_OR_STRING: Final = re.compile(
     r"""
     \#.*
-    | ^[ \t]* r? (?P<docstring>"{3}|'{3}) [\s\S]*? (?P=docstring)
+    | ^[ \t\xa0]* r? (?P<docstring>"{3}|'{3}) [\s\S]*? (?P=docstring)
     | (?P<string> (?P<long>"{3}|'{3}) [\s\S]*? (?P=long) | "(?:\\.|[^"\n])*"? | '(?:\\.|[^'\n])*'? )
     """,
     re.MULTILINE | re.VERBOSE,
@@ -35,11 +35,14 @@ def decoded(data: bytes) -> str:
     try:
         return _with_usable_indentation(decode_text(data))
     except EncodingError:
-        text = roughly_decoded(data)
-        code = _COMMENT_OR_STRING.sub(r"\g<string>", text)
-        if "\N{REPLACEMENT CHARACTER}" in code:
-            raise
-        return text
+        # Decode the code alone, so that the error names a line that matters.
+        code = _COMMENT_OR_STRING.sub(_blank_unless_string, decode_text(data, "surrogateescape"))
+        decode_text(code.encode(errors="surrogateescape"))
+        return roughly_decoded(data)
+
+
+def _blank_unless_string(match: re.Match[str]) -> str:
+    return match["string"] or re.sub(r".", " ", match[0])
 
 
 def roughly_decoded(data: bytes) -> str:

@@ -34,6 +34,7 @@ from paxos.grading.exercises.texts import EXERCISES, Exercise, label
 from paxos.grading.loading import new_module
 from paxos.grading.output import CallOutput
 from paxos.grading.own_classes import FILE_LIMIT_BYTES, classes_by_role, override_problem
+from paxos.grading.versions import web_version_hint
 from paxos.protocol import Roles
 from paxos.sandbox.recipe import SandboxError
 from paxos.sandbox.user_code.edited_code import normalized, parsed
@@ -89,7 +90,7 @@ class EditorFile:
             # Name the outermost line, because a wrong call also fails inside a correct function.
             lines = (line for line in error_lines(error, FILE_NAME) if line in self._origins)
             problem = "the file cannot be loaded unless you correct or remove this line: "
-            text = problem + described(error) + printed_before(error)
+            text = problem + described(error) + web_version_hint(error) + printed_before(error)
             raise self.error_at(next(lines, None), text) from error
 
     def check_loadable(self) -> None:

@@ -9,6 +9,7 @@ import textwrap
 from typing import Final
 
 from paxos.grading.exercises.source import symbol_table
+from paxos.grading.versions import web_version_hint
 from paxos.sandbox.recipe import SandboxError
 
 SOURCE_LIMIT_CHARS: Final = 50_000
@@ -37,6 +38,7 @@ def parsed(source: str) -> ast.Module:
     except SyntaxError as error:
         # Some errors, such as a NUL byte in the source, have no line number.
         where = "" if error.lineno is None else f"line {error.lineno}: "
-        raise SandboxError(f"{where}this is not valid Python: {error.msg}") from error
+        problem = f"this is not valid Python: {error.msg}{web_version_hint(error)}"
+        raise SandboxError(where + problem) from error
     except (ValueError, RecursionError, MemoryError) as error:
         raise SandboxError(f"this is not valid Python: {error}") from error

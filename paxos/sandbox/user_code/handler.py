@@ -19,6 +19,7 @@ from paxos import protocol
 from paxos.grading.execution import described, error_lines, execute, printed_before
 from paxos.grading.exercises.clashes import Clash, method_clashes
 from paxos.grading.exercises.layout import globals_read, takes_self
+from paxos.grading.versions import web_version_hint
 from paxos.protocol import ROLES, Settings
 from paxos.sandbox.recipe import SandboxError
 from paxos.sandbox.user_code.edited_code import SOURCE_LIMIT_CHARS, parsed
@@ -76,7 +77,7 @@ def describe_error(error: BaseException) -> str:
     """Describe an exception from an edited handler, with its line number in the edit."""
     lines = error_lines(error, FILE)
     where = f"line {lines[-1]} of your handler fails" if lines else "Your handler fails"
-    return f"{where}: {described(error)}{printed_before(error)}"
+    return f"{where}: {described(error)}{web_version_hint(error)}{printed_before(error)}"
 
 
 def _replaced_parts(variant: Variant) -> dict[str, Any]:
