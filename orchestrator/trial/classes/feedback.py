@@ -15,6 +15,7 @@ from orchestrator.trial.report import printable
 from orchestrator.utils.paths import PROJECT
 from orchestrator.utils.resources import CODE
 from orchestrator.utils.wrapping import WIDTH, wrapped
+from paxos.grading.exercises.file import FILE_NAME
 from paxos.grading.exercises.grade import Grade
 from paxos.grading.exercises.texts import EXERCISES
 
@@ -23,7 +24,7 @@ _TITLES: Final = {
     TOGETHER: "All answers together",
 }
 _OMITTED: Final = "..."
-_FILE_NAME: Final = re.compile(r".+\.\w{1,4}")
+_HAS_SUFFIX: Final = re.compile(r".+\.\w{1,4}")
 
 
 class Redactor:
@@ -35,7 +36,7 @@ class Redactor:
         paths = {
             Path(convert(path))
             for path in (*given, *ours)
-            for convert in (str, os.path.abspath, os.path.realpath)
+            for convert in (os.path.abspath, os.path.realpath)
         }
         # A path that an error message has cut off still starts with one of the parents.
         roots = {str(root) for path in paths for root in (path, *path.parents) if root.parts[1:]}
@@ -43,7 +44,7 @@ class Redactor:
         files = {
             submission.student for submission in submissions if Path(submission.path).is_file()
         }
-        names = sorted(roots | set(filter(_FILE_NAME.fullmatch, files)), key=len, reverse=True)
+        names = sorted(roots | set(filter(_HAS_SUFFIX.fullmatch, files)), key=len, reverse=True)
         self._students = {submission.student for submission in submissions}
         self._private = re.compile(
             rf"(?<![\w.-])(?:{'|'.join(map(re.escape, names))})(?![\w-])(?:/[^\s'\",:]*)?"
@@ -55,7 +56,7 @@ class Redactor:
         def shortened(path: re.Match[str]) -> str:
             name = PurePath(path[0]).name
             is_foreign = name in self._students and name != PurePath(reader.path).name
-            if is_foreign or not _FILE_NAME.fullmatch(name):
+            if is_foreign or not _HAS_SUFFIX.fullmatch(name) or os.path.isdir(path[0]):  # noqa: PTH112
                 return _OMITTED
             return name if name == path[0] else f"{_OMITTED}/{name}"
 
@@ -80,9 +81,12 @@ def as_markdown(file: GradedFile, student: str, redactor: Redactor) -> str:
     ]
     if any(result.grade is Grade.ERROR for result in file.results.values()):
         blocks.append("The result *error* is not a failure: it is left to your lecturer to decide.")
+    # The row's own reasons and notes name the submitted files, which may include a classmate's.
     if file.submission.problem:
-        blocks += ["## Nothing could be graded", quoted([file.submission.problem])]
-    # The row's own reasons and notes name the other files, which may be a classmate's.
+        blocks.append(
+            "No file with your answers could be graded. Submit them as the Python file "
+            f"`{FILE_NAME}`, and not in a notebook, an archive or a document."
+        )
     for name, result in file.file_results.items():
         if name in file.results and (grade := file.results[name].grade) is not Grade.PASSED:
             blocks.append(f"## {_TITLES[name]}: {grade}")

@@ -6,17 +6,20 @@ import shlex
 import socket
 import subprocess
 import sys
+import zoneinfo
 
 import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.commands import grade_confinement
 from orchestrator.cli.commands.trial import try_command
-from orchestrator.trial.classes.confinement import can_confine
+from orchestrator.trial.classes.confinement import PACKAGES, can_confine
 from orchestrator.trial.classes.results import ExerciseResult, decode_result, encode_result
 from orchestrator.trial.report import Outcome
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.resources import CODE
 from paxos.grading.exercises.file import assembled
+from paxos.grading.versions import NEWEST_PYTHON
 from tests.support.core.submissions import file_with, write
 
 needs_landlock = pytest.mark.skipif(not can_confine(), reason="needs Linux with Landlock")
@@ -34,6 +37,13 @@ for part in r.EXERCISE_PARTS:
     except OSError:
         pass
 posix._exit(0)
+"""
+IGNORES_RULES_FOR_THE_CLONE = f"""
+import landlockpy
+allow_path = landlockpy.Ruleset.allow_path
+landlockpy.Ruleset.allow_path = lambda rules, path, access: (
+    str(path) in {[str(CODE / name) for name in PACKAGES]} or allow_path(rules, path, access)
+)
 """
 
 
@@ -145,6 +155,49 @@ def test_only_an_answer_that_needs_a_denied_statement_gets_error(tmp_path):
     assert (row["pick_value"], row["find_chosen"]) == ("error", "failed")
 
 
+@needs_landlock
+def test_answer_passes_where_rules_for_the_clone_have_no_effect(tmp_path):
+    """This imitates Docker Desktop's bind mounts."""
+    zones = sorted(zoneinfo.available_timezones())[:1]
+    late_imports = trying(
+        "import paxos.multi, node.custom_roles, orchestrator.trial.skeleton",
+        *(f"import zoneinfo; zoneinfo.ZoneInfo({zone!r})" for zone in zones),
+    )
+    files = {"ada/my_paxos.py": late_imports, "site/sitecustomize.py": IGNORES_RULES_FOR_THE_CLONE}
+    write(tmp_path, files)
+    words = ["ada/my_paxos.py", "--feedback=feedback"]
+    (row,) = grade(tmp_path, *words, PYTHONPATH=str(tmp_path / "site")).values()
+    assert (row["pick_value"], row["notes"]) == ("passed", "")
+
+
+@needs_landlock
+def test_denied_access_is_an_error_whatever_follows_it(tmp_path):
+    def file(**bodies):
+        answers = {name: f"def {name}(self, *_):\n    {body}" for name, body in bodies.items()}
+        return assembled(answers)[0]
+
+    def catching(path, handler):
+        return f"try: open({str(path)!r}, 'w')\n    except OSError: {handler}"
+
+    files = {
+        "denied.py": file(
+            on_prepare=f"import sqlite3; sqlite3.connect({str(tmp_path / 'trace.db')!r})",
+            on_accept=catching(tmp_path / "log", "raise RuntimeError('no trace') from None"),
+            pick_value=f"open({str(tmp_path / 'only/on/my/laptop')!r})",
+            find_chosen=catching(tmp_path / "log", "return None"),
+        ),
+        "wrong.py": file(
+            on_prepare="import sqlite3; sqlite3.connect('trace.db').execute('no SQL')",
+            on_accept="raise ValueError('PermissionError')",
+            pick_value="open('not submitted.txt')",
+            find_chosen=catching("no folder/log", "return None"),
+        ),
+    }
+    write(tmp_path / "class", files)
+    rows = grade(tmp_path, "class").values()
+    assert [list(row.values())[1:5] for row in rows] == [["error"] * 4, ["failed"] * 4]
+
+
 def test_link_out_of_a_students_folder_is_not_followed(tmp_path):
     write(tmp_path / "class", {"ada/my_paxos.py": RIGHT_PICK, "ada/notes.txt": "private"})
     write(tmp_path / "class", {"bo/notes.txt": "", "zed/my_paxos.py": trying("open('peek.txt')")})
@@ -170,10 +223,14 @@ def test_system_without_confinement_runs_nothing_unless_allowed(tmp_path, monkey
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     marker, folder = tmp_path / "marker", tmp_path.resolve() / "my class"
     write(folder, {"ada.py": trying(f"open({str(marker)!r}, 'w').close()")})
-    refused = CliRunner().invoke(try_command, [str(folder)])
+    monkeypatch.delenv("PAXOS_LAB_BASE_IMAGE", raising=False)
+    refused = CliRunner().invoke(try_command, [str(folder), f"--feedback={tmp_path}/out"])
     assert (refused.exit_code, list(tmp_path.iterdir())) == (2, [tmp_path / folder.name])
     command = shlex.split(refused.stderr.split("\n\n")[2].replace("\\\n", ""))
     assert (f"{folder}:{folder}:ro" in command, command[-1]) == (True, str(folder))
+    assert {"BASE_IMAGE=python:{}.{}-slim".format(*NEWEST_PYTHON), "--feedback=feedback"} < {
+        *command
+    }
     allowed = CliRunner().invoke(try_command, [str(folder), "--allow-unconfined", "--json"])
     assert json.loads(allowed.stdout)["files"][0]["pick_value"] == "passed"
     assert marker.exists()

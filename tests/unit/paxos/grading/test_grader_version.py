@@ -10,7 +10,9 @@ from orchestrator.trial.classes.results import skipped_notes
 from orchestrator.web.assets import pyodide
 from paxos.grading import versions
 from paxos.grading.exercises.texts import EXERCISES
+from paxos.sandbox.recipe import SandboxError
 from paxos.sandbox.user_code import checks
+from paxos.sandbox.user_code.exercise_checks import check_exercise
 from paxos.sandbox.user_code.grade import check_answer
 from tests.support.core.submissions import RIGHT, with_imports
 
@@ -113,6 +115,25 @@ def test_mistake_in_every_version_fails_without_a_word_about_versions(name):
     result = result_of(MISTAKES[name])
     assert result.grade == "failed"
     assert not names_both_versions(result.sentence + result.hint)
+
+
+@pytest.mark.skipif(VERSION != versions.WEB_PYTHON, reason="needs the web UI's Python")
+@pytest.mark.parametrize(
+    ("top", "statement", "is_newer"),
+    [
+        ("lazy import json", "pass", True),
+        ("from math import fmax", "pass", True),
+        ("", "[*r for r in []]", True),
+        ("", "frozendict()", True),
+        ("", "frozendic()", False),
+        ("", "if True", False),
+    ],
+)
+def test_web_ui_names_its_python_only_beside_newer_code(top, statement, is_newer):
+    source = f"{top}\ndef pick_value(self, reports, client_value):\n    {statement}\n    return 1"
+    with pytest.raises(SandboxError) as caught:
+        check_exercise("pick_value", source, {}, {})
+    assert names_both_versions(str(caught.value)) == is_newer
 
 
 def test_statement_that_is_the_reason_is_not_repeated_as_a_note():
