@@ -438,6 +438,9 @@ _LAZY_COMMANDS: Final = {
         "compose": "Regenerate the Docker Compose file.",
     },
     "cli.commands.runs": {"runs_command": "List recorded runs, newest first, or delete old ones."},
+    "cli.commands.diagram": {
+        "diagram_command": "Print a run as a Mermaid sequence diagram, in Markdown."
+    },
     "cli.commands.trial": {"try_command": "Test your own Paxos node or key-value store."},
     "cli.commands.new": {"new_command": "Create a scenario file from a template."},
     "web.assets.pyodide": {"pyodide_command": "Download Pyodide for the web sandbox (needs npm)."},

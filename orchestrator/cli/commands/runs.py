@@ -22,13 +22,14 @@ from orchestrator.utils.permissions import read_problem
 _UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "min"))
 
 
-def _names(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
+def complete_run(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
+    """Return the names of the runs that begin with a text, for shell completion."""
     names = [run.run for run in kept_runs(LabPaths.from_environment().logs)]
     return [name for name in names if name.startswith(incomplete)]
 
 
 @click.command("runs")
-@click.argument("names", metavar="[RUN]...", nargs=-1, shell_complete=_names)
+@click.argument("names", metavar="[RUN]...", nargs=-1, shell_complete=complete_run)
 @click.option("--remove", is_flag=True, help="Delete the named runs, after confirmation.")
 @click.option(
     "--keep",

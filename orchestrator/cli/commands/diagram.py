@@ -1,0 +1,66 @@
+"""The ``diagram`` command, which prints a recorded run as Markdown."""
+
+import sys
+from pathlib import Path
+
+import click
+
+from orchestrator.cli.commands.runs import complete_run
+from orchestrator.console.diagram import markdown_of
+from orchestrator.results.flow_options import FlowOptions
+from orchestrator.results.latest import is_idle, latest_run, newer_unfinished_run, store_histories
+from orchestrator.results.store import kept_runs
+from orchestrator.results.truncated import is_truncated
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import LabPaths
+from orchestrator.utils.permissions import read_problem
+from paxos.check import needs_shards
+from paxos.checker import LogFormatError, check_path, log_files, merge, whole_events
+
+
+@click.command("diagram")
+@click.argument("run", required=False, shell_complete=complete_run)
+def diagram_command(run: str | None) -> None:
+    """Print a run as a Mermaid sequence diagram, in Markdown.
+
+    RUN is the name of a run, its directory, or a .jsonl file. It defaults to the latest run. The
+    diagram has the captions, faults and messages that the terminal shows, and a table lists what
+    the acceptors hold. A long run gets several diagrams.
+    """
+    path = _find_run(LabPaths.from_environment(), run)
+    name = LabPaths.shown(path.resolve())
+    if store_histories(path):
+        raise LabError(f"{name} is a run of `try --kv`, which has no Paxos messages; name another")
+    try:
+        files = log_files(path)
+        if needs_shards(files):
+            raise LabError(f"the log of {name} is too large to draw; record a shorter run")
+        verdict = check_path(path)
+        events = merge(whole_events(files))
+    except LogFormatError as error:
+        raise LabError(str(error)) from error
+    folder = files[0].parent
+    if not any(event["event"] == "run_started" for event in events):
+        raise LabError(f"{name} has no run_started event; give the directory of a whole run")
+    print(f"Run: {name}", file=sys.stderr)
+    print(markdown_of(events, verdict, FlowOptions.read(folder)))
+    if is_truncated(folder) or not any(event["event"] == "run_finished" for event in events):
+        print("\nThe log ends before the run does.")
+
+
+def _find_run(paths: LabPaths, name: str | None) -> Path:
+    path = Path(name) if name and Path(name).exists() else paths.logs / (name or "latest")
+    if problem := read_problem(paths, path):
+        raise LabError(problem)
+    if name:
+        if not path.exists():
+            raise LabError(f"there is no run {name!r}; `paxos-lab runs` lists the runs")
+        return path
+    # A scenario on local processes leaves an idle live run, which the user does not mean.
+    if (newer := newer_unfinished_run(path)) and not is_idle(newer):
+        return newer
+    if (latest := latest_run(path)).exists():
+        return latest
+    for kept in kept_runs(paths.logs)[:1]:
+        return paths.logs / kept.run
+    raise LabError("there is no run to draw yet; record one with `paxos-lab scenario basic`")
