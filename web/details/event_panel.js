@@ -235,7 +235,7 @@ function message(app, flight, act) {
   return html`
     <section class="message" aria-labelledby="message-title">
       <h3 id="message-title">
-        ${words.messageTitle(words.kinds[flight.kind], flight.source, flight.to)}
+        ${words.messageTitle(words.messageName(flight), flight.source, flight.to)}
         <span class="muted">${flight.ballot ?? ""} ${flight.id}</span>
       </h3>
       <button class="close" aria-label=${words.closeMessage} @click=${act.unselect}>✕</button>

@@ -29,7 +29,7 @@ function entriesOf(arrows, palette) {
       colour: palette[example.flight.value === null ? stroke.colour : "ink"],
       hole: palette.card,
     };
-    add(words.kinds[kind], (ctx, x, y) =>
+    add(words.messageName(example.flight), (ctx, x, y) =>
       arrow(
         ctx,
         [-18, 0, 18].map((offset) => [x + offset, y]),

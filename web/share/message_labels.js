@@ -19,11 +19,11 @@ const NEAR_ROWS_PX = [22, 74 - LANE_GAP_PX, 36];
 const MARGIN_PX = 6;
 
 /** Return a name such as "Accept(2.n1, x)" or "Promise(3.n2, (2.n1, x))". @param {Flight} flight */
-function nameOf({ kind, ballot, value, accepted }) {
+function nameOf({ kind, carrier, ballot, value, accepted }) {
   const report = accepted === null ? "none" : `(${accepted.ballot}, ${shortText(accepted.value, 12)})`;
   const payload = kind === "promise" ? report : value === null ? null : shortText(value, 12);
   const contents = [ballot, payload].filter((part) => part !== null);
-  return words.kinds[kind] + (contents.length === 0 ? "" : `(${contents.join(", ")})`);
+  return words.messageName({ kind, carrier }) + (contents.length === 0 ? "" : `(${contents.join(", ")})`);
 }
 
 /** Return the points at which an arrow crosses a row of labels. @param {Geometry} geo @param {number[][]} points */

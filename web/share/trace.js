@@ -163,9 +163,9 @@ function spot({ timeline, pids, starts, tids }, at) {
 
 /** @param {Placed} placed @param {Flight} flight @param {number} place */
 function flowOf(placed, flight, place) {
-  const name = words.messageName(flight.kind, flight.ballot ?? "");
+  const name = words.messageName(flight);
   if (flight.fate !== "received") {
-    return [instant("lost", words.lostMessage(flight.kind, flight.to, flight.fate), spot(placed, flight.sent), "p")];
+    return [instant("lost", words.lostMessage(flight), spot(placed, flight.sent), "p")];
   }
   const flow = { cat: "message", name: placed.timeline.faults?.outlastsCut(flight) ? words.outlastsCut(name) : name, id: place + 1 };
   return [

@@ -1,6 +1,8 @@
 // The texts of the export sheet and of the exported files. The sentences about events are in
 // paxos/events/catalogue.json.
 
+/** @import {Flight} from "../log/timeline.js" */
+
 import { words } from "../words.js";
 
 const { counted, joined } = words;
@@ -144,10 +146,10 @@ export const shareWords = {
   orchestratorThread: "scenario and faults",
   /** @param {string} event */
   eventName: (event) => event.replaceAll("_", " "),
-  /** @param {string} kind @param {string} ballot */
-  messageName: (kind, ballot) => `${words.kinds[kind] ?? kind}${ballot === "" ? "" : ` ${ballot}`}`,
-  /** @param {string} kind @param {string} to @param {string} fate */
-  lostMessage: (kind, to, fate) => `${words.kinds[kind] ?? kind} to ${to}: ${(words.fates[fate] ?? fate).toLowerCase()}`,
+  /** @param {Flight} flight */
+  messageName: (flight) => `${words.messageName(flight)}${flight.ballot ? ` ${flight.ballot}` : ""}`,
+  /** @param {Flight} flight */
+  lostMessage: (flight) => `${words.messageName(flight)} to ${flight.to}: ${(words.fates[flight.fate] ?? flight.fate).toLowerCase()}`,
   /** @param {string} value @param {string} ballot @param {string[]} by */
   chosen: (value, ballot, by) => `chosen: ${value} at ${ballot}, by ${joined(by)}`,
   /** @param {string} ballot @param {string} end */

@@ -91,6 +91,17 @@ def test_unsupported_tools_say_so_and_the_export_has_the_real_log(visit):
     expect(page.locator(".compare option", has_text="current run")).to_have_count(0)
 
 
+def test_an_exported_trace_calls_a_commit_by_its_name(visit):
+    page = visit("#run=gap&slot=1", details=True)
+    choose(page, "Export")
+    with page.expect_download() as download:
+        page.locator("[aria-describedby=share-trace]").click()
+    events = json.loads(download.value.path().read_text("utf-8"))["traceEvents"]
+    kinds = {event["name"].split()[0] for event in events if event.get("cat") == "message"}
+    assert "Commit" in kinds
+    assert "Learn" not in kinds
+
+
 def test_the_header_and_its_menu_do_not_offer_compare(visit):
     page = visit("#run=gap&slot=3", **VISIT)
     expect_slot(page, 3)
