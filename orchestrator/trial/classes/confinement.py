@@ -36,6 +36,7 @@ _KEPT_VARIABLES: Final = (
     "PYTHONDONTWRITEBYTECODE",
     "PYTHONHOME",
     "PYTHONPYCACHEPREFIX",
+    "PYTHONTZPATH",
     "XDG_CACHE_HOME",
     # How file names are encoded.
     "LANG",

@@ -112,7 +112,8 @@ def _explanation(result: ExerciseResult) -> list[str]:
     """Return the lines that explain a result. They are not wrapped, which could split a path."""
     sections: dict[str, Sequence[str]] = {}
     if call := result.call:
-        sections = {"Input": call.input, "Returned": call.returned, "Required": [call.required]}
+        sections = {"Input": call.input, "Returned": call.returned}
+        sections["Required"] = [] if call.required in result.sentence else [call.required]
     sections["Steps"] = [f"{number}. {step}" for number, step in enumerate(result.story, start=1)]
     sections["Printed"] = (call.printed if call else result.output).splitlines()
     lines = [result.sentence, *filter(None, [result.hint])]
