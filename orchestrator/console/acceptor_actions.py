@@ -7,7 +7,9 @@ or never, so the acceptor's action then needs a row of its own.
 from collections.abc import Iterable
 from typing import Final
 
+from orchestrator.console.rows import Row
 from paxos.events import Event, event_id_of
+from paxos.events.multi.slots import slot_name
 from paxos.events.narration import show
 
 _REQUESTS: Final = frozenset({"prepare_received", "accept_received"})
@@ -21,7 +23,7 @@ def unshown_actions(events: Iterable[Event]) -> dict[str, str]:
     # The request of each reply that was sent under the current caption.
     request_ids: dict[str, str] = {}
     for event in events:
-        name = event["event"]
+        name = event["event"].removeprefix("multi_")
         if name == "step_started":
             request_ids.clear()
         elif name in _REQUESTS:
@@ -34,17 +36,27 @@ def unshown_actions(events: Iterable[Event]) -> dict[str, str]:
     return texts
 
 
+def add_action[RowT: Row](section: list[RowT], row: RowT) -> RowT:
+    """Append an action's row, or join it to an equal last row. Return the row that is kept."""
+    if not section or (section[-1].text, section[-1].instance) != (row.text, row.instance):
+        section.append(row)
+    section[-1].peers |= row.peers
+    return section[-1]
+
+
 def _is_listed(event: Event) -> bool:
     """Return whether an event receives a reply that the flow lists."""
     is_counted = event["event"].endswith("_received") and "ignored" not in event
-    return is_counted or event["event"] == "nack_received"
+    return is_counted or event["event"].endswith("nack_received")
 
 
 def _action_text(reply: Event) -> str:
     match reply["event"]:
-        case "promise_sent":
+        case "promise_sent" | "multi_promise_sent":
             return f"promised {reply['ballot']}."
         case "accepted_sent":
             return f"accepted ({reply['ballot']}, {show('value', reply['value'])})."
+        case "multi_accepted_sent":
+            return f"accepted slot {slot_name(reply['slot'])} in ballot {reply['ballot']}."
         case _:
             return f"rejected ballot {reply['ballot']}, having promised {reply['promised']}."

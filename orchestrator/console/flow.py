@@ -12,7 +12,7 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
-from orchestrator.console.acceptor_actions import unshown_actions
+from orchestrator.console.acceptor_actions import add_action, unshown_actions
 from orchestrator.console.fault_phases import IS_DELAYED, IS_LEAKED, STARTING, TRANSITIONS
 from orchestrator.console.fault_text import delay_text
 from orchestrator.console.rows import (
@@ -191,7 +191,8 @@ class Flow:
         if _kind_of(event, "_received") in {*_REPLIES, "learn"}:
             return self._receipt(event)
         if action := self._actions.get(event_id_of(event)):
-            return self._action(Row(Kind.NOTE, action, instance, ballot=event["ballot"]), node)
+            row = Row(Kind.NOTE, action, instance, ballot=event["ballot"], peers={node})
+            return add_action(self._section, row)
         if name in _FATES and event["message"] in self._sent:
             return self._filter_row(event)
         match name:
@@ -251,13 +252,6 @@ class Flow:
             if not moves and must_follow(row, other):
                 break
         return self._append(row)
-
-    def _action(self, row: Row, acceptor: str) -> Row:
-        """Add an acceptor's action. Equal actions share a row only if nothing is between them."""
-        if not self._section or _GROUP_KEY(self._section[-1]) != _GROUP_KEY(row):
-            self._append(row)
-        self._section[-1].peers.add(acceptor)
-        return self._section[-1]
 
     def _request(self, sent: Event) -> Row:
         row = self._group(_message_row(sent, sent["node"], sent["to"]))

@@ -116,7 +116,7 @@ def show_verdict(
         for uncertainty in verdict.unknown[:3] if with_proof else ():
             paragraph(console, f"- {uncertainty.reason}", "yellow")
         if not isinstance(result, StoppedResult):
-            text = "A step failed. " if result.failure else ""
+            text = "Not every step completed. " if result.failure else ""
             if result.expectations:
                 text += f"{_met_count_text(result)} expectations were met. "
             paragraph(console, text + verdict.sentence(), "red" if result.unmet else style)

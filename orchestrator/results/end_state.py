@@ -70,8 +70,9 @@ def _faulty_disks(events: Iterable[Event]) -> dict[str, Disk | None]:
     """Return the disks that were lost or damaged, and on which no node has started since."""
     disks: dict[str, Disk | None] = {}
     for event in events:
-        if event["event"] == "fault_applied" and event["fault"] in _DISK_AFTER_FAULT:
-            disks |= dict.fromkeys(event["targets"], _DISK_AFTER_FAULT[event["fault"]])
+        if event["event"] == "fault_applied":
+            if (fault := event["detail"].get("fault")) in _DISK_AFTER_FAULT:
+                disks |= dict.fromkeys(event["targets"], _DISK_AFTER_FAULT[fault])
         elif event["event"] == "node_ready":
             disks.pop(event["node"], None)
     return disks

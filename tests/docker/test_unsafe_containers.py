@@ -19,6 +19,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import VIOLATED
 from tests.support.docker_lab import Lab, lab_of
+from tests.support.expected_state import UNNOTICED_CHOICE
 from tests.support.terminal import Terminal, play_manually, stage_two_ballots
 from tests.support.thorough import THOROUGH
 
@@ -61,6 +62,13 @@ def test_manual_delivery_on_containers_reaches_the_violation(
     assert result.first_broken == scenario.breaks
     assert {violation.rule for violation in result.verdict.violations} == rules
     assert not result.unmet, [finding.expectation for finding in result.unmet]
+    assert left_behind(lab) == []
+
+
+def test_expected_state_on_containers_is_the_state_after_the_last_step(lab: Lab) -> None:
+    with contextlib.closing(Session(LabPaths(lab.home), silent=True)) as session:
+        result = session.run_and_print(UNNOTICED_CHOICE.scenario, "docker", 3)
+    UNNOTICED_CHOICE.assert_results(result)
     assert left_behind(lab) == []
 
 

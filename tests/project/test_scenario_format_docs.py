@@ -6,6 +6,7 @@ import pytest
 from ruamel.yaml import YAML
 
 from orchestrator.cli.commands.new import TEMPLATE
+from paxos.events.wording import unmet_text
 from paxos.scenario import contents, model, parse
 from paxos.scenario.field_tables import with_fields
 from paxos.scenario.multi import fields as multi_fields
@@ -60,6 +61,14 @@ def test_partition_example_passes_with_the_checks_that_the_reader_appends(seed) 
     assert scenario.expectations
     assert scenario.must_happen
     assert not unmet(play(scenario, 5, seed=seed).record)
+
+
+def test_textbook_trace_passes_and_its_false_expectation_fails_as_shown() -> None:
+    text = example("Type a textbook trace")
+    assert not unmet(run_of(parse("trace", YAML(typ="safe").load(text))))
+    changed = text.replace("- chosen: {value: pear}", "- chosen: {value: apple}")
+    (finding,) = unmet(run_of(parse("trace", YAML(typ="safe").load(changed))))
+    assert unmet_text(finding.expectation, finding.evidence) in HOW_TO
 
 
 @pytest.mark.parametrize("seed", range(5))

@@ -140,7 +140,7 @@ def play_manually(terminal: Terminal) -> None:
     terminal.done("refuses n3")
     assert "n3 stays down" in terminal.done("down", 1)
     assert latest_verdict(terminal.home)["verdict"] == "ok"
-    assert "Not met: every fault was undone" in terminal.done("check", 1)
+    assert 'Not met: expected "every fault was undone' in terminal.done("check", 1)
     terminal.done(f"scenario '{terminal.home}/logs/latest/scenario.yaml' --world sim --seed 1")
 
 

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from itertools import takewhile
 from typing import Final
 
+from orchestrator.console.acceptor_actions import add_action, unshown_actions
 from orchestrator.console.fault_phases import ENDING, IS_DELAYED, IS_LEAKED, STARTING, TRANSITIONS
 from orchestrator.console.fault_text import delay_text
 from orchestrator.console.multi import labels
@@ -91,9 +92,19 @@ class MultiFlow:
     Args:
         events: the run's events, as :class:`..fault_phases.FaultPhases` arranges them.
         required: the IDs of events that must have a row, even if their kind is usually hidden.
+        is_manual: whether messages are delivered only by steps of the scenario.
     """
 
-    def __init__(self, events: Sequence[Event], facts: Facts, required: Collection[str]) -> None:
+    def __init__(
+        self,
+        events: Sequence[Event],
+        facts: Facts,
+        required: Collection[str],
+        *,
+        is_manual: bool = False,
+    ) -> None:
+        self._actions = unshown_actions(events) if is_manual else {}
+        self._is_manual = is_manual
         self._facts = facts
         self._required = required
         # Each step and each fault starts a section. Rows are grouped only within a section.
@@ -171,7 +182,7 @@ class MultiFlow:
         section = max(self._section_of.get(node, 0), self._first_open_section)
         if name == "message_released":
             self._section_of[event["message"]] = latest
-        elif node == "orchestrator" or name in _INPUTS:
+        elif node == "orchestrator" or name in _INPUTS or self._is_manual:
             section = latest
         elif kind_of(event, "_received"):
             section = max(section, self._section_of.get(event.get("cause"), latest))
@@ -267,6 +278,8 @@ class MultiFlow:
     def _received(self, event: Event, kind: str) -> SlotRow | None:
         self._requests[event["node"]] = event
         self._last_replies.pop(event["node"], None)
+        if action := self._actions.get(event_id_of(event)):
+            return add_action(self._section, SlotRow(Kind.NOTE, action, peers={event["node"]}))
         if event.get("ignored") == _NON_VOTING_REASON and not self._is_hidden(event, kind):
             text = f"ignores {kind.title()}({event['ballot']}): its disk does not vote"
             return self._group(SlotRow(Kind.NOTE, text, peers={event["node"]}))

@@ -41,7 +41,7 @@ def multi_transcript_of(
     evidence_ids = set(map(event_id_of, evidence))
     required |= evidence_ids
     facts = Facts(events)
-    rows = shown_rows(events, facts, required, row_limit)
+    rows = shown_rows(events, facts, required, row_limit, is_manual=scenario.manual)
     new_rows = rows if evidence_ids else unprinted(rows, events, is_at_stop=is_at_stop)
     text = [
         line for row in new_rows for line in _text(row, facts.members, width, ascii_only=ascii_only)
@@ -53,10 +53,15 @@ def multi_transcript_of(
 
 
 def shown_rows(
-    events: Sequence[Event], facts: Facts, required: Collection[str], row_limit: int
+    events: Sequence[Event],
+    facts: Facts,
+    required: Collection[str],
+    row_limit: int,
+    *,
+    is_manual: bool = False,
 ) -> list[SlotRow]:
     """Return the rows of a run, shortened if there are more than ``row_limit``."""
-    flow = MultiFlow(FaultPhases().arrange(events), facts, required)
+    flow = MultiFlow(FaultPhases().arrange(events), facts, required, is_manual=is_manual)
     return _shortened(with_brief_faults(flow.rows()), row_limit, required)
 
 

@@ -3,6 +3,7 @@
 from orchestrator.console.multi.transcript import multi_transcript_of
 from orchestrator.console.reporters import SCREEN
 from orchestrator.harness.simulation import play_sim
+from orchestrator.results.end_state import end_state
 from paxos.checker import merge
 from paxos.scenario import Run, check_expectations, parse
 
@@ -28,8 +29,9 @@ def events_of(run):
 def unmet(run):
     """Return the failure of a run's steps, if any, and its unmet expectations."""
     operations = {op.name: op.number for op in run.operations.all}
+    state = end_state(run, events_of(run))
     findings = check_expectations(
-        run.scenario, Run(run.backend.members, run.backend.events(), operations)
+        run.scenario, Run(run.backend.members, run.backend.events(), operations, state=state)
     )
     return [*filter(None, [run.failure]), *(finding for finding in findings if not finding.met)]
 

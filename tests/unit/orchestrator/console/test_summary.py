@@ -72,7 +72,7 @@ def test_quiet_prints_only_the_verdict(tmp_path: Path) -> None:
     runner = CliRunner(env={HOME_VARIABLE: str(tmp_path)})
     words = ["scenario", "basic", "--world", "sim", "--seed", "7", "--quiet"]
     (row,) = runner.invoke(app, words).output.splitlines()
-    assert row.startswith("6 of 6 expectations were met. Safety held: 9 rules ")
+    assert row.startswith("5 of 5 expectations were met. Safety held: 9 rules ")
 
 
 def story(name: str) -> list[Event]:
