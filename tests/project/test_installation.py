@@ -151,6 +151,12 @@ def test_a_skeleton_comes_from_the_package(python: Path, tmp_path: Path) -> None
     assert names == {"README.md", "acceptor.py", "paxos.proto"}
 
 
+def test_the_store_skeleton_comes_from_the_package(python: Path, tmp_path: Path) -> None:
+    done = lab(python, tmp_path, "try", "--skeleton", "store", "mine")
+    assert done.returncode == 0, done.stderr
+    assert {path.name for path in (tmp_path / "mine").iterdir()} == {"README.md", "store.py"}
+
+
 def test_user_modules_do_not_shadow_ours(python: Path, tmp_path: Path) -> None:
     for name in ("orchestrator", "paxos", "node"):
         (tmp_path / f"{name}.py").write_text("raise SystemExit('not the lab')\n", "utf-8")
