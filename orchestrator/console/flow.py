@@ -381,6 +381,9 @@ class Flow:
         if node in self._recovered:
             self._recovered.remove(node)
             return None
+        if event["incarnation"] == 1 and len(self._sections) == 1:
+            # The log of a trial includes each node's first start.
+            return None
         return self._group(Row(Kind.NOTE, "restarted", peers={node}, is_restart=True))
 
     def _chosen(self, instance: int | None) -> list[Event]:

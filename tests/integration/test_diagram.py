@@ -196,12 +196,19 @@ def test_open_run_is_the_default_and_is_marked(tmp_path, has_finished_run):
     assert "log ends" in document.texts[-1]
 
 
+def test_run_that_lacks_the_log_of_a_node_is_marked(tmp_path):
+    lab(tmp_path, "scenario", "basic", "--world", "sim")
+    assert "incomplete" not in lab(tmp_path, "diagram")
+    (tmp_path / "logs/latest/n1.jsonl").unlink()
+    assert "incomplete" in lab(tmp_path, "diagram")
+
+
 RELEASES = sorted(path.parent for path in (ROOT / "tests/released").glob("**/runs.json"))
 
 
 @pytest.mark.parametrize(
     "release",
-    [path for path in RELEASES if THOROUGH or path.match("0.1.0") or path.match("0.3.0/multi")],
+    [path for path in RELEASES if THOROUGH or path.match("0.2.0") or path.match("0.3.0/multi")],
     ids=lambda path: str(path.relative_to(ROOT / "tests/released")),
 )
 def test_runs_of_releases_are_drawn(tmp_path, release):
@@ -210,4 +217,5 @@ def test_runs_of_releases_are_drawn(tmp_path, release):
         markdown = lab(tmp_path, "diagram", name)
         assert rendered(markdown).texts, name
         log = (tmp_path / "logs" / name / "events.jsonl").read_text("utf-8")
+        assert "restarted" not in markdown or '"incarnation":2' in log, name
         assert "Prepare(" in markdown or "prepare_sent" not in log, name

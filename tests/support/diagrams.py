@@ -55,7 +55,7 @@ def rendered(markdown: str) -> Document:
             assert {child.type for child in token.children} <= {"text"}, token.content
             texts.append("".join(child.content for child in token.children))
     assert "html_block" not in {token.type for token in tokens}
-    pictures = ask_node("mermaid.mjs", [t.content for t in tokens if t.info == "mermaid"])
+    pictures = ask_node("diagram/mermaid.mjs", [t.content for t in tokens if t.info == "mermaid"])
     warnings = [warning for picture in pictures for warning in picture["warnings"]]
     assert not warnings, warnings
     return Document(texts, [_items(picture["svg"]) for picture in pictures])

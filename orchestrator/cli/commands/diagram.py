@@ -33,6 +33,8 @@ def diagram_command(run: str | None) -> None:
         raise LabError(f"{name} is a run of `try --kv`, which has no Paxos messages; name another")
     try:
         files = log_files(path)
+        if not all(file.is_file() for file in files):
+            raise LabError(f"{path} is a pipe or a device; save the log to a file first")
         if needs_shards(files):
             raise LabError(f"the log of {name} is too large to draw; record a shorter run")
         verdict = check_path(path)
@@ -46,6 +48,8 @@ def diagram_command(run: str | None) -> None:
     print(markdown_of(events, verdict, FlowOptions.read(folder)))
     if is_truncated(folder) or not any(event["event"] == "run_finished" for event in events):
         print("\nThe log ends before the run does.")
+    elif verdict.unknown:
+        print("\nThe log is incomplete, so the diagram and the table may be wrong.")
 
 
 def _find_run(paths: LabPaths, name: str | None) -> Path:
