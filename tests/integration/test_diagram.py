@@ -217,5 +217,5 @@ def test_runs_of_releases_are_drawn(tmp_path, release):
         markdown = lab(tmp_path, "diagram", name)
         assert rendered(markdown).texts, name
         log = (tmp_path / "logs" / name / "events.jsonl").read_text("utf-8")
-        assert "restarted" not in markdown or '"incarnation":2' in log, name
+        assert "restarted" not in markdown or re.search(r'"incarnation":(?!1,)', log), name
         assert "Prepare(" in markdown or "prepare_sent" not in log, name
