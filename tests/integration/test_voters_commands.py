@@ -18,16 +18,17 @@ def terminal(tmp_path):
         yield new_terminal
 
 
-def commands_in(page):
-    """Return the arguments of each command in a guide's shell blocks."""
-    text = (ROOT / "docs/how-to" / page).read_text("utf-8")
+def commands_under(heading):
+    """Return the arguments of each command in the shell blocks of a section of the guide."""
+    guide = (ROOT / "docs/how-to/change-the-voters.md").read_text("utf-8")
+    text = guide.split(f"# {heading}\n")[1].split("\n#")[0]
     lines = "".join(re.findall(r"(?s)```sh\n(.*?)```", text)).splitlines()
     assert all(line.startswith("paxos-lab ") for line in lines)
     return [line.removeprefix("paxos-lab ") for line in lines]
 
 
-def test_commands_of_the_class_work_as_written(terminal):
-    *live, broken = commands_in("teach-multi-paxos.md")
+def test_commands_of_the_demonstration_work_as_written(terminal):
+    *live, broken = commands_under("Why the log must decide")
     for command in live:
         terminal.done(command)
     assert latest_verdict(terminal.home)["verdict"] == "ok"
@@ -41,7 +42,7 @@ def test_commands_count_only_the_voters(terminal):
     terminal.done(UP)
     # A client's key with this name must not be taken for the checkpoint's field.
     terminal.done("put voters n5")
-    remove, _, add = commands_in("change-the-voters.md")
+    remove, _, add = commands_under("Change the voters")
     assert terminal.answer(remove)["spares"] == ["n4", "n5"]
     status = terminal.json("status")
     assert (status["voters"], status["spares"]) == (["n1", "n2", "n3"], ["n4", "n5"])

@@ -28,6 +28,10 @@ theme:
       scheme: slate
 
 plugins:
+  - redirects:
+      # Courses link to the published pages, so the address of a removed page stays valid.
+      redirect_maps:
+        how-to/teach-multi-paxos.md: how-to/teach-a-class.md
   - search:
       # The search must not match a question's function words, and the theme must not highlight
       # them. So the default separators are followed by these words, a line for each class:

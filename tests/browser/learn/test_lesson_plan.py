@@ -1,4 +1,4 @@
-"""Every link in the two lesson plans opens the moment that its text quotes."""
+"""Every link in the course plan opens the moment that its text quotes."""
 
 import re
 from collections.abc import Iterator
@@ -10,8 +10,7 @@ from tests.support.paths import ROOT
 from tests.support.web.lessons import VISIT, go, stage
 from tests.support.web.page import visiting
 
-PLANS = "docs/how-to/teach-a-class.md", "docs/how-to/teach-multi-paxos.md"
-PAGE = "".join((ROOT / plan).read_text("utf-8") for plan in PLANS)
+PAGE = (ROOT / "docs/how-to/teach-a-class.md").read_text("utf-8")
 LINKS = re.findall(r"\[([^]]+)\]\(http://127\.0\.0\.1:8642/(#[^)]+)\)", PAGE)
 
 

@@ -53,8 +53,9 @@ def tab(manual, browser):
 
 @pytest.fixture
 def project(tmp_path):
-    (tmp_path / "docs").mkdir()
-    for name in sources.TOP_PAGES:
+    """The pages that every build needs: the top pages, and the target of the redirect."""
+    (tmp_path / "docs/how-to").mkdir(parents=True)
+    for name in [*sources.TOP_PAGES, "docs/how-to/teach-a-class.md"]:
         (tmp_path / name).write_text("# Title")
     return tmp_path
 
@@ -104,6 +105,11 @@ def test_link_into_the_tour_opens_the_tour_of_this_site(tab):
     tab.goto("manual/how-to/teach-a-class.html")
     tab.locator('a[href="../../index.html#intro=2"]').first.click()
     expect(tab.locator("nav [aria-current]")).to_have_text("Tour")
+
+
+def test_address_of_a_removed_page_leads_to_its_replacement(tab):
+    tab.goto("manual/how-to/teach-multi-paxos.html")
+    expect(tab.locator("h2#week-2-multi-paxos")).to_be_visible()
 
 
 def test_first_result_of_a_search_answers_the_question(tab):

@@ -69,14 +69,6 @@ def sandbox(page: Page) -> None:
     expect(page.locator("#at")).to_be_visible()
 
 
-def lesson(page: Page) -> None:
-    """A step of a Multi-Paxos lesson, after the answer if it has a question."""
-    expect(page.locator(".guide[data-arrived]")).to_be_visible()
-    if page.locator(".question").count():
-        page.get_by_role("button", name="Show me the answer").click()
-        expect(page.locator(".guide[data-arrived] .guess.right")).to_be_visible()
-
-
 _RIVALS: Final = recipe(nodes=5, commands=[propose("apple"), propose("pear", "n4", 30)])
 _SCENES: Final[dict[str, tuple[str, Callable[[Page], None]]]] = {
     "stage": ("#story=late-proposer", stage),
@@ -85,10 +77,6 @@ _SCENES: Final[dict[str, tuple[str, Callable[[Page], None]]]] = {
     "violation": ("#story=tour--ignore-accepted", violation),
     "variant": ("#variant=ignore-accepted&cause", variant),
     "sandbox": (f"#sandbox={packed(_RIVALS)}", sandbox),
-    "lesson-log": ("#exhibit=log.6", lesson),
-    "lesson-gaps": ("#exhibit=gaps.4", lesson),
-    "lesson-reads": ("#exhibit=reads.4", lesson),
-    "lesson-lock": ("#exhibit=lock.5", lesson),
 }
 
 
