@@ -196,4 +196,6 @@ def test_failed_step_is_reported_in_plain_words(shell):
     Path("s.yaml").write_text("title: t\nnodes: 3\nsteps:\n  - kill: n1\n  - refuses: n1\n")
     for command in ("scenario s.yaml --world sim --seed 1", "check"):
         printed = " ".join(shell.run(command, 1).split())
-        assert "every step completed: step 2: expected n1 to refuse its disk, but it" in printed
+        assert (
+            '"every step completed", got "step 2: expected n1 to refuse its disk, but it' in printed
+        )

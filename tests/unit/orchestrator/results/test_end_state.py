@@ -187,7 +187,7 @@ def test_missing_timer_names_the_pending_ones():
 
 
 def test_sandbox_runs_a_list_of_senders_and_its_export_takes_expectations():
-    commands = [{"after": 0, "step": step} for step in accepted_by(["n1", "n2"])]
+    commands = [{"after": 0, "do": step} for step in accepted_by(["n1", "n2"])]
     data = {"title": "Export", "nodes": 3, "sandbox": {"commands": commands}, **MANUAL}
     run = run_of(parse("export", data | {"expectations": [APPLE, NOTHING]}))
     assert not skipped_commands(run)
