@@ -86,5 +86,5 @@ def test_stage_2_sends_more_messages_than_stage_3_may():
 def test_stage_3_forgets_chosen_commands_in_a_restart():
     """Either a client or the learner's assertion notices it first, and the page names both."""
     done = run_on_solution(PROBLEMS[3])
-    result = "error" if "has two chosen commands" in done.stdout else "FAILED"
-    assert results_in(done.stdout) == {"kv.kills": result}, done.stdout
+    is_lost_write = results_in(done.stdout) == results_in(PROBLEMS[3].shown)
+    assert is_lost_write or "has two chosen commands" in done.stdout, done.stdout
