@@ -51,7 +51,7 @@ def grade(
     names: Sequence[str],
     time_s: int | None,
     csv: Path | None,
-    feedback: Path | None,
+    feedback: Path | None = None,
     *,
     as_json: bool,
     allow_unconfined: bool,

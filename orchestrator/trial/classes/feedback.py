@@ -35,7 +35,7 @@ class Redactor:
         ours = [Path.cwd(), Path.home(), tempfile.gettempdir(), CODE, PROJECT, *sys.path]
         paths = {
             Path(convert(path))
-            for path in (*given, *ours)
+            for path in map(str, (*given, *ours))
             for convert in (os.path.abspath, os.path.realpath)
         }
         # A path that an error message has cut off still starts with one of the parents.

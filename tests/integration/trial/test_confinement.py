@@ -166,7 +166,7 @@ def test_answer_passes_where_rules_for_the_clone_have_no_effect(tmp_path):
     files = {"ada/my_paxos.py": late_imports, "site/sitecustomize.py": IGNORES_RULES_FOR_THE_CLONE}
     write(tmp_path, files)
     words = ["ada/my_paxos.py", "--feedback=feedback"]
-    (row,) = grade(tmp_path, *words, PYTHONPATH=str(tmp_path / "site")).values()
+    (row,) = grade(tmp_path, *words, PYTHONPATH=f"{tmp_path}/site:{CODE}").values()
     assert (row["pick_value"], row["notes"]) == ("passed", "")
 
 

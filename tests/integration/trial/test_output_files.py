@@ -49,6 +49,7 @@ OTHER_PATH_OPTIONS = {
     "--classes": "an input",
     "--skeleton": "a directory, in which only new files are created",
     "site --out": "the directory of a site, which has its own tests",
+    "try --feedback": "a directory, which test_feedback.py tests",
 }
 USERS_FILES = {
     "program.py": b'TEXT = """\nversion: 1\ntitle: <testsuite>\nsteps: []\n"""\n',
