@@ -32,6 +32,8 @@ class Clients:
         uncoded_count: the number of error replies without an integer code.
         last_error: the most recent error reply that said nothing about a key, with its time.
         last_reply_ns: when a request to each node was last answered.
+        unread_keys: the keys that must still be read, each with the time at which a write to it
+            was last sent or acknowledged. Only a read that starts after that time counts.
     """
 
     def __init__(self) -> None:
@@ -40,6 +42,7 @@ class Clients:
         self.uncoded_count = 0
         self.last_error = 0, ""
         self.last_reply_ns: Counter[str] = Counter()
+        self.unread_keys: dict[Value, int] = {}
         self._latencies_s = deque([0.1], maxlen=20)
         # c0 sends `init`.
         self._request_counts: Counter[str] = Counter()
@@ -79,6 +82,7 @@ class Clients:
             body["to"] = operation.value
         if f != "read":
             self._writes[operation.value] = operation
+            self.unread_keys[key] = now_ns
         self.operations.append(operation)
         self._open[client, number] = operation
         return {"src": client, "dest": node, "body": body}
@@ -109,11 +113,19 @@ class Clients:
         self._started_empty |= operation.status is Status.NO_KEY and is_first
         if operation.status is Status.OK:
             self._last_seen[operation.key] = operation.value
+        self._update_unread_keys(operation, now_ns)
         # After an indefinite error the request may still run, so its client is never used again.
         if operation.status is not Status.UNKNOWN:
             self.answered.append(operation)
             self._idle[operation.node].append(operation.process)
         return True
+
+    def _update_unread_keys(self, answered: Operation, now_ns: int) -> None:
+        if answered.f != "read":
+            if answered.status is Status.OK:
+                self.unread_keys[answered.key] = now_ns
+        elif answered.has_seen and answered.start > self.unread_keys.get(answered.key, now_ns):
+            del self.unread_keys[answered.key]
 
     def _request_of(self, client: str, body: dict[str, Any]) -> Operation | None:
         """Close and return the request that a reply answers, unless it was answered before."""

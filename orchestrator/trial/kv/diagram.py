@@ -7,9 +7,11 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from orchestrator.trial.kv.journal import Entry
-from paxos.checker.registers import Fault, Operation, Violation
+from paxos.checker.registers import Fault, Operation, Status, Violation
 
 ROW_LIMIT_COUNT: Final = 1500
+PASSED_PERIOD_S: Final = 3
+"""How much of a part that passed is shown, from its first successful write on."""
 _EARLIER_FAULT_COUNT: Final = 4
 _NUMBERING: Final = re.compile(rb'"(?:msg_id|in_reply_to)":\d+|"id":\d+(?=}$)')
 """The numbers in which a repeat of a message may differ."""
@@ -69,6 +71,14 @@ def focus_on_end(request: Operation | None, entries: Sequence[Entry]) -> Focus:
     if request:
         return Focus((), request.start, end_ns, request.start, "the first open request")
     return Focus((), end_ns, end_ns, end_ns, "the last message")
+
+
+def focus_on_start(operations: Sequence[Operation], entries: Sequence[Entry]) -> Focus:
+    """Show the oldest messages of the journal, and open at the first successful write among them."""
+    first_ns = entries[0].sent_ns
+    writes = (op for op in operations if op.may_write and op.status is Status.OK)
+    opening_ns = next((op.start for op in writes if op.start >= first_ns), first_ns)
+    return Focus((), first_ns, opening_ns + PASSED_PERIOD_S * 10**9, opening_ns, "the first write")
 
 
 def rows_of(entries: Iterable[Entry], faults: Sequence[Fault], focus: Focus) -> list[Row]:

@@ -24,6 +24,7 @@ class Lab:
         majority: the bare majority that was connected last.
         lead_count: the number of times that a bare majority has served a write.
         has_restarted: whether a node was killed, and so has to restart from its disk.
+        has_saved: whether a killed node had written any data to its disk.
         lost_files: the files in which a power loss has undone a write.
     """
 
@@ -40,6 +41,7 @@ class Lab:
         self.leader = ""
         self.majority: Nodes = []
         self.has_restarted = False
+        self.has_saved = False
         self.lost_files: set[str] = set()
 
     def others(self, names: Nodes) -> list[str]:
@@ -58,13 +60,14 @@ class Lab:
         self.has_restarted = True
         for name in names:
             self.cluster.nodes[name].kill()
+            self.has_saved = self.has_saved or self.cluster.nodes[name].has_saved()
         for name in names if loses_power else ():
             self.lost_files.update(self.cluster.nodes[name].lose_power())
 
     def start(self, names: Nodes) -> None:
         """Start nodes, and wait until they have answered ``init``."""
         self.requests.stop()
-        if self.has_restarted:
+        if self.has_restarted and names:
             self.cluster.note(f"{are(names)} restarted", is_repair=not self.links.held)
         for name in names:
             self.cluster.start(name)
@@ -115,7 +118,7 @@ class Lab:
             self.requests.acknowledged.append(write)
 
     def heal(self) -> None:
-        """Deliver everything, wait until the store serves a write, and read recent keys."""
+        """Deliver everything, wait until the store serves a write, and read the written keys."""
         idle_s = self.waits.failover_s / 4 if self.waits.failovers_s else 0
         self.requests.stop()
         old = self.links.take(self.links.all)
@@ -126,6 +129,7 @@ class Lab:
         before = self.cluster.network.counts.copy()
         self.requests.serve(self.names, "on a healed network")
         self._read_back(self.names, before)
+        self.requests.read_unread_keys(self.leader)
         self.waits.until(idle_s)
 
     def _read_back(self, majority: Nodes, before_election: Counter[Link]) -> None:

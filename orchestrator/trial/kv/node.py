@@ -216,6 +216,11 @@ class Node:
         self.process.kill()
         self._close_pipes()
 
+    def has_saved(self) -> bool:
+        """Return whether a file in the node's directory has any content."""
+        paths = self.process.state_dir.rglob("*")
+        return any(_is_file(path) and path.stat().st_size for path in paths)
+
     def lose_power(self) -> list[str]:
         """Undo the killed node's unsynced writes, and return the names of the affected files.
 

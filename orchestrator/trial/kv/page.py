@@ -1,4 +1,4 @@
-"""The page of a part that did not pass. The program's output reaches it only through ``_safe``."""
+"""The page with a part's diagram. The program's output reaches it only through ``_safe``."""
 
 import contextlib
 import html
@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from importlib import resources
 from typing import Any, Final
 
-from orchestrator.trial.kv.diagram import Focus, Row, step_time_ns
+from orchestrator.trial.kv.diagram import PASSED_PERIOD_S, Focus, Row, step_time_ns
 from orchestrator.trial.kv.journal import CLIENT, Entry, seconds
 from orchestrator.trial.report import Outcome, Result, printable
 
@@ -19,6 +19,8 @@ _STDERR_LIMIT_BYTES: Final = 32 << 10
 _ORIGIN_LIMIT_COUNT: Final = 4
 _DEPTH_LIMIT_COUNT: Final = 12
 _HELD: Final = {"delivered": "held", "lost": "held, then lost"}
+_VERDICTS: Final = {Outcome.KEPT: "passed", Outcome.BROKEN: "failed"}
+_EXCERPT: Final = f"The diagram shows at most {PASSED_PERIOD_S} s from the first write on."
 _UNLISTED: Final = frozenset({"type", "msg_id", "in_reply_to"})
 
 
@@ -39,12 +41,12 @@ def render(
         for number, (step, text) in enumerate(zip(focus.steps, result.story, strict=False), 1)
     ]
     account = account or [f"<li>{_safe(text)}</li>" for text in result.story]
-    verdict = "failed" if result.outcome is Outcome.BROKEN else "has no verdict"
+    verdict = _VERDICTS.get(result.outcome, "has no verdict")
     template = resources.files(__package__).joinpath("page.html").read_text("utf-8")
     return string.Template(template).substitute(
         nonce=secrets.token_hex(16),
         title=_safe(f"{part} {verdict}: {result.detail}".removesuffix(": ")),
-        sentence=_safe(result.sentence),
+        sentence=_EXCERPT if result.outcome is Outcome.KEPT else _safe(result.sentence),
         hint=_safe(result.hint),
         account="\n".join(account),
         start=next((places[row] for row in rows if row.is_opening), "rows"),

@@ -3,7 +3,6 @@
 import contextlib
 import random
 import re
-import time
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
@@ -23,7 +22,11 @@ from orchestrator.trial.targets.base import TrialError
 from paxos.checker.registers import History, Violation, check_history
 
 _SLOW_FAILOVER_S: Final = 1.5
-_NO_DISK_HINT: Final = "If the program keeps no state on disk, use --no-restarts."
+_NO_DISK_HINT: Final = (
+    "The restarted nodes had saved nothing in their working directories. A node must save its "
+    "promises and votes there, and load them when it starts. Until you have written that code, "
+    "--no-restarts tests the rest."
+)
 _SYNC_HINT: Final = (
     "Sync a promise or vote before you send or count it. If you already do, check which ballot a "
     "restarted node uses, and how nodes treat messages from before the restart."
@@ -39,16 +42,11 @@ class PartRun:
         stall: the wait that left the part without a verdict, if any.
     """
 
-    def __init__(
-        self, plan: Plan, cluster: Cluster, trial: runner.Trial, seed: int, *, has_disk: bool
-    ) -> None:
-        """Prepare the part. ``has_disk`` says that the store has passed a part with restarts."""
+    def __init__(self, plan: Plan, cluster: Cluster, trial: runner.Trial, seed: int) -> None:
         self.stall: Stall | None = None
         self.violation: Violation | None = None
         self._plan = plan
         self._cluster = cluster
-        self._trial = trial
-        self._has_disk = has_disk
         rng = random.Random(seed)  # noqa: S311
         self._lab = Lab(cluster, rng.getrandbits(64), trial.deadline, restarts=trial.restarts)
         self.schedule = Schedule(plan, self._lab, trial, rng)
@@ -91,14 +89,11 @@ class PartRun:
 
     @property
     def _disk_hint(self) -> str:
-        return _NO_DISK_HINT if self._lab.has_restarted and not self._has_disk else ""
+        return _NO_DISK_HINT if self._lab.has_restarted and not self._lab.has_saved else ""
 
-    def _unanswered(self, silence: StoreTimedOut) -> Result | None:
-        """Return why the part has no verdict, unless the deadline only cut optional work short."""
-        is_late = time.monotonic() >= self._trial.deadline
-        needed_count = 1 if self._plan.is_optional else len(self._plan.episodes)
-        if is_late and self.schedule.fault_count >= needed_count:
-            return None
+    def _unanswered(self, silence: StoreTimedOut) -> Result:
+        """Return why the part has no verdict."""
+        is_late = self._lab.waits.is_late
         if is_late and self._plan.is_optional:
             return Result(Outcome.NOT_CHECKED, "no time left")
         if isinstance(silence, NoFailover):

@@ -50,7 +50,6 @@ class StoreTrial:
         self._time_s = time_s
         self._quiet = quiet
         self._has_no_answers = False
-        self._has_disk = False
         self._held = contextlib.ExitStack()
         self._report = StoreReport("kv", {})
 
@@ -105,10 +104,9 @@ class StoreTrial:
             showing_progress(f"{name}: starting the nodes", quiet=self._quiet) as show,
         ):
             cluster.create(self._program)
-            run = PartRun(plan, cluster, trial, seed, has_disk=self._has_disk)
+            run = PartRun(plan, cluster, trial, seed)
             result = run.result(lambda text: show(f"{name}: {text}"))
             save(cluster, folder, result, run.violation, run.stall)
         self._has_no_answers = not run.schedule.has_begun and result.outcome is not Outcome.BROKEN
-        self._has_disk |= plan.needs_restarts and result.outcome is Outcome.KEPT
         # The complete output is saved already, so pass on only the excerpt's text.
         return replace(result, run=folder, output=str(result.output))

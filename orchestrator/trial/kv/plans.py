@@ -6,6 +6,7 @@ from typing import Final
 
 from orchestrator.trial.kv import election_episodes as elections
 from orchestrator.trial.kv import fault_episodes as faults
+from orchestrator.trial.kv import slot_episodes as slots
 from orchestrator.trial.kv import voter_episodes as voters
 from orchestrator.trial.kv.lab import Episode
 
@@ -41,7 +42,15 @@ PLANS: Final = {
         [faults.isolate_leader, faults.swap_leaders, faults.deafen_leader],
         5,
         "partition",
-        extras=[voters.write_after_vote, voters.overwrite_late, voters.write_in_later_slot],
+        extras=[
+            # Each of the two attempts lets another proposer go on.
+            slots.compete,
+            slots.compete,
+            voters.write_after_vote,
+            voters.overwrite_late,
+            voters.write_in_later_slot,
+            slots.leave_gap,
+        ],
     ),
     "kv.pauses": Plan([faults.pause_leader], 1, "pause"),
     "kv.random": Plan([faults.random_faults], 2, "random fault"),
@@ -50,7 +59,7 @@ PLANS: Final = {
         2,
         "kill",
         needs_restarts=True,
-        extras=[voters.restart_voter],
+        extras=[voters.restart_voter, slots.restart_after_write],
     ),
     "kv.power": Plan(
         [faults.lose_power],
@@ -61,13 +70,14 @@ PLANS: Final = {
             voters.lose_voters_power,
             voters.lose_leaders_power,
             voters.delay_accepted,
+            slots.lose_power_after_write,
             voters.lose_leaders_power,
             voters.lose_voters_power,
         ],
     ),
     "kv.elections": Plan(
         [elections.rotate, elections.duel, elections.delay_vote, elections.interrupt_leaders],
-        68,
+        66,
         "changed quorum",
         is_optional=True,
         # A program with long timeouts has time only for the first few.
@@ -81,6 +91,8 @@ PLANS: Final = {
             voters.write_in_later_slot,
             voters.restart_voter,
             voters.repeat_write,
+            slots.leave_gap,
+            slots.compete,
         ],
     ),
 }

@@ -15,6 +15,7 @@ _FIRST_READS_S: Final = 1.0
 _ACKNOWLEDGED_KEY_COUNT: Final = 16
 _UNANSWERED_KEY_COUNT: Final = 6
 """How many of the latest keys of each kind a new leader must read."""
+_BATCH_KEY_COUNT: Final = 8
 
 
 class Requests:
@@ -126,6 +127,51 @@ class Requests:
         self._await_all(reads, waits.limit_s(1) if waits.failovers_s else _FIRST_READS_S)
         if times := [op.end - op.start for op in reads if op.end and op.has_seen]:
             waits.latencies_s.append(min(times) / 1e9)
+
+    def read_unread_keys(self, leader: str = "") -> None:
+        """Read each key that was written since its last read, whatever the write's outcome was.
+
+        A leader is asked first, because an election leaves too many keys to read them everywhere.
+        For the rest every node is asked, and one answer is enough: a follower may serve no reads.
+
+        Raises:
+            StoreTimedOut: no node answers for some keys.
+        """
+        unread = self._cluster.clients.unread_keys
+        for keys in itertools.batched(
+            list(unread) if leader else (), _BATCH_KEY_COUNT, strict=False
+        ):
+            reads = self._read(keys, [leader])
+            self._await_all(reads, self._cluster.clients.timeout_s)
+            if not all(op.has_seen for op in reads):
+                break
+        while unread:
+            self._read_until_answered(list(itertools.islice(unread, _BATCH_KEY_COUNT)))
+
+    def _read_until_answered(self, keys: Sequence[Value]) -> None:
+        cluster = self._cluster
+        clients = cluster.clients
+        began_ns = cluster.now_ns()
+        reads = self._read(keys, cluster.names)
+        missing = keys
+        asked_s = cluster.now()
+
+        def are_read() -> bool:
+            nonlocal missing, asked_s
+            left = [key for key in missing if clients.unread_keys.get(key, began_ns) < began_ns]
+            waited_s = cluster.now() - began_ns / 1e9
+            if len(left) < len(missing):
+                missing, asked_s = left, cluster.now()
+            elif cluster.now() - asked_s > max(clients.timeout_s, waited_s / 3):
+                asked_s = cluster.now()
+                # Some leaders serve no read until they commit a write.
+                for name in cluster.names if waited_s > _FIRST_READS_S else ():
+                    self.write(name)
+                self._read(missing, cluster.names)
+            return not missing
+
+        self._waits.require(are_read, "no read succeeded for some written keys")
+        self._await_all(reads, self._waits.hop_s)
 
     def _read(self, keys: Sequence[Value], names: Nodes) -> list[Operation]:
         operations = self._cluster.clients.operations

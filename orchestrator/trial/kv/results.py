@@ -8,7 +8,6 @@ from orchestrator.trial.report import Outcome, Report, Result
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.wrapping import wrapped
 
-PAGE_NAME: Final = "failure.html"
 _NO_PROOF: Final = "A pass is no proof: it misses any bug that these faults did not show a client."
 
 
@@ -26,9 +25,14 @@ class StoreResult(Result):
     messages_per_request: float | None = None
 
     @property
+    def page_name(self) -> str:
+        """The name of the page with the diagram of the messages."""
+        return "diagram.html" if self.outcome is Outcome.KEPT else "failure.html"
+
+    @property
     def page(self) -> Path | None:
-        """The page with the diagram of the messages, which every part gets unless it passed."""
-        return self.run / PAGE_NAME if self.run and self.outcome is not Outcome.KEPT else None
+        """The path of that page, if the part has run."""
+        return self.run / self.page_name if self.run else None
 
     def explanation_rows(self, width: int) -> list[str]:
         """Return the lines that explain what went wrong."""
@@ -73,8 +77,14 @@ class StoreReport(Report):
 
     def ending(self, width: int) -> str:
         """Format the text below the table. A pass also says what it does not prove."""
-        caveat = wrapped(_NO_PROOF, width) if self.outcome is Outcome.KEPT else []
-        return "".join(f"\n{row}" for row in caveat) + super().ending(width)
+        rows = []
+        if self.outcome is Outcome.KEPT:
+            results = (x for x in self.results.values() if isinstance(x, StoreResult))
+            if page := next((result.page for result in results if result.page), None):
+                rows += ["Each part saved a diagram of its messages, such as:"]
+                rows += [f"  {LabPaths.shown(page)}", ""]
+            rows += wrapped(_NO_PROOF, width)
+        return "".join(f"\n{row}" for row in rows) + super().ending(width)
 
     def _is_explained(self, result: Result) -> bool:
         # A part without a verdict may show the cause of a failure or error, such as a traceback.

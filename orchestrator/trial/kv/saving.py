@@ -10,7 +10,7 @@ from orchestrator.trial.kv import diagram, page
 from orchestrator.trial.kv.cluster import Cluster
 from orchestrator.trial.kv.journal import seconds
 from orchestrator.trial.kv.observations import Stall
-from orchestrator.trial.kv.results import PAGE_NAME, StoreResult
+from orchestrator.trial.kv.results import StoreResult
 from orchestrator.trial.report import Outcome, Result, printable
 from paxos.checker.registers import History, Violation, to_edn
 
@@ -39,18 +39,20 @@ def save(
     ]
     cluster.journal.mark_held(cluster.network.holding)
     (folder / "messages.log").write_bytes(cluster.journal.read(cluster.faults, steps))
-    if not isinstance(result, StoreResult) or result.outcome is Outcome.KEPT:
+    if not isinstance(result, StoreResult):
         return
     result.story_times_s[:] = [float(seconds(time_ns)) for time_ns in times_ns]
     if violation:
         focus = diagram.focus_on(violation)
     elif stall:
         focus = stall.focus
+    elif result.outcome is Outcome.KEPT:
+        focus = diagram.focus_on_start(cluster.clients.operations, cluster.journal.entries)
     else:
         focus = diagram.focus_on_end(None, cluster.journal.entries)
     rows = diagram.rows_of(cluster.journal.entries, cluster.faults, focus)
     text = page.render(folder.name, result, focus, rows, stderr)
-    (folder / PAGE_NAME).write_text(text, encoding="utf-8")
+    (folder / result.page_name).write_text(text, encoding="utf-8")
     if not violation:
         return
     disks = folder / "disks"

@@ -20,6 +20,8 @@ _EXTRAS_S: Final = 4
 """For how long a part starts its extras even if its share of the time is over."""
 _SPARE_S: Final = 90
 """How much time must be left for that, so that the later parts can still finish."""
+_LAST_READS_S: Final = 10
+"""How long before the deadline optional episodes end, so that the written keys can be read."""
 _EXTRAS_WEIGHT: Final = 1.5
 """In ``kv.elections``, the episodes get this many times as much time as the extras."""
 
@@ -54,8 +56,13 @@ class Schedule:
         """The number of faults that the store has worked through."""
         return self._lab.lead_count if self._plan.is_optional else self._done.total()
 
+    @property
+    def has_enough_faults(self) -> bool:
+        """Whether the part can pass without further episodes."""
+        return self.fault_count >= (1 if self._plan.is_optional else len(self._plan.episodes))
+
     def run(self, on_episode: Callable[[], None]) -> None:
-        """Start the nodes, and run episodes for as long as there is time."""
+        """Start the nodes, run episodes for as long as there is time, and read all written keys."""
         lab = self._lab
         _begin(lab)
         self.has_begun = True
@@ -65,19 +72,40 @@ class Schedule:
             _require_failover(lab)
         for episode in self._taking_turns() if self._plan.is_optional else self._in_rounds():
             on_episode()
-            lab.attempt = self._done[episode] + 1
+            if not self._play_in_time(episode):
+                lab.start([name for name in lab.names if not lab.cluster.nodes[name].is_running])
+                lab.heal()
+                break
+        if not self._plan.fault:
+            self.messages_per_request = lab.cluster.traffic.messages_per_request(since=at_start)
+        if not self._plan.is_optional:
+            lab.requests.stop()
+            # A later fault may have destroyed the values of earlier keys.
+            lab.requests.read_everywhere(lab.requests.used_keys[-_FINAL_KEY_COUNT:])
+        lab.requests.read_unread_keys()
+        lab.cluster.watch()
+
+    def _play_in_time(self, episode: Episode) -> bool:
+        """Run an episode, and return false if it was cut short to leave time for the last reads."""
+        lab = self._lab
+        trial = self._trial
+        lab.attempt = self._done[episode] + 1
+        if self.has_enough_faults:
+            lab.waits.deadline -= min(_LAST_READS_S, (trial.deadline - trial.share_ends) / 2)
+        try:
             if self._plan.is_optional or episode in self._plan.extras:
                 _end_random_requests(lab)
                 election_episodes.play(lab, episode)
             else:
                 fault_episodes.play(lab, episode)
-            self._done[episode] += 1
-        if not self._plan.fault:
-            self.messages_per_request = lab.cluster.traffic.messages_per_request(since=at_start)
-        if not self._plan.is_optional:
-            # A later fault may have destroyed the values of earlier keys.
-            lab.requests.read_everywhere(lab.requests.used_keys[-_FINAL_KEY_COUNT:])
-        lab.cluster.watch()
+        except StoreTimedOut:
+            if not (lab.waits.is_late and self.has_enough_faults):
+                raise
+            return False
+        finally:
+            lab.waits.deadline = trial.deadline
+        self._done[episode] += 1
+        return True
 
     def _in_rounds(self) -> Iterator[Episode]:
         """Yield each episode, then each extra, and then all of them in random order."""

@@ -53,7 +53,7 @@ def overwrite_late(lab: Lab) -> None:
     lab.links.drop(outward)
     _write_at_each(lab, old[:1], [pivot])
     late = lab.links.take(outward)
-    is_served = _serve_once(lab, [*new, pivot], new)
+    is_served = serve_once(lab, [*new, pivot], new)
     lab.links.release_late(late)
     if is_served:
         lab.lead(old, pivot)
@@ -61,13 +61,18 @@ def overwrite_late(lab: Lab) -> None:
 
 def report_two_values(lab: Lab) -> None:
     """Hold an election between nodes with the old and the new leader's value for one slot."""
-    old, pivot, new = _elect_unnoticed(lab)
+    old, pivot, new = _await_challenger(lab)
+    lab.links.await_arrivals()
+    vote_requests = lab.links.take(links_from(new, old))
+    _elect(lab, new, pivot)
     _write_through(lab, old, pivot)
     follower = _follower_after_write(lab, [*new, pivot])
     # A candidate usually gets its own report first, so each side takes its turn.
     candidates, voters = (old, [follower]) if lab.attempt % 2 else ([follower], old)
-    lab.links.drop(lab.links.all)
     with lab.paused(voters):
+        # If voters send no refusals, only these make the old leader step down and run again.
+        lab.links.release_late(vote_requests)
+        lab.links.drop(lab.links.all)
         lab.requests.aim(candidates[0])
         lab.links.require_timeout(links_from(candidates, voters))
         lab.links.release(links_from(candidates, voters))
@@ -85,7 +90,7 @@ def prepare_lower_ballot(lab: Lab) -> None:
     for half in (first, second):
         lab.links.exchange(half, [pivot], 2)
         _write_at_each(lab, half)
-    if _serve_once(lab, [*second, pivot], second[:1]):
+    if serve_once(lab, [*second, pivot], second[:1]):
         lab.lead(first, pivot)
 
 
@@ -152,7 +157,7 @@ def lose_leaders_power(lab: Lab) -> None:
         lab.links.release(links_from([leader], others))
         lab.links.release_late(late)
     _pass_replies_only(lab, others)
-    if _serve_once(lab, [leader, *others], [leader]):
+    if serve_once(lab, [leader, *others], [leader]):
         lab.lead(voters, others[0])
 
 
@@ -178,10 +183,15 @@ def _elect_unnoticed(lab: Lab, *, is_lagging: bool = False) -> Sides:
     old, pivot, new = _await_challenger(lab)
     if is_lagging:
         _write_through(lab, old, pivot)
-    _ask_for_vote(lab, new, pivot)
-    lab.links.exchange([pivot], new)
-    _write_at_each(lab, new)
+    _elect(lab, new, pivot)
     return old, pivot, new
+
+
+def _elect(lab: Lab, side: Nodes, pivot: str) -> None:
+    """Let the pivot vote for a side's candidate, and hold the writes that the side then sends."""
+    _ask_for_vote(lab, side, pivot)
+    lab.links.exchange([pivot], side)
+    _write_at_each(lab, side)
 
 
 def _await_challenger(lab: Lab) -> Sides:
@@ -242,17 +252,17 @@ def _write_through(lab: Lab, side: Nodes, pivot: str) -> bool:
     # The pivot's refusal of an earlier heartbeat would depose the leader.
     lab.links.await_arrivals()
     lab.links.drop(links_from(side, [pivot]) | links_from([pivot], side))
-    return bool(_serve_once(lab, [*side, pivot], side[:1]))
+    return bool(serve_once(lab, [*side, pivot], side[:1]))
 
 
 def _follower_after_write(lab: Lab, majority: Nodes) -> str:
     """Let a majority serve one write, and return a node that has probably not learned of it."""
-    if not (leader := _serve_once(lab, majority, majority, lab.waits.election_limit_s)):
+    if not (leader := serve_once(lab, majority, majority, lab.waits.election_limit_s)):
         raise StoreTimedOut("no write succeeded in a bare majority")
     return next(name for name in reversed(majority) if name != leader)
 
 
-def _serve_once(lab: Lab, majority: Nodes, writers: Nodes, limit_s: float = 0) -> str:
+def serve_once(lab: Lab, majority: Nodes, writers: Nodes, limit_s: float = 0) -> str:
     """Let a majority talk until a write succeeds, and return the node that replied, if any."""
     cluster = lab.cluster
     links = links_from(majority, majority)

@@ -34,6 +34,7 @@ class Waits:
     """Waits during which messages move. Long ones check the history, and may raise ``Violated``.
 
     Attributes:
+        deadline: the ``time.monotonic()`` at which every wait ends.
         failovers_s: how long each new majority took to serve a write.
         latencies_s: how long reads took on a connected majority.
     """
@@ -41,8 +42,8 @@ class Waits:
     def __init__(self, cluster: Cluster, deadline: float) -> None:
         self.failovers_s: list[float] = []
         self.latencies_s: list[float] = []
+        self.deadline = deadline
         self._cluster = cluster
-        self._deadline = deadline
         self._checked_count = 0
 
     @property
@@ -64,6 +65,11 @@ class Waits:
         # A failover is measured too short if a candidate was already waiting.
         return max(self.limit_s(6), ANSWER_LIMIT_S / 5)
 
+    @property
+    def is_late(self) -> bool:
+        """Whether the deadline has passed."""
+        return time.monotonic() >= self.deadline
+
     def limit_s(self, failover_count: int) -> float:
         """Return the time for a number of failovers."""
         return min(ANSWER_LIMIT_S, failover_count * max(self.failover_s, 5 * self.hop_s))
@@ -78,7 +84,7 @@ class Waits:
 
     def until(self, limit_s: float, condition: Condition = lambda: False) -> bool:
         """Wait until a condition holds or the time is over, and return whether it holds."""
-        end = self._cluster.now() + min(limit_s, self._deadline - time.monotonic())
+        end = self._cluster.now() + min(limit_s, self.deadline - time.monotonic())
         while (left_s := end - self._cluster.now()) > 0:
             if self._cluster.run(min(left_s, _CHECK_EVERY_S), condition):
                 return True

@@ -147,11 +147,13 @@ def test_mistake_that_needs_a_leaders_unsynced_vote_is_found_on_real_processes()
     assert part["outcome"] == "broken", part
 
 
-def test_crash_after_a_restart_has_a_hint_at_no_restarts(tmp_path):
-    program = _patched_example(tmp_path, "os.mkdir('started')")
+@pytest.mark.parametrize("has_disk", [False, True])
+def test_crash_after_a_restart_has_a_hint_only_without_a_disk(has_disk, tmp_path):
+    elsewhere = "" if has_disk else "; open('empty', 'w'); os.chdir(tempfile.mkdtemp())"
+    program = _patched_example(tmp_path, f"os.mkdir('started'){elsewhere}")
     report = _report("--only=kv.kills", "--", *program)
     assert report["exit_code"] == 2, report
-    assert "--no-restarts" in report["parts"][0]["hint"]
+    assert ("--no-restarts" in report["parts"][0]["hint"]) == (not has_disk)
 
 
 def test_store_that_never_syncs_survives_kills_but_not_power_loss(tmp_path):
@@ -296,3 +298,10 @@ def test_options_that_do_not_fit_together_are_usage_errors(words):
     done = CliRunner().invoke(try_command, words)
     assert done.exit_code == 2
     assert "--kv" in done.output
+
+
+@pytest.mark.parametrize("part", ["kv", "kv.kills", "kv.power"])
+def test_required_part_that_no_restarts_skips_is_refused_before_any_node_starts(part, tmp_path):
+    done = _try("--no-restarts", "--require", part, "--", *FAULTY, "crashes")
+    assert done.exit_code == 2
+    assert not list(tmp_path.iterdir())

@@ -101,6 +101,9 @@ class VirtualNode:
     def resume(self):
         self.is_paused = False
 
+    def has_saved(self):
+        return bool(self.records)
+
     def lose_power(self):
         lost, self.records = self.records[self.durable_count :], self.records[: self.durable_count]
         return ["records"] if lost else []
@@ -141,14 +144,14 @@ def try_virtually(
             saving.save(made, *rest)
 
     with pytest.MonkeyPatch.context() as patch:
-        for module in runner, cluster, schedule, waits, parts, part_run:
+        for module in runner, cluster, schedule, waits, parts:
             patch.setattr(module, "time", clock)
         patch.setattr(cluster, "select", clock)
         patch.setattr(cluster, "Node", lambda _, *given: VirtualNode(*given, clock, rng, create))
         for module in parts, part_run:
             patch.setattr(module, "traced_power", power)
         patch.setattr(parts, "save", save)
-        trial = parts.StoreTrial(["true"], node_count, seed, time_s)
+        trial = parts.StoreTrial(["true"], node_count, seed, time_s, quiet=True)
         results = dict(trial.play(names or list(parts.PLANS), restarts=restarts))
     report = StoreReport("kv", results, frozenset(), restarts=restarts)
     return SimpleNamespace(report=report, clusters=clusters, seconds=clock.now)

@@ -125,7 +125,8 @@ def test_node_without_a_stored_log_fails_only_with_restarts(restarts):
         ELECTIONS[0]
     ]
     assert result.outcome is (Outcome.BROKEN if restarts else Outcome.KEPT)
-    assert ("--no-restarts" in result.hint) == restarts
+    # It does save its term and its vote.
+    assert not result.hint
 
 
 def test_no_message_is_delivered_twice():

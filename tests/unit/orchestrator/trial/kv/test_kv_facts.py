@@ -104,7 +104,7 @@ class Primary(Raft):
     def tick(self, now):
         self.restart_timer(now)
 
-    def receive(self, now, message):
+    def receive(self, _now, message):
         body = message["body"]
         if body["type"] == "copy":
             return

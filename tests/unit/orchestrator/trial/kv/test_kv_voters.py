@@ -82,9 +82,8 @@ def test_wait_that_the_deadline_cuts_short_does_not_prevent_a_pass():
 
 
 @pytest.mark.parametrize("earlier", [[], ["kv.kills"]])
-def test_advice_to_skip_restarts_is_given_only_until_a_part_with_restarts_has_passed(earlier):
+def test_node_with_a_disk_gets_no_advice_to_skip_restarts(earlier):
     words = ["--mistake", "forgets-vote"]
     report = try_virtually(words, 1, names=[*earlier, "kv.elections"]).report
     result = report.results["kv.elections"]
-    assert result.outcome is Outcome.BROKEN
-    assert ("--no-restarts" in result.hint) == (not earlier)
+    assert (result.outcome, result.hint) == (Outcome.BROKEN, "")
