@@ -17,7 +17,7 @@ from orchestrator.utils.wrapping import NO_READER
 _GROUPS: Final = {
     "Get started": "demo web up scenario",
     "Run and write scenarios": "list scenarios broken new reach",
-    "Inspect recorded runs": "runs check whatif",
+    "Inspect recorded runs": "runs check diagram whatif",
     "Find bugs": "explore fuzz variants variant try",
     "Manage a live cluster": "status state logs recover replace add remove down clean",
     "Live cluster: propose and wait": "propose await learned wait measure configure next-round",

@@ -2,12 +2,13 @@
 
 import time
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, Final, Protocol
 
 from orchestrator.results.checking import check_and_explain
 from orchestrator.results.end_state import end_state
+from orchestrator.results.flow_options import FlowOptions
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.run_folder import ALL_UNDONE, LONG_COUNT, new_folder, write_verdict
@@ -140,7 +141,9 @@ def collect(
     report_progress(f"Merging and writing {events}.")
     with new_folder(paths, record.run) as staging:
         _write_events(staging, {node: [] for node in record.pieces} | record.backend.logs())
-        _write_json(staging / "run.json", _run_description(place, record) | classes_field(classes))
+        description = _run_description(place, record) | classes_field(classes)
+        description["flow"] = asdict(FlowOptions.of(record, log_events))
+        _write_json(staging / "run.json", description)
         report_progress(f"Checking {events}.")
         verdict = _write_folder(staging, record, findings, rows, len(log_events))
     return Result(

@@ -70,6 +70,22 @@ def test_diagram_has_the_rows_of_the_terminal(tmp_path, name):
     assert_like_terminal(*drawn(tmp_path, name))
 
 
+@pytest.mark.parametrize("name", ["duplicate", "degrade"])
+def test_diagram_follows_show_and_leaves_out_measured_instances(tmp_path, name):
+    assert_like_terminal(*drawn(tmp_path, name))
+
+
+def test_request_that_is_delivered_under_a_later_caption_says_so(tmp_path):
+    steps = [
+        {"propose": {"name": "x", "at": "n1", "value": "X"}},
+        {"deliver": {"kind": "prepare", "from": "n1", "to": "n2"}},
+        {"say": "Later", "deliver": {"kind": "prepare", "from": "n1", "to": "n3"}},
+    ]
+    _, document = drawn(tmp_path, scenario_file(tmp_path, manual=True, steps=steps))
+    arrows = {"n1>n2": False, "n1>n3": False, "n1>n4": True, "n1>n5": True}
+    assert fan(document, "reached n3 later") == arrows
+
+
 def test_partition_crosses_the_messages_to_the_other_side(tmp_path):
     _, document = drawn(tmp_path, "partition")
     prepares = {"n1>n2": False, "n1>n3": False, "n1>n4": True, "n1>n5": True}
