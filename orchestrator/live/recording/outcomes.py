@@ -8,7 +8,7 @@ from orchestrator.utils.paths import LabPaths
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
 from paxos.checker.multi.summary import ANOMALIES
 from paxos.events.older_disk import older_disk_sentence
-from paxos.events.subject import subject_sentence
+from paxos.events.subject import BUILT_IN, subject_sentence
 
 _VERDICTS: Final = (OK, UNKNOWN, VIOLATED)
 _EXIT_CODES: Final = (0, 3, 2, 1)
@@ -87,7 +87,8 @@ def summary(last: Path, outcomes: Sequence[Outcome], subject: str) -> dict[str, 
     sentences += [f"{part['run']}: {part['note']}." for part in outcomes if "note" in part][
         :_MAX_QUOTED_COUNT
     ]
-    if not is_empty:
+    # The reader assumes the built-in code. If safety did not hold, their edit may be the cause.
+    if not is_empty and (subject != BUILT_IN or verdict != OK):
         sentences.append(subject_sentence(subject))
     if with_headline := [part for part in outcomes if "headline" in part]:
         extras["headline"] = min(with_headline, key=_rank)["headline"]
