@@ -24,6 +24,9 @@ each one run:
     paxos-lab try {path}
 
 Each exercise gets its own result. The lab's code stands in for the others.
+Before you submit the file, check it exactly as it will be graded:
+
+    paxos-lab try --feedback feedback {path}
 """
 
 
