@@ -304,17 +304,21 @@ class Flow:
         if all(chosen["value"] != reply["value"] for chosen in self._chosen(row.instance)):
             # The value is not chosen: a broken learner has counted replies that form no quorum.
             return
-        for note in self._section:
-            if note.kind is Kind.CHOSEN and (note.instance, note.ballot) == (
-                row.instance,
-                row.ballot,
-            ):
-                # The proposer learned of the choice at once, so one row can say both.
+        self._join_choice(row)
+        row.remarks[f"{share}: {self._chosen_text(row.instance, reply['value'])}"] = set()
+
+    def _join_choice(self, row: Row) -> None:
+        """Let a quorum's row replace the row of its choice, if the proposer learned of it at once."""
+        for note in reversed(self._section):
+            is_same_ballot = (note.instance, note.ballot) == (row.instance, row.ballot)
+            if note.kind is Kind.CHOSEN and is_same_ballot:
                 self._section.remove(note)
                 row.events |= note.events
                 row.kind = Kind.CHOSEN
-                break
-        row.remarks[f"{share}: {self._chosen_text(row.instance, reply['value'])}"] = set()
+                return
+            if self._is_manual and note.ballot and not is_same_ballot:
+                # The scenario has let another ballot act first, so the order is its point.
+                return
 
     def _filter_row(self, event: Event) -> Row | None:
         """Record that a message filter held, dropped or released a message."""

@@ -1,6 +1,9 @@
 """An acceptor's action is shown under its caption, whenever its reply is delivered."""
 
+from orchestrator.console.flow import Flow
+from orchestrator.console.flow_text import shortened
 from orchestrator.console.flow_text import transcript_of as single_transcript_of
+from orchestrator.console.rows import Kind
 from tests.support.expected_state import MANUAL, Case, deliver
 from tests.support.multi.transcripts import events_of, run_of, transcript_of
 from tests.support.transcripts import assert_transcript
@@ -29,6 +32,21 @@ def test_single_decree_actions():
     assert run.failure is None
     rows = single_transcript_of(run.scenario, events_of(run), 100, 80).text
     assert_transcript("acceptor-actions", "".join(f"{row.plain}\n" for row in rows))
+
+
+def test_choice_is_shown_before_a_later_ballot_even_if_its_replies_arrive_after():
+    steps = [
+        {"propose": {"at": "n1", "value": "apple"}},
+        deliver("prepare", "n1", ["n1", "n2"]),
+        deliver("promise", ["n1", "n2"], "n1"),
+        deliver("accept", "n1", ["n1", "n2"]),
+        {"propose": {"at": "n3", "value": "pear"}},
+        deliver("accepted", ["n1", "n2"], "n1"),
+    ]
+    run = run_of(Case(steps, [], [], MANUAL).scenario)
+    rows = shortened(Flow(events_of(run), {1}, set(), is_manual=True), 100)
+    choice = [row.kind for row in rows].index(Kind.CHOSEN)
+    assert choice < [row.ballot for row in rows].index("1.n3")
 
 
 def test_multi_paxos_actions():
