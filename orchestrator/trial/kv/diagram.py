@@ -15,6 +15,7 @@ PASSED_PERIOD_S: Final = 3
 _EARLIER_FAULT_COUNT: Final = 4
 _NUMBERING: Final = re.compile(rb'"(?:msg_id|in_reply_to)":\d+|"id":\d+(?=}$)')
 """The numbers in which a repeat of a message may differ."""
+_SUCCESS: Final = re.compile(rb'"type":"(?:read|write|cas)_ok"')
 
 
 @dataclass(frozen=True)
@@ -143,6 +144,11 @@ def _folded(rows: list[Row]) -> list[Row]:
             kept.append(row)
             continue
         entry = row.entries[0]
+        if row.kind == "reply" and _SUCCESS.search(entry.line):
+            # The client's next request is a new operation, even if it looks the same.
+            open_rows = {key: other for key, other in open_rows.items() if other.kind != "request"}
+            kept.append(row)
+            continue
         kind = entry.sender, _NUMBERING.sub(b"", entry.line)
         key = kind, row.kind, entry.was_held, entry.event
         if first := open_rows.get(key):

@@ -13,7 +13,7 @@ from orchestrator.trial.kv.clients import FIRST_VALUE
 from orchestrator.trial.kv.results import StoreReport, StoreResult
 from orchestrator.trial.report import Outcome, Report, Result
 from tests.support.trial.failure_page import save_failure
-from tests.support.trial.scripted_store import MARKUP, lost_write
+from tests.support.trial.scripted_store import MARKUP, Script, lost_write
 
 
 def rows_of(script):
@@ -123,6 +123,23 @@ def test_messages_of_one_type_are_folded_only_if_they_are_the_same():
     bodies = [{"type": "op", "msg_id": index, "op": op} for index, op in enumerate("aab")]
     rows = [row for row in rows_of(lost_write(bodies)) if row.entries and type_of(row) == "op"]
     assert [len(row.entries) for row in rows] == [2, 1]
+
+
+@pytest.mark.parametrize(
+    ("reply", "counts"),
+    [
+        ({"type": "read_ok", "value": FIRST_VALUE}, [1] * 10),
+        ({"type": "error", "code": 11}, [1, 1, 4, 4]),
+    ],
+)
+def test_served_requests_are_not_folded_but_refused_ones_are(reply, counts):
+    script = Script()
+    script.reply(script.request("n0", "write"), type="write_ok")
+    for _ in range(4):
+        script.reply(script.request("n0", "read"), **reply)
+    entries = script.cluster.journal.entries
+    rows = diagram.rows_of(entries, [], diagram.focus_on_start([], entries))
+    assert [len(row.entries) for row in rows] == counts
 
 
 def test_output_of_the_program_adds_no_element_to_the_page(tmp_path):
