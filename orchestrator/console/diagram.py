@@ -21,6 +21,7 @@ from paxos.events.rules import rule_label
 from paxos.protocols import MULTI
 
 _MAX_INSTANCE_COUNT: Final = 20
+_TURNING_POINTS: Final = frozenset({"step_started", "fault_applied", "propose_invoked"})
 
 
 def markdown_of(events: Sequence[Event], verdict: Verdict, options: FlowOptions) -> str:
@@ -59,8 +60,8 @@ def markdown_of(events: Sequence[Event], verdict: Verdict, options: FlowOptions)
 
 
 def _mark_late_requests(rows: Sequence[Row], events: Sequence[Event]) -> None:
-    """Remark on requests that arrive under a later caption, because an arrow looks instant."""
-    steps = accumulate(event["event"] == "step_started" for event in events)
+    """Remark on requests that a caption, fault or proposal overtakes; an arrow looks instant."""
+    steps = accumulate(event["event"] in _TURNING_POINTS for event in events)
     step_of = dict(zip(map(event_id_of, events), steps, strict=True))
     late = {
         event["cause"]: event["node"]

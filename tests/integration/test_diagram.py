@@ -75,11 +75,20 @@ def test_diagram_follows_show_and_leaves_out_measured_instances(tmp_path, name):
     assert_like_terminal(*drawn(tmp_path, name))
 
 
-def test_request_that_is_delivered_under_a_later_caption_says_so(tmp_path):
+@pytest.mark.parametrize(
+    "between",
+    [
+        {"say": "Later", "next_round": {"node": "n5", "round": 2}},
+        {"kill": "n5"},
+        {"propose": {"at": "n5", "value": "Y"}},
+    ],
+)
+def test_request_that_is_delivered_after_another_step_says_so(tmp_path, between):
     steps = [
         {"propose": {"name": "x", "at": "n1", "value": "X"}},
         {"deliver": {"kind": "prepare", "from": "n1", "to": "n2"}},
-        {"say": "Later", "deliver": {"kind": "prepare", "from": "n1", "to": "n3"}},
+        between,
+        {"deliver": {"kind": "prepare", "from": "n1", "to": "n3"}},
     ]
     _, document = drawn(tmp_path, scenario_file(tmp_path, manual=True, steps=steps))
     arrows = {"n1>n2": False, "n1>n3": False, "n1>n4": True, "n1>n5": True}

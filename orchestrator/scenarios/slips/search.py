@@ -16,7 +16,7 @@ from orchestrator.scenarios.slips.leader_repairs import missed_repairs
 from orchestrator.scenarios.slips.network_steps import network_slips
 from orchestrator.scenarios.slips.node_steps import node_slips
 from orchestrator.scenarios.slips.slip import ScenarioWarning, failed_search
-from orchestrator.scenarios.slips.spelling import unknown_texts
+from orchestrator.scenarios.slips.spelling import unknown_texts, unproposed_values
 from orchestrator.scenarios.slips.stale_waits import stale_waits
 from orchestrator.scenarios.slips.voter_steps import voter_slips
 from orchestrator.utils.errors import LabError
@@ -92,6 +92,7 @@ def find_slips(
         warnings += _pattern_slips(path, patterns, scenario, names, log)
     if scenario.sandbox is not None or _is_recording(scenario):
         return warnings
+    warnings += unproposed_values(scenario)
     warnings += network_slips(scenario, members)
     warnings += voter_slips(scenario, members, log)
     repairs = list(missed_repairs(scenario, members, log))

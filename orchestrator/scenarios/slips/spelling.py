@@ -59,6 +59,22 @@ def unknown_texts(
                         yield ScenarioWarning((position, path), text)
 
 
+def unproposed_values(scenario: Scenario) -> Iterator[ScenarioWarning]:
+    """Yield each ``not_chosen`` whose value no step proposes, and which so holds in any run."""
+    proposed = _values_of_steps(scenario)
+    for number, expectation in enumerate(scenario.expectations):
+        match expectation.what:
+            case do.NotChosen(str(value)) if value not in proposed:
+                choices = f"only {_listed(proposed)}" if proposed else "nothing"
+                text = f"`not_chosen` names {quoted(value)}, but the steps propose {choices}"
+                # A value that is unlike every proposed one may be meant to check validity.
+                is_misspelt = _nearly(value, proposed) is not None
+                path = ("expectations", number, "not_chosen", "value")
+                yield ScenarioWarning(path, text, is_note=not is_misspelt, is_error=is_misspelt)
+            case _:
+                pass
+
+
 def _may_check_validity(pattern: Pattern, path: str, value: Any, scenario: Scenario) -> bool:
     """Return whether an ``absent`` names a value that is unlike every proposed one."""
     proposed = _proposed_values(pattern.event, path, scenario)
@@ -164,6 +180,10 @@ def _proposed_values(event: str, path: str, scenario: Scenario) -> list[str]:
     """Return the values of the proposals, if a field has a value of single-decree Paxos."""
     if scenario.protocol == MULTI.name or scenario.sandbox or types.type_at(event, path) != "value":
         return []
+    return _values_of_steps(scenario)
+
+
+def _values_of_steps(scenario: Scenario) -> list[str]:
     values = [step.action.value for step in scenario.steps if isinstance(step.action, do.Propose)]
     measured = [name for row in rows_of(scenario).values() for name in row]
     return list(dict.fromkeys([*values, *measured]))

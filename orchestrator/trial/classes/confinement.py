@@ -1,5 +1,6 @@
 """Confinement of a graded submission with Landlock, Linux's sandbox for unprivileged processes."""
 
+import mimetypes
 import os
 import shutil
 import site
@@ -91,6 +92,7 @@ def readable_paths() -> list[Path]:
     paths: list[str | Path] = [
         *_SYSTEM_PATHS,
         *zoneinfo.TZPATH,
+        *mimetypes.knownfiles,
         *(Path(prefix, name) for prefix in prefixes for name in ("bin", "lib", "pyvenv.cfg")),
         *(sysconfig.get_path(name) for name in ("stdlib", "platstdlib")),
         *site.getsitepackages(),

@@ -161,6 +161,7 @@ def test_answer_passes_where_rules_for_the_clone_have_no_effect(tmp_path):
     zones = sorted(zoneinfo.available_timezones())[:1]
     late_imports = trying(
         "import paxos.multi, node.custom_roles, orchestrator.trial.skeleton",
+        "import mimetypes; mimetypes.guess_type('a.txt')",
         *(f"import zoneinfo; zoneinfo.ZoneInfo({zone!r})" for zone in zones),
     )
     files = {"ada/my_paxos.py": late_imports, "site/sitecustomize.py": IGNORES_RULES_FOR_THE_CLONE}

@@ -8,6 +8,7 @@ import pytest
 from orchestrator.harness.session import Session
 from orchestrator.results.end_state import end_state
 from orchestrator.scenarios.files import BROKEN, read_scenario, read_with_data
+from orchestrator.scenarios.slips.search import find_slips
 from orchestrator.utils.paths import LabPaths
 from paxos.sandbox.replay import skipped_commands
 from paxos.scenario import ScenarioError, model, parse
@@ -115,6 +116,16 @@ def test_nothing_is_met_if_the_log_lacks_a_vote():
     run = run_of(UNNOTICED_CHOICE.scenario)
     events = [e for e in events_of(run) if e["node"] != "n2" or "accept" not in str(e)]
     assert not check_state(model.NotChosen(None, "fruit"), end_state(run, events))[0]
+
+
+@pytest.mark.parametrize(
+    ("value", "levels"),
+    [("apple", []), ("Apple", ["error"]), ("aple", ["error"]), ("fig", ["note"])],
+)
+def test_not_chosen_with_a_value_that_no_step_proposes_is_a_slip(value, levels):
+    run = run_of(Case(accepted_by("n1"), [{"not_chosen": {"value": value}}], [], MANUAL).scenario)
+    slips = find_slips(run.scenario, run.backend.members, run.backend.events())
+    assert [slip.level for slip in slips] == levels
 
 
 def test_numbers_and_none_are_values_as_written(tmp_path):
