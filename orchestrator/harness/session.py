@@ -7,17 +7,18 @@ the settings that need a separate cluster, such as a deliberately broken variant
 """
 
 import contextlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import KW_ONLY, dataclass
+from functools import partial
 from typing import Final
 
 from orchestrator.backends.base import Cluster, Sink, Unsafe
 from orchestrator.backends.rpc import Clients, NodeSilent
-from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console.console import make_console
 from orchestrator.console.reporters import BRIEF, SCREEN, reporter_class
 from orchestrator.console.stops import Stop
 from orchestrator.harness.cluster_cache import ClusterCache, is_temporary
+from orchestrator.harness.placement import DefaultPlacement, PlacementPolicy
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
 from orchestrator.harness.runner import RunAborted, Runner
 from orchestrator.results.announcements import Announcement, announcing
@@ -25,7 +26,6 @@ from orchestrator.results.scenario_faults import sharing_faults
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.writer import Place, Result, collect, new_run_name
 from orchestrator.utils.classes_file import ClassesFile
-from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import UNDONE, braked
@@ -48,12 +48,14 @@ class Session:
         in_full: print every verdict rule by rule, not only in the final table.
         rows: the number of rows above which a message flow is shortened. With 0, each run
             gets a single row.
-        alone: there is only one run, and :func:`show_end` prints its verdict last.
+        alone: there is only one run, and :meth:`show_end` prints its verdict last.
         seed: the seed of all randomness in the simulator. Real nodes do not use it.
         keeps_disks: keep the disks of local processes for inspection.
         is_demo: each run has a numbered title and its own verdict, and no table follows.
         step: wait for Enter after each step that has ``look``.
         classes: the user's role classes, which every node runs.
+        placement: selects the cluster of each run. The default ignores the current cluster.
+        save: checks a finished run and writes its directory, in place of ``collect``.
     """
 
     paths: LabPaths
@@ -68,6 +70,8 @@ class Session:
     is_demo: bool = False
     step: bool = False
     classes: ClassesFile | None = None
+    placement: PlacementPolicy | None = None
+    save: Callable[[Place, RunRecord], Result] | None = None
 
     def __post_init__(self) -> None:
         self.name_width = 0
@@ -77,6 +81,8 @@ class Session:
         self._planned_count = 1
         self._is_interrupted = False
         self._not_run: list[str] = []
+        self._placement = self.placement or DefaultPlacement(self.classes)
+        self._save = self.save or partial(collect, self.paths, classes=self.classes)
         self._clusters = ClusterCache()
         self._reporter = reporter_class(self)(self)
 
@@ -87,7 +93,7 @@ class Session:
     def run_series(self, plays: Sequence[tuple[Scenario, str, int]]) -> None:
         """Run scenarios in order. If there are several, skip those that need an unavailable node.
 
-        A series continues after a timeout or a failed control call. :func:`show_end` reports them.
+        A series continues after a timeout or a failed control call. :meth:`show_end` reports them.
 
         Raises:
             LabError: the first scenario cannot run for a reason that a retry would not fix, such as
@@ -148,6 +154,25 @@ class Session:
         self._reporter.on_run_end(scenario, record, result)
         return result
 
+    def show_end(self, again: str | None = None) -> int:
+        """Print the paths, the overall verdict, a next command, and the scenarios that did not run.
+
+        Args:
+            again: the command that repeats the run exactly, if there is one.
+
+        Returns:
+            The worst exit code of the series.
+        """
+        if self.results:
+            self._reporter.on_series_end(again)
+        codes = {result.exit_code for result in self.results}
+        if names := self._not_run:
+            self._reporter.warn(
+                f"{len(names)} of {self._planned_count} did not run: {', '.join(names)}."
+            )
+            codes.add(2)
+        return next((code for code in (1, 2, 3) if code in codes), 0)
+
     def _run_and_save(
         self, scenario: Scenario, world: str, node_count: int
     ) -> tuple[Result, RunRecord]:
@@ -157,7 +182,7 @@ class Session:
             return self._play_sim(scenario, node_count, run)
         if any(is_virtual(step.action) for step in scenario.steps):
             raise LabError(ONLY_VIRTUAL)
-        unsafe = self._unsafe_for(scenario, node_count)
+        unsafe = self._placement.unsafe_for(scenario, node_count)
         cluster, clients = self._open(world, node_count, unsafe)
         scenario = cast(scenario, cluster.membership)
         reporter = self._reporter
@@ -193,28 +218,10 @@ class Session:
             raise KeyboardInterrupt(UNDONE)
         if self.alone or not is_temporary(unsafe):
             # In a series, an unsafe run has its own disks, which no command reads.
-            self.state_places.append(
-                cluster.state_place + self._disk_hint(world, node_count, unsafe)
-            )
+            hints = self._placement.state_hints(world, node_count, unsafe)
+            advice = "" if hints is None else f"; `{hints.make('state')}` reads them"
+            self.state_places.append(cluster.state_place + advice)
         return result, record
-
-    def _save(self, place: Place, record: RunRecord) -> Result:
-        """Check a finished run, and write its directory."""
-        return collect(self.paths, place, record, classes=self.classes)
-
-    def _unsafe_for(self, scenario: Scenario, _node_count: int, /) -> Unsafe:
-        """Return the settings of the cluster on which a scenario runs."""
-        return Unsafe.of(scenario).with_classes(self.classes)
-
-    def _disk_hint(self, world: str, node_count: int, unsafe: Unsafe) -> str:
-        """Return the hint for reading the disks."""
-        if unsafe:
-            return ""
-        hints = ClusterHints(
-            world if world == "local" else None,
-            None if node_count == DEFAULT_NODE_COUNT else node_count,
-        )
-        return f"; `{hints.make('state')}` reads them"
 
     def _has_stops(self, scenario: Scenario) -> bool:
         return self.step and any(step.look for step in scenario.steps)
@@ -285,28 +292,6 @@ def _runner_class(world: str) -> type[Runner]:
     from orchestrator.harness.outside.runner import ReconcilingRunner  # noqa: PLC0415 - slow to load
 
     return ReconcilingRunner
-
-
-def show_end(session: Session, again: str | None = None) -> int:
-    """Print the paths, the overall verdict and a next command. Return the overall exit code.
-
-    Args:
-        again: the command that repeats the run exactly, if there is one.
-    """
-    if session.results:
-        session._reporter.on_series_end(again)
-    return _exit_code(session)
-
-
-def _exit_code(session: Session) -> int:
-    """Name the scenarios that did not run, and return the worst exit code of the series."""
-    codes = {result.exit_code for result in session.results}
-    if names := session._not_run:
-        session._reporter.warn(
-            f"{len(names)} of {session._planned_count} did not run: {', '.join(names)}."
-        )
-        codes.add(2)
-    return next((code for code in (1, 2, 3) if code in codes), 0)
 
 
 def counts_for(scenario: Scenario, wanted: Sequence[int]) -> list[int]:

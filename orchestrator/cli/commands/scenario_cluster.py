@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
 
 from orchestrator.admin.clients.http_client import DaemonPlan
 from orchestrator.admin.current import (
@@ -18,7 +17,7 @@ from orchestrator.backends.base import ReusedDisks, Unsafe
 from orchestrator.backends.selection import Choice, choose_world, needs_own_cluster
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli.commands.current_code import need_current_code
-from orchestrator.harness.session import Session
+from orchestrator.harness.placement import DefaultPlacement
 from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.classes_warning import classes_warning
 from orchestrator.utils.cluster_hints import ClusterHints
@@ -71,6 +70,30 @@ class Placement:
             return None
         plan = self.cluster.plan
         return plan if plan.unsafe and plan.node_count == node_count else None
+
+    def unsafe_for(self, scenario: Scenario, node_count: int) -> Unsafe:
+        """Return the settings of a run's cluster, which may be one with throwaway disks."""
+        plan = self.throwaway_cluster(scenario, node_count)
+        if plan is None:
+            return DefaultPlacement(self.classes).unsafe_for(scenario, node_count)
+        return ReusedDisks.live(plan.unsafe).with_classes(plan.classes)
+
+    def state_hints(self, world: str, node_count: int, unsafe: Unsafe) -> ClusterHints | None:
+        """Return the options with which ``state`` reads a run's disks, or ``None`` if it cannot."""
+        if unsafe and not isinstance(unsafe, ReusedDisks):
+            return None
+        selected = current_cluster(self._paths, world, node_count)
+        if selected and bool(selected.plan.unsafe) != bool(unsafe):
+            # Even with options, `state` would show another cluster of this world and size.
+            return None
+        current = current_cluster(self._paths)
+        if current is None:
+            return DefaultPlacement(self.classes).state_hints(world, node_count, unsafe)
+        if current == selected:
+            return ClusterHints()
+        if node_count == DEFAULT_NODE_COUNT and current_cluster(self._paths, world) == selected:
+            return ClusterHints(world)
+        return ClusterHints(world, node_count)
 
     def borrow(self, runs: Sequence[tuple[Scenario, str, int]]) -> AbstractContextManager[None]:
         """Free the running clusters that these runs use, as :func:`borrowed` does.
@@ -172,36 +195,6 @@ class Placement:
                     f"{cluster.description} have their names; remove those with `{down}`, "
                     f"or use {local_processes()}"
                 )
-
-
-@dataclass(eq=False, kw_only=True)
-class PlacedSession(Session):
-    """A session whose scenarios use the current cluster even if that has throwaway disks."""
-
-    placement: Placement
-
-    def _unsafe_for(self, scenario: Scenario, node_count: int) -> Unsafe:
-        plan = self.placement.throwaway_cluster(scenario, node_count)
-        if plan is None:
-            return super()._unsafe_for(scenario, node_count)
-        return ReusedDisks.live(plan.unsafe).with_classes(plan.classes)
-
-    def _disk_hint(self, world: str, node_count: int, unsafe: Unsafe) -> str:
-        if unsafe and not isinstance(unsafe, ReusedDisks):
-            return ""
-        selected = current_cluster(self.paths, world, node_count)
-        if selected and bool(selected.plan.unsafe) != bool(unsafe):
-            # Even with options, `state` would show another cluster of this world and size.
-            return ""
-        current = current_cluster(self.paths)
-        if current is None:
-            return super()._disk_hint(world, node_count, unsafe)
-        hints = ClusterHints(world, node_count)
-        if current == selected:
-            hints = ClusterHints()
-        elif node_count == DEFAULT_NODE_COUNT and current_cluster(self.paths, world) == selected:
-            hints = ClusterHints(world)
-        return f"; `{hints.make('state')}` reads them"
 
 
 def _can_run_classes(scenario: Scenario) -> bool:

@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
-from orchestrator.cli.commands.scenario_cluster import PlacedSession
 from orchestrator.console.layout import whole
 from orchestrator.console.reporters import BRIEF
+from orchestrator.harness.session import Session
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.writer import Place, Result, collect
 from orchestrator.scenarios.files import find_scenario
@@ -19,6 +19,7 @@ from orchestrator.scenarios.multi_catalog import name_of
 from orchestrator.scenarios.slips.results import with_errors
 from orchestrator.scenarios.slips.search import slips_of_run
 from orchestrator.scenarios.slips.slip import ScenarioWarning
+from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.wrapping import wrapped
@@ -27,23 +28,29 @@ from paxos.runner.run import RunRecord
 from paxos.scenario import Scenario
 
 
-@dataclass(eq=False, kw_only=True)
-class WarningSession(PlacedSession):
-    """A session that looks for slips in each scenario, before its run is saved.
+@dataclass(eq=False)
+class SlipSearch:
+    """The search for slips in each scenario of a series, before its run is saved.
 
     Args:
         written: the scenarios as their files have them. A run may adapt their steps.
         files: the file of each scenario, by the scenario's name.
+        seed: the simulator's seed.
+        classes: the user's role classes, which every node runs.
 
     Attributes:
         slips: the slips of each run, by its directory.
     """
 
+    paths: LabPaths
     written: Sequence[Scenario]
     files: dict[str, Path]
+    seed: int
+    classes: ClassesFile | None
     slips: dict[Path, list[ScenarioWarning]] = field(default_factory=dict, init=False)
 
-    def _save(self, place: Place, record: RunRecord) -> Result:
+    def save(self, place: Place, record: RunRecord) -> Result:
+        """Check a finished run and write its directory, with the errors of its slips."""
         name = record.scenario.name
         written = next((s for s in self.written if s.name == name), record.scenario)
         file = self.files.get(name)
@@ -64,19 +71,19 @@ class WarningSession(PlacedSession):
         self.slips[result.folder] = slips
         return result
 
-    def show_slips(self) -> None:
+    def show(self, session: Session) -> None:
         """Print each slip once, even if the runs of several cluster sizes have it."""
         # The report of a complete run has printed each error with its expectation.
-        has_reports = self.detail >= BRIEF and not self.silent
+        has_reports = session.detail >= BRIEF and not session.silent
         slips = (
             slip
-            for result in self.results
+            for result in session.results
             for slip in self.slips[result.folder]
             if not (slip.is_error and has_reports) or isinstance(result, StoppedResult)
         )
         for warning in dict.fromkeys(slips):
-            for row in wrapped(str(warning), self.console.width, later="  "):
-                whole(self.console, row, "" if warning.is_note else "yellow")
+            for row in wrapped(str(warning), session.console.width, later="  "):
+                whole(session.console, row, "" if warning.is_note else "yellow")
 
 
 def files_of(names: Iterable[str]) -> dict[str, Path]:

@@ -24,7 +24,7 @@ from rich.text import Text
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import new_table, paragraph, show_table
 from orchestrator.console.reporters import SCREEN
-from orchestrator.harness.session import Session, show_end
+from orchestrator.harness.session import Session
 from orchestrator.harness.variants import implementation_of
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.json_io import indented
@@ -210,5 +210,5 @@ def simulate(name: str) -> int:
     with interruptible(), closing(session):
         session.run_series([(scenario, "sim", scenario.node_counts[0])])
         options = {"world": "sim", "seed": SCENARIO_SEED}
-        show_end(session, command_to_repeat(["scenario", name], options))
+        session.show_end(command_to_repeat(["scenario", name], options))
     return 0 if session.results and session.results[0].caught else 1

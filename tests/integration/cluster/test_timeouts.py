@@ -19,7 +19,7 @@ from orchestrator.harness import cluster_cache
 from orchestrator.harness.network_faults import NetworkFaults
 from orchestrator.harness.real_backend import RealBackend
 from orchestrator.harness.runner import Runner
-from orchestrator.harness.session import Session, show_end
+from orchestrator.harness.session import Session
 from orchestrator.harness.step_limits import steps_for_real_nodes
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -51,7 +51,7 @@ def series(tmp_path, capsys):
         session.name_width = 20
         with contextlib.closing(session):
             session.run_series([(definition, "local", 3) for definition in scenarios])
-            code = show_end(session)
+            code = session.show_end()
         return code, session.results, " ".join(capsys.readouterr().out.split())
 
     return run
