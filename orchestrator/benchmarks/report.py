@@ -3,10 +3,10 @@
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 
-from orchestrator.benchmarks.suite import Figures, Plan, SizeFigures
+from orchestrator.benchmarks.suite import BenchmarkPlan, Figures, SizeFigures
 
 
-def rows(plan: Plan, figures: Figures) -> Iterator[str]:
+def rows(plan: BenchmarkPlan, figures: Figures) -> Iterator[str]:
     """Yield the lines of the report, each at most 80 columns wide."""
     yield ""
     yield (

@@ -25,7 +25,7 @@ _UNTIL_MS: Final = 20_000
 
 
 @dataclass(frozen=True, slots=True)
-class Rate:
+class WorkloadRate:
     """The figures for one workload.
 
     Attributes:
@@ -45,7 +45,7 @@ class Rate:
         return asdict(self)
 
 
-def measure(seed_count: int, progress: Callable[[int], None]) -> list[Rate]:
+def measure(seed_count: int, progress: Callable[[int], None]) -> list[WorkloadRate]:
     """Measure each workload over ``seed_count`` seeds."""
     return [
         _rate("rivals, no log", seed_count, lambda seed: _rivals(seed, keeps_log=False), progress),
@@ -59,7 +59,7 @@ def measure(seed_count: int, progress: Callable[[int], None]) -> list[Rate]:
 
 def _rate(
     work: str, seed_count: int, run: Callable[[int], int], progress: Callable[[int], None]
-) -> Rate:
+) -> WorkloadRate:
     with rare_collections() as run_done:
         for seed in range(_WARM_UP_SEEDS):
             run(seed)
@@ -70,7 +70,7 @@ def _rate(
             run_done()
         seconds = time.process_time() - began
     progress(seed_count)
-    return Rate(
+    return WorkloadRate(
         work,
         seed_count,
         events,

@@ -31,7 +31,7 @@ Progress = Callable[[str, int], contextlib.AbstractContextManager[Callable[[int]
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class BenchmarkPlan:
     """The settings of a benchmark run. Faults are measured ``rounds`` times on ``fault_size`` nodes."""
 
     world: str
@@ -77,7 +77,7 @@ class Figures:
     left_out: dict[str, str] = field(default_factory=dict)
 
 
-def measure(paths: LabPaths, plan: Plan, progress: Progress) -> Figures:
+def measure(paths: LabPaths, plan: BenchmarkPlan, progress: Progress) -> Figures:
     """Run the benchmark in a temporary directory in ``state/``. Clean up even after Ctrl-C."""
     figures = Figures(os.cpu_count(), round(os.getloadavg()[0], 2))
     if plan.world == "docker" and plan.burst_s:
@@ -135,7 +135,7 @@ def _size_figures(
     nodes: tuple[Cluster, Clients],
     etcd_contender: Contender | None,
     folder: Path,
-    plan: Plan,
+    plan: BenchmarkPlan,
     progress: Progress,
 ) -> SizeFigures:
     cluster, clients = nodes

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from orchestrator.live.commands import BESIDE
 from orchestrator.live.recording.progress import Seen
-from orchestrator.live.wait_conditions import Waits
+from orchestrator.live.wait_conditions import WaitSteps
 from orchestrator.scenarios.files import schema_comment
 from orchestrator.utils.terminal import escaped
 from paxos.checker import Verdict
@@ -47,7 +47,7 @@ class Notes:
         self.steps: list[dict[str, Any]] = []
         self._members = members
         self._commands: list[str] = []
-        self._waits = Waits(members)
+        self._waits = WaitSteps(members)
 
     def add(self, steps: Iterable[Mapping[str, Any]], seen: Seen) -> None:
         """Record a completed command's steps, after steps that wait for the progress ``seen``."""

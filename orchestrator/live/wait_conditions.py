@@ -37,7 +37,7 @@ def cut_off(
     )
 
 
-class Waits:
+class WaitSteps:
     """Turns progress into wait steps, without waiting for the same thing twice."""
 
     def __init__(self, members: tuple[str, ...]) -> None:

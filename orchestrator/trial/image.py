@@ -14,7 +14,7 @@ from node.wire import paxos_pb2 as pb
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.trial_resources import TrialResources, abandoned
 from orchestrator.backends.local.cluster import free_ports
-from orchestrator.trial.report import Result
+from orchestrator.trial.report import PartResult
 from orchestrator.trial.runner import Part, Trial
 from orchestrator.trial.targets.base import MEMBERS, TimeIsUp, connected
 from orchestrator.trial.targets.container import WITHOUT_RELAYS, Container
@@ -52,7 +52,7 @@ class DirectoryContents:
         Otherwise a firewall could make a correct proposer fail.
         """
 
-        def play(trial: Trial) -> Result:
+        def play(trial: Trial) -> PartResult:
             if self._reaches_proxies is None:
                 self._reaches_proxies = self._listen(trial)
             if not self._reaches_proxies:

@@ -48,7 +48,7 @@ one that is listed first here.
 
 
 @dataclass(frozen=True)
-class Result:
+class PartResult:
     """The result of one part.
 
     Attributes:
@@ -113,7 +113,7 @@ def _run_rows(run: Path) -> list[str]:
     return ["Run directory, for `paxos-lab web` and `paxos-lab check`:", f"  {LabPaths.shown(run)}"]
 
 
-def _reason(result: Result) -> str:
+def _reason(result: PartResult) -> str:
     return ": ".join(filter(None, (rule_label(result.rule or ""), result.detail)))
 
 
@@ -132,7 +132,7 @@ class Report:
     """
 
     checked_as: str
-    results: dict[str, Result]
+    results: dict[str, PartResult]
     required: frozenset[str] = frozenset()
     restarts: bool = True
     times_s: dict[str, float] = field(default_factory=dict)
@@ -197,10 +197,10 @@ class Report:
         ]
         return lines[1:] if len(parts) > 1 else []
 
-    def _explanation(self, result: Result, width: int) -> list[str]:
+    def _explanation(self, result: PartResult, width: int) -> list[str]:
         return result.explanation_rows(width)
 
-    def _is_explained(self, result: Result) -> bool:
+    def _is_explained(self, result: PartResult) -> bool:
         """Return whether a part's explanation is printed even beside that of another part."""
         return result.outcome in (Outcome.BROKEN, Outcome.UNUSABLE)
 

@@ -12,7 +12,7 @@ from typing import Final
 import grpc
 
 from node.wire import paxos_pb2 as pb
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.trial.targets.base import Program, TimeIsUp, TrialError, connected
 
 _PROBE_TIMEOUT_S: Final = 3.0
@@ -69,7 +69,7 @@ class Part:
     """
 
     name: str
-    play: Callable[[Trial], Result]
+    play: Callable[[Trial], PartResult]
     share_s: float
     needs: frozenset[str] = frozenset()
     needs_restarts: bool = False
@@ -120,7 +120,7 @@ def play(
     restarts: bool = True,
     keep_going: bool = False,
     waiting: Waiting = contextlib.nullcontext,
-) -> Iterator[tuple[str, Result]]:
+) -> Iterator[tuple[str, PartResult]]:
     """Run the parts until one fails. Time that a part does not use goes to the later parts.
 
     Args:
@@ -132,7 +132,7 @@ def play(
     stopped = ""
     for part in parts:
         if why := skipped[part.name] or stopped:
-            result = Result(Outcome.NOT_CHECKED, why)
+            result = PartResult(Outcome.NOT_CHECKED, why)
         else:
             now = time.monotonic()
             share_ends = now + (deadline - reserve_s - now) * part.share_s / shares_s
@@ -152,7 +152,7 @@ def play(
         yield part.name, result
 
 
-def troubled(trouble: TrialError) -> Result:
+def troubled(trouble: TrialError) -> PartResult:
     """Convert the exception that stopped a part into its result."""
     outcome = Outcome.OUT_OF_TIME if isinstance(trouble, TimeIsUp) else Outcome.UNUSABLE
-    return Result(outcome, sentence=str(trouble), output=trouble.output)
+    return PartResult(outcome, sentence=str(trouble), output=trouble.output)

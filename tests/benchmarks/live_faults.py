@@ -25,7 +25,7 @@ from node.wire.kv_streams_pb2 import LeaseId
 from orchestrator.admin.live_client import run_owners
 from orchestrator.utils.paths import LabPaths
 from orchestrator.verification.real_fuzz.api_calls import start_call
-from orchestrator.verification.real_fuzz.api_requests import RequestGenerator, Seen
+from orchestrator.verification.real_fuzz.api_requests import RecentReplies, RequestGenerator
 from orchestrator.verification.real_fuzz.draw import Mix
 from paxos.multi_protocol.limits import MAX_MESSAGE_BYTES
 from paxos.rng import Rng
@@ -42,7 +42,7 @@ class Load:
     def __init__(self, port_base):
         self.port_base, self.done = port_base, threading.Event()
         self.problems, self.revision, self.lease = [], 1, 0
-        self.seen = Seen()
+        self.seen = RecentReplies()
 
     def repeat(self, work, rng):
         while not self.done.wait(0.05):

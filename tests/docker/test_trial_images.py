@@ -212,7 +212,7 @@ class TestOnTheEngine:
     @pytest.mark.usefixtures("lab")
     def test_unreachable_docker_networks_are_an_error_not_a_failure(self, monkeypatch):
         """As with Docker Desktop's virtual machine, the bridge's address is not the host's."""
-        elsewhere = trial_resources.Network("elsewhere", IPv4Network("10.219.255.224/27"))
+        elsewhere = trial_resources.TrialNetwork("elsewhere", IPv4Network("10.219.255.224/27"))
         monkeypatch.setattr(trial_resources.TrialResources, "towards", lambda *_: elsewhere)
         with pytest.raises(TrialError, match="cannot reach Paxos Lab's proxies"):
             played(PARTS[-1].name, AS_USER, "python", "whole.py")

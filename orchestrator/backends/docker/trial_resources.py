@@ -33,7 +33,7 @@ _NETWORK_PREFIX_BITS: Final = 27
 _SLOTS: Final = range(2, 31)
 
 
-class Network(NamedTuple):
+class TrialNetwork(NamedTuple):
     """A trial's network. A container's address is ``subnet[slot]``; see ``TrialResources``."""
 
     name: str
@@ -54,7 +54,7 @@ class TrialResources:
         self._lock = threading.RLock()
         self._free = list(_SLOTS)
         self._subnets: list[IPv4Network] = []
-        self._networks: dict[str, Network] = {}
+        self._networks: dict[str, TrialNetwork] = {}
 
     @contextlib.contextmanager
     def slot(self) -> Iterator[int]:
@@ -65,7 +65,7 @@ class TrialResources:
         finally:
             self._free.append(number)
 
-    def control(self) -> Network:
+    def control(self) -> TrialNetwork:
         """Return the control network, which no fault affects.
 
         Creating this network reserves a block of addresses for all of the trial's networks.
@@ -88,7 +88,7 @@ class TrialResources:
             f"choose another range, for example with {topology.SUBNET_PREFIX_VARIABLE}=10.214"
         )
 
-    def towards(self, peer: str) -> Network:
+    def towards(self, peer: str) -> TrialNetwork:
         """Return the network on which the other nodes reach their proxies for ``peer``."""
         with self._lock, engine.doing(f"creating the network for the link to {peer}"):
             self.control()
@@ -99,8 +99,8 @@ class TrialResources:
         """Remove all Docker objects of this trial."""
         _find(self.api, f"{self.name}_", lambda _process: True).remove(self.api)
 
-    def _make(self, name: str, index: int, **kind: Any) -> Network:
-        network = Network(f"{self.name}_{name}", self._subnets[index])
+    def _make(self, name: str, index: int, **kind: Any) -> TrialNetwork:
+        network = TrialNetwork(f"{self.name}_{name}", self._subnets[index])
         pool = IPAMPool(subnet=str(network.subnet), gateway=str(network.subnet[1]))
         self.api.create_network(
             network.name, ipam=IPAMConfig(pool_configs=[pool]), labels=self.labels, **kind

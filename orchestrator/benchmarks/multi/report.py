@@ -8,7 +8,7 @@ from orchestrator.benchmarks.multi import speed
 from orchestrator.benchmarks.multi.growth import Growth
 from orchestrator.benchmarks.multi.servers import KEY_COUNT, NODE_COUNT, VALUE_BYTES
 from orchestrator.benchmarks.multi.speed import CLIENT_COUNT, Speed
-from orchestrator.benchmarks.multi.suite import CLUSTER, ETCD, NO_PAXOS, NODES, Figures
+from orchestrator.benchmarks.multi.suite import CLUSTER, ETCD, NO_PAXOS, NODES, StoreFigures
 
 _WIDTH: Final = 80
 _MIB: Final = 1024 * 1024
@@ -21,7 +21,7 @@ _LEGEND: Final = (
 _Turns = Mapping[str, Sequence[Speed]]
 
 
-def rows(figures: Figures) -> Iterator[str]:
+def rows(figures: StoreFigures) -> Iterator[str]:
     """Yield the lines of the report, each at most 80 columns wide."""
     yield ""
     yield (

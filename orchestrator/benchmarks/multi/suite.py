@@ -27,7 +27,7 @@ SUSTAINED_BURSTS: Final = 30
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class StoreBenchmarkPlan:
     """The settings of a benchmark run.
 
     Attributes:
@@ -42,7 +42,7 @@ class Plan:
 
 
 @dataclass(slots=True)
-class Figures:
+class StoreFigures:
     """All figures of one run. The dictionaries of speeds have a key for each system.
 
     Attributes:
@@ -64,9 +64,9 @@ class Figures:
     left_out: dict[str, str] = field(default_factory=dict)
 
 
-def measure(paths: LabPaths, plan: Plan, progress: Progress) -> Figures:
+def measure(paths: LabPaths, plan: StoreBenchmarkPlan, progress: Progress) -> StoreFigures:
     """Run the benchmark in a temporary directory in ``state/``. Clean up even after Ctrl-C."""
-    figures = Figures(os.cpu_count(), round(os.getloadavg()[0], 2))
+    figures = StoreFigures(os.cpu_count(), round(os.getloadavg()[0], 2))
     with undisturbed(), contextlib.ExitStack() as stack:
         paths.state.mkdir(parents=True, exist_ok=True)
         folder = Path(tempfile.mkdtemp(prefix="bench-", dir=paths.state))
@@ -80,7 +80,9 @@ def measure(paths: LabPaths, plan: Plan, progress: Progress) -> Figures:
     return figures
 
 
-def _measure_speed(folder: Path, plan: Plan, progress: Progress, figures: Figures) -> None:
+def _measure_speed(
+    folder: Path, plan: StoreBenchmarkPlan, progress: Progress, figures: StoreFigures
+) -> None:
     turn_count = min(speed.TURN_COUNT, plan.call_count)
     call_count = math.ceil(plan.call_count / turn_count)
     with contextlib.ExitStack() as stack:

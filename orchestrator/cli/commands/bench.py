@@ -112,7 +112,7 @@ def bench(
     paths = LabPaths.from_environment()
     size = int(nodes)
     sizes = [int(count) for count in _SIZES] if all_sizes else [size]
-    plan = suite.Plan(world, sizes, decisions, burst_ms / 1000, size, rounds)
+    plan = suite.BenchmarkPlan(world, sizes, decisions, burst_ms / 1000, size, rounds)
     need_current_code(world, size)
     with borrowed(paths, [(world, size)]):
         figures = suite.measure(paths, plan, partial(_progress, hidden=as_json))
@@ -147,7 +147,7 @@ def _bench_multi(
         )
     from orchestrator.benchmarks.multi import report, suite  # noqa: PLC0415 - fast --help
 
-    plan = suite.Plan(call_count, burst_ms / 1000, write_counts if many else ())
+    plan = suite.StoreBenchmarkPlan(call_count, burst_ms / 1000, write_counts if many else ())
     figures = suite.measure(LabPaths.from_environment(), plan, partial(_progress, hidden=as_json))
     if as_json:
         click.echo(json.dumps({"protocol": MULTI.name, **asdict(figures)}, indent=1))

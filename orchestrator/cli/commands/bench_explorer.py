@@ -24,7 +24,7 @@ _BOUND_FLAGS: Final = ("nodes", "proposing", "values", "ballots", "crashes", "di
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class MeasuredSearch:
     """One measured search."""
 
     engine: str
@@ -53,9 +53,9 @@ def bench_explorer(states: int, *, no_tlc: bool, as_json: bool) -> None:
     Both search the same model, TLC from the TLA+ specification. The model checker then searches a
     larger model.
     """
-    rows: list[Row] = []
+    rows: list[MeasuredSearch] = []
 
-    def add(row: Row) -> None:
+    def add(row: MeasuredSearch) -> None:
         rows.append(row)
         if not as_json:
             click.echo(_format_row(row))
@@ -84,7 +84,7 @@ def bench_explorer(states: int, *, no_tlc: bool, as_json: bool) -> None:
         )
 
 
-def _format_row(row: Row) -> str:
+def _format_row(row: MeasuredSearch) -> str:
     text = (
         f"{row.engine:<7} {row.model}: {row.distinct:>11,} states, {row.seconds:7.1f} s, "
         f"{row.rate:>11,.0f}/s"
@@ -102,13 +102,15 @@ def _model(bounds: tlc.Bounds) -> str:
     return "/".join(str(bound) for bound in bounds)
 
 
-def _with_tlc(bounds: tlc.Bounds) -> Row:
+def _with_tlc(bounds: tlc.Bounds) -> MeasuredSearch:
     with tempfile.TemporaryDirectory(prefix="paxos-tlc-") as folder:
         checked = tlc.check(Path(folder), bounds, limit_s=_TLC_TIMEOUT_S)
-    return Row("TLC", _model(bounds), checked.distinct, checked.seconds, None, None, None)
+    return MeasuredSearch(
+        "TLC", _model(bounds), checked.distinct, checked.seconds, None, None, None
+    )
 
 
-def _explored(bounds: tlc.Bounds, engine: str, states: int) -> Row:
+def _explored(bounds: tlc.Bounds, engine: str, states: int) -> MeasuredSearch:
     """Run a search in a separate process, so that the peak memory is that of the search."""
     argv = interpreter.command("orchestrator", "explore", "--json", "--until", "nothing")
     argv += ["--engine", engine, "--limit", str(states)]
@@ -121,7 +123,7 @@ def _explored(bounds: tlc.Bounds, engine: str, states: int) -> Row:
         errors = process.stderr.strip()[-300:]
         raise LabError(f"the model checker exited with code {process.returncode}: {errors}")
     result = json.loads(process.stdout.splitlines()[-1])
-    return Row(
+    return MeasuredSearch(
         engine,
         _model(bounds),
         result["distinct"],

@@ -11,7 +11,7 @@ from paxos.scenario import model as do
 _DISCONNECT: Final = "disconnect"
 
 
-class Networks:
+class NetworkChanges:
     """Records links and control connections that were disconnected or reconnected.
 
     Attributes:

@@ -18,7 +18,7 @@ STOP_CODES: Final = {0: "a clean shutdown", KILLED: "SIGKILL", 128 + signal.SIGT
 _OWN_ENDS: Final = frozenset({"failpoint_hit", "power_lost"})
 
 
-class Processes:
+class ProcessChanges:
     """Records exits, starts, pauses, removals and new containers.
 
     Attributes:

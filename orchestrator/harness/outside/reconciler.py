@@ -8,8 +8,8 @@ from typing import Final
 from orchestrator.backends.base import Condition
 from orchestrator.backends.docker.engine import condition_of
 from orchestrator.backends.rpc import NodeSilent, at_once
-from orchestrator.harness.outside.networks import Networks, control_fault
-from orchestrator.harness.outside.processes import Processes
+from orchestrator.harness.outside.networks import NetworkChanges, control_fault
+from orchestrator.harness.outside.processes import ProcessChanges
 from orchestrator.harness.outside.record import Record
 from orchestrator.harness.preflight import commanded
 from orchestrator.utils.errors import LabError
@@ -26,8 +26,8 @@ class Reconciler:
 
     def __init__(self, record: Record) -> None:
         self.record = record
-        self.processes = Processes(record)
-        self.networks = Networks(record)
+        self.processes = ProcessChanges(record)
+        self.networks = NetworkChanges(record)
         self._tracker = record.cluster.tracker
         # The nodes that may lack filter rules or settings, and until when to wait for each.
         self._outdated: dict[str, float] = {}

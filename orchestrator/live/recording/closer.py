@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.live.recording.outcomes import Outcome, unwritten
-from orchestrator.live.recording.part import Part
+from orchestrator.live.recording.part import PartDirectory
 from orchestrator.results.run_folder import point_latest
 from orchestrator.results.staging import made, part_of
 from orchestrator.utils import interpreter
@@ -36,7 +36,7 @@ class Closer:
         self._queued: list[Future[None]] = []
         self.outcomes: list[Outcome] = []
 
-    def submit(self, part: Part, job: Mapping[str, Any], *, is_last: bool) -> None:
+    def submit(self, part: PartDirectory, job: Mapping[str, Any], *, is_last: bool) -> None:
         """Queue a part. The job waits on disk, so that a long queue needs little memory."""
         try:
             (part.folder / _JOB_FILE).write_text(json.dumps(job), encoding="ascii")
@@ -57,7 +57,7 @@ class Closer:
         self._thread.shutdown()
         return self.outcomes
 
-    def _close(self, part: Part, *, is_last: bool) -> None:
+    def _close(self, part: PartDirectory, *, is_last: bool) -> None:
         try:
             self.outcomes += _outcomes_of(part)
         except Exception as error:  # Top of a thread: the other parts are still checked.
@@ -71,7 +71,7 @@ class Closer:
             part.live.feed.close()
 
 
-def _outcomes_of(part: Part) -> list[Outcome]:
+def _outcomes_of(part: PartDirectory) -> list[Outcome]:
     if not part.live.feed.failure:
         try:
             return _write_run(part)
@@ -82,7 +82,7 @@ def _outcomes_of(part: Part) -> list[Outcome]:
     return [unwritten(part.live.run, part.live.feed.failure)]
 
 
-def _write_run(part: Part) -> list[Outcome]:
+def _write_run(part: PartDirectory) -> list[Outcome]:
     logs = part.folder.parent
     run = part.folder.name
     staging = part_of(logs, run)

@@ -19,7 +19,7 @@ from orchestrator.live.feed import Bells
 from orchestrator.live.recording.closer import Closer
 from orchestrator.live.recording.fault_record import FaultRecord
 from orchestrator.live.recording.outcomes import Outcome, worst_verdict
-from orchestrator.live.recording.part import MULTI_PART_BYTES, Part, part_size
+from orchestrator.live.recording.part import MULTI_PART_BYTES, PartDirectory, part_size
 from orchestrator.live.recording.progress import ProgressReader, Seen
 from orchestrator.live.recording.watch import LiveWatch
 from orchestrator.live.scenario_export import Notes, with_earlier_choices
@@ -95,7 +95,7 @@ class Recorder:
         self.notes = self._new_notes()
         self.faults = FaultRecord()
         self.earlier_values: dict[str, str | None] = {}
-        self.part = Part(folder, bells, self._run_description)
+        self.part = PartDirectory(folder, bells, self._run_description)
         # The first instance gets its number just before events arrive. begin() makes a copy.
         self.part.instances = situation.instances
         self.watch = LiveWatch(situation.instances, self.part.take, self.faults.take_event)
@@ -212,7 +212,7 @@ class Recorder:
         old = self.part
         first = self._first_folder
         try:
-            new = Part(
+            new = PartDirectory(
                 first.with_name(f"{first.name}-part-{self._number + 1}"),
                 self._bells,
                 self._run_description,
@@ -251,7 +251,7 @@ class Recorder:
         """Stop the live checker of the current part."""
         self.part.checker.close()
 
-    def _open(self, new: Part, settings: Mapping[str, Any]) -> None:
+    def _open(self, new: PartDirectory, settings: Mapping[str, Any]) -> None:
         """Switch to a new part, and start it with the active faults and the pending requests."""
         record = self.record
         faults = self.faults.events()
@@ -334,7 +334,7 @@ class Recorder:
         request_numbers = {op.number for op in self._requests()}
         return [entry for entry in entries if entry["operation"] in request_numbers]
 
-    def _close(self, part: Part, job: dict[str, Any], *, is_last: bool) -> dict[str, At]:
+    def _close(self, part: PartDirectory, job: dict[str, Any], *, is_last: bool) -> dict[str, At]:
         """Queue a part for checking, and return the consistent cut at which it ends."""
         part.checker.close()
         # If the part contains a reply to a client, it must also contain the node events that
@@ -370,7 +370,7 @@ class Recorder:
                     ]
         self._situation.forget_names(operations.all, _REMEMBERED_COUNT)
 
-    def _run_description(self, part: Part) -> dict[str, Any]:
+    def _run_description(self, part: PartDirectory) -> dict[str, Any]:
         record = self.record
         return run_table(
             run=part.live.run,

@@ -13,10 +13,10 @@ from typing import Any, Final
 
 from orchestrator.trial import values
 from orchestrator.trial.acceptor import failures, kill_at_write, power_loss, sequences, traced_power
-from orchestrator.trial.acceptor.driver import AcceptorDriver, Silence, Transcript
+from orchestrator.trial.acceptor.driver import AcceptorDriver, BatchTranscript, Silence
 from orchestrator.trial.acceptor.failures import Failure
 from orchestrator.trial.acceptor.sequences import PLAIN, TRICKY, Crash, Questions
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.trial.runner import Part, Trial
 from orchestrator.trial.targets.base import TimeIsUp, TrialError
 from orchestrator.trial.targets.process import LocalProgram
@@ -39,7 +39,7 @@ _MULTI_PAXOS_HINT: Final = (
 )
 
 
-def short_sequences(trial: Trial) -> Result:
+def short_sequences(trial: Trial) -> PartResult:
     """Test all sequences of up to three requests, with and without kills between them.
 
     Then test late repeated Accepts, large rounds, unusual values, pairs of values, and concurrent
@@ -61,16 +61,18 @@ def short_sequences(trial: Trial) -> Result:
         return failed
     kills = "" if trial.restarts else " without kills"
     other_tests = "unusual values; concurrent requests"
-    return Result(Outcome.KEPT, f"all {count} sequences of up to 3 requests{kills}; {other_tests}")
+    return PartResult(
+        Outcome.KEPT, f"all {count} sequences of up to 3 requests{kills}; {other_tests}"
+    )
 
 
-def killed_at_reply(trial: Trial) -> Result:
+def killed_at_reply(trial: Trial) -> PartResult:
     """Kill the acceptor as it replies, to catch a program that replies before it saves.
 
     The kill races with the program's write, so the test is repeated many times.
     """
     if trial.program.world == "docker":
-        return Result(Outcome.NOT_CHECKED, "Docker cannot kill a container fast enough")
+        return PartResult(Outcome.NOT_CHECKED, "Docker cannot kill a container fast enough")
     cases = sequences.around(Crash.AT_REPLY)
     count = 0
     with trial.program.node() as node:
@@ -80,10 +82,10 @@ def killed_at_reply(trial: Trial) -> Result:
                 node.kill()
                 return _reproduce(trial, failure, [PLAIN] * 3)
             count += 1
-    return Result(Outcome.KEPT, f"killed right after a reply, {count} times")
+    return PartResult(Outcome.KEPT, f"killed right after a reply, {count} times")
 
 
-def power_lost(trial: Trial) -> Result:
+def power_lost(trial: Trial) -> PartResult:
     """Simulate a power loss right after a reply, on a new disk for each sequence.
 
     If the system calls do not show the writes, the test falls back on inspecting the page cache.
@@ -91,7 +93,7 @@ def power_lost(trial: Trial) -> Result:
     fallback, the outcome is therefore "failed" or "not checked", and never "passed".
     """
     if not isinstance(trial.program, LocalProgram):
-        return Result(Outcome.NOT_CHECKED, "needs direct access to the state directory")
+        return PartResult(Outcome.NOT_CHECKED, "needs direct access to the state directory")
     cases = sequences.around(Crash.POWER)
     reason = "" if traced_power.works() else "needs strace, and permission to trace"
     for steps in cases:
@@ -106,35 +108,35 @@ def power_lost(trial: Trial) -> Result:
             return _reproduce(trial, failure, [PLAIN], follows_calls=True)
         reason = transcript.unobserved
     if not reason:
-        return Result(Outcome.KEPT, f"power loss right after a reply, {len(cases)} times")
+        return PartResult(Outcome.KEPT, f"power loss right after a reply, {len(cases)} times")
     with trial.program.node() as node:
         has_fallback = power_loss.can_be_lost(node.state_dir)
     for steps in cases if has_fallback else ():
         if failure := _failure(trial, _run_batch(trial, [steps], PLAIN)):
             return _reproduce(trial, failure, [PLAIN])
-    return Result(Outcome.NOT_CHECKED, reason)
+    return PartResult(Outcome.NOT_CHECKED, reason)
 
 
-def killed_at_write(trial: Trial) -> Result:
+def killed_at_write(trial: Trial) -> PartResult:
     """Kill the acceptor just before its n-th write to an existing state file, for n = 1, 2, ..."""
     if not isinstance(trial.program, LocalProgram) or not kill_at_write.works():
-        return Result(Outcome.NOT_CHECKED, "needs strace, and a program on this machine")
+        return PartResult(Outcome.NOT_CHECKED, "needs strace, and a program on this machine")
     count = 0
     while count < _MIN_KILLED_WRITES or (count < _MAX_KILLED_WRITES and trial.has_time()):
         transcript = _run_batch(trial, [sequences.OVERWRITING], PLAIN, nth_write=count + 1)
         if isinstance(transcript.trouble, TimeIsUp):
             # strace slows the program, so a timeout here must not count against it.
-            return Result(Outcome.NOT_CHECKED, "no time left")
+            return PartResult(Outcome.NOT_CHECKED, "no time left")
         if failure := _failure(trial, transcript):
             return _reproduce(trial, failure, [PLAIN], nth_write=count + 1)
         if all(exchange.reply for exchange in transcript.exchanges[1]):
             break
         count += 1
     detail = f"killed before {count} of its writes" if count else "never wrote to an existing file"
-    return Result(Outcome.KEPT, detail)
+    return PartResult(Outcome.KEPT, detail)
 
 
-def longer_sequences(trial: Trial) -> Result:
+def longer_sequences(trial: Trial) -> PartResult:
     """Test as many sequences of four requests as time allows, always in the same order."""
     all_sequences = _allowed(trial, sequences.every(4))
     randomness = random.Random(0)  # noqa: S311 - no secret
@@ -158,8 +160,8 @@ def longer_sequences(trial: Trial) -> Result:
         count = count + len(batch)
         took_s = time.monotonic() - began
     if not count:
-        return Result(Outcome.NOT_CHECKED, "no time left")
-    return Result(Outcome.KEPT, f"{count:,} of {len(all_sequences):,} sequences of 4 requests")
+        return PartResult(Outcome.NOT_CHECKED, "no time left")
+    return PartResult(Outcome.KEPT, f"{count:,} of {len(all_sequences):,} sequences of 4 requests")
 
 
 PARTS: Final = (
@@ -173,12 +175,12 @@ PARTS: Final = (
 
 def _run_batch(
     trial: Trial, batch: Sequence[Questions], ballots: Sequence[Ballot], **driver_options: Any
-) -> Transcript:
+) -> BatchTranscript:
     with trial.program.node() as node:
         return AcceptorDriver(trial, node, ballots, **driver_options).play(batch)
 
 
-def _failure(trial: Trial, transcript: Transcript) -> Failure | None:
+def _failure(trial: Trial, transcript: BatchTranscript) -> Failure | None:
     """Return the simplest failure, or ``None`` if every sequence ran to its end and passed."""
     failure = failures.shortest(transcript, proposes="Propose" in trial.serves)
     if failure is None and transcript.trouble:
@@ -191,7 +193,7 @@ def _allowed(trial: Trial, batch: Sequence[Questions]) -> list[Questions]:
     return [steps for steps in batch if trial.restarts or not sequences.fault_count(steps)]
 
 
-def _stopped_before_power_loss(transcript: Transcript) -> bool:
+def _stopped_before_power_loss(transcript: BatchTranscript) -> bool:
     (exchanges,) = transcript.exchanges.values()
     is_lost = any(exchange.reply and exchange.step.then is Crash.POWER for exchange in exchanges)
     return not is_lost and not isinstance(transcript.trouble, TimeIsUp)
@@ -199,7 +201,7 @@ def _stopped_before_power_loss(transcript: Transcript) -> bool:
 
 def _test_batch(
     trial: Trial, batch: Sequence[Questions], ballots: Sequence[Ballot] = TRICKY
-) -> Result | None:
+) -> PartResult | None:
     batch = _allowed(trial, batch)
     transcript = _run_batch(trial, batch, ballots)
     if transcript.trouble and len(transcript.unanswered) > 1:
@@ -214,7 +216,7 @@ def _test_batch(
     return _reproduce(trial, failure, [PLAIN, ballots]) if failure else None
 
 
-def _test_values(trial: Trial) -> Result | None:
+def _test_values(trial: Trial) -> PartResult | None:
     batches = [sequences.with_value(value) for value in values.UNUSUAL]
     together = _allowed(trial, [steps for batch in batches for steps in batch])
     if not _failure(trial, _run_batch(trial, together, PLAIN, caller_count=1)):
@@ -223,7 +225,7 @@ def _test_values(trial: Trial) -> Result | None:
     return next(filter(None, (_test_batch(trial, batch) for batch in (*batches, together))), None)
 
 
-def _test_races(trial: Trial) -> Result | None:
+def _test_races(trial: Trial) -> PartResult | None:
     races = _allowed(trial, sequences.races())
     failure = _failure(trial, _run_batch(trial, races, PLAIN, caller_count=1))
     if failure and failure.rule in ("R1", "R2"):
@@ -234,7 +236,7 @@ def _test_races(trial: Trial) -> Result | None:
 
 def _reproduce(
     trial: Trial, failure: Failure, ballot_sets: Sequence[Sequence[Ballot]], **driver_options: Any
-) -> Result:
+) -> PartResult:
     """Try to reproduce a failure on a new disk with each set of ballots, and return the result."""
     note = "This happened once and could not be reproduced."
     if len(failure.played.exchanges) > 1:
@@ -263,9 +265,9 @@ def _reproduce(
     return replace(result, outcome=Outcome.OUT_OF_TIME if is_late else Outcome.UNUSABLE, rule=None)
 
 
-def _failed_result(failure: Failure, detail: str, note: str) -> Result:
+def _failed_result(failure: Failure, detail: str, note: str) -> PartResult:
     transcript = failure.played
-    return Result(
+    return PartResult(
         Outcome.BROKEN,
         detail,
         failure.rule,

@@ -55,7 +55,7 @@ class Exchange:
 
 
 @dataclass
-class Transcript:
+class BatchTranscript:
     """The observations from a batch of sequences.
 
     Attributes:
@@ -95,7 +95,7 @@ class AcceptorDriver:
     _instance_count: int = field(default=0, init=False)
     _is_new: bool = field(default=True, init=False)
 
-    def play(self, sequences: Sequence[Questions]) -> Transcript:
+    def play(self, sequences: Sequence[Questions]) -> BatchTranscript:
         """Run sequences concurrently. A sequence with a fault other than a kill must run alone."""
         plans = dict(enumerate(sequences, self._instance_count + 1))
         names = {f"sequence-{instance}": instance for instance in plans}
@@ -106,7 +106,7 @@ class AcceptorDriver:
             acceptors_only=True,
             world=self.trial.program.world,
         )
-        transcript = Transcript(recording, {instance: [] for instance in plans})
+        transcript = BatchTranscript(recording, {instance: [] for instance in plans})
         try:
             if self._is_new:
                 self._is_new = False
@@ -142,14 +142,14 @@ class AcceptorDriver:
         else:
             self._start()
 
-    def _lose_power(self, transcript: Transcript, last: Exchange) -> None:
+    def _lose_power(self, transcript: BatchTranscript, last: Exchange) -> None:
         assert self.node.state_dir, "tracing requires a node that runs as a local process"
         try:
             last.lost = traced_power.lose(self.node.state_dir)
         except Unobservable as reason:
             transcript.unobserved = str(reason)
 
-    def _start_again(self, transcript: Transcript) -> None:
+    def _start_again(self, transcript: BatchTranscript) -> None:
         try:
             self._start()
         except base.TimeIsUp:
@@ -179,7 +179,7 @@ class AcceptorDriver:
             node.await_ready(self.trial.deadline)
 
     def _until_faults(
-        self, transcript: Transcript, plans: dict[int, Questions]
+        self, transcript: BatchTranscript, plans: dict[int, Questions]
     ) -> dict[int, Questions]:
         """Run each sequence up to its next fault, and return those that have steps left."""
 
@@ -219,7 +219,7 @@ class AcceptorDriver:
             return {}
         return {n: steps for n, steps in plans.items() if len(transcript.exchanges[n]) < len(steps)}
 
-    def _raise_if_exited(self, transcript: Transcript) -> None:
+    def _raise_if_exited(self, transcript: BatchTranscript) -> None:
         """Raise ``TrialError`` if the program has exited or cannot be reached.
 
         Its connections close a moment before the exit is visible, so wait for that briefly.

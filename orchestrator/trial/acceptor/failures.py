@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from orchestrator.trial import values
-from orchestrator.trial.acceptor.driver import Exchange, Transcript
+from orchestrator.trial.acceptor.driver import BatchTranscript, Exchange
 from orchestrator.trial.acceptor.sequences import Crash, Question, Questions, fault_count
 from paxos.events import event_id_of
 from paxos.protocol import GUESTS, Accept, Accepted, Nack, Prepare, Promise, Proposal
@@ -57,7 +57,7 @@ class Failure:
 
     rule: str
     exchanges: Sequence[Exchange]
-    played: Transcript
+    played: BatchTranscript
 
     @property
     def steps(self) -> Questions:
@@ -111,7 +111,7 @@ class Failure:
         return [*lines, str(self.played.trouble)] if self.rule == RESTART else lines
 
 
-def shortest(played: Transcript, *, proposes: bool) -> Failure | None:
+def shortest(played: BatchTranscript, *, proposes: bool) -> Failure | None:
     """Return the failure that is easiest to follow, or ``None`` if there is none.
 
     Args:
@@ -126,7 +126,7 @@ def shortest(played: Transcript, *, proposes: bool) -> Failure | None:
     return min(_failures(played, proposes), key=complexity, default=None)
 
 
-def _failures(transcript: Transcript, proposes: bool) -> Iterator[Failure]:
+def _failures(transcript: BatchTranscript, proposes: bool) -> Iterator[Failure]:
     rules = {event_id_of(v.at): v.rule for v in transcript.recording.verdict().violations}
     for instance, exchanges in transcript.exchanges.items():
         for count, exchange in enumerate(exchanges, 1):

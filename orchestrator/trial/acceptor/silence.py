@@ -16,7 +16,7 @@ from node.wire.errors import WireError
 from orchestrator.trial.acceptor.driver import Silence
 from orchestrator.trial.acceptor.sequences import PLAIN
 from orchestrator.trial.capture import codec
-from orchestrator.trial.report import Result
+from orchestrator.trial.report import PartResult
 from orchestrator.trial.runner import Part, Trial
 from orchestrator.trial.targets.base import TrialError, connected
 from paxos.protocol import Accept, Prepare
@@ -46,7 +46,7 @@ def guarded(parts: Sequence[Part]) -> list[Part]:
     is_checked = False
 
     def wrap(part: Part) -> Part:
-        def play(trial: Trial) -> Result:
+        def play(trial: Trial) -> PartResult:
             nonlocal is_checked
             if not is_checked:
                 is_checked = True

@@ -121,7 +121,7 @@ class _Process:
         return paths
 
 
-class Replay:
+class SystemCallReplay:
     """The effect of a program's calls. ``directory`` is its first working directory.
 
     ``disk`` has the files that exist when the program starts. By default, there are none.

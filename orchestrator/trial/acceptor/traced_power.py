@@ -19,7 +19,7 @@ from orchestrator.trial.acceptor.file_system import (
     FileSystem,
     Unobservable,
 )
-from orchestrator.trial.acceptor.system_calls import READS, TRACED, Replay, parse
+from orchestrator.trial.acceptor.system_calls import READS, TRACED, SystemCallReplay, parse
 
 _TRACE_LIMIT_BYTES: Final = 64 << 20
 _STRING_LIMIT_BYTES: Final = 16 << 20
@@ -86,9 +86,9 @@ def lose(
         place = "its working directory" if directory == folder else "PAXOS_STATE_DIR"
         raise Unobservable(f"the program wrote no file in {place}")
 
-    def replay(end: int) -> Replay:
+    def replay(end: int) -> SystemCallReplay:
         disk = FileSystem.holding(str(folder), existing or {})
-        return Replay(calls[:end], str(directory or Path.cwd()), disk)
+        return SystemCallReplay(calls[:end], str(directory or Path.cwd()), disk)
 
     _check_model_matches_files(replay(len(calls)), folder, real)
     end = max((n for n, call in enumerate(calls) if call.is_send), default=len(calls))
@@ -124,7 +124,9 @@ def contents(folder: Path) -> DirectoryContents:
     return subdirectories | {str(path.relative_to(folder)): path.read_bytes() for path in files}
 
 
-def _check_model_matches_files(replay: Replay, folder: Path, real: DirectoryContents) -> None:
+def _check_model_matches_files(
+    replay: SystemCallReplay, folder: Path, real: DirectoryContents
+) -> None:
     """Raise ``Unobservable`` unless the replay accounts for everything that may be durable."""
     model = replay.disk.below(str(folder))
     for name in sorted({*model, *real}):

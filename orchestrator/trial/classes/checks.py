@@ -23,7 +23,7 @@ from orchestrator.results import writer
 from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.contract import explained
 from orchestrator.trial.output import last_lines
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.utils.paths import LabPaths
 from paxos import explorer
 from paxos.checker import check_lines
@@ -107,7 +107,7 @@ class ClassChecks:
         self._under_test = protocol_under_test(self._implementation)
         self._paths = LabPaths.from_environment()
 
-    def explore(self) -> Result:
+    def explore(self) -> PartResult:
         """Model-check several small models. In each model, try the shortest interleavings first."""
         searched: list[explorer.Explored] = []
         unconfirmed: list[str] = []
@@ -117,7 +117,7 @@ class ClassChecks:
                 try:
                     search = self._searched(model, rules)
                 except AssertionError, IndexError:
-                    return Result(
+                    return PartResult(
                         Outcome.NOT_CHECKED,
                         "the model checker cannot represent the classes' behaviour",
                     )
@@ -130,16 +130,16 @@ class ClassChecks:
             searched.append(search)
         if unconfirmed:
             labels = ", ".join(map(rule_label, unconfirmed))
-            return Result(
+            return PartResult(
                 Outcome.NOT_CHECKED,
                 f"the simulator did not reproduce the model checker's counterexample for {labels}",
             )
         if not any("chosen" in done.traces for done in searched):
             # Not a failure, because the model omits some timers. The fuzzer uses them all.
-            return Result(Outcome.NOT_CHECKED, "no interleaving of the model chooses a value")
-        return Result(Outcome.KEPT, _extent(searched))
+            return PartResult(Outcome.NOT_CHECKED, "no interleaving of the model chooses a value")
+        return PartResult(Outcome.KEPT, _extent(searched))
 
-    def fuzz(self) -> Result:
+    def fuzz(self) -> PartResult:
         """Simulate runs with random faults.
 
         A random run also fails if the nodes do not learn a value after the faults have ended.
@@ -150,28 +150,30 @@ class ClassChecks:
             inconclusive = (
                 f", {tally.unknown_count} of them inconclusive" if tally.unknown_count else ""
             )
-            return Result(Outcome.KEPT, f"{tally.seed_count} runs with random faults{inconclusive}")
+            return PartResult(
+                Outcome.KEPT, f"{tally.seed_count} runs with random faults{inconclusive}"
+            )
         run_limit = _SHRINK_LINE_COUNT // len(failure.events)
         least = shrink.shrink(failure, self._implementation, run_limit=run_limit).outcome
         record = shrink.replayed(least, self._implementation)
-        run = self._saved(simulation.Place(record.members), record.record)
+        run = self._saved(simulation.SimulatedPlace(record.members), record.record)
         detail = f"seed {least.plan.seed}, {least.plan.node_count} nodes"
         if run.verdict.violations:
             return _broken(run, detail, _story(record.record, run))
         if least.rule != fuzz.LIVENESS or record.failure is None:
             sentence = f"The fuzzer reported {rule_label(str(least.rule))}, but a replay did not."
-            return Result(Outcome.UNUSABLE, detail, sentence=sentence, run=run.folder)
+            return PartResult(Outcome.UNUSABLE, detail, sentence=sentence, run=run.folder)
         is_chosen = all(run.verdict.chosen.values())
         lack = "not every node learns the value" if is_chosen else "an instance is still undecided"
         sentence = f"All faults have ended and a majority is up, but {lack}."
         story = _story(record.record, run)
-        return Result(Outcome.BROKEN, detail, least.rule, sentence, story, run.folder)
+        return PartResult(Outcome.BROKEN, detail, least.rule, sentence, story, run.folder)
 
-    def processes(self) -> Result:
+    def processes(self) -> PartResult:
         """Run one scenario on real node processes, with real disks and gRPC."""
         if self._guard.replies_unasked:
             reason = "your class sends a reply without a request, which is impossible over gRPC"
-            return Result(Outcome.NOT_CHECKED, reason)
+            return PartResult(Outcome.NOT_CHECKED, reason)
         scenario = replace(parse(OWN_CLASSES, _ON_PROCESSES), variant=OWN_CLASSES)
         unsafe = Unsafe(OWN_CLASSES, classes=str(self._guard.path))
         with contextlib.closing(LocalCluster(LabPaths(self._folder), 3, unsafe)) as cluster:
@@ -192,7 +194,7 @@ class ClassChecks:
             return _broken(run, scenario.title, _story(record, run))
         if complaint:
             sentence = "A node process exited unexpectedly."
-            return Result(
+            return PartResult(
                 Outcome.UNUSABLE,
                 sentence=sentence,
                 run=run.folder,
@@ -202,8 +204,8 @@ class ClassChecks:
             # Whether the run finishes depends on the machine's speed, so this is not a failure.
             why = run.unmet[0].evidence if run.unmet else run.verdict.summary()
             sentence = f"The run on real processes did not finish: {why}"
-            return Result(Outcome.OUT_OF_TIME, sentence=sentence, run=run.folder)
-        return Result(Outcome.KEPT, scenario.title, run=run.folder)
+            return PartResult(Outcome.OUT_OF_TIME, sentence=sentence, run=run.folder)
+        return PartResult(Outcome.KEPT, scenario.title, run=run.folder)
 
     def _searched(self, model: explorer.Model, rules: Sequence[str]) -> explorer.Explored:
         if model is not _LATE:
@@ -212,7 +214,7 @@ class ClassChecks:
         search = LatecomerSearch(explorer.Tables(model, self._under_test))
         return search.run(rules, _STATE_LIMIT_COUNT // 50, None)
 
-    def _confirmed(self, explored: explorer.Explored, rule: str) -> Result | None:
+    def _confirmed(self, explored: explorer.Explored, rule: str) -> PartResult | None:
         """Replay a counterexample, and return a failure if the checker confirms a violation."""
         trace = explored.traces[rule]
         model = explored.model
@@ -225,13 +227,13 @@ class ClassChecks:
             return None
         if not check_lines(record.world.lines).violations:
             return None
-        run = self._saved(simulation.Place(record.members), record.record)
+        run = self._saved(simulation.SimulatedPlace(record.members), record.record)
         bounds = replace(model, whole_steps=False).bounds
         story = [counterexample.describe_move(move) for move in trace]
         way = "a counterexample" if model is _LATE else "shortest counterexample"
         return _broken(run, f"{way} within {bounds}", story)
 
-    def _saved(self, place: simulation.Place, record: RunRecord) -> writer.Result:
+    def _saved(self, place: simulation.SimulatedPlace, record: RunRecord) -> writer.Result:
         self._guard.ask_again()
         name = writer.new_run_name(self._paths, OWN_CLASSES)
         return writer.collect(
@@ -239,9 +241,9 @@ class ClassChecks:
         )
 
 
-def _broken(run: writer.Result, detail: str, story: Sequence[str]) -> Result:
+def _broken(run: writer.Result, detail: str, story: Sequence[str]) -> PartResult:
     first = run.verdict.violations[0]
-    return Result(Outcome.BROKEN, detail, first.rule, f"{explained(first)}.", story, run.folder)
+    return PartResult(Outcome.BROKEN, detail, first.rule, f"{explained(first)}.", story, run.folder)
 
 
 def _story(record: RunRecord, run: writer.Result) -> list[str]:

@@ -31,7 +31,7 @@ from orchestrator.trial.classes.results import (
 )
 from orchestrator.trial.classes.user_errors import check_result, error_result, located
 from orchestrator.trial.classes.working_copy import copy_folder
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.utils.manual import with_manual_paths
 from paxos.grading.added_arguments import UnknownArguments
 from paxos.grading.attribution import CheckerError, checker_error
@@ -160,15 +160,15 @@ def _result(graded: Graded, exercise: Exercise | None, path: Path) -> ExerciseRe
 
     match cause := graded.cause:
         case Check(failure="") if exercise:
-            result = Result(Outcome.KEPT, exercise.title)
+            result = PartResult(Outcome.KEPT, exercise.title)
         case Check():
             result = check_result(cause)
         case Missing():
-            result = Result(Outcome.UNUSABLE, cause.reason, sentence=cause.sentence(path.name))
+            result = PartResult(Outcome.UNUSABLE, cause.reason, sentence=cause.sentence(path.name))
         case Skipped():
-            result = Result(Outcome.UNUSABLE, sentence=described(cause))
+            result = PartResult(Outcome.UNUSABLE, sentence=described(cause))
         case SeveralClasses() | UnknownArguments():
-            result = Result(Outcome.UNUSABLE, sentence=f"{path.name}: {cause}.")
+            result = PartResult(Outcome.UNUSABLE, sentence=f"{path.name}: {cause}.")
         case CheckerError():
             result = error_result(cause)
         case InvalidCall():

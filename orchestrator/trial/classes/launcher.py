@@ -21,7 +21,7 @@ from orchestrator.trial.classes.results import (
     ExerciseResult,
     typed_fields,
 )
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.trial.runner import Waiting, troubled
 from orchestrator.trial.targets.base import TimeIsUp, TrialError
 from orchestrator.trial.targets.process import LocalProgram, Processes
@@ -46,7 +46,7 @@ def play(
     keep_going: bool = False,
     access: Access | None = None,
     waiting: Waiting = contextlib.nullcontext,
-) -> Iterator[tuple[str, Result]]:
+) -> Iterator[tuple[str, PartResult]]:
     """Run the parts until one fails, or all of them if ``keep_going`` is true.
 
     The exercises among the parts run first. All of them run, and a failure stops no other part.
@@ -97,7 +97,7 @@ def _play_in_worker(
     say: Callable[[str], None],
     waiting: Waiting,
     access: Access | None = None,
-) -> Iterator[tuple[str, Result]]:
+) -> Iterator[tuple[str, PartResult]]:
     """Yield the results of the first parts, as many as one worker produces."""
     arguments = [str(path), str(time_s), *parts]
     if _is_graded(parts[0]):
@@ -132,12 +132,12 @@ def _play_in_worker(
                 return
 
 
-def _decoded(part: str, fields: dict[str, Any]) -> Result:
+def _decoded(part: str, fields: dict[str, Any]) -> PartResult:
     kind = ExerciseResult if _is_graded(part) else ClassResult
     return kind(**typed_fields(fields))
 
 
-def _interrupted(part: str, trouble: TrialError, grade: Grade) -> Result:
+def _interrupted(part: str, trouble: TrialError, grade: Grade) -> PartResult:
     """Return the result of a part whose worker has ended or has run out of time."""
     fields = vars(troubled(trouble))
     if not _is_graded(part):
@@ -145,7 +145,7 @@ def _interrupted(part: str, trouble: TrialError, grade: Grade) -> Result:
     return ExerciseResult(**fields, grade=grade)
 
 
-def is_last(result: Result) -> bool:
+def is_last(result: PartResult) -> bool:
     """Return whether this result stops the trial."""
     return result.outcome not in (Outcome.KEPT, Outcome.NOT_CHECKED)
 

@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.trial.report import Outcome, Report, Result
+from orchestrator.trial.report import Outcome, PartResult, Report
 from paxos.grading.exercises.grade import Grade
 from paxos.grading.exercises.texts import EXERCISES
 from paxos.grading.rule_check import FailedCall
@@ -25,7 +25,7 @@ def publish(folder: Path, name: str, data: object) -> None:
 
 
 @dataclass(frozen=True)
-class ClassResult(Result):
+class ClassResult(PartResult):
     """A result with the user's ``methods`` that ran, such as ``MyAcceptor.on_prepare``."""
 
     methods: Sequence[str] = ()
@@ -87,7 +87,7 @@ def typed_fields(fields: dict[str, Any]) -> dict[str, Any]:
     }
 
 
-def skipped_notes(results: Iterable[Result]) -> list[str]:
+def skipped_notes(results: Iterable[PartResult]) -> list[str]:
     """Describe the skipped statements, except those that are already an exercise's reason."""
     graded = [result for result in results if isinstance(result, ExerciseResult)]
     reasons = tuple(result.sentence for result in graded)
@@ -104,7 +104,7 @@ class ClassesReport(Report):
         results = (part for part in self.results.values() if isinstance(part, ClassResult))
         return list(dict.fromkeys(method for result in results for method in result.methods))
 
-    def _explanation(self, result: Result, width: int) -> list[str]:
+    def _explanation(self, result: PartResult, width: int) -> list[str]:
         """Explain a failed call by the last part that found it, which also has a run to show."""
         call = result.call and result.call.text()
         same = [part for part in self.results.values() if part.call and part.call.text() == call]
@@ -117,7 +117,7 @@ class ClassesReport(Report):
         summary = [f"Exercises: {grades}."] if counts.keys() - {Grade.ERROR} else []
         return [*skipped_notes(results), *summary, *super()._gaps()]
 
-    def _is_explained(self, result: Result) -> bool:
+    def _is_explained(self, result: PartResult) -> bool:
         if isinstance(result, ExerciseResult):
             return result.grade in (Grade.FAILED, Grade.ERROR)
         return super()._is_explained(result)

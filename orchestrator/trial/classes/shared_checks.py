@@ -11,7 +11,7 @@ from orchestrator.scenarios.catalog import BROKEN, broken_names
 from orchestrator.scenarios.files import read_with_data
 from orchestrator.trial.classes.user_errors import check_result
 from orchestrator.trial.proposer.failures import sentence_of
-from orchestrator.trial.report import Result
+from orchestrator.trial.report import PartResult
 from orchestrator.utils.classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
@@ -26,7 +26,7 @@ from paxos.sandbox.user_code.checks import Check, Run
 from paxos.sandbox.user_code.grade import check_roles
 
 
-def check_rules(roles: Roles, classes: ClassesFile | None = None) -> Result:
+def check_rules(roles: Roles, classes: ClassesFile | None = None) -> PartResult:
     """Run the checks, and save a run that shows the consequence of a failure, if there is one."""
     check = _first_failed_check(roles)
     if not (check.failure and check.run):

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from orchestrator.trial.classes.submitted_files import (
-    Kind,
+    FileKind,
     SubmittedFile,
     examine,
     has_given_name,
@@ -32,7 +32,7 @@ SORTING_SCRIPT: Final = PROJECT / "examples" / "sort_submissions.py"
 
 _FILE_LIMIT_COUNT: Final = 5_000
 _LISTED_COUNT: Final = 5
-_NOT_RUN: Final = (Kind.UNRUNNABLE, Kind.DOCUMENT)
+_NOT_RUN: Final = (FileKind.UNRUNNABLE, FileKind.DOCUMENT)
 _ENVIRONMENT_FOLDERS: Final = frozenset({"bin", "etc", "include", "lib", "scripts", "share"})
 
 
@@ -72,7 +72,9 @@ def in_folder(folder: Path, ignored: Sequence[Path] = ()) -> Found:
     entries = [entry for entry in visible if os.path.realpath(entry) not in skipped]
     entries.sort(key=lambda entry: entry.name.casefold())
     kinds = {entry: _loose_kind(entry) for entry in entries}
-    other_files = [entry.name for entry in entries if kinds[entry] in (Kind.OURS, Kind.TEXT)]
+    other_files = [
+        entry.name for entry in entries if kinds[entry] in (FileKind.OURS, FileKind.TEXT)
+    ]
     documents = [entry for entry in entries if kinds[entry] in _NOT_RUN]
     students = [entry for entry in entries if entry.name not in other_files]
     # An archive often unpacks to a single folder around the students.
@@ -116,7 +118,7 @@ def from_paths(paths: Sequence[str]) -> list[Submission]:
         if os.path.isdir(path) or (os.path.isfile(path) and not is_python_file(path)):  # noqa: PTH112, PTH113
             submissions.append(_search(student, Path(path)))
         else:
-            file = SubmittedFile(Path(path), student, Kind.ANSWERS)
+            file = SubmittedFile(Path(path), student, FileKind.ANSWERS)
             submissions.append(Submission(student, path, candidates=(file,)))
     return submissions
 
@@ -146,12 +148,12 @@ def why_ungraded(files: Sequence[SubmittedFile]) -> str:
             f"Did not grade {listed(surplus)}, because the limit is {GRADED_LIMIT_COUNT} files "
             "for each student. Remove some, and grade again."
         )
-    if ours := [file for file in files if file.kind is Kind.OURS]:
+    if ours := [file for file in files if file.kind is FileKind.OURS]:
         sentences.append(f"Did not grade {listed(ours)}: Paxos Lab's own files earn nothing.")
     return " ".join(sentences)
 
 
-def _loose_kind(entry: Path) -> Kind | None:
+def _loose_kind(entry: Path) -> FileKind | None:
     """Classify a file outside the students' folders. Return ``None`` if it is surely a student's."""
     if not entry.is_file() or entry.name.lower().endswith(FILE_NAME):
         return None
@@ -159,7 +161,7 @@ def _loose_kind(entry: Path) -> Kind | None:
         file = examine(entry, entry.parent)
     except OSError:
         return None  # Its row reports the error.
-    return Kind.TEXT if is_test_of_answers(file) else file.kind
+    return FileKind.TEXT if is_test_of_answers(file) else file.kind
 
 
 def _search(student: str, entry: Path) -> Submission:
@@ -181,24 +183,24 @@ def _preference(path: Path) -> tuple[bool, bool, int]:
 
 
 def _submission(student: str, path: str, files: Sequence[SubmittedFile]) -> Submission:
-    def of_kind(*kinds: Kind) -> list[SubmittedFile]:
+    def of_kind(*kinds: FileKind) -> list[SubmittedFile]:
         return [submitted for submitted in files if submitted.kind in kinds]
 
-    answers = of_kind(Kind.ANSWERS)
+    answers = of_kind(FileKind.ANSWERS)
     # The classes may inherit their answers. If they do not, the grader says what each one lacks.
     unanswered = [
         submitted
-        for submitted in of_kind(Kind.NO_ANSWERS)
+        for submitted in of_kind(FileKind.NO_ANSWERS)
         if was_submitted_with_given_name(submitted.path) or role_classes(submitted.code)
     ]
     distinct: dict[str, SubmittedFile] = {}
     for file in sorted(answers + unanswered, key=is_test_of_answers):
         distinct.setdefault(file.code, file)
     if answers:  # Then a document is taken to be a report.
-        unread = [f for f in of_kind(Kind.UNRUNNABLE) if may_have_other_answers(f, distinct)]
+        unread = [f for f in of_kind(FileKind.UNRUNNABLE) if may_have_other_answers(f, distinct)]
     else:
         unread = of_kind(*_NOT_RUN)
-    ungraded = unread + of_kind(Kind.OURS)
+    ungraded = unread + of_kind(FileKind.OURS)
     if runnable := tuple(distinct.values()):
         candidates = runnable[:GRADED_LIMIT_COUNT]
         surplus = runnable[GRADED_LIMIT_COUNT:]

@@ -38,7 +38,7 @@ _PLATFORM_PREFIX: Final = re.compile(
 """The prefixes that Canvas, Blackboard and Moodle put before the name of a submitted file."""
 
 
-class Kind(enum.Enum):
+class FileKind(enum.Enum):
     """The kind of a submitted file, which decides how it affects the grade."""
 
     ANSWERS = enum.auto()
@@ -67,7 +67,7 @@ class SubmittedFile:
 
     path: Path
     name: str
-    kind: Kind
+    kind: FileKind
     exercises: frozenset[str] = frozenset()
     code: str = ""
 
@@ -113,7 +113,7 @@ def examine(path: Path, folder: Path) -> SubmittedFile:
     """Read and classify a file in a student's folder."""
     name = path.relative_to(folder).as_posix()
     if _is_part_of_project(path, folder):
-        return SubmittedFile(path, name, Kind.OURS)
+        return SubmittedFile(path, name, FileKind.OURS)
     with path.open("rb") as file:
         return SubmittedFile(path, name, *_classify(path.name, file.read(_SIZE_LIMIT_BYTES + 1)))
 
@@ -123,7 +123,7 @@ def is_common_module(path: Path) -> bool:
     if _PLATFORM_PREFIX.match(path.name):
         return False
     file = examine(path, path.parent)
-    return file.kind is Kind.NO_ANSWERS and not role_classes(file.code)
+    return file.kind is FileKind.NO_ANSWERS and not role_classes(file.code)
 
 
 def may_have_other_answers(file: SubmittedFile, known: Collection[str]) -> bool:
@@ -137,14 +137,14 @@ def may_have_other_answers(file: SubmittedFile, known: Collection[str]) -> bool:
             for name in names[:_MEMBER_LIMIT_COUNT]:
                 with archive.open(name) as member:
                     kind, _, code = _classify(name, member.read(_SIZE_LIMIT_BYTES + 1))
-                if kind is Kind.UNRUNNABLE or (kind is Kind.ANSWERS and code not in known):
+                if kind is FileKind.UNRUNNABLE or (kind is FileKind.ANSWERS and code not in known):
                     return True
     except zipfile.BadZipFile, zlib.error, RuntimeError, ValueError, EOFError:
         return True
     return len(names) > _MEMBER_LIMIT_COUNT
 
 
-def _classify(name: str, data: bytes) -> tuple[Kind, frozenset[str], str]:
+def _classify(name: str, data: bytes) -> tuple[FileKind, frozenset[str], str]:
     """Return a file's kind, the exercises that it may answer, and its code if it can be graded."""
     with warnings.catch_warnings(action="ignore"):  # They would be about the student's code.
         is_opaque = is_archive(name) or len(data) > _SIZE_LIMIT_BYTES
@@ -152,26 +152,26 @@ def _classify(name: str, data: bytes) -> tuple[Kind, frozenset[str], str]:
         # A PDF file may consist of ASCII characters.
         if text is None or "\0" in text or text.startswith("%PDF"):
             is_code = is_python_file(name) or is_archive(name) or name.lower().endswith(".ipynb")
-            return Kind.UNRUNNABLE if is_code else Kind.DOCUMENT, _NAMES, ""
+            return FileKind.UNRUNNABLE if is_code else FileKind.DOCUMENT, _NAMES, ""
         kind, exercises = _classify_text(text, is_python=is_python_file(name))
-    return kind, exercises, text if kind in (Kind.ANSWERS, Kind.NO_ANSWERS) else ""
+    return kind, exercises, text if kind in (FileKind.ANSWERS, FileKind.NO_ANSWERS) else ""
 
 
-def _classify_text(text: str, *, is_python: bool) -> tuple[Kind, frozenset[str]]:
+def _classify_text(text: str, *, is_python: bool) -> tuple[FileKind, frozenset[str]]:
     if _is_ours(text):
-        return Kind.OURS, frozenset()
+        return FileKind.OURS, frozenset()
     answered = _answered(text)
     # A notebook or a web page keeps the lines of its code inside JSON or markup.
     if text.startswith(("{", "<")) and not (is_python and answered):
         quoted = frozenset(_METHOD_IN_MARKUP.findall(text)) | answered
-        return Kind.UNRUNNABLE if quoted or is_python else Kind.TEXT, quoted
+        return FileKind.UNRUNNABLE if quoted or is_python else FileKind.TEXT, quoted
     if not answered:
-        return Kind.NO_ANSWERS if is_python or _METHOD.search(text) else Kind.TEXT, answered
+        return FileKind.NO_ANSWERS if is_python or _METHOD.search(text) else FileKind.TEXT, answered
     if not _CLASS.search(text):
-        return Kind.UNRUNNABLE if is_python else Kind.DOCUMENT, answered
+        return FileKind.UNRUNNABLE if is_python else FileKind.DOCUMENT, answered
     # A word processor may have spoilt every answer, for example with typographic quotes.
     is_runnable = is_python or _answered(_valid_part(text))
-    return Kind.ANSWERS if is_runnable else Kind.UNRUNNABLE, answered
+    return FileKind.ANSWERS if is_runnable else FileKind.UNRUNNABLE, answered
 
 
 def _answered(text: str) -> frozenset[str]:

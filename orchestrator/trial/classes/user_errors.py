@@ -6,7 +6,7 @@ from pathlib import Path
 from node import custom_roles
 from node.custom_roles import BadClass
 from orchestrator.trial.output import last_lines
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.utils.manual import with_manual_paths
 from paxos.grading.calls import InvalidCall
 from paxos.grading.exercises.loops import EndlessLoop
@@ -29,21 +29,23 @@ def located(path: Path, invalid: InvalidCall) -> BadClass:
     return error
 
 
-def error_result(error: Exception) -> Result:
+def error_result(error: Exception) -> PartResult:
     """Describe an error, with what the failing call printed."""
     sentence = with_manual_paths(str(error))
     output = last_lines("".join(getattr(error, "__notes__", ())).encode())
     if isinstance(error.__cause__, EndlessLoop):
-        return Result(Outcome.OUT_OF_TIME, "endless loop", sentence=sentence, output=output)
-    return Result(Outcome.UNUSABLE, sentence=sentence, output=output)
+        return PartResult(Outcome.OUT_OF_TIME, "endless loop", sentence=sentence, output=output)
+    return PartResult(Outcome.UNUSABLE, sentence=sentence, output=output)
 
 
-def check_result(check: Check) -> Result:
+def check_result(check: Check) -> PartResult:
     """Describe the last check of "Write Paxos" that ran."""
     if not check.failure:
-        return Result(Outcome.KEPT, "each rule on small inputs, and the other tests of Write Paxos")
+        return PartResult(
+            Outcome.KEPT, "each rule on small inputs, and the other tests of Write Paxos"
+        )
     violations = check.run.violations if check.run else ()
-    return Result(
+    return PartResult(
         Outcome.BROKEN,
         f"a call of {check.call.method}" if check.call else "a test of Write Paxos",
         violations[0].rule if violations else None,

@@ -26,7 +26,7 @@ from orchestrator.trial.classes.results import (
 )
 from orchestrator.trial.classes.shared_checks import check_rules
 from orchestrator.trial.classes.user_errors import error_result
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.utils.errors import LabError
 from paxos.grading.attribution import checker_error
 from paxos.grading.exercises.missing import missing_text
@@ -70,12 +70,12 @@ def _heading(guard: AnswerGuard, classes: dict[str, Any]) -> str:
 
 def _tested(
     guard: AnswerGuard, classes: dict[str, Any], parts: list[str], folder: Path
-) -> Iterator[Result]:
+) -> Iterator[PartResult]:
     """Run the parts that test the whole file, until one does not pass."""
     checks = ClassChecks(guard, classes, folder)
-    rules: Callable[[], Result] = cache(lambda: check_rules(Roles(**classes), guard.snapshot))
+    rules: Callable[[], PartResult] = cache(lambda: check_rules(Roles(**classes), guard.snapshot))
 
-    def fuzz() -> Result:
+    def fuzz() -> PartResult:
         # Random runs rarely make a proposer choose among three reports. Grading scripts select
         # this part by name, and rely on it to catch a wrong choice.
         result = checks.fuzz()
@@ -90,7 +90,7 @@ def _tested(
             return
 
 
-def _guarded(check: Callable[[], Result], path: Path) -> Result:
+def _guarded(check: Callable[[], PartResult], path: Path) -> PartResult:
     try:
         return check()
     except LabError as error:
@@ -104,10 +104,12 @@ def _guarded(check: Callable[[], Result], path: Path) -> Result:
         if ours := checker_error(error, str(path), check_our_solution):
             return error_result(ours)
         sentence = f"Testing {path.name} stopped with an unexpected error: {error!r}."
-        return Result(Outcome.UNUSABLE, sentence=sentence)
+        return PartResult(Outcome.UNUSABLE, sentence=sentence)
 
 
-def _checked(guard: AnswerGuard, play: Callable[[], Result], part: str, *, is_last: bool) -> Result:
+def _checked(
+    guard: AnswerGuard, play: Callable[[], PartResult], part: str, *, is_last: bool
+) -> PartResult:
     """Run a part. A file that lacks an exercise gets feedback on the others, but never passes."""
     missing = guard.missing
     # Node processes would load the file as it is.
@@ -117,7 +119,7 @@ def _checked(guard: AnswerGuard, play: Callable[[], Result], part: str, *, is_la
         if not (missing and is_last) or launcher.is_last(result):
             return result
     sentence = missing_text(missing, guard.path.name)
-    return Result(Outcome.UNUSABLE, "an exercise is missing", sentence=sentence)
+    return PartResult(Outcome.UNUSABLE, "an exercise is missing", sentence=sentence)
 
 
 def _watch(guard: Guard, limit_s: float, stack: int) -> None:

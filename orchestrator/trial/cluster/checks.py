@@ -20,7 +20,7 @@ from orchestrator.trial.cluster import schedules
 from orchestrator.trial.cluster.relayed_backend import RelayedBackend, relayed
 from orchestrator.trial.cluster.schedules import FaultSchedule
 from orchestrator.trial.proposer.failures import sentence_of
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.trial.runner import Part, Trial, troubled
 from orchestrator.trial.targets.base import TimeIsUp, TrialError
 from orchestrator.utils.json_io import indented
@@ -62,14 +62,14 @@ def _step_timeout_s(trial: Trial) -> float:
     return min(max(trial.left_s() / 40, 1.0), 10.0)
 
 
-def traps(trial: Trial) -> Result:
+def traps(trial: Trial) -> PartResult:
     """Run each trap, which is a fault schedule that exposes one known mistake."""
     return check_schedules(
         trial, "traps", schedules.TRAP_NODE_COUNT, schedules.traps(_step_timeout_s(trial))
     )
 
 
-def scenarios(trial: Trial) -> Result:
+def scenarios(trial: Trial) -> PartResult:
     """Run the built-in scenarios that do not need access to a node's internals."""
     built_in = [read_scenario(catalog.FOLDER / f"{name}.yaml") for name in catalog.ORDER]
     # An implementation under test uses majorities.
@@ -87,7 +87,7 @@ def scenarios(trial: Trial) -> Result:
     return replace(result, detail=f"{result.detail}. {skipped}")
 
 
-def random_faults(trial: Trial) -> Result:
+def random_faults(trial: Trial) -> PartResult:
     """Run rounds of random faults while there is time for another round."""
     # This part is the last one, so it may use the trial's reserve of time to run for 30 seconds.
     end_time = max(trial.share_ends, time.monotonic() + _RANDOM_S) if trial.has_time() else 0
@@ -116,7 +116,7 @@ PARTS: Final = (
 
 def check_schedules(
     trial: Trial, what: str, node_count: int, planned: Iterable[FaultSchedule]
-) -> Result:
+) -> PartResult:
     """Run schedules on one cluster and check the log. ``what`` is a plural noun for them."""
     if not trial.restarts:
         planned = filter(_keeps_nodes_alive, planned)
@@ -137,11 +137,11 @@ def check_schedules(
         sentence = f"In instance {first.instance}, {sentence_of(first)}."
         detail = f"in {schedule.name!r}, on {node_count} nodes"
         story = _story(first, run.backend.logs())
-        return Result(Outcome.BROKEN, detail, first.rule, sentence, story, run.keep())
+        return PartResult(Outcome.BROKEN, detail, first.rule, sentence, story, run.keep())
     if run.trouble is not None:
         return replace(troubled(run.trouble), run=run.keep())
     if not verdict.ok:
-        return Result(Outcome.NOT_CHECKED, verdict.unknown[0].reason, run=run.keep())
+        return PartResult(Outcome.NOT_CHECKED, verdict.unknown[0].reason, run=run.keep())
     detail = f"{len(run.names)} {what} on {node_count} nodes"
     if run.ended_early:
         detail += (
@@ -154,7 +154,7 @@ def check_schedules(
     # Agreement is the purpose of a cluster, so the part cannot pass if it was not checked.
     is_agreement_unchecked = any("agreement" in rules for rules in verdict.unchecked_rules.values())
     outcome = Outcome.NOT_CHECKED if is_agreement_unchecked else Outcome.KEPT
-    return Result(outcome, f"{detail}. Not checked: {'; '.join(unchecked)}", run=run.keep())
+    return PartResult(outcome, f"{detail}. Not checked: {'; '.join(unchecked)}", run=run.keep())
 
 
 def _run_schedules(

@@ -1,6 +1,6 @@
 """A running cluster of the store under test, with the loop that routes its messages.
 
-Everything happens on one thread: messages move only while :meth:`Cluster.run` is being called.
+Everything happens on one thread: messages move only while :meth:`StoreCluster.run` is being called.
 """
 
 import contextlib
@@ -12,8 +12,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from orchestrator.trial.kv.clients import Clients
-from orchestrator.trial.kv.journal import CLIENT, Journal
+from orchestrator.trial.kv.clients import ClientPool
+from orchestrator.trial.kv.journal import CLIENT, RecentMessages
 from orchestrator.trial.kv.link_text import Link, described
 from orchestrator.trial.kv.network import Network, Packet
 from orchestrator.trial.kv.node import Node
@@ -34,7 +34,7 @@ _WATCH_EVERY_S: Final = 0.5
 
 
 @dataclass
-class Workload:
+class RequestMix:
     """The random requests that the clients send all the time.
 
     Each node has clients of its own, which wait for an answer or a timeout. A slow store therefore
@@ -64,7 +64,7 @@ class Traffic:
         return round((self.message_count - since.message_count) / served_count, 1)
 
 
-class Cluster(contextlib.ExitStack):
+class StoreCluster(contextlib.ExitStack):
     """The nodes, their network and their clients. Leaving the context kills the nodes.
 
     Attributes:
@@ -79,9 +79,9 @@ class Cluster(contextlib.ExitStack):
         self._rng = random.Random(seed)  # noqa: S311
         self._numbers = itertools.count(1)
         self.network = Network(self.names, self._rng, self.note)
-        self.clients = Clients()
-        self.workload = Workload()
-        self.journal = Journal()
+        self.clients = ClientPool()
+        self.workload = RequestMix()
+        self.journal = RecentMessages()
         self.faults: list[Fault] = []
         self._last_requests: dict[tuple[str, int], Operation] = {}
         self._last_delivery: tuple[object, set[Link]] = None, set()

@@ -30,7 +30,7 @@ class Focus:
 
 
 @dataclass(eq=False)
-class Row:
+class DiagramRow:
     """A fault, a gap, or a message and its repeats.
 
     Attributes:
@@ -48,7 +48,7 @@ class Row:
     entries: list[Entry] = field(default_factory=list)
     step: int = 0
     values: Sequence[str] = ()
-    origins: list[Row] = field(default_factory=list)
+    origins: list[DiagramRow] = field(default_factory=list)
     is_opening: bool = False
 
 
@@ -82,7 +82,7 @@ def focus_on_start(operations: Sequence[Operation], entries: Sequence[Entry]) ->
     return Focus((), first_ns, opening_ns + PASSED_PERIOD_S * 10**9, opening_ns, "the first write")
 
 
-def rows_of(entries: Iterable[Entry], faults: Sequence[Fault], focus: Focus) -> list[Row]:
+def rows_of(entries: Iterable[Entry], faults: Sequence[Fault], focus: Focus) -> list[DiagramRow]:
     """Return the rows in the order of their times."""
     start_ns, end_ns = _start_ns(faults, focus.start_ns), focus.end_ns
     steps: dict[Hashable, int] = {}
@@ -95,7 +95,7 @@ def rows_of(entries: Iterable[Entry], faults: Sequence[Fault], focus: Focus) -> 
     values = {str(x.value) for x in focus.steps if isinstance(x, Operation) and x.f != "read"}
     wanted = re.compile(rb"(?<!\d)(?:%s)(?!\d)" % "|".join(values or ["(?!)"]).encode())
     rows = [
-        Row(f.at, "repair" if f.is_repair else "fault", f.text, step=steps.get(f, 0))
+        DiagramRow(f.at, "repair" if f.is_repair else "fault", f.text, step=steps.get(f, 0))
         for f in faults
         if start_ns <= f.at <= end_ns or f in steps
     ]
@@ -107,12 +107,16 @@ def rows_of(entries: Iterable[Entry], faults: Sequence[Fault], focus: Focus) -> 
         mentioned = sorted(
             {value.decode() for value in wanted.findall(_NUMBERING.sub(b"", entry.line))}
         )
-        origins = [Row(entry.sent_ns, "held", "", [entry], 0, mentioned)] if entry.was_held else []
+        origins = (
+            [DiagramRow(entry.sent_ns, "held", "", [entry], 0, mentioned)] if entry.was_held else []
+        )
         rows += origins
         if not entry.was_held or (entry.event == "delivered" and at_ns <= end_ns):
             step_number = steps.get((entry.event, at_ns), 0)
             rows.append(
-                Row(at_ns, entry.event or "in-flight", "", [entry], step_number, mentioned, origins)
+                DiagramRow(
+                    at_ns, entry.event or "in-flight", "", [entry], step_number, mentioned, origins
+                )
             )
     rows.sort(key=lambda row: row.at_ns)
     # The journal may have dropped the message, so take the nearest.
@@ -127,16 +131,16 @@ def _start_ns(faults: Sequence[Fault], first_ns: int) -> int:
     return max((fault.at for fault in earlier if fault.is_repair), default=0)
 
 
-def _folded(rows: list[Row]) -> list[Row]:
+def _folded(rows: list[DiagramRow]) -> list[DiagramRow]:
     """Add each message to an earlier row of the same content, link and fate.
 
     No message is moved up past a fault, a step, or a message with new content that one of its two
     nodes received, because that order may be the cause of the failure.
     """
-    kept: list[Row] = []
-    open_rows: dict[Hashable, Row] = {}
+    kept: list[DiagramRow] = []
+    open_rows: dict[Hashable, DiagramRow] = {}
     known: set[Hashable] = set()
-    folded_into: dict[Row, Row] = {}
+    folded_into: dict[DiagramRow, DiagramRow] = {}
     for row in rows:
         row.origins = [folded_into.get(origin, origin) for origin in row.origins]
         if row.step or row.is_opening or not row.entries:
@@ -169,7 +173,7 @@ def _folded(rows: list[Row]) -> list[Row]:
     return kept
 
 
-def _limited(rows: list[Row]) -> list[Row]:
+def _limited(rows: list[DiagramRow]) -> list[DiagramRow]:
     """Keep the rows that are nearest to the account's, and put a gap in place of the others."""
     anchors = [index for index, row in enumerate(rows) if row.step or row.is_opening] or [0]
 
@@ -179,12 +183,12 @@ def _limited(rows: list[Row]) -> list[Row]:
         # Messages with a value of the account are kept at a greater distance.
         return bool(distance), distance // (10 if rows[index].values else 1)
 
-    kept: list[Row] = []
+    kept: list[DiagramRow] = []
     previous = -1
     for position in [*sorted(sorted(range(len(rows)), key=rank)[:ROW_LIMIT_COUNT]), len(rows)]:
         if gap_count := position - previous - 1:
             text = f"[{gap_count:,} rows not shown; see messages.log]"
-            kept.append(Row(rows[previous + 1].at_ns, "gap", text))
+            kept.append(DiagramRow(rows[previous + 1].at_ns, "gap", text))
         kept += rows[position : position + 1]
         previous = position
     return kept

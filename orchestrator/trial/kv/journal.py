@@ -41,7 +41,7 @@ def seconds(time_ns: int) -> str:
     return f"{time_ns / 1e9:.4f}"
 
 
-class Journal:
+class RecentMessages:
     """The most recent messages.
 
     Attributes:

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 
 from orchestrator.trial.kv import waits
-from orchestrator.trial.kv.cluster import Cluster
+from orchestrator.trial.kv.cluster import StoreCluster
 from orchestrator.trial.kv.link_text import Link, Nodes, are, links_from
 from orchestrator.trial.kv.links import Links
 from orchestrator.trial.kv.requests import Requests
@@ -28,7 +28,9 @@ class Lab:
         lost_files: the files in which a power loss has undone a write.
     """
 
-    def __init__(self, cluster: Cluster, seed: int, deadline: float, *, restarts: bool) -> None:
+    def __init__(
+        self, cluster: StoreCluster, seed: int, deadline: float, *, restarts: bool
+    ) -> None:
         self.cluster = cluster
         self.names = cluster.names
         self.waits = waits.Waits(cluster, deadline)

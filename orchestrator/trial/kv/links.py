@@ -3,7 +3,7 @@
 import math
 from collections.abc import Collection, Sequence
 
-from orchestrator.trial.kv.cluster import Cluster
+from orchestrator.trial.kv.cluster import StoreCluster
 from orchestrator.trial.kv.link_text import Link, Nodes, links_from
 from orchestrator.trial.kv.network import Packet
 from orchestrator.trial.kv.waits import Waits
@@ -12,7 +12,7 @@ from orchestrator.trial.kv.waits import Waits
 class Links:
     """The links between the nodes. ``hold``, ``has_message`` and ``take`` are the network's."""
 
-    def __init__(self, cluster: Cluster, waits: Waits) -> None:
+    def __init__(self, cluster: StoreCluster, waits: Waits) -> None:
         self.all = links_from(cluster.names, cluster.names)
         self._cluster = cluster
         self._waits = waits

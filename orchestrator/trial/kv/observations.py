@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Final
 
-from orchestrator.trial.kv.cluster import Cluster
+from orchestrator.trial.kv.cluster import StoreCluster
 from orchestrator.trial.kv.diagram import Focus, focus_on_end
 from orchestrator.trial.kv.journal import seconds
 from orchestrator.trial.kv.node import Node
@@ -30,7 +30,7 @@ class Stall:
     focus: Focus
 
 
-def describe_stall(cluster: Cluster, since_ns: int) -> Stall:
+def describe_stall(cluster: StoreCluster, since_ns: int) -> Stall:
     """Describe a wait that began at this time and has just timed out."""
     return Stall(
         duration_s=(cluster.now_ns() - since_ns) / 1e9,
@@ -40,13 +40,13 @@ def describe_stall(cluster: Cluster, since_ns: int) -> Stall:
     )
 
 
-def open_request(cluster: Cluster, since_ns: int) -> Operation | None:
+def open_request(cluster: StoreCluster, since_ns: int) -> Operation | None:
     """Return the first request from this time on that has no answer."""
     operations = cluster.clients.operations
     return next((op for op in operations if op.start >= since_ns and op.end is None), None)
 
 
-def observations(cluster: Cluster, since_ns: int) -> Iterator[str]:
+def observations(cluster: StoreCluster, since_ns: int) -> Iterator[str]:
     """Describe the latest fault, and what each node did from this time on."""
     for fault in cluster.faults[-1:]:
         kind = "repair" if fault.is_repair else "fault"
@@ -61,7 +61,7 @@ def observations(cluster: Cluster, since_ns: int) -> Iterator[str]:
         yield f"The last error reply was `{error}`."
 
 
-def _activity(cluster: Cluster, node: Node, since_ns: int) -> str:
+def _activity(cluster: StoreCluster, node: Node, since_ns: int) -> str:
     if not node.is_running:
         return "was down."
     entries = (entry for entry in cluster.journal.entries if entry.sent_ns >= since_ns)
@@ -86,7 +86,7 @@ def _activity(cluster: Cluster, node: Node, since_ns: int) -> str:
     return text
 
 
-def stderr_endings(cluster: Cluster) -> str:
+def stderr_endings(cluster: StoreCluster) -> str:
     """Return the end of each node's stderr."""
     return "\n".join(
         f"{name}: {line}"

@@ -9,9 +9,9 @@ from collections.abc import Mapping
 from importlib import resources
 from typing import Any, Final
 
-from orchestrator.trial.kv.diagram import PASSED_PERIOD_S, Focus, Row, step_time_ns
+from orchestrator.trial.kv.diagram import PASSED_PERIOD_S, DiagramRow, Focus, step_time_ns
 from orchestrator.trial.kv.journal import CLIENT, Entry, seconds
-from orchestrator.trial.report import Outcome, Result, printable
+from orchestrator.trial.report import Outcome, PartResult, printable
 
 _JSON_LIMIT_COUNT: Final = 1_000_000
 """The characters of all messages together."""
@@ -25,7 +25,7 @@ _UNLISTED: Final = frozenset({"type", "msg_id", "in_reply_to"})
 
 
 def render(
-    part: str, result: Result, focus: Focus, rows: list[Row], stderr: Mapping[str, bytes]
+    part: str, result: PartResult, focus: Focus, rows: list[DiagramRow], stderr: Mapping[str, bytes]
 ) -> str:
     """Return the page. ``stderr`` has an entry for each node."""
     places = {row: f"r{index}" for index, row in enumerate(rows)}
@@ -66,7 +66,7 @@ def _cut(text: str, limit_count: int) -> str:
     return text if len(text) <= limit_count else text[: limit_count - 1] + "…"
 
 
-def _row(row: Row, places: Mapping[Row, str], limit_count: int) -> str:
+def _row(row: DiagramRow, places: Mapping[DiagramRow, str], limit_count: int) -> str:
     step = f'<b class="step">step {row.step}</b> ' if row.step else ""
     head = f'id="{places[row]}" data-kind="{row.kind}" data-step="{row.step}"'
     time = f"<time>{seconds(row.at_ns)}</time>"
@@ -85,7 +85,7 @@ def _row(row: Row, places: Mapping[Row, str], limit_count: int) -> str:
     )
 
 
-def _label(row: Row) -> str:
+def _label(row: DiagramRow) -> str:
     """Return a message's sender, destination and type, and its fields with the short ones first."""
     first = row.entries[0]
     message = dict[str, Any]()
@@ -112,7 +112,7 @@ def _text(item: Any, depth: int = 0) -> str:
     return item.replace('"', "") if isinstance(item, str) else json.dumps(item)
 
 
-def _tags(row: Row) -> str:
+def _tags(row: DiagramRow) -> str:
     first = row.entries[0]
     fate = ""
     if row.kind == "held":

@@ -10,14 +10,14 @@ from typing import Final
 from orchestrator.trial import runner
 from orchestrator.trial.acceptor import traced_power
 from orchestrator.trial.acceptor.file_system import Unobservable
-from orchestrator.trial.kv.cluster import Cluster
+from orchestrator.trial.kv.cluster import StoreCluster
 from orchestrator.trial.kv.lab import Lab
 from orchestrator.trial.kv.observations import Stall, describe_stall
-from orchestrator.trial.kv.plans import Plan
+from orchestrator.trial.kv.plans import EpisodePlan
 from orchestrator.trial.kv.results import SkippedResult, StoreResult
 from orchestrator.trial.kv.schedule import NoFailover, Schedule
 from orchestrator.trial.kv.waits import StoreTimedOut, Violated
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.trial.targets.base import TrialError
 from paxos.checker.registers import History, Violation, check_history
 
@@ -42,7 +42,9 @@ class PartRun:
         stall: the wait that left the part without a verdict, if any.
     """
 
-    def __init__(self, plan: Plan, cluster: Cluster, trial: runner.Trial, seed: int) -> None:
+    def __init__(
+        self, plan: EpisodePlan, cluster: StoreCluster, trial: runner.Trial, seed: int
+    ) -> None:
         self.stall: Stall | None = None
         self.violation: Violation | None = None
         self._plan = plan
@@ -51,16 +53,16 @@ class PartRun:
         self._lab = Lab(cluster, rng.getrandbits(64), trial.deadline, restarts=trial.restarts)
         self.schedule = Schedule(plan, self._lab, trial, rng)
 
-    def result(self, show: Callable[[str], None]) -> Result:
+    def result(self, show: Callable[[str], None]) -> PartResult:
         """Run the episodes and check the history. A violation outranks every other outcome."""
-        stopped: Result | None = None
+        stopped: PartResult | None = None
         try:
             with contextlib.suppress(Violated):
                 self.schedule.run(lambda: show(self._summary()))
         except StoreTimedOut as timeout:
             stopped = self._unanswered(timeout)
         except Unobservable as why:
-            stopped = Result(Outcome.NOT_CHECKED, str(why))
+            stopped = PartResult(Outcome.NOT_CHECKED, str(why))
         except TrialError as error:
             stopped = StoreResult(
                 Outcome.UNUSABLE, sentence=str(error), hint=self._disk_hint, output=error.output
@@ -91,11 +93,11 @@ class PartRun:
     def _disk_hint(self) -> str:
         return _NO_DISK_HINT if self._lab.has_restarted and not self._lab.has_saved else ""
 
-    def _unanswered(self, silence: StoreTimedOut) -> Result:
+    def _unanswered(self, silence: StoreTimedOut) -> PartResult:
         """Return why the part has no verdict."""
         is_late = self._lab.waits.is_late
         if is_late and self._plan.is_optional:
-            return Result(Outcome.NOT_CHECKED, "no time left")
+            return PartResult(Outcome.NOT_CHECKED, "no time left")
         if isinstance(silence, NoFailover):
             self.stall = silence.stall
         else:

@@ -13,13 +13,13 @@ from orchestrator.console.spinner import showing_progress
 from orchestrator.results.store_trials import new_store_trial
 from orchestrator.trial import runner
 from orchestrator.trial.acceptor import traced_power
-from orchestrator.trial.kv.cluster import Cluster
+from orchestrator.trial.kv.cluster import StoreCluster
 from orchestrator.trial.kv.node import absolute
 from orchestrator.trial.kv.part_run import PartRun
 from orchestrator.trial.kv.plans import PLANS
 from orchestrator.trial.kv.results import StoreReport, StoreResult
 from orchestrator.trial.kv.saving import save
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.trial.targets.process import LocalProgram
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import OK, UNKNOWN, VIOLATED
@@ -55,7 +55,7 @@ class StoreTrial:
 
     def play(
         self, names: Sequence[str], *, restarts: bool, keep_going: bool = False
-    ) -> Generator[tuple[str, Result]]:
+    ) -> Generator[tuple[str, PartResult]]:
         """Run the named parts until one fails, or all of them if ``keep_going`` is true."""
         parts = [
             runner.Part(
@@ -86,21 +86,21 @@ class StoreTrial:
         settings = {"seed": self._seed, "nodes": self._node_count}
         return self._held.enter_context(new_store_trial(logs, settings, verdict))
 
-    def _part(self, name: str, trial: runner.Trial) -> Result:
+    def _part(self, name: str, trial: runner.Trial) -> PartResult:
         plan = PLANS[name]
         now = time.monotonic()
         if plan.needs_strace and not traced_power.works():
-            return Result(Outcome.NOT_CHECKED, "needs strace, and permission to trace")
+            return PartResult(Outcome.NOT_CHECKED, "needs strace, and permission to trace")
         if self._has_no_answers or now >= trial.deadline:
             why = "an earlier part got no answers" if self._has_no_answers else "no time left"
-            return (Result if plan.is_optional else StoreResult)(Outcome.NOT_CHECKED, why)
+            return (PartResult if plan.is_optional else StoreResult)(Outcome.NOT_CHECKED, why)
         if not self._time_s:
             trial = replace(trial, share_ends=min(trial.share_ends, now + plan.share_s))
         # Create the directory first, so that an unwritable place does not waste a run.
         (folder := self._folder / name).mkdir()
         seed = random.Random(f"{self._seed} {name}").getrandbits(64)  # noqa: S311
         with (
-            Cluster(self._node_count, seed, traced=plan.needs_strace) as cluster,
+            StoreCluster(self._node_count, seed, traced=plan.needs_strace) as cluster,
             showing_progress(f"{name}: starting the nodes", quiet=self._quiet) as show,
         ):
             cluster.create(self._program)

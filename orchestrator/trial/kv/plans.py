@@ -12,7 +12,7 @@ from orchestrator.trial.kv.lab import Episode
 
 
 @dataclass(frozen=True)
-class Plan:
+class EpisodePlan:
     """The episodes of a part. The part must complete each once, and repeats them if it can.
 
     Attributes:
@@ -37,8 +37,8 @@ class Plan:
 
 PLANS: Final = {
     # A program without a disk fails the last three parts, so it gets all other results first.
-    "kv.quiet": Plan([faults.quiet], 1),
-    "kv.partitions": Plan(
+    "kv.quiet": EpisodePlan([faults.quiet], 1),
+    "kv.partitions": EpisodePlan(
         [faults.isolate_leader, faults.swap_leaders, faults.deafen_leader],
         5,
         "partition",
@@ -52,16 +52,16 @@ PLANS: Final = {
             slots.leave_gap,
         ],
     ),
-    "kv.pauses": Plan([faults.pause_leader], 1, "pause"),
-    "kv.random": Plan([faults.random_faults], 2, "random fault"),
-    "kv.kills": Plan(
+    "kv.pauses": EpisodePlan([faults.pause_leader], 1, "pause"),
+    "kv.random": EpisodePlan([faults.random_faults], 2, "random fault"),
+    "kv.kills": EpisodePlan(
         [faults.kill_leader, faults.kill_all],
         2,
         "kill",
         needs_restarts=True,
         extras=[voters.restart_voter, slots.restart_after_write],
     ),
-    "kv.power": Plan(
+    "kv.power": EpisodePlan(
         [faults.lose_power],
         2,
         "power failure",
@@ -75,7 +75,7 @@ PLANS: Final = {
             voters.lose_voters_power,
         ],
     ),
-    "kv.elections": Plan(
+    "kv.elections": EpisodePlan(
         [elections.rotate, elections.duel, elections.delay_vote, elections.interrupt_leaders],
         66,
         "changed quorum",

@@ -4,7 +4,7 @@ import itertools
 from collections.abc import Callable, Sequence
 from typing import Final
 
-from orchestrator.trial.kv.cluster import Cluster, Workload
+from orchestrator.trial.kv.cluster import RequestMix, StoreCluster
 from orchestrator.trial.kv.link_text import Nodes
 from orchestrator.trial.kv.waits import SETTLE_S, Condition, Waits
 from paxos.checker.registers import Operation, Status
@@ -28,7 +28,7 @@ class Requests:
             so no later write hides that it was lost.
     """
 
-    def __init__(self, cluster: Cluster, waits: Waits) -> None:
+    def __init__(self, cluster: StoreCluster, waits: Waits) -> None:
         self.new_key = itertools.count(1).__next__
         self.keys = [self.new_key(), self.new_key()]
         self.used_keys = list(self.keys)
@@ -40,11 +40,11 @@ class Requests:
     def send_randomly(self, read_only: Nodes = (), *, spares_keys: bool = False) -> None:
         """Keep sending random requests. With ``spares_keys``, all writes go to another key."""
         diverted_to = self.new_key() if spares_keys else None
-        self._cluster.workload = Workload(self.keys, read_only, diverted_to)
+        self._cluster.workload = RequestMix(self.keys, read_only, diverted_to)
 
     def stop(self) -> None:
         """Stop the random requests."""
-        self._cluster.workload = Workload()
+        self._cluster.workload = RequestMix()
 
     def await_read(self, when: str, but: Nodes = ()) -> None:
         """Wait until a new read succeeds at a node that is not in ``but``."""

@@ -4,7 +4,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.trial.report import Outcome, Report, Result
+from orchestrator.trial.report import Outcome, PartResult, Report
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.wrapping import wrapped
 
@@ -12,7 +12,7 @@ _NO_PROOF: Final = "A pass is no proof: it misses any bug that these faults did 
 
 
 @dataclass(frozen=True)
-class StoreResult(Result):
+class StoreResult(PartResult):
     """A result whose ``run`` directory holds a client history, and no logs of Paxos nodes.
 
     Attributes:
@@ -39,7 +39,9 @@ class StoreResult(Result):
         times = [f"{time_s:.4f} s  " for time_s in self.story_times_s]
         column = max(map(len, times), default=0)
         story = [f"{time:>{column}}{step}" for time, step in zip(times, self.story, strict=False)]
-        rows = Result.explanation_rows(replace(self, run=None, story=story or self.story), width)
+        rows = PartResult.explanation_rows(
+            replace(self, run=None, story=story or self.story), width
+        )
         if self.run and rows:
             stored = "stderr and disk" if self.story_times_s else "stderr"
             rows += [
@@ -61,7 +63,7 @@ class SkippedResult(StoreResult):
 class StoreReport(Report):
     """A report in which silence is no pass.
 
-    A part that cannot run has a :class:`SkippedResult` or a plain :class:`Result`, and is left out
+    A part that cannot run has a :class:`SkippedResult` or a plain :class:`PartResult`, and is left out
     of the verdict. Any other part that is not checked prevents a pass.
     """
 
@@ -86,7 +88,7 @@ class StoreReport(Report):
             rows += wrapped(_NO_PROOF, width)
         return "".join(f"\n{row}" for row in rows) + super().ending(width)
 
-    def _is_explained(self, result: Result) -> bool:
+    def _is_explained(self, result: PartResult) -> bool:
         # A part without a verdict may show the cause of a failure or error, such as a traceback.
         if result.outcome is Outcome.NOT_CHECKED and result.sentence:
             return self.outcome in (Outcome.BROKEN, Outcome.UNUSABLE)

@@ -7,11 +7,11 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.trial.kv import diagram, page
-from orchestrator.trial.kv.cluster import Cluster
+from orchestrator.trial.kv.cluster import StoreCluster
 from orchestrator.trial.kv.journal import seconds
 from orchestrator.trial.kv.observations import Stall
 from orchestrator.trial.kv.results import StoreResult
-from orchestrator.trial.report import Outcome, Result, printable
+from orchestrator.trial.report import Outcome, PartResult, printable
 from paxos.checker.registers import History, Violation, to_edn
 
 DISK_LIMIT_BYTES: Final = 8 << 20
@@ -20,9 +20,9 @@ DISK_LIMIT_FILE_COUNT: Final = 200
 
 
 def save(
-    cluster: Cluster,
+    cluster: StoreCluster,
     folder: Path,
-    result: Result,
+    result: PartResult,
     violation: Violation | None,
     stall: Stall | None = None,
 ) -> None:

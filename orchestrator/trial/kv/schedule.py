@@ -11,7 +11,7 @@ from orchestrator.trial import runner
 from orchestrator.trial.kv import election_episodes, fault_episodes
 from orchestrator.trial.kv.lab import Episode, Lab
 from orchestrator.trial.kv.observations import Stall, describe_stall
-from orchestrator.trial.kv.plans import Plan
+from orchestrator.trial.kv.plans import EpisodePlan
 from orchestrator.trial.kv.waits import StoreTimedOut
 
 _REQUEST_LIMIT_COUNT: Final = 100_000
@@ -42,7 +42,9 @@ class Schedule:
         messages_per_request: the cost of a request, once a part without faults has measured it.
     """
 
-    def __init__(self, plan: Plan, lab: Lab, trial: runner.Trial, rng: random.Random) -> None:
+    def __init__(
+        self, plan: EpisodePlan, lab: Lab, trial: runner.Trial, rng: random.Random
+    ) -> None:
         self.has_begun = False
         self.messages_per_request: float | None = None
         self._plan = plan

@@ -5,7 +5,7 @@ import time
 from collections.abc import Callable
 from typing import Final
 
-from orchestrator.trial.kv.cluster import Cluster
+from orchestrator.trial.kv.cluster import StoreCluster
 from paxos.checker.registers import History, check_history
 
 ANSWER_LIMIT_S: Final = 20.0
@@ -39,7 +39,7 @@ class Waits:
         latencies_s: how long reads took on a connected majority.
     """
 
-    def __init__(self, cluster: Cluster, deadline: float) -> None:
+    def __init__(self, cluster: StoreCluster, deadline: float) -> None:
         self.failovers_s: list[float] = []
         self.latencies_s: list[float] = []
         self.deadline = deadline

@@ -26,7 +26,7 @@ from orchestrator.trial.proposer.cases import CASES, NODE_UNDER_TEST, Case
 from orchestrator.trial.proposer.failures import sentence_of, story_of
 from orchestrator.trial.proposer.fake_acceptors import serving
 from orchestrator.trial.proposer.small_cases import small_cases
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.trial.runner import Part, Trial
 from orchestrator.trial.targets.base import ProgramNode, TimeIsUp, TrialError, connected
 from orchestrator.trial.targets.process import LocalProgram, Processes
@@ -54,7 +54,7 @@ When a case exceeds the limit, the trial goes on to its other parts.
 """
 
 
-def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
+def play(trial: Trial, cases: Sequence[Case] = CASES) -> PartResult:
     """Test the proposer. Rerun the simplest failing case alone, and report it.
 
     Raises:
@@ -81,13 +81,13 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
         if alone.outcome is Outcome.NOT_CHECKED:
             note = f". Not checked: power loss ({alone.detail})"
     if why := next((r.detail for r in results if r.outcome is Outcome.NOT_CHECKED), ""):
-        return Result(Outcome.NOT_CHECKED, f"no violation in {len(cases)} cases, but {why}")
+        return PartResult(Outcome.NOT_CHECKED, f"no violation in {len(cases)} cases, but {why}")
     counts = " or ".join(str(len(members)) for members in memberships)
     counts = counts.replace(" or ", ", ", len(memberships) - 2)
-    return Result(Outcome.KEPT, f"{len(cases)} cases with {counts} scripted acceptors{note}")
+    return PartResult(Outcome.KEPT, f"{len(cases)} cases with {counts} scripted acceptors{note}")
 
 
-def _play_all(trial: Trial) -> Result:
+def _play_all(trial: Trial) -> PartResult:
     """Run the fixed cases and generated cases of every kind, then as many others as time allows."""
     required, others = small_cases()
     result = play(trial, [*CASES, *required])
@@ -124,7 +124,7 @@ def _batches(cases: Sequence[Case]) -> list[list[Case]]:
     ]
 
 
-def _test(trial: Trial, cases: Sequence[Case]) -> Result:
+def _test(trial: Trial, cases: Sequence[Case]) -> PartResult:
     """Run cases that have the same members on one new node."""
     session = _Session(trial, cases)
     verdict = session.play().verdict()
@@ -141,16 +141,16 @@ def _test(trial: Trial, cases: Sequence[Case]) -> Result:
         raise session.trouble
     for rule in (verdict.rules[name] for name in ("R3", "R4", "R7")):
         if rule.verdict != OK:
-            return Result(Outcome.NOT_CHECKED, rule.reason or verdict.unknown[0].reason)
-    return Result(Outcome.KEPT)
+            return PartResult(Outcome.NOT_CHECKED, rule.reason or verdict.unknown[0].reason)
+    return PartResult(Outcome.KEPT)
 
 
-def _test_power_loss(trial: Trial, case: Case, attempt: int = 1) -> Result:
+def _test_power_loss(trial: Trial, case: Case, attempt: int = 1) -> PartResult:
     """Run a case that has passed with a kill again, with a power loss in place of the kill."""
     if not isinstance(trial.program, LocalProgram):
-        return Result(Outcome.NOT_CHECKED, "needs direct access to the state directory")
+        return PartResult(Outcome.NOT_CHECKED, "needs direct access to the state directory")
     if not traced_power.works():
-        return Result(Outcome.NOT_CHECKED, "needs strace, and permission to trace")
+        return PartResult(Outcome.NOT_CHECKED, "needs strace, and permission to trace")
     session = _PowerLossSession(trial, [case])
     violations = session.play().verdict().violations
     lost = ", ".join(map(repr, session.lost[:3]))
@@ -161,9 +161,9 @@ def _test_power_loss(trial: Trial, case: Case, attempt: int = 1) -> Result:
     if violations:
         return replace(_failed_result(session.recording, violations[0], "power loss"), hint=hint)
     if session.unobserved:
-        return Result(Outcome.NOT_CHECKED, session.unobserved)
+        return PartResult(Outcome.NOT_CHECKED, session.unobserved)
     if (error := session.trouble) is None:
-        return Result(Outcome.KEPT)
+        return PartResult(Outcome.KEPT)
     if not lost or not str(error):
         raise error
     if isinstance(error, TimeIsUp):
@@ -174,16 +174,16 @@ def _test_power_loss(trial: Trial, case: Case, attempt: int = 1) -> Result:
     run = session.recording.keep(LabPaths.from_environment())
     detail = "power loss, reproduced"
     sentence = f"After a power loss, {error}"
-    return Result(Outcome.BROKEN, detail, RESTART, sentence, (), run, error.output, hint)
+    return PartResult(Outcome.BROKEN, detail, RESTART, sentence, (), run, error.output, hint)
 
 
 PART: Final = Part("proposer.cases", _play_all, 20, frozenset({"Propose"}))
 
 
-def _failed_result(recording: Recording, violation: Violation, detail: str) -> Result:
+def _failed_result(recording: Recording, violation: Violation, detail: str) -> PartResult:
     sentence = sentence_of(violation)
     count = len(recording.recorder.members) - 1
-    return Result(
+    return PartResult(
         Outcome.BROKEN,
         detail,
         violation.rule,

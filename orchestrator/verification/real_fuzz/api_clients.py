@@ -7,7 +7,11 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
 from orchestrator.verification.real_fuzz.api_calls import ApiLog, WatchStream
-from orchestrator.verification.real_fuzz.api_requests import RequestGenerator, Seen, may_write
+from orchestrator.verification.real_fuzz.api_requests import (
+    RecentReplies,
+    RequestGenerator,
+    may_write,
+)
 from orchestrator.verification.real_fuzz.draw import Mix
 from paxos.rng import Rng
 from paxos.runner.multi.kv_interface import KvReply
@@ -29,7 +33,7 @@ class ApiClients:
     def __init__(self, log: ApiLog, max_bytes: int) -> None:
         self.log = log
         self._max_bytes = max_bytes
-        self._seen = Seen()
+        self._seen = RecentReplies()
         self._lock = threading.RLock()
         self._streams: dict[str, WatchStream] = {}
         self._free_sessions: list[str] = []

@@ -40,7 +40,7 @@ _COMMAND_BYTES: Final = 150
 _PART_BYTES: Final = 85
 
 
-class Seen:
+class RecentReplies:
     """Data from the clients' recent replies. It need not be exact, so it has no lock."""
 
     def __init__(self) -> None:
@@ -68,7 +68,7 @@ class RequestGenerator:
         max_bytes: the size of a batch, which every command must fit.
     """
 
-    def __init__(self, rng: Rng, mix: Mix, seen: Seen, max_bytes: int) -> None:
+    def __init__(self, rng: Rng, mix: Mix, seen: RecentReplies, max_bytes: int) -> None:
         self._rng = rng
         self._mix = mix
         self._seen = seen

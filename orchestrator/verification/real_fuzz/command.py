@@ -27,7 +27,7 @@ from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import interruptible, undisturbed
 from orchestrator.verification.real_fuzz.options import Options
-from orchestrator.verification.real_fuzz.runner import Outcome, Runner
+from orchestrator.verification.real_fuzz.runner import WorkloadOutcome, WorkloadRunner
 from orchestrator.verification.real_fuzz.summary import Summary
 from paxos.simulator.multi.fuzz import needs_reconfiguration, needs_replacement
 
@@ -80,7 +80,7 @@ def run_real_fuzz(options: Options, paths: LabPaths, *, as_json: bool) -> int:
 
 def _record(
     options: Options, paths: LabPaths, progress: Callable[[str], None]
-) -> tuple[Path, Outcome]:
+) -> tuple[Path, WorkloadOutcome]:
     """Run the faults on a new cluster, and return the run directory with its unchecked log."""
     progress("Starting the nodes")
     clear_leftovers(paths.logs)
@@ -92,7 +92,7 @@ def _record(
         try:
             repair_cluster(cluster, rpc)
             with undisturbed(), stack, new_folder(paths, name, collects_garbage=True) as folder:
-                outcome = Runner(options, cluster, rpc, folder, progress).run(name)
+                outcome = WorkloadRunner(options, cluster, rpc, folder, progress).run(name)
         except NodeSilent as silent:
             raise LabError(f"the run could not start: {silent}") from silent
         except KeyboardInterrupt:

@@ -50,7 +50,7 @@ _DRAIN_TIMEOUT_S: Final = 120.0
 
 
 @dataclass(slots=True)
-class Outcome:
+class WorkloadOutcome:
     """The outcome of a run, apart from the checker's verdict.
 
     Attributes:
@@ -89,7 +89,7 @@ class Outcome:
         return bool(unmet - {_FAULTS_EXPECTATION} if self.timed_out else unmet)
 
 
-class Runner:
+class WorkloadRunner:
     """Runs the workload under the planned faults, and writes the logs into ``folder``.
 
     Args:
@@ -127,11 +127,11 @@ class Runner:
             self._backend, self._clock, replaces=options.replaces, reconfigures=options.reconfigures
         )
         self._started_s = time.monotonic()
-        self._outcome = Outcome()
+        self._outcome = WorkloadOutcome()
         self._problems: list[str] = []
         self._class_errors = ClassErrors()
 
-    def run(self, name: str) -> Outcome:
+    def run(self, name: str) -> WorkloadOutcome:
         """Do the whole run. Call it inside ``undisturbed``, so that Ctrl-C only ends a phase."""
         outcome = self._outcome
         with (

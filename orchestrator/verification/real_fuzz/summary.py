@@ -16,7 +16,7 @@ from orchestrator.verification.real_fuzz.draw import Round
 from orchestrator.verification.real_fuzz.options import Options
 from orchestrator.verification.real_fuzz.plan import KINDS, MULTI_KINDS, RECONFIGURE, REPLACE
 from orchestrator.verification.real_fuzz.rare_events import RARE_EVENTS
-from orchestrator.verification.real_fuzz.runner import Outcome
+from orchestrator.verification.real_fuzz.runner import WorkloadOutcome
 from paxos.checker import OK, VIOLATED, Verdict
 from paxos.checker.multi.summary import counted
 from paxos.events.subject import subject_of, subject_sentence
@@ -40,7 +40,7 @@ class Summary:
     """A finished and checked run."""
 
     options: Options
-    outcome: Outcome
+    outcome: WorkloadOutcome
     verdict: Verdict
     folder: Path
 

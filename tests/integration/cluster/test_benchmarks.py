@@ -132,7 +132,7 @@ def test_the_table_has_a_column_for_each_size_and_fits_a_terminal():
         )
         for count in (3, 5, 7, 9)
     ]
-    plan = suite.Plan("local", (3, 5, 7, 9), 300, 1, 5, 0)
+    plan = suite.BenchmarkPlan("local", (3, 5, 7, 9), 300, 1, 5, 0)
     rows = list(report.rows(plan, suite.Figures(128, 100.25, 100.25, sizes)))
     assert max(map(len, rows)) <= 80
     ratios = [[*map(float, row.split()[2:])] for row in rows if "times etcd" in row]

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from orchestrator.benchmarks.multi import growth, report, servers, speed
 from orchestrator.benchmarks.multi.growth import Growth
 from orchestrator.benchmarks.multi.speed import Speed
-from orchestrator.benchmarks.multi.suite import Figures
+from orchestrator.benchmarks.multi.suite import StoreFigures
 from orchestrator.cli.main import app
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE
@@ -104,7 +104,7 @@ def test_ratios_compare_within_each_turn():
 
 
 def _report(turns, **more):
-    figures = Figures(128, 100.0, 100.0, turns=turns, **more)
+    figures = StoreFigures(128, 100.0, 100.0, turns=turns, **more)
     figures.medians = {name: speed.medians(own) for name, own in turns.items()}
     rows = list(report.rows(figures))
     assert max(map(len, rows)) <= 80

@@ -15,7 +15,7 @@ from click.testing import CliRunner
 
 from orchestrator.cli.commands.trial import PARTS, try_command
 from orchestrator.trial.acceptor import checks, driver, sequences
-from orchestrator.trial.report import Outcome, Report, Result
+from orchestrator.trial.report import Outcome, PartResult, Report
 from orchestrator.trial.runner import Part, Trial, play, served
 from orchestrator.trial.targets import base, supervisor
 from orchestrator.trial.targets.process import LocalProgram
@@ -156,7 +156,7 @@ def test_json_lists_every_part_and_describes_the_failure():
 
 
 def test_acceptor_does_not_pass_as_a_complete_node():
-    kept = Part("acceptor.a", lambda _: Result(Outcome.KEPT), 1)
+    kept = Part("acceptor.a", lambda _: PartResult(Outcome.KEPT), 1)
     whole = Part("cluster.b", kept.play, 1, frozenset({"Propose"}))
     results = dict(play(LocalProgram([]), [kept, whole], frozenset(), time.monotonic() + 170))
     report = Report("acceptor", results)

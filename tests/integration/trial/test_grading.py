@@ -13,14 +13,14 @@ from orchestrator.cli.commands import trial as command
 from orchestrator.results.store import kept_runs
 from orchestrator.trial.cluster import checks, schedules
 from orchestrator.trial.kv import parts
-from orchestrator.trial.report import Outcome, Report, Result
+from orchestrator.trial.report import Outcome, PartResult, Report
 from orchestrator.trial.runner import Part, play
 from orchestrator.trial.targets.base import TrialError
 from orchestrator.trial.targets.process import LocalProgram
 from orchestrator.utils.errors import LabError
 from tests.support.trial.programs import HERE, python, trial
 
-FAILED = Result(Outcome.BROKEN, sentence="first failure")
+FAILED = PartResult(Outcome.BROKEN, sentence="first failure")
 
 
 @pytest.fixture(autouse=True)
@@ -49,7 +49,7 @@ def _crash(_trial):
     [(False, ["broken", "not judged", "not judged"]), (True, ["broken", "unusable", "kept"])],
 )
 def test_parts_after_a_failure_run_only_on_request(keep_going, outcomes):
-    plays = {"a": lambda _: FAILED, "b": _crash, "c": lambda _: Result(Outcome.KEPT)}
+    plays = {"a": lambda _: FAILED, "b": _crash, "c": lambda _: PartResult(Outcome.KEPT)}
     all_parts = [Part(name, function, 1) for name, function in plays.items()]
     rows = play(
         LocalProgram([]), all_parts, frozenset(), time.monotonic() + 170, keep_going=keep_going
@@ -84,7 +84,7 @@ def test_store_trial_keeps_going_and_records_its_seed_and_verdict(tmp_path, monk
     def part(store, name, _trial):
         (store._folder / name).mkdir()
         assert [run.verdict for run in kept_runs(tmp_path / "logs")] == ["unfinished"]
-        return FAILED if name == "kv.quiet" else Result(Outcome.KEPT)
+        return FAILED if name == "kv.quiet" else PartResult(Outcome.KEPT)
 
     monkeypatch.setattr(parts.StoreTrial, "_part", part)
     report, suite, _ = _reports(tmp_path, "--kv", "--keep-going", "--seed=0", "--", "true")
@@ -97,7 +97,7 @@ def test_store_trial_keeps_going_and_records_its_seed_and_verdict(tmp_path, monk
 
 def test_interrupted_store_trial_is_listed_without_a_pass(tmp_path, monkeypatch):
     monkeypatch.setattr(
-        parts.StoreTrial, "_part", lambda store, *_: Result(Outcome.KEPT, run=store._folder)
+        parts.StoreTrial, "_part", lambda store, *_: PartResult(Outcome.KEPT, run=store._folder)
     )
     rows = parts.StoreTrial(["true"], 3, 1, None).play(list(parts.PLANS), restarts=True)
     next(rows)
@@ -114,7 +114,7 @@ def test_run_of_a_cluster_records_its_seed():
 
 
 def test_junit_keeps_the_notes_of_a_passed_part_outside_its_test_case():
-    report = Report("node", {"a": Result(Outcome.KEPT, "3 traps. Not checked: R6")})
+    report = Report("node", {"a": PartResult(Outcome.KEPT, "3 traps. Not checked: R6")})
     suite = ET.fromstring(report.as_junit(80))  # noqa: S314
     assert suite.findtext("system-out") == "a: 3 traps. Not checked: R6"
     assert not list(suite.find("testcase"))

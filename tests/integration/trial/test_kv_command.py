@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from orchestrator.trial.kv.cluster import Cluster
+from orchestrator.trial.kv.cluster import StoreCluster
 from orchestrator.trial.kv.node import absolute
 from orchestrator.trial.targets.process import LocalProgram
 
@@ -23,7 +23,7 @@ def test_module_is_found_and_each_node_has_its_own_data_directory(directory, tmp
     (tmp_path / "data").mkdir()
     (tmp_path / "my_store.py").write_text(STORE)
     command = absolute([sys.executable, "-S", "-m", "my_store", "--data-dir", directory])
-    with Cluster(3, 1) as cluster:
+    with StoreCluster(3, 1) as cluster:
         cluster.create(LocalProgram(command))
         for name in cluster.names:
             cluster.start(name)

@@ -17,7 +17,7 @@ from orchestrator.trial.cluster import checks as cluster
 from orchestrator.trial.cluster import schedules
 from orchestrator.trial.proposer import checks as proposer
 from orchestrator.trial.proposer.cases import Case
-from orchestrator.trial.report import Outcome, Report, Result
+from orchestrator.trial.report import Outcome, PartResult, Report
 from orchestrator.trial.targets.base import TrialError
 from orchestrator.trial.targets.process import LocalProgram
 from tests.support.trial.patched_node import whole_node
@@ -142,21 +142,21 @@ def test_junit_has_times_and_a_body_with_rule_and_reason(tmp_path):
 def test_summary_names_parts_that_did_not_run_or_timed_out():
     """A trial can pass although a part got no time."""
     results = {
-        "a": Result(Outcome.KEPT),
-        "b": Result(Outcome.NOT_CHECKED, "no time left"),
-        "c": Result(Outcome.NOT_CHECKED, "needs Propose"),
+        "a": PartResult(Outcome.KEPT),
+        "b": PartResult(Outcome.NOT_CHECKED, "no time left"),
+        "c": PartResult(Outcome.NOT_CHECKED, "needs Propose"),
     }
     assert Report("node", results).ending(80).splitlines()[1:] == [
         "Not checked for lack of time (raise --time): b.",
         "Not checked: c.",
         "Passed: 1 of 3 parts; 2 not checked.",
     ]
-    assert "Timed out: d." in Report("node", results | {"d": Result(Outcome.OUT_OF_TIME)}).ending(
-        80
-    )
+    assert "Timed out: d." in Report(
+        "node", results | {"d": PartResult(Outcome.OUT_OF_TIME)}
+    ).ending(80)
     assert Report("node", {"a": results["a"]}).ending(80) == "\nPassed: 1 of 1 parts."
 
 
 def test_passing_trial_of_classes_names_its_run(tmp_path):
-    results = {"class.processes": Result(Outcome.KEPT, run=tmp_path / "saved-run")}
+    results = {"class.processes": PartResult(Outcome.KEPT, run=tmp_path / "saved-run")}
     assert "saved-run" in Report("class", results).ending(80)

@@ -2,7 +2,7 @@
 
 import itertools
 
-from orchestrator.trial.kv.cluster import Cluster
+from orchestrator.trial.kv.cluster import StoreCluster
 from orchestrator.trial.kv.journal import CLIENT
 from orchestrator.trial.kv.network import Packet
 from orchestrator.trial.kv.protocol import encode
@@ -18,7 +18,7 @@ class Script:
     """A cluster without nodes. Each event takes a millisecond."""
 
     def __init__(self):
-        self.cluster = Cluster(3, 1)
+        self.cluster = StoreCluster(3, 1)
         self.times_ns, self.numbers = itertools.count(10**6, 10**6), itertools.count(1)
 
     def fault(self, text, *, is_repair=False):

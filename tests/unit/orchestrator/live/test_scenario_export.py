@@ -11,7 +11,7 @@ from orchestrator.backends.base import Condition
 from orchestrator.live import commands
 from orchestrator.live.recording.progress import ProgressReader, Seen
 from orchestrator.live.scenario_export import Notes, as_yaml
-from orchestrator.live.wait_conditions import Waits, cut_off
+from orchestrator.live.wait_conditions import WaitSteps, cut_off
 from paxos.scenario import IndexedEvents, Names, Step, learners, read_step
 from paxos.scenario import model as do
 from tests.support.web.server import recorded
@@ -25,7 +25,7 @@ PROPOSE = {"propose": {"name": "fig", "at": "n1", "value": "fig", "instance": "l
 def waits(*moments: tuple[dict[str, Any] | None, Seen]) -> list[dict[str, Any]]:
     """The steps that wait, before commands one after another; ``None`` is the end of the run."""
     wait_steps: list[dict[str, Any]] = []
-    own = Waits(FIVE)
+    own = WaitSteps(FIVE)
     for command, seen in moments:
         steps = () if command is None else (command,)
         wait_steps += own.before(steps, seen)

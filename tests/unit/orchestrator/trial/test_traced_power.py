@@ -4,7 +4,7 @@ import pytest
 
 from orchestrator.trial.acceptor import traced_power
 from orchestrator.trial.acceptor.file_system import Unobservable
-from orchestrator.trial.acceptor.system_calls import Replay, parse
+from orchestrator.trial.acceptor.system_calls import SystemCallReplay, parse
 
 CREATE = '1 openat(AT_FDCWD</s>, "a", O_RDWR|O_CREAT|O_CLOEXEC, 0666) = 3</s/a>'
 WRITE = '1 write(3</s/a>, "one", 3)        = 3'
@@ -102,7 +102,7 @@ CASES = {
 @pytest.mark.parametrize(("lines", "left"), CASES.values(), ids=CASES)
 def test_power_loss_leaves_only_durable_changes(lines, left):
     """Each case is one rule of the contract, or one way to make the same calls."""
-    replay = Replay(parse("\n".join(lines) + "\n"), "/s")
+    replay = SystemCallReplay(parse("\n".join(lines) + "\n"), "/s")
     assert replay.disk.after_power_loss("/s") == left
 
 

@@ -14,7 +14,7 @@ from orchestrator.verification.real_fuzz.lasting import draw_lasting
 from orchestrator.verification.real_fuzz.options import Options
 from orchestrator.verification.real_fuzz.plan import MULTI_KINDS, plan_faults
 from orchestrator.verification.real_fuzz.rare_events import rare_events_in
-from orchestrator.verification.real_fuzz.runner import Outcome
+from orchestrator.verification.real_fuzz.runner import WorkloadOutcome
 from orchestrator.verification.real_fuzz.summary import Summary
 from orchestrator.verification.real_fuzz.wire_audit import WireAudit
 from paxos.multi_protocol.commands import Command, Status
@@ -143,4 +143,6 @@ def test_audit_requires_that_exactly_the_invalid_requests_are_rejected(key, repl
 def test_correct_nodes_do_not_pass_if_a_part_of_the_log_is_not_checked(not_checked, code):
     verdict = SimpleNamespace(verdict="ok", departed=False, unknown=[], not_checked=not_checked)
     options = Options("local", seed=1, rate=5, protocol="multi")
-    assert Summary(options, Outcome(faults=Counter(kill=1)), verdict, Path()).exit_code == code
+    assert (
+        Summary(options, WorkloadOutcome(faults=Counter(kill=1)), verdict, Path()).exit_code == code
+    )

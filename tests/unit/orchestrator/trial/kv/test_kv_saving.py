@@ -11,7 +11,7 @@ from orchestrator.results.latest import store_histories
 from orchestrator.trial.kv import diagram, saving
 from orchestrator.trial.kv.clients import FIRST_VALUE
 from orchestrator.trial.kv.results import StoreReport, StoreResult
-from orchestrator.trial.report import Outcome, Report, Result
+from orchestrator.trial.report import Outcome, PartResult, Report
 from tests.support.trial.failure_page import save_failure
 from tests.support.trial.scripted_store import MARKUP, Script, lost_write
 
@@ -72,7 +72,7 @@ def test_time_of_each_step_finds_its_event_in_the_log(tmp_path):
 
 def test_json_has_the_page_of_the_failed_part_only(tmp_path):
     failed = lost_write().save(tmp_path / "part")
-    results = {"a": StoreResult(Outcome.KEPT), "b": failed, "c": Result(Outcome.NOT_CHECKED)}
+    results = {"a": StoreResult(Outcome.KEPT), "b": failed, "c": PartResult(Outcome.NOT_CHECKED)}
     parts = json.loads(json.dumps(StoreReport("kv", results).as_json()))["parts"]
     assert [part["page"] for part in parts] == [None, str(tmp_path / "part/failure.html"), None]
     assert parts[0].keys() == parts[1].keys() == parts[2].keys()
