@@ -1,9 +1,41 @@
 # Shortcuts for the `paxos-lab` command line and for development. `make help-all` lists them.
-#
+# The main targets come first, then the flags that they use, the other targets, and the guards.
+
+LAB := .venv/bin/paxos-lab
+PY := .venv/bin/python
+
+##@ Get started
+.PHONY: demo
+demo: setup ## Show Paxos at work in a few short scenarios
+	@$(LAB) demo $(nodes)$(cluster_protocol)$(classes)
+
+scenario-%: setup ## Run a scenario (WORLD=docker|local|sim STEP=1 CLASSES=)
+	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)$(scenario_protocol)$(step)$(classes)
+
+##@ Find bugs
+.PHONY: fuzz
+fuzz: setup ## Fuzz (SEEDS= VARIANT= CLASSES= TIME= WORLD= PROTOCOL=)
+	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)$(classes)$(fuzz_jobs)
+
+##@ Manage a live cluster
+.PHONY: up
+up: setup ## Start a cluster (WORLD= NODES=5 PROTOCOL=multi CLASSES=)
+	@$(LAB) up $(real_world) $(nodes)$(cluster_protocol)$(classes)$(given_variant)$(call if_given,DISK_FAULTS, $(disk_faults))
+
+.PHONY: down
+down: setup ## Stop the cluster and check the live run; keeps the disks
+	@$(LAB) down $(real_world) $(nodes)
+
+##@ Inspect and measure
+.PHONY: state
+state: setup ## Show each acceptor's state, or one disk (RECORDS=n4)
+	@$(LAB) state $(world) $(nodes)$(cluster_protocol)$(if $(RECORDS), --records '$(RECORDS)',$(instance))$(last)
+
+# --- Settings ---
+
 # All paths are relative, so the checkout's path may contain spaces. Scripts are run
 # through their interpreter, because a zip archive drops executable bits. Everything must
 # work on macOS, which has make 3.81, bash 3.2 and BSD tools.
-
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
 SHELL := /bin/sh
@@ -15,8 +47,7 @@ unexport PYTHONPATH PYTHONHOME PYTHONOPTIMIZE CDPATH
 # Tell paxos-lab to suggest make variables instead of flags.
 export PAXOS_LAB_FROM_MAKE := 1
 
-LAB := .venv/bin/paxos-lab
-PY := .venv/bin/python
+# --- Flags ---
 
 # Expand to $(2) if the variable $(1) has a value from the command line, not from the environment.
 if_given = $(if $(and $(findstring command,$(origin $(1))),$($(1))),$(2))
@@ -28,79 +59,6 @@ lacks_bounds := $(filter multi --protocol=multi messages,$(PROTOCOL) $(MODEL) $(
 # `make check` takes a path in RUN, but a site can include only a run in logs/, by its name.
 run_name := $(patsubst logs/%,%,$(patsubst %/,%,$(RUN)))
 site_run := $(if $(findstring /,$(run_name))$(filter %.jsonl,$(run_name)),,$(run_name))
-
-# The variables that each target passes on. PYTHON applies to all targets.
-takes.demo := NODES PROTOCOL
-takes.scenario-NAME := WORLD NODES VARIANT SEED PROTOCOL STEP CLASSES
-takes.scenarios := WORLD NODES SEED PROTOCOL
-takes.web := PORT WORLD NODES DISK_FAULTS PROTOCOL
-takes.site := OUT RUNS $(if $(site_run),RUN)
-takes.check := RUN WHY
-takes.fuzz := WORLD SEEDS NODES VARIANT TIME PROTOCOL CLASSES $(if $(fuzzes_real_nodes),SEED,JOBS)
-takes.explore := MODEL EXPLORE_ARGS PROTOCOL VARIANT JOBS $(if $(lacks_bounds),,NODES DISK_FAULTS)
-takes.variants := PROTOCOL VARIANT JOBS
-takes.up := $(if $(is_real),WORLD) NODES PROTOCOL CLASSES VARIANT DISK_FAULTS
-takes.down := $(if $(is_real),WORLD) NODES
-takes.recover := NODE WORLD NODES
-takes.replace := NODE WORLD NODES
-takes.add := NODE WORLD NODES
-takes.remove := NODE WORLD NODES
-takes.clean := NODES FORCE
-takes.compose := NODES
-takes.state := WORLD NODES PROTOCOL RECORDS LAST $(if $(RECORDS),,INSTANCE)
-takes.logs := WORLD NODES PROTOCOL LAST
-takes.status := WORLD NODES PROTOCOL
-takes.bench := WORLD NODES PROTOCOL
-takes.mutants := SEED COUNT JOBS EXCLUDE ONLY MUTANTS_ARGS
-takes.test := PYTEST_ARGS
-takes.test-quick := PYTEST_ARGS
-takes.test-slow := PYTEST_ARGS
-takes.test-changed := PYTEST_ARGS SINCE
-takes.test-all := PYTEST_ARGS
-takes.test-share := PYTEST_ARGS SHARE
-takes.compare-release := RELEASE SEED COUNT CASE JOBS
-takes.lock := UPGRADE
-# The variables above that a target passes on only in some cases.
-may_take.site := RUN
-may_take.fuzz := JOBS
-may_take.up := WORLD
-may_take.down := WORLD
-may_take.state := INSTANCE
-
-taken_by = $(sort $(foreach goal,$(patsubst scenario-%,scenario-NAME,$(1)),$(takes.$(goal))))
-takers_of = $(strip $(foreach one,$(table_targets),$(if $(filter $(1),$(takes.$(one))),$(one))))
-table_targets := $(sort $(patsubst takes.%,%,$(filter takes.%,$(.VARIABLES))))
-goals := $(or $(MAKECMDGOALS),$(.DEFAULT_GOAL))
-# Those of the variables $(2) that are on the command line, and that none of the targets $(1) takes.
-unused = $(foreach name,$(filter-out $(call taken_by,$(1)),$(2)),$(call if_given,$(name),$(name)))
-
-# The variables that a target must not ignore. It would delete more than the user has asked for, or
-# its verdict would be about other code, other runs or another model.
-refuses.clean := WORLD PROTOCOL NODE
-refuses.demo := CLASSES VARIANT
-refuses.scenario-NAME := SEEDS
-refuses.scenarios := CLASSES VARIANT SEEDS
-refuses.check := RUNS
-refuses.fuzz := SEED
-refuses.explore := CLASSES NODES DISK_FAULTS
-refuses.variants := CLASSES
-refuses.bench := CLASSES VARIANT
-advice.clean := It deletes the disks of all nodes, of every world and protocol. Only NODES limits that
-advice.RUNS := Give one run with RUN
-advice.SEED := Use SEEDS=$(SEED)..$(SEED)
-advice.NODES := This model does not have that bound. Leave it out
-advice.DISK_FAULTS := $(advice.NODES)
-advice_for = $(or $(advice.$(1)),$(advice.$(2)),Leave it out or use one of: $(call takers_of,$(2)))
-$(foreach target,$(goals),\
-	$(foreach name,$(call unused,$(target),$(refuses.$(patsubst scenario-%,scenario-NAME,$(target)))),\
-	$(error `make $(target)` does not take $(name). $(call advice_for,$(target),$(name)))))
-# Other unused variables are harmless, and scripts give the same ones to every target.
-# A nested make cannot distinguish its own command line from that of its caller. So it warns only
-# about a variable that its target takes in another case.
-checked := $(if $(filter 0,$(MAKELEVEL)),$(call taken_by,$(table_targets)),\
-	$(sort $(foreach goal,$(goals),$(may_take.$(goal)))))
-$(foreach name,$(call unused,$(goals),$(checked)),\
-	$(warning warning: `make $(goals)` ignores $(name)=$($(name))))
 
 # Each flag is passed only if its make variable is set; otherwise paxos-lab's default applies.
 nodes := $(if $(NODES),--nodes '$(NODES)')
@@ -118,22 +76,16 @@ given_jobs := $(call if_given,JOBS, --jobs '$(JOBS)')
 classes := $(if $(CLASSES), --classes '$(CLASSES)')
 fuzz_world := $(if $(fuzzes_real_nodes),$(real_world) $(seed) )
 fuzz_jobs := $(if $(fuzzes_real_nodes),,$(given_jobs))
-# Run on all cores, report progress and list the slowest files. Bytecode caching must be on,
-# because the tests start hundreds of interpreters, and each would recompile everything.
-paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace
 cluster_protocol := $(if $(PROTOCOL), --protocol '$(PROTOCOL)')
 # A scenario names its own protocol, so a PROTOCOL from the environment does not apply to it.
 scenario_protocol := $(call if_given,PROTOCOL,$(cluster_protocol))
 disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
+last := $(call if_given,LAST, --last '$(LAST)')
+instance := $(call if_given,INSTANCE, --instance '$(INSTANCE)')
+
+# --- The other targets ---
 
 ##@ Get started
-
-.PHONY: demo
-demo: setup ## Show Paxos at work in a few short scenarios
-	@$(LAB) demo $(nodes)$(cluster_protocol)$(classes)
-
-scenario-%: setup ## Run a scenario (WORLD=docker|local|sim STEP=1 CLASSES=)
-	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)$(scenario_protocol)$(step)$(classes)
 
 .PHONY: scenarios
 scenarios: setup ## Run all scenarios (WORLD=docker|local|sim SEED=)
@@ -163,10 +115,6 @@ check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
 
 ##@ Find bugs
 
-.PHONY: fuzz
-fuzz: setup ## Fuzz (SEEDS= VARIANT= CLASSES= TIME= WORLD= PROTOCOL=)
-	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)$(classes)$(fuzz_jobs)
-
 explore_bounds := $(call if_given,NODES, $(nodes))$(call if_given,DISK_FAULTS, --disk-faults '$(DISK_FAULTS)')
 .PHONY: explore
 explore: setup ## Run the model checker (MODEL= PROTOCOL= EXPLORE_ARGS=)
@@ -177,14 +125,6 @@ variants: setup ## Check that each broken variant is caught (PROTOCOL=)
 	@$(LAB) variants$(call if_given,VARIANT, '$(VARIANT)')$(cluster_protocol)$(given_jobs)
 
 ##@ Manage a live cluster
-
-.PHONY: up
-up: setup ## Start a cluster (WORLD= NODES=5 PROTOCOL=multi CLASSES=)
-	@$(LAB) up $(real_world) $(nodes)$(cluster_protocol)$(classes)$(given_variant)$(call if_given,DISK_FAULTS, $(disk_faults))
-
-.PHONY: down
-down: setup ## Stop the cluster and check the live run; keeps the disks
-	@$(LAB) down $(real_world) $(nodes)
 
 .PHONY: recover
 recover: setup ## Bring back a node that lost its disk (NODE=n3)
@@ -215,13 +155,6 @@ compose: setup ## Regenerate the Docker Compose file (NODES=5)
 	@$(LAB) compose $(nodes)
 
 ##@ Inspect and measure
-
-last := $(call if_given,LAST, --last '$(LAST)')
-instance := $(call if_given,INSTANCE, --instance '$(INSTANCE)')
-
-.PHONY: state
-state: setup ## Show each acceptor's state, or one disk (RECORDS=n4)
-	@$(LAB) state $(world) $(nodes)$(cluster_protocol)$(if $(RECORDS), --records '$(RECORDS)',$(instance))$(last)
 
 .PHONY: logs
 logs: setup ## Follow the merged log of all nodes
@@ -261,6 +194,9 @@ mutants: $(mutmut)/ready ## Check Multi-Paxos mutants (SEED= COUNT= JOBS= ONLY=)
 
 ##@ Develop
 
+# Run on all cores, report progress and list the slowest files. Bytecode caching must be on,
+# because the tests start hundreds of interpreters, and each would recompile everything.
+paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace
 quick_folders := $(addprefix tests/unit/paxos/,protocol multi_protocol multi storage checker simulator)
 update_pyodide := [ ! -d web/pyodide/node_modules/pyodide ] || $(PY) -m orchestrator.web.assets.pyodide || true
 # tests/support/selection.py defines the groups of test files. Tests that PYTEST_ARGS selects
@@ -400,13 +336,15 @@ setup-manual: setup ## Also install Zensical, which renders the manual
 # The targets that `make help` lists. They must fit on a screen of 40 lines.
 main_targets := demo scenario-NAME scenarios web check fuzz explore up down clean \
 	state logs status test lint
-# Print the targets that are named in $(1), or all targets, under their headings.
+# Print the targets that are named in $(1), or all targets. Sections with equal headings are joined.
 list_targets = awk -v only='$(1)' 'BEGIN { FS = ":.*\#\# " } \
   /^\#\#@ / { heading = substr($$0, 5) } \
   /^[a-z%-]+:.*\#\# / { sub(/%/, "NAME", $$1); \
     if (only != "" && !index(" " only " ", " " $$1 " ")) next; \
-    if (heading != "") printf "\n%s\n", heading; \
-    heading = ""; printf "  make %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+    if (!(heading in rows)) headings[++count] = heading; \
+    rows[heading] = rows[heading] sprintf("  make %-16s %s\n", $$1, $$2) } \
+  END { for (i = 1; i <= count; i++) printf "\n%s\n%s", headings[i], rows[headings[i]] }' \
+  $(firstword $(MAKEFILE_LIST))
 
 .PHONY: help
 help: ## List the main targets
@@ -416,3 +354,79 @@ help: ## List the main targets
 .PHONY: help-all
 help-all: ## List all targets
 	@$(call list_targets,)
+
+# --- Guards. make evaluates them while it reads this file, so before it runs any target. ---
+
+goals := $(or $(MAKECMDGOALS),$(.DEFAULT_GOAL))
+# Those of the variables $(1) that have a value from the command line.
+given = $(foreach name,$(1),$(call if_given,$(name),$(name)))
+
+# The variables that each target passes on. PYTHON applies to all targets.
+takes.demo := NODES PROTOCOL
+takes.scenario-NAME := WORLD NODES VARIANT SEED PROTOCOL STEP CLASSES
+takes.scenarios := WORLD NODES SEED PROTOCOL
+takes.web := PORT WORLD NODES DISK_FAULTS PROTOCOL
+takes.site := OUT RUNS $(if $(site_run),RUN)
+takes.check := RUN WHY
+takes.fuzz := WORLD SEEDS NODES VARIANT TIME PROTOCOL CLASSES $(if $(fuzzes_real_nodes),SEED,JOBS)
+takes.explore := MODEL EXPLORE_ARGS PROTOCOL VARIANT JOBS $(if $(lacks_bounds),,NODES DISK_FAULTS)
+takes.variants := PROTOCOL VARIANT JOBS
+takes.up := $(if $(is_real),WORLD) NODES PROTOCOL CLASSES VARIANT DISK_FAULTS
+takes.down := $(if $(is_real),WORLD) NODES
+takes.recover := NODE WORLD NODES
+takes.replace := NODE WORLD NODES
+takes.add := NODE WORLD NODES
+takes.remove := NODE WORLD NODES
+takes.clean := NODES FORCE
+takes.compose := NODES
+takes.state := WORLD NODES PROTOCOL RECORDS LAST $(if $(RECORDS),,INSTANCE)
+takes.logs := WORLD NODES PROTOCOL LAST
+takes.status := WORLD NODES PROTOCOL
+takes.bench := WORLD NODES PROTOCOL
+takes.mutants := SEED COUNT JOBS EXCLUDE ONLY MUTANTS_ARGS
+takes.test := PYTEST_ARGS
+takes.test-quick := PYTEST_ARGS
+takes.test-slow := PYTEST_ARGS
+takes.test-changed := PYTEST_ARGS SINCE
+takes.test-all := PYTEST_ARGS
+takes.test-share := PYTEST_ARGS SHARE
+takes.compare-release := RELEASE SEED COUNT CASE JOBS
+takes.lock := UPGRADE
+# The variables above that a target passes on only in some cases.
+may_take.site := RUN
+may_take.fuzz := JOBS
+may_take.up := WORLD
+may_take.down := WORLD
+may_take.state := INSTANCE
+
+table_targets := $(sort $(patsubst takes.%,%,$(filter takes.%,$(.VARIABLES))))
+taken_by = $(sort $(foreach goal,$(patsubst scenario-%,scenario-NAME,$(1)),$(takes.$(goal))))
+takers_of = $(strip $(foreach one,$(table_targets),$(if $(filter $(1),$(takes.$(one))),$(one))))
+
+# Fail if the target $(1) gets one of the variables $(2), with the advice $(3).
+refuse = $(foreach goal,$(filter $(1),$(goals)),$(foreach name,$(call given,$(2)),\
+	$(error `make $(goal)` does not take $(name). $(or $(3),$(default_advice)))))
+default_advice = Leave it out or use one of: $(call takers_of,$(name))
+clean_advice := It deletes the disks of all nodes, of every world and protocol. Only NODES limits that
+
+# If a target ignored one of these variables, it would delete more than the user has asked for, or
+# its verdict would be about other code, other runs or another model.
+$(call refuse,clean,WORLD PROTOCOL NODE,$(clean_advice))
+$(call refuse,demo scenarios bench,CLASSES VARIANT)
+$(call refuse,explore variants,CLASSES)
+$(call refuse,scenario-% scenarios,SEEDS)
+$(call refuse,check,RUNS,Give one run with RUN)
+ifeq ($(fuzzes_real_nodes),)
+$(call refuse,fuzz,SEED,Use SEEDS=$(SEED)..$(SEED))
+endif
+ifneq ($(lacks_bounds),)
+$(call refuse,explore,NODES DISK_FAULTS,This model does not have that bound. Leave it out)
+endif
+
+# Other unused variables are harmless, and scripts give the same ones to every target.
+# A nested make cannot distinguish its own command line from that of its caller. So it warns only
+# about a variable that its target takes in another case.
+checked := $(if $(filter 0,$(MAKELEVEL)),$(call taken_by,$(table_targets)),\
+	$(sort $(foreach goal,$(goals),$(may_take.$(goal)))))
+$(foreach name,$(call given,$(filter-out $(call taken_by,$(goals)),$(checked))),\
+	$(warning warning: `make $(goals)` ignores $(name)=$($(name))))
