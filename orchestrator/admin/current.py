@@ -14,19 +14,21 @@ Local processes end with their daemon, so a scenario borrows them: it takes a lo
 import json
 import os
 from collections.abc import Callable, Iterator
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import IO, Any
+from typing import IO
 
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient, up_options
+from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.live_client import run_owners
+from orchestrator.admin.spec_wording import describe_cluster
+from orchestrator.admin.stored_spec import read_spec, spec_record
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS
-from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT, in_use, own_folder, writing
 from orchestrator.utils.paths import LabPaths
-from paxos.protocols import MULTI, SINGLE
+from paxos.protocols import SINGLE
 
 # The Docker backend is slow to import, and a command to a daemon does not need it.
 # ruff: noqa: PLC0415
@@ -37,30 +39,12 @@ class RunningCluster:
     """A cluster that is up.
 
     Attributes:
-        plan: its world, size and settings.
         daemon: the daemon of its live run. Containers may have none yet, and no cluster has one
             while a scenario borrows it.
     """
 
-    plan: DaemonPlan
+    spec: ClusterSpec
     daemon: LiveClient | None = None
-
-    @property
-    def description(self) -> str:
-        """A phrase such as ``5 containers with my_paxos.py``."""
-        plan = self.plan
-        protocol = "Multi-Paxos " if plan.protocol == MULTI.name else ""
-        kind = "containers" if plan.world == "docker" else "local processes"
-        nodes = f"{plan.node_count} {protocol}{kind}"
-        if plan.classes:
-            return f"{nodes} with {plan.classes.name}"
-        return f"{nodes} with {up_options(plan.unsafe)}" if plan.unsafe else nodes
-
-
-def world_sentence(world: str, node_count: int, protocol: str) -> str:
-    """Return the first line of ``status``, ``state`` and ``logs``, which names their cluster."""
-    world_name = "docker" if world == "docker" else "local processes"
-    return f"World: {world_name}, {node_count} nodes{', Multi-Paxos' if protocol == MULTI.name else ''}."
 
 
 def record_path(paths: LabPaths) -> Path:
@@ -68,21 +52,23 @@ def record_path(paths: LabPaths) -> Path:
     return paths.state / "current.json"
 
 
-def make_current(paths: LabPaths, plan: DaemonPlan) -> None:
+def make_current(paths: LabPaths, spec: ClusterSpec) -> None:
     """Record that ``up`` has started this cluster, or has found it running."""
-    plans = [plan, *(other for other in started_clusters(paths) if _key(other) != _key(plan))]
+    specs = [spec, *(other for other in started_clusters(paths) if _key(other) != _key(spec))]
     path = record_path(paths)
     temporary = path.with_suffix(f".{os.getpid()}")
     with writing(paths, paths.state):
         paths.state.mkdir(parents=True, exist_ok=True)
-        temporary.write_text(json.dumps([asdict(started) for started in plans]), encoding="utf-8")
+        temporary.write_text(
+            json.dumps([spec_record(started) for started in specs]), encoding="utf-8"
+        )
         temporary.replace(path)
 
 
-def started_clusters(paths: LabPaths) -> list[DaemonPlan]:
+def started_clusters(paths: LabPaths) -> list[ClusterSpec]:
     """List the clusters that ``up`` has started, the latest first. They may have stopped since."""
     try:
-        return [_read_plan(**fields) for fields in json.loads(record_path(paths).read_bytes())]
+        return [read_spec(record)[0] for record in json.loads(record_path(paths).read_bytes())]
     except OSError, ValueError, TypeError:
         # Without the record, the clusters that are running are still found.
         return []
@@ -90,18 +76,8 @@ def started_clusters(paths: LabPaths) -> list[DaemonPlan]:
 
 def container_sizes(paths: LabPaths) -> list[int]:
     """List all sizes of the ordinary container clusters, in the order in which they are used."""
-    started = [plan.node_count for plan in started_clusters(paths) if is_ordinary_docker(plan)]
+    started = [spec.node_count for spec in started_clusters(paths) if spec.is_ordinary_docker]
     return list(dict.fromkeys([*started, DEFAULT_NODE_COUNT, *NODE_COUNTS]))
-
-
-def needs_no_daemon(plan: DaemonPlan) -> bool:
-    """Return whether the nodes keep running without a daemon, as containers do."""
-    return plan.world == "docker"
-
-
-def is_ordinary_docker(plan: DaemonPlan) -> bool:
-    """Return whether a plan is for the containers whose volumes ``down`` keeps."""
-    return plan.world == "docker" and not plan.unsafe
 
 
 def running_clusters(
@@ -114,35 +90,40 @@ def running_clusters(
     Args:
         tidies: as for :func:`run_owners`.
     """
-    daemons = {_key(owner): owner for owner in run_owners(paths, tidies=tidies) if owner.is_daemon}
-    plans = {_key(plan): plan for plan in started_clusters(paths)}
+    daemons = {
+        _key(owner.spec): owner for owner in run_owners(paths, tidies=tidies) if owner.is_daemon
+    }
+    specs = {_key(spec): spec for spec in started_clusters(paths)}
     for key, daemon in daemons.items():
-        recorded = plans.get(key)
-        if recorded is None or (recorded.unsafe, recorded.protocol) != (
-            daemon.unsafe,
-            daemon.protocol,
+        recorded = specs.get(key)
+        # Prefer a record that fits, because a discovery file lacks the user's classes.
+        if not (
+            recorded
+            and recorded.protocol == daemon.protocol
+            and recorded.has_options_of(daemon.spec)
         ):
-            plans[key] = plan_of(daemon)
-    for flag in ("disk-faults", ""):
-        for plan in (DaemonPlan("docker", count, unsafe=flag) for count in container_sizes(paths)):
-            plans.setdefault(_key(plan), plan)
+            specs[key] = daemon.spec
+    for disks in (DiskUse.THROWAWAY, DiskUse.KEPT):
+        for count in container_sizes(paths):
+            spec = ClusterSpec("docker", count, disks=disks)
+            specs.setdefault(_key(spec), spec)
 
     ordinary = cache(_running_containers)
     throwaway = cache(lambda: throwaway_containers(paths))
-    for key, plan in plans.items():
-        if world not in {None, plan.world} or node_count not in {None, plan.node_count}:
+    for key, spec in specs.items():
+        if world not in {None, spec.world} or node_count not in {None, spec.node_count}:
             continue
-        is_throwaway = plan.world == "docker" and plan.unsafe
-        if is_throwaway and (actual_plan := throwaway().get(plan.node_count)):
+        is_throwaway = spec.world == "docker" and spec.is_throwaway
+        if is_throwaway and (actual_spec := throwaway().get(spec.node_count)):
             # Prefer an equal record, because it also has the path of the user's file.
-            yield RunningCluster(plan if plan == actual_plan else actual_plan, daemons.get(key))
-        elif key in daemons or is_borrowed(paths, plan):
-            yield RunningCluster(plan, daemons.get(key))
-        elif is_ordinary_docker(plan) and plan.node_count in ordinary():
-            yield RunningCluster(ordinary()[plan.node_count])
+            yield RunningCluster(spec if spec == actual_spec else actual_spec, daemons.get(key))
+        elif key in daemons or is_borrowed(paths, spec):
+            yield RunningCluster(spec, daemons.get(key))
+        elif spec.is_ordinary_docker and spec.node_count in ordinary():
+            yield RunningCluster(ordinary()[spec.node_count])
 
 
-def throwaway_containers(paths: LabPaths) -> dict[int, DaemonPlan]:
+def throwaway_containers(paths: LabPaths) -> dict[int, ClusterSpec]:
     """Ask the engine for the throwaway containers of this lab directory's ``up``, by size.
 
     They count even if all have exited, so that a restart of Docker does not make the next
@@ -155,38 +136,24 @@ def throwaway_containers(paths: LabPaths) -> dict[int, DaemonPlan]:
         return {}
     from orchestrator.backends.docker.engine import connect
     from orchestrator.backends.docker.ownership import other_owner
-    from orchestrator.backends.docker.throwaway import layout_for, settings_of_up
+    from orchestrator.backends.docker.throwaway import layout_for, spec_of_up
 
-    plans = {}
+    specs = {}
     with connect() as api:
         for count in NODE_COUNTS:
-            settings = settings_of_up(api, count)
-            if settings and not other_owner(api, paths, layout_for(count, settings)):
-                flag = throwaway_flag(settings.variant, settings.snapshot, manual=settings.manual)
-                plans[count] = DaemonPlan(
-                    "docker",
-                    count,
-                    unsafe=flag,
-                    protocol=settings.protocol,
-                    classes=settings.snapshot,
-                )
-    return plans
-
-
-def throwaway_flag(variant: str | None, classes: ClassesFile | None, *, manual: bool) -> str:
-    """Return the value of ``DaemonPlan.unsafe`` for nodes with throwaway disks."""
-    if classes:
-        return "manual --classes" if manual else "classes"
-    return ("manual" if manual else "disk-faults") + (f" --variant {variant}" if variant else "")
+            spec = spec_of_up(api, count)
+            if spec and not other_owner(api, paths, layout_for(count, spec.unsafe)):
+                specs[count] = spec
+    return specs
 
 
 def current_throwaway(
-    paths: LabPaths, is_wanted: Callable[[DaemonPlan], bool]
-) -> DaemonPlan | None:
+    paths: LabPaths, is_wanted: Callable[[ClusterSpec], bool]
+) -> ClusterSpec | None:
     """Return the first running cluster that is wanted, if it consists of throwaway containers."""
-    plans = (cluster.plan for cluster in running_clusters(paths, tidies=False))
-    plan = next(filter(is_wanted, plans), None)
-    return plan if plan and plan.world == "docker" and plan.unsafe else None
+    specs = (cluster.spec for cluster in running_clusters(paths, tidies=False))
+    spec = next(filter(is_wanted, specs), None)
+    return spec if spec and spec.world == "docker" and spec.is_throwaway else None
 
 
 def current_cluster(
@@ -196,13 +163,7 @@ def current_cluster(
     return next(running_clusters(paths, world, node_count), None)
 
 
-def plan_of(daemon: LiveClient) -> DaemonPlan:
-    """Return the settings that a daemon's discovery file gives. It lacks the user's classes."""
-    cluster = daemon.world, daemon.node_count, daemon.port_base
-    return DaemonPlan(*cluster, unsafe=daemon.unsafe, protocol=daemon.protocol)
-
-
-def mark_borrowed(paths: LabPaths, plan: DaemonPlan) -> IO[bytes]:
+def mark_borrowed(paths: LabPaths, spec: ClusterSpec) -> IO[bytes]:
     """Mark a daemon's cluster as borrowed by this process, until the returned file is closed.
 
     The cluster then stays current without its daemon. A daemon that starts meanwhile continues
@@ -211,12 +172,12 @@ def mark_borrowed(paths: LabPaths, plan: DaemonPlan) -> IO[bytes]:
     Raises:
         LabError: another command has borrowed the cluster.
     """
-    return own_folder(paths, _lock_folder(paths, plan), f"the {RunningCluster(plan).description}")
+    return own_folder(paths, _lock_folder(paths, spec), f"the {describe_cluster(spec)}")
 
 
-def is_borrowed(paths: LabPaths, plan: DaemonPlan) -> bool:
+def is_borrowed(paths: LabPaths, spec: ClusterSpec) -> bool:
     """Return whether a running process has called :func:`mark_borrowed` for this cluster."""
-    return in_use(_lock_folder(paths, plan))
+    return in_use(_lock_folder(paths, spec))
 
 
 def need_not_borrowed(paths: LabPaths, world: str | None, node_count: int | None) -> None:
@@ -225,35 +186,31 @@ def need_not_borrowed(paths: LabPaths, world: str | None, node_count: int | None
     Raises:
         LabError: a command has borrowed one.
     """
-    for plan in started_clusters(paths):
-        matches = world in {None, plan.world} and node_count in {None, plan.node_count}
-        if matches and is_borrowed(paths, plan):
-            raise borrowed_error(plan)
+    for spec in started_clusters(paths):
+        matches = world in {None, spec.world} and node_count in {None, spec.node_count}
+        if matches and is_borrowed(paths, spec):
+            raise borrowed_error(spec)
 
 
-def borrowed_error(plan: DaemonPlan) -> LabError:
+def borrowed_error(spec: ClusterSpec) -> LabError:
     """Return the error for a command that needs a borrowed cluster."""
-    return LabError(f"another run uses the {RunningCluster(plan).description}: {WAIT_FOR_IT}")
+    return LabError(f"another run uses the {describe_cluster(spec)}: {WAIT_FOR_IT}")
 
 
-def _running_containers() -> dict[int, DaemonPlan]:
+def _running_containers() -> dict[int, ClusterSpec]:
     from orchestrator.backends.docker.containers import containers_protocol
     from orchestrator.backends.selection import clusters_up
 
     return {
-        count: DaemonPlan("docker", count, protocol=containers_protocol(count) or SINGLE.name)
+        count: ClusterSpec("docker", count, protocol=containers_protocol(count) or SINGLE.name)
         for count in clusters_up()
     }
 
 
-def _key(cluster: DaemonPlan | LiveClient) -> str:
+def _key(spec: ClusterSpec) -> str:
     """Return a name that no two clusters can have while both are running."""
-    return f"{cluster.world}-{cluster.node_count}{'-unsafe' if cluster.unsafe else ''}"
+    return f"{spec.world}-{spec.node_count}{'-unsafe' if spec.is_throwaway else ''}"
 
 
-def _read_plan(classes: dict[str, str] | None, **fields: Any) -> DaemonPlan:
-    return DaemonPlan(**fields, classes=ClassesFile(**classes) if classes else None)
-
-
-def _lock_folder(paths: LabPaths, plan: DaemonPlan) -> Path:
-    return paths.state / "borrowed" / _key(plan)
+def _lock_folder(paths: LabPaths, spec: ClusterSpec) -> Path:
+    return paths.state / "borrowed" / _key(spec)

@@ -13,15 +13,15 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient, up_options
+from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.current import (
     RunningCluster,
     record_path,
     running_clusters,
     started_clusters,
-    world_sentence,
 )
 from orchestrator.admin.live_session import print_paragraphs
+from orchestrator.admin.spec_wording import describe_cluster, describe_options, world_sentence
 from orchestrator.admin.unchecked import (
     incomplete_search_error,
     unchecked_clusters,
@@ -33,6 +33,7 @@ from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.own_files import local_folders
 from orchestrator.backends.selection import engine_answers
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
@@ -51,51 +52,51 @@ if TYPE_CHECKING:
 NO_PROCESS: Final = "no process"
 IN_A_RUN: Final = "in a run"
 
-_Candidate = tuple[str, int, str]
-"""A cluster's world, size and protocol."""
-
 
 @dataclass(frozen=True, slots=True)
 class FoundCluster:
     """A cluster that was found.
 
     Attributes:
-        world: ``docker`` or ``local``.
         why: the text that tells the user which cluster was selected.
         daemon: the client for the daemon or the web UI's server that controls a live run on it,
             if there is one.
-        protocol: ``single`` or ``multi``.
-        plan: the cluster's settings, if it is running.
     """
 
-    world: str
-    node_count: int
+    spec: ClusterSpec
     why: str
     daemon: LiveClient | None = None
-    protocol: str = field(default=SINGLE.name, kw_only=True)
-    plan: DaemonPlan | None = field(default=None, kw_only=True)
 
     @property
-    def unsafe(self) -> Unsafe:
-        """The settings that make its nodes unsafe for real data, if any."""
-        settings = self.plan or self.daemon
-        return Unsafe.live(settings.unsafe if settings else "", protocol=self.protocol)
+    def world(self) -> str:
+        """The cluster's world."""
+        return self.spec.world
+
+    @property
+    def node_count(self) -> int:
+        """The cluster's size."""
+        return self.spec.node_count
+
+    @property
+    def protocol(self) -> str:
+        """The cluster's protocol."""
+        return self.spec.protocol
 
     def local(self, paths: LabPaths) -> LocalCluster:
         """Return the local cluster, for inspection."""
         if self.daemon and not self.daemon.is_daemon:
-            return _WebUiCluster(paths, self.daemon, self.unsafe)
-        base = self.daemon.port_base if self.daemon else None
+            return _WebUiCluster(paths, self.daemon)
+        base = self.daemon.spec.port_base if self.daemon else None
         return LocalCluster(
-            paths, self.node_count, self.unsafe, port_base=base, protocol=self.protocol
+            paths, self.node_count, self.spec.unsafe, port_base=base, protocol=self.protocol
         )
 
 
 class _WebUiCluster(LocalCluster):
     """The local nodes of the web UI. They took any free ports, so only its server knows those."""
 
-    def __init__(self, paths: LabPaths, server: LiveClient, unsafe: Unsafe) -> None:
-        super().__init__(paths, server.node_count, unsafe, protocol=server.protocol)
+    def __init__(self, paths: LabPaths, server: LiveClient) -> None:
+        super().__init__(paths, server.node_count, server.spec.unsafe, protocol=server.protocol)
         self._server = server
 
     @cached_property
@@ -122,8 +123,8 @@ def find(
     """
     protocols = [protocol] if protocol else list(PROTOCOL_NAMES)
     for running in running_clusters(paths, world, node_count):
-        if running.plan.protocol in protocols:
-            print_paragraphs(*unchecked_newer_containers(paths, world, running.plan), aside=True)
+        if running.spec.protocol in protocols:
+            print_paragraphs(*unchecked_newer_containers(paths, world, running.spec), aside=True)
             return _describe_running(running)
     # Try the default size first.
     all_counts = sorted(NODE_COUNTS, key=lambda count: (count != DEFAULT_NODE_COUNT, count))
@@ -137,7 +138,7 @@ def find(
     if world != "docker":
         local = paths.state / "local"
         candidates += [
-            ("local", count, name)
+            ClusterSpec("local", count, protocol=name)
             for name in protocols
             for count in counts
             if any((local / f"{count}{protocol_info(name).path_suffix}").glob("n*/segment-*"))
@@ -158,54 +159,53 @@ def find(
 
 def _describe_running(running: RunningCluster) -> FoundCluster:
     """Describe a running cluster, and mention any custom role classes or unsafe options."""
-    plan = running.plan
-    cluster = _first([(plan.world, plan.node_count, plan.protocol)])
-    sentences = [cluster.why]
-    if plan.classes:
-        sentences.append(plan.classes.sentence)
-    elif plan.unsafe:
-        sentences.append(f"The nodes were started with {up_options(plan.unsafe)}.")
+    spec = running.spec
+    sentences = [world_sentence(spec)]
+    if spec.classes:
+        sentences.append(spec.classes.sentence)
+    elif spec.is_throwaway:
+        sentences.append(f"The nodes were started with {describe_options(spec)}.")
     lines = [line for text in filter(None, sentences) for line in wrapped(text, text_width())]
-    return replace(cluster, why="\n".join(lines), daemon=running.daemon, plan=plan)
+    return FoundCluster(spec, "\n".join(lines), running.daemon)
 
 
 def _choose_stopped(
-    paths: LabPaths, candidates: list[_Candidate], world: str | None, *, is_default: bool
+    paths: LabPaths, candidates: list[ClusterSpec], world: str | None, *, is_default: bool
 ) -> FoundCluster:
     """Choose among stopped clusters. Without options, prefer the one that ``up`` started last."""
     last = next(iter(started_clusters(paths)), None)
-    if last and is_default and last.unsafe:
+    if last and is_default and last.is_throwaway:
         other = _first(candidates)
         notice = (
-            f"The {RunningCluster(last).description} have stopped, and their throwaway disks are "
+            f"The {describe_cluster(last)} have stopped, and their throwaway disks are "
             "no longer used. The following is another cluster, which ran the built-in code."
         )
         return replace(other, why="\n".join([*wrapped(notice, text_width()), other.why]))
     if world != "docker":
         print_paragraphs(*_later_disks_notice(paths), aside=True)
     if last and is_default:
-        preferred = last.world, last.node_count, last.protocol
+        preferred = ClusterSpec(last.world, last.node_count, protocol=last.protocol)
         return _first(sorted(candidates, key=lambda candidate: candidate != preferred))
     return _first(candidates)
 
 
-def _first(candidates: Sequence[_Candidate]) -> FoundCluster:
+def _first(candidates: Sequence[ClusterSpec]) -> FoundCluster:
     """Describe the first cluster, and mention any Multi-Paxos disks that were skipped."""
-    world, count, protocol = candidates[0]
-    why = world_sentence(world, count, protocol)
-    if protocol == SINGLE.name and any(other == MULTI.name for _, _, other in candidates):
+    spec = candidates[0]
+    why = world_sentence(spec)
+    if spec.protocol == SINGLE.name and any(other.protocol == MULTI.name for other in candidates):
         why += f"\nFor the Multi-Paxos disks, add {option('protocol', MULTI.name)}."
-    return FoundCluster(world, count, why, protocol=protocol)
+    return FoundCluster(spec, why)
 
 
-def _in_docker(counts: Sequence[int], protocols: Sequence[str]) -> list[_Candidate]:
+def _in_docker(counts: Sequence[int], protocols: Sequence[str]) -> list[ClusterSpec]:
     """List the clusters that have containers or volumes, running ones first."""
     from orchestrator.backends.docker import engine
     from orchestrator.backends.docker.containers import protocol_of
 
     with engine.connect() as api:
-        running: list[_Candidate] = []
-        stopped: list[_Candidate] = []
+        running: list[ClusterSpec] = []
+        stopped: list[ClusterSpec] = []
         for layout in map(engine.layout_of, counts):
             existing = engine.containers_of(api, layout)
             is_up = any(
@@ -216,7 +216,7 @@ def _in_docker(counts: Sequence[int], protocols: Sequence[str]) -> list[_Candida
             for name in sorted(protocols, key=lambda name: name != container_protocol):
                 disks = map(replace(layout, protocol=name).volume_name, layout.node_ids)
                 if name == container_protocol or not volumes.isdisjoint(disks):
-                    candidate = "docker", layout.node_count, name
+                    candidate = ClusterSpec("docker", layout.node_count, protocol=name)
                     (running if is_up and name == container_protocol else stopped).append(candidate)
     return running + stopped
 

@@ -69,9 +69,9 @@ class _LiveRunFaults:
         """
         cluster = self._cluster
         for owner in run_owners(self._paths, cluster.world, cluster.node_count, tidies=False):
-            is_throwaway = bool(owner.unsafe)
+            is_throwaway = owner.spec.is_throwaway
             is_of_web_ui = is_throwaway and not owner.is_daemon
-            if is_throwaway == bool(cluster.unsafe) and is_of_web_ui == _is_of_web_ui(cluster):
+            if is_throwaway == cluster.spec.is_throwaway and is_of_web_ui == _is_of_web_ui(cluster):
                 return owner
         return None
 
@@ -116,7 +116,7 @@ class _ScenarioFaults:
         if cluster.protocol != SINGLE.name or _is_of_web_ui(cluster):
             return None
         return open_shared_faults(
-            self._paths, cluster.world, cluster.node_count, is_unsafe=bool(cluster.unsafe)
+            self._paths, cluster.world, cluster.node_count, is_unsafe=cluster.spec.is_throwaway
         )
 
 

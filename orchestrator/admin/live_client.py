@@ -18,11 +18,13 @@ import sys
 import tempfile
 import threading
 from collections.abc import Iterator
-from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient, up_options
+from orchestrator.admin.clients.http_client import LiveClient
+from orchestrator.admin.spec_wording import describe_options
+from orchestrator.admin.stored_spec import discovery_record, read_client, spec_record
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils import interpreter
 from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
@@ -60,7 +62,7 @@ def noted(paths: LabPaths, run_owner: LiveClient) -> Iterator[Path]:
     path = Path(temporary)
     try:
         lock(handle, fcntl.LOCK_EX)
-        os.write(handle, json.dumps(asdict(run_owner)).encode())
+        os.write(handle, json.dumps(discovery_record(run_owner)).encode())
         path = path.rename(f"{temporary}{suffix}")
         yield path
     finally:
@@ -109,7 +111,7 @@ def _read_locked(paths: LabPaths, path: Path, *, tidies: bool) -> list[LiveClien
         try:
             lock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
         except BlockingIOError:
-            return [LiveClient(**json.loads(text))]
+            return [read_client(LiveClient, json.loads(text))]
     if tidies and _is_discovery_file(path, text, LiveClient):
         path.unlink()
         _report_dead_process(paths, text, LiveClient)
@@ -124,7 +126,7 @@ def _read_of_container(paths: LabPaths, path: Path, *, tidies: bool) -> list[Liv
     try:
         # After a power loss the file may be incomplete.
         with contextlib.suppress(ValueError, TypeError):
-            if (client := ContainerClient(**json.loads(text))).is_alive():
+            if (client := read_client(ContainerClient, json.loads(text))).is_alive():
                 return [client]
     except LabError:
         # The engine does not answer. Local processes can still be used.
@@ -138,7 +140,7 @@ def _read_of_container(paths: LabPaths, path: Path, *, tidies: bool) -> list[Liv
 def _is_discovery_file(path: Path, text: bytes, kind: type[LiveClient]) -> bool:
     """Return whether a live run wrote a file. After a power loss, only its name may show that."""
     try:
-        kind(**json.loads(text))
+        read_client(kind, json.loads(text))
     except ValueError, TypeError:
         return bool(_DISCOVERY_STEM.fullmatch(path.stem))
     return True
@@ -149,11 +151,13 @@ def daemon_of(paths: LabPaths, world: str | None, node_count: int | None) -> Liv
     return next((owner for owner in run_owners(paths, world, node_count) if owner.is_daemon), None)
 
 
-def _daemon_for(paths: LabPaths, plan: DaemonPlan) -> LiveClient | None:
-    """Return the daemon whose nodes have the ports that a plan needs, if there is one."""
-    for owner in run_owners(paths, plan.world, plan.node_count):
+def _daemon_for(paths: LabPaths, spec: ClusterSpec) -> LiveClient | None:
+    """Return the daemon whose nodes have the ports that a spec needs, if there is one."""
+    for owner in run_owners(paths, spec.world, spec.node_count):
         # Throwaway containers have ports of their own, so they can run beside the ordinary ones.
-        if owner.is_daemon and (plan.world == "local" or bool(owner.unsafe) == bool(plan.unsafe)):
+        if owner.is_daemon and (
+            spec.world == "local" or owner.spec.is_throwaway == spec.is_throwaway
+        ):
             return owner
     return None
 
@@ -161,8 +165,8 @@ def _daemon_for(paths: LabPaths, plan: DaemonPlan) -> LiveClient | None:
 def _report_dead_process(paths: LabPaths, content: bytes, kind: type[LiveClient]) -> None:
     # After a power loss the file may be incomplete.
     with contextlib.suppress(ValueError, TypeError):
-        dead_owner = kind(**json.loads(content))
-        drop_empty(daemon_stderr_path(paths, dead_owner))
+        dead_owner = read_client(kind, json.loads(content))
+        drop_empty(daemon_stderr_path(paths, dead_owner.spec))
         consequence = "ended with it" if dead_owner.world == "local" else "keep their faults"
         print(
             "The process that controlled the live run was killed, or the machine was restarted. "
@@ -172,8 +176,13 @@ def _report_dead_process(paths: LabPaths, content: bytes, kind: type[LiveClient]
         )
 
 
-def ensure_daemon(paths: LabPaths, plan: DaemonPlan) -> LiveClient:
+def ensure_daemon(paths: LabPaths, spec: ClusterSpec, *, owner_pid: int = 0) -> LiveClient:
     """Return the client for a cluster's daemon, and start the daemon if it is not running.
+
+    Args:
+        spec: containers that are already up keep their protocol.
+        owner_pid: the ID of this process, if a new daemon should exit with it. A daemon that has
+            received a command from a terminal stays.
 
     Raises:
         LabError: the daemon could not start its run and has exited.
@@ -184,23 +193,25 @@ def ensure_daemon(paths: LabPaths, plan: DaemonPlan) -> LiveClient:
         folder_lock = os.open(folder, os.O_RDONLY)
         stack.callback(os.close, folder_lock)
         lock(folder_lock, fcntl.LOCK_EX)
-        if _daemon_for(paths, plan) is None:
-            _start(paths, plan)
-        daemon = _daemon_for(paths, plan)
+        if _daemon_for(paths, spec) is None:
+            _start(paths, spec, owner_pid)
+        daemon = _daemon_for(paths, spec)
     if daemon is None:
         raise LabError(f"the daemon exited at once; check that {folder} supports file locks")
-    starts_nodes = plan.world == "local" or plan.unsafe
-    if starts_nodes and daemon.protocol != plan.protocol:
-        raise other_is_running(daemon.cluster, daemon.protocol, plan.protocol)
-    if daemon.unsafe != plan.unsafe:
+    starts_nodes = spec.world == "local" or spec.is_throwaway
+    if starts_nodes and daemon.protocol != spec.protocol:
+        raise other_is_running(daemon.cluster, daemon.protocol, spec.protocol)
+    if not daemon.spec.has_options_of(spec):
         options_text = (
-            f"{'with' if daemon.unsafe else 'without'} {up_options(daemon.unsafe or plan.unsafe)}"
+            f"with {describe_options(daemon.spec)}"
+            if daemon.spec.is_throwaway
+            else f"without {describe_options(spec)}"
         )
         raise LabError(
             f"{daemon.cluster} are already running {options_text}; stop them with `make down`"
         )
-    if plan.classes and (running := daemon.state()["classes"]) != plan.classes.as_json():
-        version = "another version of " if running["name"] == plan.classes.name else ""
+    if spec.classes and (running := daemon.state()["classes"]) != spec.classes.as_json():
+        version = "another version of " if running["name"] == spec.classes.name else ""
         raise LabError(
             f"{daemon.cluster} are already running {version}{running['name']}; "
             "stop them with `make down`, and repeat this command"
@@ -215,34 +226,34 @@ def drop_empty(path: Path) -> None:
             path.unlink()
 
 
-def daemon_stderr_path(paths: LabPaths, plan: DaemonPlan | LiveClient) -> Path:
+def daemon_stderr_path(paths: LabPaths, spec: ClusterSpec) -> Path:
     """Return the path of the file that receives a daemon's standard error."""
-    kind = "docker-unsafe" if plan.world == "docker" and plan.unsafe else plan.world
-    return _folder(paths) / f"{kind}-{plan.node_count}.stderr"
+    kind = "docker-unsafe" if spec.world == "docker" and spec.is_throwaway else spec.world
+    return _folder(paths) / f"{kind}-{spec.node_count}.stderr"
 
 
-def _start(paths: LabPaths, plan: DaemonPlan) -> None:
+def _start(paths: LabPaths, spec: ClusterSpec, owner_pid: int) -> None:
     output = None
-    if plan.world == "docker" and not plan.unsafe:
+    if spec.is_ordinary_docker:
         from orchestrator.admin.clients.container_client import start_daemon
 
         # While the `lab` service is up, the host also starts the daemon in a container, because
         # commands in the service's containers cannot reach a process on the host.
-        output = start_daemon(paths, plan)
+        output = start_daemon(paths, spec)
     if output is None:
-        output = _start_process(paths, plan)
+        output = _start_process(paths, spec, owner_pid)
     if output != READY:
-        stderr_path = daemon_stderr_path(paths, plan)
+        stderr_path = daemon_stderr_path(paths, spec)
         drop_empty(stderr_path)
         raise LabError(
             output or f"the daemon crashed while starting; see {LabPaths.shown(stderr_path)}"
         )
 
 
-def _start_process(paths: LabPaths, plan: DaemonPlan) -> str:
+def _start_process(paths: LabPaths, spec: ClusterSpec, owner_pid: int) -> str:
     """Start the daemon as a process, and return what it reports."""
-    stderr_path = daemon_stderr_path(paths, plan)
-    fields = asdict(plan)
+    stderr_path = daemon_stderr_path(paths, spec)
+    fields = spec_record(spec, owner_pid)
     with stderr_path.open("wb") as errors, tempfile.TemporaryFile(dir=_folder(paths)) as classes:
         # The text of the classes may be too long for a command line.
         if snapshot := fields.pop("classes"):

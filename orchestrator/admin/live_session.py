@@ -9,15 +9,14 @@ from typing import Any, Final
 
 import click
 
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient
+from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.current import (
-    RunningCluster,
     borrowed_error,
     mark_borrowed,
-    needs_no_daemon,
-    plan_of,
 )
 from orchestrator.admin.live_client import ensure_daemon, run_owners
+from orchestrator.admin.spec_wording import describe_cluster
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -118,7 +117,7 @@ def borrowed(
     *,
     but_for: str = "",
     protocol: str = SINGLE.name,
-    throwaway: DaemonPlan | None = None,
+    throwaway: ClusterSpec | None = None,
 ) -> Iterator[None]:
     """End the live runs on these clusters for the block, and restart them afterwards.
 
@@ -138,16 +137,18 @@ def borrowed(
     """
     real = [cluster for cluster in dict.fromkeys(clusters) if cluster[0] != "sim"]
     daemons = {
-        owner: plan_of(owner)
+        owner: owner.spec
         for cluster in real
         for owner in run_owners(paths, *cluster)
-        if owner.is_daemon and not owner.unsafe and owner.protocol == protocol
+        if owner.is_daemon and not owner.spec.is_throwaway and owner.protocol == protocol
     }
     if throwaway is not None:
         owners = run_owners(paths, throwaway.world, throwaway.node_count)
-        if owner := next((client for client in owners if client.is_daemon and client.unsafe), None):
+        if owner := next(
+            (client for client in owners if client.is_daemon and client.spec.is_throwaway), None
+        ):
             daemons[owner] = throwaway
-        elif not needs_no_daemon(throwaway):
+        elif throwaway.needs_daemon:
             raise borrowed_error(throwaway)
     faults_of_node = f"{but_for} is down", f"{but_for} has no container"
     for daemon in daemons:
@@ -157,11 +158,11 @@ def borrowed(
         if active_faults:
             _confirm_undo(daemon, active_faults)
     with contextlib.ExitStack() as afterwards:
-        for daemon, plan in daemons.items():
-            restarts = not needs_no_daemon(plan)
+        for daemon, spec in daemons.items():
+            restarts = spec.needs_daemon
             # Throwaway containers are marked too, so that `up` and `down` leave them alone.
-            if restarts or plan.unsafe:
-                afterwards.enter_context(mark_borrowed(paths, plan))
+            if restarts or spec.is_throwaway:
+                afterwards.enter_context(mark_borrowed(paths, spec))
             print_paragraphs(
                 f"Ending the live run on {daemon.cluster} to free the cluster.", aside=True
             )
@@ -169,7 +170,7 @@ def borrowed(
             if not _is_uneventful(ended):
                 _report_end(paths, daemon, ended, aside=True)
             if restarts:
-                afterwards.callback(_restart_daemon, paths, plan)
+                afterwards.callback(_restart_daemon, paths, spec)
         yield
 
 
@@ -190,10 +191,10 @@ def _confirm_undo(daemon: LiveClient, active_faults: list[str]) -> None:
     )
 
 
-def _restart_daemon(paths: LabPaths, plan: DaemonPlan) -> None:
-    cluster = RunningCluster(plan).description
+def _restart_daemon(paths: LabPaths, spec: ClusterSpec) -> None:
+    cluster = describe_cluster(spec)
     try:
-        ensure_daemon(paths, plan)
+        ensure_daemon(paths, spec)
     except LabError as error:
         # This error must not replace the verdict of the run that used the cluster.
         print_paragraphs(f"The {cluster} could not be restarted: {error}.", aside=True)

@@ -139,7 +139,7 @@ def _follow_containers(
     _paths: LabPaths, found_cluster: FoundCluster, sink: Sink, last_count: int
 ) -> Iterator[Follower]:
     with open_inspector(
-        found_cluster.node_count, found_cluster.unsafe, protocol=found_cluster.protocol
+        found_cluster.node_count, found_cluster.spec.unsafe, protocol=found_cluster.protocol
     ) as cluster:
         containers = {
             node: entry["Name"].removeprefix("/") for node, entry in cluster.containers.items()

@@ -1,12 +1,11 @@
 """The cluster that ``status``, ``state`` and ``logs`` show: the same one as the web UI."""
 
-from dataclasses import replace
-
 from orchestrator.admin.clients.http_client import LiveClient
-from orchestrator.admin.current import current_cluster, plan_of, world_sentence
+from orchestrator.admin.current import current_cluster
 from orchestrator.admin.discovery import FoundCluster, find
 from orchestrator.admin.live_client import run_owners
 from orchestrator.admin.live_session import print_paragraphs
+from orchestrator.admin.spec_wording import describe_cluster, world_sentence
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.wrapping import text_width, wrapped
 
@@ -18,10 +17,10 @@ def find_shown(
     for owner in run_owners(paths, world, node_count):
         if owner.is_daemon or protocol not in {None, owner.protocol}:
             continue
-        if owner.unsafe:
+        if owner.spec.is_throwaway:
             if current := current_cluster(paths, world, node_count):
                 print_paragraphs(
-                    f"Not showing the current cluster ({current.description}), because the web UI "
+                    f"Not showing the current cluster ({describe_cluster(current.spec)}), because the web UI "
                     "has started nodes of its own.",
                     aside=True,
                 )
@@ -30,12 +29,8 @@ def find_shown(
 
 
 def _of_web_ui(owner: LiveClient) -> FoundCluster:
-    plan = plan_of(owner)
-    cluster = FoundCluster(
-        owner.world, owner.node_count, "", owner, protocol=owner.protocol, plan=plan
-    )
     origin = "The web UI started these nodes, on throwaway disks."
-    if variant := cluster.unsafe.variant:
+    if variant := owner.spec.variant:
         origin += f" They run the broken variant {variant}."
-    world = world_sentence(owner.world, owner.node_count, owner.protocol)
-    return replace(cluster, why="\n".join([world, *wrapped(origin, text_width())]))
+    lines = [world_sentence(owner.spec), *wrapped(origin, text_width())]
+    return FoundCluster(owner.spec, "\n".join(lines), owner)

@@ -90,7 +90,7 @@ def read_status(paths: LabPaths, found_cluster: FoundCluster) -> dict[str, Any]:
 def _code_warning(cluster: FoundCluster) -> dict[str, str]:
     from orchestrator.backends.docker.images.container_code import containers_warning
 
-    warning = containers_warning(cluster.node_count, cluster.unsafe)
+    warning = containers_warning(cluster.node_count, cluster.spec.unsafe)
     return {"warning": warning} if warning else {}
 
 
@@ -130,7 +130,7 @@ def _local_membership(paths: LabPaths, cluster: FoundCluster) -> Membership:
 
 
 def _membership_of(cluster: FoundCluster, disks: Survey) -> Membership:
-    kind = ThrowawayMembership if cluster.unsafe else Membership
+    kind = ThrowawayMembership if cluster.spec.is_throwaway else Membership
     return kind.of(cluster.world, disks, protocol=cluster.protocol)
 
 
@@ -157,7 +157,7 @@ def _docker_status(paths: LabPaths, found_cluster: FoundCluster) -> dict[str, An
     from orchestrator.backends.docker.partitions import DockerLinkNetworks
 
     with open_inspector(
-        found_cluster.node_count, found_cluster.unsafe, protocol=found_cluster.protocol
+        found_cluster.node_count, found_cluster.spec.unsafe, protocol=found_cluster.protocol
     ) as cluster:
         nodes = [_container_report(cluster, node) for node in cluster.members]
         name = cluster.layout.project

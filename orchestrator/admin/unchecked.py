@@ -6,9 +6,9 @@ Each function returns a sentence for each such place, with the cause and the rem
 from collections.abc import Sequence
 from itertools import takewhile
 
-from orchestrator.admin.clients.http_client import DaemonPlan
 from orchestrator.admin.current import started_clusters
 from orchestrator.backends.docker.probe import engine_problem
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
@@ -28,10 +28,10 @@ def unchecked_disks(paths: LabPaths, world: str | None) -> list[str]:
     return _sentences("Local disks", problem)
 
 
-def unchecked_newer_containers(paths: LabPaths, world: str | None, plan: DaemonPlan) -> list[str]:
+def unchecked_newer_containers(paths: LabPaths, world: str | None, spec: ClusterSpec) -> list[str]:
     """Say whether unseen containers, which ``up`` started later, may be the current cluster."""
     later = takewhile(
-        lambda other: (other.world, other.node_count) != (plan.world, plan.node_count),
+        lambda other: (other.world, other.node_count) != (spec.world, spec.node_count),
         started_clusters(paths),
     )
     return _unchecked_containers(world) if any(other.world == "docker" for other in later) else []

@@ -1,6 +1,6 @@
 """The opening of the cluster on which a scenario runs, and its reuse by the next scenario."""
 
-from orchestrator.backends.base import Cluster, ReusedDisks, Unsafe
+from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.docker.containers import containers_protocol
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients, NodeSilent
@@ -14,7 +14,7 @@ from paxos.protocols import MULTI
 
 def is_temporary(unsafe: Unsafe) -> bool:
     """Return whether these settings get a cluster of their own, and not one that ``up`` started."""
-    return bool(unsafe) and not isinstance(unsafe, ReusedDisks)
+    return bool(unsafe) and not unsafe.reuses_disks
 
 
 class ClusterCache:

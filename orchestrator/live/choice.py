@@ -3,9 +3,9 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple, Protocol, runtime_checkable
 
-from orchestrator.admin.clients.http_client import DaemonPlan, up_options
-from orchestrator.backends.base import Unsafe
+from orchestrator.admin.spec_wording import describe_options
 from orchestrator.backends.docker.containers import containers_protocol
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.refusal import Refusal
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -62,10 +62,10 @@ def check_containers_run(node_count: int, choice: Choice | None) -> None:
         raise _cannot_choose(f"run correct {protocol_info(running).title}")
 
 
-def check_throwaway_runs(plan: DaemonPlan, choice: Choice | None) -> None:
+def check_throwaway_runs(spec: ClusterSpec, choice: Choice | None) -> None:
     """Do the same as :func:`check_containers_run` for the throwaway containers of ``up``."""
-    if choice not in {None, Choice(plan.protocol, Unsafe.live(plan.unsafe).variant)}:
-        raise _cannot_choose(f"were started with {up_options(plan.unsafe)}")
+    if choice not in {None, Choice(spec.protocol, spec.variant)}:
+        raise _cannot_choose(f"were started with {describe_options(spec)}")
 
 
 def _cannot_choose(reason: str) -> LabError:

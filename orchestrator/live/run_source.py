@@ -9,17 +9,16 @@ disks.
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient
 from orchestrator.admin.current import container_sizes, is_borrowed, throwaway_containers
-from orchestrator.backends.base import SAFE, Cluster, ReusedDisks, Unsafe
+from orchestrator.backends.base import SAFE, Cluster, Unsafe
 from orchestrator.backends.docker.containers import containers_protocol
 from orchestrator.backends.docker.probe import engine_problem
 from orchestrator.backends.selection import clusters_up, engine_answers
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.live.choice import Choice, check_containers_run
 from orchestrator.live.controller import Offer
 from orchestrator.live.feed import Bells
-from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.container import IN_CONTAINER, need_host
@@ -48,11 +47,10 @@ class ClusterRunSource:
         node_count: the cluster size; ``None`` for 5, or the size of the cluster that is up.
         disk_faults: create containers for each run, so that disk faults are allowed.
             Temporary local processes always allow them.
-        port_base: if set, local processes listen on ports above this one, and keep their disks.
-        unsafe: the value of ``DaemonPlan.unsafe``.
         protocol: the protocol of the nodes that a run creates.
         is_strict: whether a cluster that is already up is used only if it runs ``protocol``.
-        classes: the user's classes, for the nodes that a run creates.
+        spec: the cluster of a daemon. Local processes with a port base keep their disks, unless
+            it asks for throwaway disks.
     """
 
     def __init__(
@@ -62,31 +60,29 @@ class ClusterRunSource:
         node_count: int | None,
         *,
         disk_faults: bool = False,
-        port_base: int | None = None,
-        unsafe: str = "",
         protocol: str = SINGLE.name,
         is_strict: bool = False,
-        classes: ClassesFile | None = None,
+        spec: ClusterSpec | None = None,
     ) -> None:
         self._paths = paths
         self._world = world
         self._count = node_count
-        self._disk_faults = disk_faults or bool(unsafe)
-        has_temporary_nodes = disk_faults or (world != "docker" and port_base is None)
-        # This applies only to nodes that a run creates, never to the containers of `make up`.
-        flag = unsafe or ("disk-faults" if has_temporary_nodes else "")
-        count = node_count or DEFAULT_NODE_COUNT
-        self._plan = DaemonPlan(
-            world or "docker", count, unsafe=unsafe, protocol=protocol, classes=classes
+        spec = spec or ClusterSpec(
+            world or "docker", node_count or DEFAULT_NODE_COUNT, protocol=protocol
         )
-        # The daemon that a scenario starts after borrowing a cluster continues on the same disks.
-        kind = ReusedDisks if unsafe and is_borrowed(paths, self._plan) else Unsafe
-        self._unsafe = kind.live(flag, protocol=protocol).with_classes(classes)
+        self._spec = spec
+        self._disk_faults = disk_faults or spec.is_throwaway
+        if spec.is_throwaway and is_borrowed(paths, spec):
+            # The daemon that a scenario starts after borrowing a cluster continues on its disks.
+            spec = spec.borrowed()
+        elif disk_faults or (world != "docker" and spec.port_base is None):
+            spec = replace(spec, disks=DiskUse.THROWAWAY)
+        # This applies only to nodes that a run creates, never to the containers of `make up`.
+        self._unsafe = spec.unsafe
         self._protocol = protocol
         self._is_strict = is_strict
         self.disks: Disks | None = None
         """The disks of the latest run."""
-        self._port_base = port_base
         self._choice: Choice | None = None
         self._up_command = f"`{ClusterHints('docker', node_count, protocol).up}`"
         local = (
@@ -103,13 +99,10 @@ class ClusterRunSource:
         """
         self._choice = Choice(protocol, variant) if protocol else None
 
-    def means(self, run_owner: LiveClient | DaemonPlan) -> bool:
+    def means(self, spec: ClusterSpec) -> bool:
         """Return whether another process's live run is on the kind of cluster requested."""
-        fits = self._world in {None, run_owner.world} and self._count in {
-            None,
-            run_owner.node_count,
-        }
-        is_wanted = not self._is_strict or run_owner.protocol == self._protocol
+        fits = self._world in {None, spec.world} and self._count in {None, spec.node_count}
+        is_wanted = not self._is_strict or spec.protocol == self._protocol
         return fits and is_wanted and not self._disk_faults
 
     def containers_up(self) -> int | None:
@@ -228,7 +221,7 @@ class ClusterRunSource:
         if self._world != "local" and self._disk_faults:
             from orchestrator.live.containers import MadeContainers, OwnContainers
 
-            if self._plan in throwaway_containers(self._paths).values():
+            if self._spec in throwaway_containers(self._paths).values():
                 need_host(
                     "a live run on throwaway containers",
                     "its daemon runs on the host",
@@ -239,7 +232,7 @@ class ClusterRunSource:
         from orchestrator.backends.local.cluster import LocalCluster
 
         cluster = LocalCluster(
-            self._paths, count, unsafe, port_base=self._port_base, protocol=protocol
+            self._paths, count, unsafe, port_base=self._spec.port_base, protocol=protocol
         )
         try:
             cluster.open()

@@ -9,15 +9,17 @@ import contextlib
 import os
 import time
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient
-from orchestrator.admin.current import RunningCluster, current_throwaway, throwaway_flag
+from orchestrator.admin.clients.http_client import LiveClient
+from orchestrator.admin.current import current_throwaway
 from orchestrator.admin.live_client import noted
-from orchestrator.backends.base import Unsafe
+from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.backends.node_code import current_code, outdated_warning
+from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.backends.topology import Layout
 from orchestrator.live.controller import ActiveRun, LiveController, Offer
 from orchestrator.live.feed import Bells
@@ -58,24 +60,29 @@ class SharedRunSource:
     """A source of live runs that lets the CLI find its run. Implements ``RunSource`` and ``ActiveRun``.
 
     Args:
-        plan: the daemon's plan, or ``None`` in the web UI's server. A daemon's controller
+        spec: the daemon's cluster, or ``None`` in the web UI's server. A daemon's controller
             stops when its run ends.
+        owner_pid: the process with which the daemon exits, or 0.
     """
 
     _run: LiveRun
     _discovery_file: Path
 
     def __init__(
-        self, paths: LabPaths, source: ClusterRunSource, plan: DaemonPlan | None = None
+        self,
+        paths: LabPaths,
+        source: ClusterRunSource,
+        spec: ClusterSpec | None = None,
+        owner_pid: int = 0,
     ) -> None:
         self.paths = paths
         self.source = source
-        self.plan = plan
+        self.spec = spec
         self.controller = LiveController(self)
         self.address = (0, "")
         """The server's port and token."""
         self._discovery_stack = contextlib.ExitStack()
-        self._owner_pid = plan.session_owner if plan else 0
+        self._owner_pid = owner_pid
         self._is_cluster_stopped = False
         self._check_code: Callable[[], str] = lambda: ""
         self._code_warning: Answer = {}
@@ -88,10 +95,10 @@ class SharedRunSource:
         """Describe the available cluster."""
         # The source's own offer reports an engine that fails.
         with contextlib.suppress(LabError):
-            if not self.plan and (plan := current_throwaway(self.paths, self.source.means)):
-                why = f"A cluster of {RunningCluster(plan).description} is up."
-                members = Layout(plan.node_count).members
-                return Offer(True, why, plan.world, members, protocol=plan.protocol)
+            if not self.spec and (spec := current_throwaway(self.paths, self.source.means)):
+                why = f"A cluster of {describe_cluster(spec)} is up."
+                members = Layout(spec.node_count).members
+                return Offer(True, why, spec.world, members, protocol=spec.protocol)
         return self.source.offer()
 
     def choose_implementation(self, protocol: str = "", variant: str = "") -> None:
@@ -107,17 +114,13 @@ class SharedRunSource:
         self._code_warning = {}
         try:
             state = self.state()
-            plan = self.plan
             self._earlier_instance = state.get("before", {}).get("instance", 0)
-            cluster = (state["world"], len(state["members"]), plan.port_base if plan else None)
             run_owner = LiveClient(
                 self.live.run,
-                *cluster,
-                plan is not None,
+                self._running_spec(state),
+                self.spec is not None,
                 os.getpid(),
                 *self.address,
-                plan.unsafe if plan else self._own_nodes_flag(),
-                protocol=state.get("protocol", SINGLE.name),
             )
             self._check_code = _code_check(run_owner)
             self._discovery_file = self._discovery_stack.enter_context(noted(self.paths, run_owner))
@@ -126,11 +129,15 @@ class SharedRunSource:
             raise
         return self
 
-    def _own_nodes_flag(self) -> str:
-        """Return ``LiveClient.unsafe`` for a run of the web UI, by which the CLI finds its disks."""
+    def _running_spec(self, state: Answer) -> ClusterSpec:
+        """Describe the cluster of a run that has started, so that the CLI can find its disks."""
+        protocol = state.get("protocol", SINGLE.name)
+        if self.spec:
+            return replace(self.spec, protocol=protocol)
+        spec = ClusterSpec(state["world"], len(state["members"]), protocol=protocol)
         if self.disks is None or not (unsafe := self.disks.unsafe):
-            return ""
-        return throwaway_flag(unsafe.variant, unsafe.snapshot, manual=unsafe.manual)
+            return spec
+        return replace(spec, code=code_of(unsafe.variant, None), disks=DiskUse.THROWAWAY)
 
     def state(self) -> Answer:
         """Return the fields of ``live.json`` that describe this run."""
@@ -145,7 +152,7 @@ class SharedRunSource:
 
     def look(self) -> bool:
         """Poll for changes. Stop a daemon whose discovery file, server or cluster is gone."""
-        if self.plan and (
+        if self.spec and (
             not self._discovery_file.exists() or self._owner_pid not in {0, os.getppid()}
         ):
             self.controller.stop()
@@ -154,7 +161,7 @@ class SharedRunSource:
             self._next_code_check_s = time.monotonic() + _CHECK_CODE_EVERY_S
             before, self._code_warning = self._code_warning, self._warning()
             is_changed |= before != self._code_warning
-        if self.plan and self._run.has_lost_cluster:
+        if self.spec and self._run.has_lost_cluster:
             self.controller.stop()
         self.live = self._run.live
         return is_changed
@@ -165,12 +172,12 @@ class SharedRunSource:
 
     def end(self) -> Answer:
         """Undo every fault, and write the run directory."""
-        if self.plan:
+        if self.spec:
             self.controller.stop()
         self._run._is_cluster_stopped = self._is_cluster_stopped
         with self._discovery_stack:
             ended = self._run.end()
-        classes = self.plan.classes if self.plan else None
+        classes = self.spec.classes if self.spec else None
         is_empty = all(part.get("is_empty") for part in ended.get("parts", ()))
         if classes and not is_empty and is_edited(classes):
             ended["sentence"] += f" The nodes ran an earlier version of {classes.name}."
@@ -224,8 +231,8 @@ class SharedRunSource:
 
     def _warning_about_code(self) -> Answer:
         text = self._check_code()
-        if self.plan and self.plan.classes:
-            text = classes_warning(self.plan.classes, self._run.class_errors.describe()) or text
+        if self.spec and self.spec.classes:
+            text = classes_warning(self.spec.classes, self._run.class_errors.describe()) or text
         return {"warning": text} if text else {}
 
     def _order(self, data: Mapping[str, Any]) -> Answer:
@@ -362,11 +369,9 @@ def _code_check(owner: LiveClient) -> Callable[[], str]:
     if owner.world == "docker" and owner.is_daemon:
         from orchestrator.backends.docker.images import container_code  # noqa: PLC0415 - slow to load
 
-        return partial(
-            container_code.containers_warning, owner.node_count, Unsafe.live(owner.unsafe)
-        )
+        return partial(container_code.containers_warning, owner.node_count, owner.spec.unsafe)
     hints = ClusterHints(owner.world, owner.node_count, owner.protocol)
-    start = "repeat your `up` command" if owner.unsafe else f"`{hints.up}`"
+    start = "repeat your `up` command" if owner.spec.is_throwaway else f"`{hints.up}`"
     remedy = f"run `{hints.make('down')}` and then {start}"
     code = _local_code() if owner.world == "local" else current_code()
     return partial(outdated_warning, [code], remedy if owner.is_daemon else "restart `make web`")

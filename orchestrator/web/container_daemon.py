@@ -15,10 +15,11 @@ from typing import Any, Final
 
 import docker
 
-from orchestrator.admin.clients.http_client import DaemonPlan
 from orchestrator.admin.live_client import daemon_stderr_path
+from orchestrator.admin.stored_spec import read_spec
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.lab import exec_socket, lab_service
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import Layout
 from orchestrator.live.terminal_api import SharedRunSource
 from orchestrator.utils.errors import LabError
@@ -33,11 +34,11 @@ _FROM_OUTSIDE: Final = frozenset({"stop", "destroy", "remove"})
 """Engine events that no injected fault causes. ``remove`` is Podman's name for ``destroy``."""
 
 
-def main(plan: DaemonPlan) -> None:
+def main(spec: ClusterSpec, owner_pid: int) -> None:
     """Hold a live run until it is ended, or until the cluster is stopped from outside."""
-    with daemon_stderr_path(LabPaths.from_environment(), plan).open("wb") as errors:
+    with daemon_stderr_path(LabPaths.from_environment(), spec).open("wb") as errors:
         os.dup2(errors.fileno(), sys.stderr.fileno())
-    layout = engine.layout_of(plan.node_count)
+    layout = engine.layout_of(spec.node_count)
     api = engine.connect()
     events = api.events(decode=True, filters={"type": "container", "label": engine.COUNT_LABEL})
 
@@ -45,7 +46,7 @@ def main(plan: DaemonPlan) -> None:
         threading.Thread(target=_watch, args=(api, layout, events, shared), daemon=True).start()
 
     try:
-        run_daemon(plan, watch)
+        run_daemon(spec, owner_pid, watch)
     except LabError as error:
         # `docker compose down` may remove the nodes before their disks have been read.
         print(error, file=sys.stderr)
@@ -96,4 +97,4 @@ def _watch(
 
 
 if __name__ == "__main__":
-    main(DaemonPlan(**json.loads(sys.argv[1])))
+    main(*read_spec(json.loads(sys.argv[1])))

@@ -1,28 +1,25 @@
 """The daemon: a background server that holds one live run and exits when the run ends.
 
-:mod:`orchestrator.admin.live_client` starts it as ``python -m orchestrator.web.daemon PLAN``.
-The plan's ``classes`` arrive on standard input.
+:mod:`orchestrator.admin.live_client` starts it as ``python -m orchestrator.web.daemon SPEC``.
+The spec's ``classes`` arrive on standard input.
 """
 
 import json
 import sys
 
-from orchestrator.admin.clients.http_client import DaemonPlan
-from orchestrator.utils.classes_file import ClassesFile
+from orchestrator.admin.stored_spec import read_spec
+from orchestrator.backends.spec import ClassesCode
 from orchestrator.web.daemon_server import run_daemon
 
 
-def main(plan: DaemonPlan) -> None:
+def main() -> None:
     """Hold a live run until it ends or SIGTERM arrives; report start-up on standard output."""
-    run_daemon(plan, lambda _shared: None)
-
-
-def _read_plan() -> DaemonPlan:
-    fields = json.loads(sys.argv[1])
-    if fields.get("unsafe", "").endswith("classes"):
-        fields["classes"] = ClassesFile(**json.load(sys.stdin))
-    return DaemonPlan(**fields)
+    record = json.loads(sys.argv[1])
+    spec, owner_pid = read_spec(record)
+    if isinstance(spec.code, ClassesCode):
+        spec, _ = read_spec(record | {"classes": json.load(sys.stdin)})
+    run_daemon(spec, owner_pid, lambda _shared: None)
 
 
 if __name__ == "__main__":
-    main(_read_plan())
+    main()

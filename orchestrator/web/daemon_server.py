@@ -8,8 +8,8 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
-from orchestrator.admin.clients.http_client import DaemonPlan
 from orchestrator.admin.live_client import READY, daemon_stderr_path, drop_empty
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.controller import LiveController
 from orchestrator.live.refusal import Refusal
 from orchestrator.live.run_source import ClusterRunSource
@@ -30,7 +30,9 @@ class _LossyFile(io.FileIO):
             return len(data)
 
 
-def run_daemon(plan: DaemonPlan, prepare: Callable[[SharedRunSource], None]) -> None:
+def run_daemon(
+    spec: ClusterSpec, owner_pid: int, prepare: Callable[[SharedRunSource], None]
+) -> None:
     """Serve one live run until it ends. ``prepare`` is called before the run starts."""
     # PYTHONPATH was set for this process only. Child processes must not inherit it, because Compose
     # version 1 is also a Python program, and fails if it imports our libraries.
@@ -42,16 +44,8 @@ def run_daemon(plan: DaemonPlan, prepare: Callable[[SharedRunSource], None]) -> 
     stderr = _LossyFile(2, "w", closefd=False)
     sys.stderr = io.TextIOWrapper(stderr, "utf-8", "backslashreplace", line_buffering=True)
     clear_leftovers(paths.logs)
-    source = ClusterRunSource(
-        paths,
-        plan.world,
-        plan.node_count,
-        port_base=plan.port_base,
-        unsafe=plan.unsafe,
-        protocol=plan.protocol,
-        classes=plan.classes,
-    )
-    shared = SharedRunSource(paths, source, plan)
+    source = ClusterRunSource(paths, spec.world, spec.node_count, protocol=spec.protocol, spec=spec)
+    shared = SharedRunSource(paths, source, spec, owner_pid)
     prepare(shared)
 
     def begun(answer: Future[dict[str, Any]]) -> None:
@@ -69,4 +63,4 @@ def run_daemon(plan: DaemonPlan, prepare: Callable[[SharedRunSource], None]) -> 
         controller.ask("begin", {}).add_done_callback(begun)
 
     serve(paths.logs, 0, shared.controller, begin, shared=shared)
-    drop_empty(daemon_stderr_path(paths, plan))
+    drop_empty(daemon_stderr_path(paths, spec))

@@ -63,7 +63,7 @@ def serve(
         # exit.
         thread = threading.Thread(target=server.run, args=([listener],), name="server", daemon=True)
         # The daemon is never asked for stories or sandbox runs.
-        serves_page = shared is None or shared.plan is None
+        serves_page = shared is None or shared.spec is None
         if serves_page:
             app.state.sandbox.warm()
         thread.start()

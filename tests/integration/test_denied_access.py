@@ -14,10 +14,10 @@ from unittest.mock import Mock
 
 import pytest
 
-from orchestrator.admin.clients.http_client import DaemonPlan
 from orchestrator.admin.current import make_current
 from orchestrator.admin.unchecked import unchecked_newer_containers
 from orchestrator.backends.docker import disk_commands, probe
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.run_source import ClusterRunSource
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -139,9 +139,9 @@ class TestSilentEngine:
 
     def test_local_cluster_has_a_warning_only_if_containers_were_started_later(self, tmp_path):
         paths = LabPaths(tmp_path)
-        local = DaemonPlan("local", 3)
+        local = ClusterSpec("local", 3)
         make_current(paths, local)
-        make_current(paths, DaemonPlan("docker", 5))
+        make_current(paths, ClusterSpec("docker", 5))
         assert unchecked_newer_containers(paths, None, local)
         assert not unchecked_newer_containers(paths, "local", local)
         make_current(paths, local)

@@ -13,7 +13,7 @@ import json
 import os
 import secrets
 import socket
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path
 from typing import Any, Final
@@ -22,11 +22,13 @@ import docker
 from docker.errors import APIError, NotFound
 from docker.types import LogConfig
 
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient
+from orchestrator.admin.clients.http_client import LiveClient
+from orchestrator.admin.stored_spec import discovery_record, read_client, spec_record
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.lab import exec_socket, lab_service
 from orchestrator.backends.docker.names import LAB_LABEL
 from orchestrator.backends.docker.streams import with_timeout
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.container import IN_CONTAINER, PASSED_SETTINGS
 from orchestrator.utils.errors import LabError
@@ -57,7 +59,8 @@ class ContainerClient(LiveClient):
         with engine.connect() as api:
             started = engine.inspect(api, container, "the lab container")["State"]["StartedAt"]
         host = "127.0.0.1" if run_owner.is_daemon else lab_service.web_address(run_owner.port)[0]
-        return cls(**asdict(run_owner), container=container, started=started, host=host)
+        location = {"container": container, "started": started, "host": host}
+        return read_client(cls, discovery_record(run_owner) | location)
 
     def is_alive(self) -> bool:
         """Return whether the container has kept running since the discovery file was written.
@@ -88,7 +91,7 @@ class ContainerClient(LiveClient):
         )
 
 
-def start_daemon(paths: LabPaths, plan: DaemonPlan) -> str | None:
+def start_daemon(paths: LabPaths, spec: ClusterSpec) -> str | None:
     """Start the daemon in a copy of a ``lab`` container, and return what it reports.
 
     Returns:
@@ -97,15 +100,15 @@ def start_daemon(paths: LabPaths, plan: DaemonPlan) -> str | None:
     Raises:
         LabError: the engine refused.
     """
-    layout = engine.layout_of(plan.node_count)
+    layout = engine.layout_of(spec.node_count)
     with engine.connect() as api:
         template = _template_container(api, layout, paths.home)
         if template is None:
             return None
-        # Leave out ``lender``, so that the daemon does not exit with the web UI's server. Compose
+        # Leave out ``owner_pid``, so that the daemon does not exit with the web UI's server. Compose
         # stops that server together with the nodes. An exiting daemon undoes its faults, which
         # would start the nodes again.
-        argv = [_DAEMON_FLAG, json.dumps(asdict(DaemonPlan(plan.world, plan.node_count)))]
+        argv = [_DAEMON_FLAG, json.dumps(spec_record(ClusterSpec(spec.world, spec.node_count)))]
         with engine.doing("starting the container that controls the live run"):
             created = api.create_container(
                 template["Image"],

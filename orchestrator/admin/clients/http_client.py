@@ -6,10 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from orchestrator.utils.classes_file import ClassesFile
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
-from paxos.protocols import SINGLE
 
 TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
 _STATE_TIMEOUT_S: Final = 20.0
@@ -23,58 +22,35 @@ _ON_THE_HOST: Final = (
 
 
 @dataclass(frozen=True, slots=True)
-class DaemonPlan:
-    """The cluster that a daemon should control.
-
-    Attributes:
-        port_base: local node *i* listens on port ``port_base + i``.
-        lender: the key of :attr:`session_owner` in the plan's JSON.
-        unsafe: ``disk-faults`` or ``manual``, perhaps followed by `` --variant NAME``. If this is
-            set, the nodes have throwaway disks.
-        protocol: the protocol of the nodes that the daemon starts. Containers that are already
-            up keep their protocol.
-        classes: the user's classes. ``unsafe`` is then ``classes`` or ``manual --classes``.
-    """
-
-    world: str
-    node_count: int
-    port_base: int | None = None
-    lender: int = 0
-    unsafe: str = ""
-    protocol: str = field(default=SINGLE.name, kw_only=True)
-    classes: ClassesFile | None = field(default=None, kw_only=True)
-
-    @property
-    def session_owner(self) -> int:
-        """The process ID of the web UI server that started the daemon, or 0.
-
-        The daemon exits with that server, unless it has received a command from a terminal.
-        """
-        return self.lender
-
-
-@dataclass(frozen=True, slots=True)
 class LiveClient:
     """The contents of a discovery file, and a client for the process that wrote it.
 
-    ``port`` is that process's own port, and ``port_base`` comes from its :class:`DaemonPlan`.
+    Attributes:
+        is_daemon: whether the process is a daemon, not a web UI server.
+        port: the port of the process itself.
     """
 
     run: str
-    world: str
-    node_count: int
-    port_base: int | None
-    is_keeper: bool
+    spec: ClusterSpec
+    is_daemon: bool
     process: int
     port: int
     token: str = field(repr=False)
-    unsafe: str = ""
-    protocol: str = field(default=SINGLE.name, kw_only=True)
 
     @property
-    def is_daemon(self) -> bool:
-        """Whether the process is a daemon, not a web UI server. The file calls it ``is_keeper``."""
-        return self.is_keeper
+    def world(self) -> str:
+        """The world of the run's cluster."""
+        return self.spec.world
+
+    @property
+    def node_count(self) -> int:
+        """The size of the run's cluster."""
+        return self.spec.node_count
+
+    @property
+    def protocol(self) -> str:
+        """The protocol of the run's cluster."""
+        return self.spec.protocol
 
     @property
     def cluster(self) -> str:
@@ -158,8 +134,3 @@ class LiveClient:
             f"was done; resume it with `kill -CONT {self.process}`, "
             f"or end it with `kill -9 {self.process}`"
         )
-
-
-def up_options(flag: str) -> str:
-    """Return a value of ``DaemonPlan.unsafe`` as options, without the one that a variant implies."""
-    return "--" + flag.removeprefix("disk-faults --")

@@ -4,7 +4,7 @@ import contextlib
 from dataclasses import replace
 
 from orchestrator.admin import live_session
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient
+from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.live_client import ensure_daemon
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.compose.compose_cli import compose_up, find_compose
@@ -12,6 +12,7 @@ from orchestrator.backends.docker.containers import with_current_names
 from orchestrator.backends.docker.disk_commands import survey_volumes
 from orchestrator.backends.docker.provision import make_disks_ready
 from orchestrator.backends.docker.start_lock import own_for_start
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.container import START_MULTI_NODES, need_host
 from orchestrator.utils.errors import LabError
@@ -53,7 +54,7 @@ def with_container(paths: LabPaths, client: LiveClient, node: str) -> LiveClient
             compose = find_compose()
             make_disks_ready(api, layout, compose)
             compose_up(api, layout, compose, [node])
-    return ensure_daemon(paths, DaemonPlan("docker", client.node_count, protocol=MULTI.name))
+    return ensure_daemon(paths, ClusterSpec("docker", client.node_count, protocol=MULTI.name))
 
 
 def _controls(client: LiveClient, node: str) -> bool:

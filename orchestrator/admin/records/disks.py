@@ -49,7 +49,7 @@ class Disks:
 def disks_of(paths: LabPaths, cluster: FoundCluster) -> Disks:
     """Return the disks of a cluster that was found."""
     if cluster.world == "docker":
-        return volumes(cluster.node_count, cluster.unsafe, cluster.protocol)
+        return volumes(cluster.node_count, cluster.spec.unsafe, cluster.protocol)
     return directories(cluster.local(paths))
 
 

@@ -37,7 +37,7 @@ from orchestrator.backends.docker.images.commands import Say
 from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
 from orchestrator.backends.docker.partitions import DockerLinkNetworks
 from orchestrator.backends.docker.start_lock import own_for_start
-from orchestrator.backends.docker.throwaway import layout_for, settings_of_up, temporary_layout
+from orchestrator.backends.docker.throwaway import layout_for, spec_of_up, temporary_layout
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.readiness import await_links, await_serving, repair_cluster
 from orchestrator.backends.rpc import Clients
@@ -82,7 +82,8 @@ def start_majority(
     """
     layout = layout_for(node_count, unsafe, protocol)
     with own_for_start(paths, layout, say), engine.connect() as api:
-        is_new_throwaway = bool(unsafe) and settings_of_up(api, node_count) != unsafe
+        existing = spec_of_up(api, node_count) if unsafe else None
+        is_new_throwaway = bool(unsafe) and (existing is None or existing.unsafe != unsafe)
         if is_new_throwaway:
             _need_no_cluster_of_up(api, node_count)
             _remove_earlier_cluster(api, layout, say)
@@ -127,7 +128,7 @@ def _need_no_cluster_of_up(api: docker.APIClient, node_count: int) -> None:
     Raises:
         LabError: they would.
     """
-    if settings_of_up(api, node_count):
+    if spec_of_up(api, node_count):
         raise LabError(
             f"cannot create {node_count} throwaway containers, because those of an earlier `up` "
             f"have their names; remove those with `{ClusterHints('docker', node_count).make('down')}`, "

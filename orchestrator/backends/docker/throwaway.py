@@ -11,10 +11,11 @@ from typing import Final
 
 import docker
 
-from orchestrator.backends.base import SAFE, Unsafe
+from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.containers import protocol_of, with_current_names
 from orchestrator.backends.docker.engine import inspect_if_exists
+from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.classes_file import ClassesFile
 from paxos.protocols import SINGLE
@@ -40,25 +41,30 @@ def is_temporary(layout: Layout) -> bool:
     return _TEMPORARY in dict(layout.unsafe)
 
 
-def settings_of_up(api: docker.APIClient, node_count: int) -> Unsafe:
-    """Return the settings of the throwaway containers of ``up``, or ``SAFE`` if none exist."""
+def spec_of_up(api: docker.APIClient, node_count: int) -> ClusterSpec | None:
+    """Describe the throwaway containers of ``up``, if they exist."""
     _, layout = engine.layouts_of(node_count)
     containers = engine.containers_of(api, layout)
     for name in map(with_current_names(layout, containers).container_name, layout.node_ids):
         if name in containers and (container := inspect_if_exists(api, name)):
             rows = (row.partition("=") for row in container["Config"]["Env"])
             variables = {variable: text for variable, _, text in rows}
-            return _read_settings(variables, protocol_of(layout, containers) or SINGLE.name)
-    return SAFE
+            if _TEMPORARY in variables:
+                return None
+            return ClusterSpec(
+                "docker",
+                node_count,
+                protocol=protocol_of(layout, containers) or SINGLE.name,
+                code=code_of(variables.get("PAXOS_UNSAFE_VARIANT"), _read_classes(variables)),
+                disks=DiskUse.THROWAWAY,
+                manual="PAXOS_UNSAFE_MANUAL" in variables,
+            )
+    return None
 
 
-def _read_settings(variables: dict[str, str], protocol: str) -> Unsafe:
-    if _TEMPORARY in variables:
-        return SAFE
-    flag = "manual" if "PAXOS_UNSAFE_MANUAL" in variables else "disk-faults"
-    settings = Unsafe.live(flag, protocol=protocol)
+def _read_classes(variables: dict[str, str]) -> ClassesFile | None:
     if (source := variables.get("PAXOS_UNSAFE_CLASSES_BASE64")) is None:
-        return replace(settings, variant=variables.get("PAXOS_UNSAFE_VARIANT", ""))
+        return None
     classes = ClassesFile.of(Path(variables["PAXOS_UNSAFE_CLASSES"]), base64.b64decode(source))
     sha256 = variables.get("PAXOS_LAB_CLASSES_SHA256", classes.sha256)
-    return settings.with_classes(replace(classes, sha256=sha256, path=""))
+    return replace(classes, sha256=sha256, path="")

@@ -17,7 +17,7 @@ from node.state.files import OTHER_DISK, NoLock
 from node.state.formatting import DiskLost, make_ready
 from node.state.inspection import Survey, survey
 from orchestrator.backends import base, own_files
-from orchestrator.backends.base import DiskChecks, ReusedDisks, Unsafe
+from orchestrator.backends.base import DiskChecks, Unsafe
 from orchestrator.backends.disk_guard import DiskGuard
 from orchestrator.backends.disk_owner import directory_problem
 from orchestrator.backends.local.fork_server import FORK_SERVER, Process
@@ -125,7 +125,7 @@ class LocalCluster:
         """
         self.own()
         self._choose_ports()
-        if self._unsafe and not isinstance(self._unsafe, ReusedDisks):
+        if self._unsafe and not self._unsafe.reuses_disks:
             for node in self.members:
                 shutil.rmtree(self._folder / node, ignore_errors=True)
             self._name_cluster()

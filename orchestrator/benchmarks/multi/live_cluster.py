@@ -9,9 +9,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient
+from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.live_client import ensure_daemon
 from orchestrator.backends.local.cluster import CONTROL_PORT_OFFSET, free_ports
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.benchmarks import cpu
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -74,12 +75,13 @@ class LiveCluster:
 def live_cluster(home: Path, node_count: int) -> Iterator[LiveCluster]:
     """Start a daemon and its nodes, with ``home`` as their lab directory."""
     base = _free_port_base(node_count)
-    # With a lender, the daemon exits if this process is killed.
-    plan = DaemonPlan("local", node_count, base, lender=os.getpid(), protocol=MULTI.name)
+    spec = ClusterSpec("local", node_count, protocol=MULTI.name, port_base=base)
     addresses = [f"127.0.0.1:{base + number}" for number in range(1, node_count + 1)]
     with contextlib.ExitStack() as stack:
         with undisturbed():
-            cluster = LiveCluster(ensure_daemon(LabPaths(home), plan), addresses)
+            # With an owner, the daemon exits if this process is killed.
+            daemon = ensure_daemon(LabPaths(home), spec, owner_pid=os.getpid())
+            cluster = LiveCluster(daemon, addresses)
             stack.callback(cluster.close)
         yield cluster
 

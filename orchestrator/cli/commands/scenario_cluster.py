@@ -3,18 +3,18 @@
 from collections.abc import Sequence
 from contextlib import AbstractContextManager
 
-from orchestrator.admin.clients.http_client import DaemonPlan
 from orchestrator.admin.current import (
     RunningCluster,
     current_cluster,
-    is_ordinary_docker,
     running_clusters,
     started_clusters,
 )
 from orchestrator.admin.live_session import borrowed
+from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.admin.unchecked import unchecked_newer_containers
-from orchestrator.backends.base import ReusedDisks, Unsafe
+from orchestrator.backends.base import Unsafe
 from orchestrator.backends.selection import Choice, choose_world, needs_own_cluster
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli.commands.current_code import need_current_code
 from orchestrator.harness.placement import DefaultPlacement
@@ -60,30 +60,30 @@ class Placement:
         self.cluster = None if world == "sim" else current_cluster(paths, world, node_count)
         self.classes = classes
         if classes is None and self.cluster and all(map(_can_run_classes, scenarios)):
-            self.classes = self.cluster.plan.classes
+            self.classes = self.cluster.spec.classes
             if self.classes and (outdated := classes_warning(self.classes, "")):
                 raise LabError(outdated)
 
-    def throwaway_cluster(self, scenario: Scenario, node_count: int) -> DaemonPlan | None:
+    def throwaway_cluster(self, scenario: Scenario, node_count: int) -> ClusterSpec | None:
         """Return the running cluster with throwaway disks that a run uses, if any."""
         if self.cluster is None or self._obstacle(self.cluster, scenario):
             return None
-        plan = self.cluster.plan
-        return plan if plan.unsafe and plan.node_count == node_count else None
+        spec = self.cluster.spec
+        return spec if spec.is_throwaway and spec.node_count == node_count else None
 
     def unsafe_for(self, scenario: Scenario, node_count: int) -> Unsafe:
         """Return the settings of a run's cluster, which may be one with throwaway disks."""
-        plan = self.throwaway_cluster(scenario, node_count)
-        if plan is None:
+        spec = self.throwaway_cluster(scenario, node_count)
+        if spec is None:
             return DefaultPlacement(self.classes).unsafe_for(scenario, node_count)
-        return ReusedDisks.live(plan.unsafe).with_classes(plan.classes)
+        return spec.borrowed().unsafe
 
     def state_hints(self, world: str, node_count: int, unsafe: Unsafe) -> ClusterHints | None:
         """Return the options with which ``state`` reads a run's disks, or ``None`` if it cannot."""
-        if unsafe and not isinstance(unsafe, ReusedDisks):
+        if unsafe and not unsafe.reuses_disks:
             return None
         selected = current_cluster(self._paths, world, node_count)
-        if selected and bool(selected.plan.unsafe) != bool(unsafe):
+        if selected and selected.spec.is_throwaway != bool(unsafe):
             # Even with options, `state` would show another cluster of this world and size.
             return None
         current = current_cluster(self._paths)
@@ -104,14 +104,14 @@ class Placement:
         ordinary = []
         throwaway = None
         for scenario, world, count in runs:
-            if plan := self.throwaway_cluster(scenario, count):
-                throwaway = plan
+            if spec := self.throwaway_cluster(scenario, count):
+                throwaway = spec
             elif not needs_own_cluster(scenario):
                 ordinary.append((world, count))
         for world, count in dict.fromkeys(ordinary):
             need_current_code(world, count)
         if throwaway:
-            need_current_code(throwaway.world, throwaway.node_count, Unsafe.live(throwaway.unsafe))
+            need_current_code(throwaway.world, throwaway.node_count, throwaway.unsafe)
         return borrowed(self._paths, ordinary, throwaway=throwaway)
 
     def choose(self, scenario: Scenario) -> Choice:
@@ -125,14 +125,14 @@ class Placement:
         if (
             cluster
             and not self._obstacle(cluster, scenario)
-            and not is_ordinary_docker(cluster.plan)
+            and not cluster.spec.is_ordinary_docker
         ):
-            plan = cluster.plan
+            spec = cluster.spec
             # Local processes of a scenario's other sizes need no `up`, so they run too.
-            counts = self._counts or ([plan.node_count] if plan.world == "docker" else [])
-            why = f"World: {plan.world} (the current cluster, {cluster.description})."
-            unchecked = unchecked_newer_containers(self._paths, world, plan)
-            return Choice(plan.world, counts, " ".join([why, *unchecked]))
+            counts = self._counts or ([spec.node_count] if spec.world == "docker" else [])
+            why = f"World: {spec.world} (the current cluster, {describe_cluster(cluster.spec)})."
+            unchecked = unchecked_newer_containers(self._paths, world, spec)
+            return Choice(spec.world, counts, " ".join([why, *unchecked]))
         if world == "docker" and (self.classes or needs_own_cluster(scenario)):
             self._require_free_containers(scenario)
         if self.classes:
@@ -152,7 +152,7 @@ class Placement:
         place = {"sim": "in the simulator", "local": "on local processes"}
         code = f"the variant {scenario.variant}" if scenario.variant else "the built-in code"
         return (
-            f"Not using the current cluster ({unused.description}), because {obstacle}. "
+            f"Not using the current cluster ({describe_cluster(unused.spec)}), because {obstacle}. "
             f"Instead, {self.classes.name if self.classes else code} runs "
             f"{place.get(world, 'on other containers')}."
         )
@@ -161,38 +161,37 @@ class Placement:
         """Return the reason why a scenario cannot use a cluster, or "" if it can."""
         if scenario.protocol == MULTI.name:
             return "a Multi-Paxos scenario needs new disks"
-        plan = cluster.plan
+        spec = cluster.spec
         needed = Unsafe.of(scenario)
-        running = Unsafe.live(plan.unsafe)
         counts = self._counts or scenario.node_counts
-        if plan.protocol == MULTI.name:
+        if spec.protocol == MULTI.name:
             return "the scenario runs single-decree Paxos"
         if not _can_run_classes(scenario):
             return "the scenario runs a broken variant"
-        if self.classes != plan.classes:
+        if self.classes != spec.classes:
             return "its nodes do not run the code of --classes"
-        if running.variant and not plan.classes:
+        if spec.variant and not spec.classes:
             return "state/current.json has no record of its classes"
-        if needed.manual and not running.manual:
+        if needed.manual and not spec.manual:
             return "the scenario needs new nodes with manual delivery"
-        if running.manual and not needed.manual:
+        if spec.manual and not needed.manual:
             return "its messages wait for manual delivery"
         if needed.faults:
             return "the scenario injects disk faults"
         if needed.quorums:
             return "the scenario has its own quorum sizes"
-        if plan.node_count not in counts:
+        if spec.node_count not in counts:
             return f"the scenario needs {' or '.join(map(str, counts))} nodes"
         return ""
 
     def _require_free_containers(self, scenario: Scenario) -> None:
         counts = self._counts or scenario.node_counts
         for cluster in running_clusters(self._paths, "docker"):
-            if cluster.plan.unsafe and cluster.plan.node_count in counts:
-                down = ClusterHints("docker", cluster.plan.node_count).make("down")
+            if cluster.spec.is_throwaway and cluster.spec.node_count in counts:
+                down = ClusterHints("docker", cluster.spec.node_count).make("down")
                 raise LabError(
                     f"{scenario.name} needs new temporary containers, but the "
-                    f"{cluster.description} have their names; remove those with `{down}`, "
+                    f"{describe_cluster(cluster.spec)} have their names; remove those with `{down}`, "
                     f"or use {local_processes()}"
                 )
 
@@ -204,6 +203,6 @@ def _can_run_classes(scenario: Scenario) -> bool:
 def current_with_other_code(paths: LabPaths) -> RunningCluster | None:
     """Return the current cluster if it runs a user's classes or a broken variant."""
     # Read the record first, so that a simulated run does not usually wait for the Docker engine.
-    plans = [plan for plan in started_clusters(paths) if Unsafe.live(plan.unsafe).variant]
-    current = current_cluster(paths) if plans else None
-    return current if current and current.plan in plans else None
+    specs = [spec for spec in started_clusters(paths) if spec.variant]
+    current = current_cluster(paths) if specs else None
+    return current if current and current.spec in specs else None

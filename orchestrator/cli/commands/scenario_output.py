@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.admin.live_session import print_paragraphs
+from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.cli.commands.scenario_cluster import current_with_other_code
 from orchestrator.cli.commands.scenario_plan import Plan, PlannedRun
 from orchestrator.console.layout import paragraph
@@ -40,7 +41,7 @@ def show_demo_introduction(session: Session, node_count: int, *, is_multi: bool)
     """Say which nodes the demo uses, and explain the terms in its output."""
     if current := current_with_other_code(session.paths):
         print_paragraphs(
-            f"Not using the current cluster ({current.description}), because the demo always "
+            f"Not using the current cluster ({describe_cluster(current.spec)}), because the demo always "
             "runs the built-in code on local processes.",
             aside=True,
         )

@@ -6,9 +6,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin import live_client, live_session
-from orchestrator.admin.clients.http_client import DaemonPlan, up_options
-from orchestrator.admin.current import RunningCluster, make_current, throwaway_containers
-from orchestrator.backends.base import Unsafe
+from orchestrator.admin.current import make_current, throwaway_containers
+from orchestrator.admin.spec_wording import describe_cluster, describe_options
+from orchestrator.backends.spec import BUILT_IN, ClusterSpec, VariantCode
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, ComposeSettings, Layout
 from orchestrator.console.spinner import waiting
 from orchestrator.utils.cluster_hints import ClusterHints
@@ -47,44 +47,46 @@ def need_variant(variant: str, protocol: str) -> None:
         raise LabError(f"there is no Multi-Paxos variant {variant!r}; use {', '.join(VARIANTS)}")
 
 
-def need_same_nodes(paths: LabPaths, plan: DaemonPlan) -> None:
-    """Check that existing containers have a plan's settings, before their live run is ended.
+def need_same_nodes(paths: LabPaths, spec: ClusterSpec) -> None:
+    """Check that existing containers have a spec's settings, before their live run is ended.
 
     Raises:
         LabError: they have other settings or other classes.
     """
-    for owner in live_client.run_owners(paths, plan.world, plan.node_count):
-        has_same_names = bool(owner.unsafe) == bool(plan.unsafe)
-        if owner.is_daemon and has_same_names and owner.protocol != plan.protocol:
-            raise other_is_running(owner.cluster, owner.protocol, plan.protocol)
-    if plan.unsafe and (existing := throwaway_containers(paths).get(plan.node_count, plan)) != plan:
-        is_edited = existing.classes and plan.classes and existing.classes != plan.classes
+    for owner in live_client.run_owners(paths, spec.world, spec.node_count):
+        has_same_names = owner.spec.is_throwaway == spec.is_throwaway
+        if owner.is_daemon and has_same_names and owner.protocol != spec.protocol:
+            raise other_is_running(owner.cluster, owner.protocol, spec.protocol)
+    if (
+        spec.is_throwaway
+        and (existing := throwaway_containers(paths).get(spec.node_count, spec)) != spec
+    ):
+        is_edited = existing.classes and spec.classes and existing.classes != spec.classes
         raise LabError(
-            f"{RunningCluster(existing).description} already exist, and have other "
+            f"{describe_cluster(existing)} already exist, and have other "
             f"{'code' if is_edited else 'options'} than you asked for; remove them with "
             "`make down`, and repeat this command"
         )
 
 
-def _print_endpoints(ports: Sequence[int], running: Sequence[str], *, flag: str = "") -> None:
+def _print_endpoints(ports: Sequence[int], running: Sequence[str], spec: ClusterSpec) -> None:
     """Print the addresses for etcdctl, and commands to try.
 
     Args:
         ports: each node's client port on 127.0.0.1.
         running: the nodes that the commands may name.
-        flag: the value of ``DaemonPlan.unsafe``.
     """
     endpoints = [f"127.0.0.1:{port}" for port in ports]
     print(f"etcdctl endpoints of n1 to n{len(ports)}: {','.join(endpoints)}\n\nTry next:")
     hints = {}
     if running:
         first, second, third = _examples(running)
-        if flag.startswith("manual"):
+        if spec.manual:
             hints[f"paxos-lab put fruit apple --at {first}"] = f"send a write to {first}"
             hints[f"paxos-lab deliver prepare {first} {second}"] = "deliver a message"
         else:
             print(f"  etcdctl --endpoints {endpoints[node_key(first) - 1]} put fruit apple")
-            if flag == "disk-faults":
+            if spec.is_throwaway and spec.code == BUILT_IN:
                 hints[f"paxos-lab disk-fault {third} fail_sync"] = "fail a sync"
             else:
                 hints[f"paxos-lab kill {first}"] = "inject a fault; --help-all lists more"
@@ -107,27 +109,26 @@ def _print_hints(hints: Mapping[str, str]) -> None:
         print(f"  {command(hint):<{width}}  {meaning}")
 
 
-def _variant_warning(plan: DaemonPlan) -> list[str]:
+def _variant_warning(spec: ClusterSpec) -> list[str]:
     """Return a sentence that says that the code is broken, if the nodes run a variant."""
-    variant = Unsafe.live(plan.unsafe).variant
-    if not variant or plan.classes:
+    if not isinstance(spec.code, VariantCode):
         return []
-    return [f"The code is broken on purpose: `paxos-lab variant {variant}` shows how."]
+    return [f"The code is broken on purpose: `paxos-lab variant {spec.code.name}` shows how."]
 
 
-def _erased_disks_notice(paths: LabPaths, plan: DaemonPlan) -> list[str]:
+def _erased_disks_notice(paths: LabPaths, spec: ClusterSpec) -> list[str]:
     """Return a sentence if starting these local processes will erase earlier throwaway disks."""
     from orchestrator.backends.local.cluster import LocalCluster
 
-    unsafe = Unsafe.live(plan.unsafe, protocol=plan.protocol).with_classes(plan.classes)
-    folder, _, _ = LocalCluster(paths, plan.node_count, unsafe).disks
+    unsafe = spec.unsafe
+    folder, _, _ = LocalCluster(paths, spec.node_count, unsafe).disks
     if not unsafe or not any(folder.glob("n?/segment-*")):
         return []
     place = LabPaths.shown(folder)
     return [f"An earlier cluster's throwaway disks in {place} were erased, with its decisions."]
 
 
-def allow_older_local_disks(paths: LabPaths, plan: DaemonPlan) -> None:
+def allow_older_local_disks(paths: LabPaths, spec: ClusterSpec) -> None:
     """Let local nodes start on outdated disks. A running cluster is restarted for that."""
     from node.state.outdated import allow_outdated
     from orchestrator.backends.local.cluster import LocalCluster
@@ -135,66 +136,66 @@ def allow_older_local_disks(paths: LabPaths, plan: DaemonPlan) -> None:
     from paxos.protocol import node_name
     from paxos.storage import StorageError
 
-    if plan.unsafe:
+    if spec.is_throwaway:
         # Throwaway disks are new at each start of the cluster.
         return
-    cluster = LocalCluster(paths, plan.node_count, protocol=plan.protocol)
+    cluster = LocalCluster(paths, spec.node_count, protocol=spec.protocol)
     borrowed_cluster = live_session.borrowed(
-        paths, [("local", plan.node_count)], protocol=plan.protocol
+        paths, [("local", spec.node_count)], protocol=spec.protocol
     )
     with borrowed_cluster, contextlib.closing(cluster):
         cluster.own()
         try:
-            node_ids = allow_outdated(*cluster.disks, protocol=plan.protocol)
+            node_ids = allow_outdated(*cluster.disks, protocol=spec.protocol)
         except StorageError as error:
             raise LabError(str(error)) from error
     if node_ids:
         live_session.print_paragraphs(older_disk_sentence(map(node_name, node_ids)), aside=True)
 
 
-def up_local(paths: LabPaths, plan: DaemonPlan) -> None:
+def up_local(paths: LabPaths, spec: ClusterSpec) -> None:
     """Start local processes and their live run, and print how to use them."""
     from orchestrator.backends.local.cluster import CONTROL_PORT_OFFSET, PORT_BASE
 
-    count = plan.node_count
+    count = spec.node_count
     was_up = live_client.daemon_of(paths, "local", count) is not None
-    plan = replace(plan, port_base=ComposeSettings.from_environment().port_base or PORT_BASE)
-    erased = [] if was_up else _erased_disks_notice(paths, plan)
+    spec = replace(spec, port_base=ComposeSettings.from_environment().port_base or PORT_BASE)
+    erased = [] if was_up else _erased_disks_notice(paths, spec)
     with waiting(f"Starting {count} processes ..."):
-        daemon = live_client.ensure_daemon(paths, plan)
-    make_current(paths, replace(plan, port_base=daemon.port_base))
-    base = daemon.port_base or PORT_BASE
+        daemon = live_client.ensure_daemon(paths, spec)
+    make_current(paths, replace(spec, port_base=daemon.spec.port_base))
+    base = daemon.spec.port_base or PORT_BASE
     live_state = daemon.look()
     active_faults = live_state["standing"]
     running = _running(live_state)
     live_session.print_paragraphs(
         f"The cluster is up{' already' if was_up else ''}. {daemon.state()['why']}",
-        *_variant_warning(plan),
+        *_variant_warning(spec),
         *erased,
-        *([_THROWAWAY_NOTE] if plan.unsafe else []),
+        *([_THROWAWAY_NOTE] if spec.is_throwaway else []),
         *([f"Active faults: {'; '.join(active_faults)}."] if active_faults else []),
         *([live_state["warning"]] if "warning" in live_state else []),
     )
-    if plan.protocol == MULTI.name:
-        _print_endpoints(range(base + 1, base + count + 1), running, flag=plan.unsafe)
+    if spec.protocol == MULTI.name:
+        _print_endpoints(range(base + 1, base + count + 1), running, spec)
         return
     live_session.print_paragraphs(
         f"Client ports of n1 to n{count}: 127.0.0.1:{base + 1} to {base + count}. Control ports: "
         f"{base + CONTROL_PORT_OFFSET + 1} to {base + CONTROL_PORT_OFFSET + count}.",
     )
-    _print_next_commands(running, plan.unsafe)
+    _print_next_commands(running, spec)
 
 
-def _print_next_commands(running: Sequence[str], flag: str = "") -> None:
+def _print_next_commands(running: Sequence[str], spec: ClusterSpec) -> None:
     print("\nTry next:")
     hints = {}
     if running:
         first, second, third = _examples(running)
         hints[f"paxos-lab propose {first} apple"] = "propose a value"
-        if flag.startswith("manual"):
+        if spec.manual:
             deliver = f"paxos-lab deliver prepare {first} {second} --ballot 1.{first}"
             hints[deliver] = "deliver a message"
-        elif flag == "disk-faults":
+        elif spec.is_throwaway and spec.code == BUILT_IN:
             hints[f"paxos-lab disk-fault {third} fail_sync"] = "fail a sync"
         else:
             hints[f"paxos-lab kill {third}"] = "inject a fault; --help-all lists more"
@@ -230,7 +231,7 @@ def _describe_ports(layout: Layout) -> str:
 
 
 def print_docker_summary(
-    plan: DaemonPlan, layout: Layout, membership: Membership, elapsed_s: float
+    spec: ClusterSpec, layout: Layout, membership: Membership, elapsed_s: float
 ) -> None:
     """Print the state and the ports of a cluster of containers, and commands to try."""
     count = layout.node_count
@@ -245,19 +246,19 @@ def print_docker_summary(
         f"{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
     )
     live_session.print_paragraphs(*membership.sentences())
-    if plan.unsafe:
-        code = plan.classes.name if plan.classes else f"with {up_options(plan.unsafe)}"
+    if spec.is_throwaway:
+        code = spec.classes.name if spec.classes else f"with {describe_options(spec)}"
         live_session.print_paragraphs(
             f"These nodes are separate from the ordinary ones. They run {code}. {_THROWAWAY_NOTE}",
-            *_variant_warning(plan),
+            *_variant_warning(spec),
         )
     if membership.protocol == MULTI.name:
         ports = [layout.paxos_port(number) for number in layout.node_ids]
-        _print_endpoints(ports, membership.present, flag=plan.unsafe)
+        _print_endpoints(ports, membership.present, spec)
         return
     live_session.print_paragraphs(*_describe_ports(layout).splitlines())
-    if plan.unsafe:
-        _print_next_commands(membership.present, plan.unsafe)
+    if spec.is_throwaway:
+        _print_next_commands(membership.present, spec)
         return
     print("\nTry next:")
     commands = {

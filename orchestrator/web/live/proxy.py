@@ -7,7 +7,6 @@ import asyncio
 import contextlib
 import os
 from collections.abc import AsyncIterator, Mapping
-from dataclasses import replace
 from typing import Any, Final
 from urllib.parse import urlencode
 
@@ -15,10 +14,11 @@ from starlette.concurrency import run_in_threadpool
 from starlette.requests import Request
 from starlette.responses import Response, StreamingResponse
 
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient
+from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.current import current_throwaway, running_clusters
 from orchestrator.admin.live_client import ensure_daemon, run_owners
 from orchestrator.admin.live_session import as_seen_here
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.choice import check_containers_run, check_throwaway_runs, read_choice
 from orchestrator.live.feed import BATCH_BYTES
 from orchestrator.live.refusal import Refusal, sentence
@@ -51,11 +51,11 @@ class Relay:
         live = self._shared.controller.live
         if live is not None and live.ended is None:
             return None
-        if not any(map(self._shared.source.means, self._daemons())):
+        if not any(self._shared.source.means(daemon.spec) for daemon in self._daemons()):
             return None
         with contextlib.suppress(LabError):
             for cluster in running_clusters(self._shared.paths, tidies=False):
-                if self._shared.source.means(cluster.plan):
+                if self._shared.source.means(cluster.spec):
                     return cluster.daemon
         return None
 
@@ -111,14 +111,14 @@ class Relay:
         try:
             paths = self._shared.paths
             source = self._shared.source
-            if plan := current_throwaway(paths, source.means):
-                check_throwaway_runs(plan, read_choice(data or {}))
+            if spec := current_throwaway(paths, source.means):
+                check_throwaway_runs(spec, read_choice(data or {}))
             elif count := source.containers_up():
                 check_containers_run(count, read_choice(data or {}))
-                plan = DaemonPlan("docker", count)
+                spec = ClusterSpec("docker", count)
             else:
                 return None
-            self._started_daemon = ensure_daemon(paths, replace(plan, lender=os.getpid()))
+            self._started_daemon = ensure_daemon(paths, spec, owner_pid=os.getpid())
             state = self._started_daemon.state()
             run = self._started_daemon.run
         except LabError as error:

@@ -10,14 +10,14 @@ from click.testing import CliRunner
 
 from node.state.formatting import make_ready
 from orchestrator.admin import current, discovery
-from orchestrator.admin.clients.http_client import DaemonPlan, LiveClient
-from orchestrator.admin.current import is_ordinary_docker, make_current, mark_borrowed
+from orchestrator.admin.clients.http_client import LiveClient
+from orchestrator.admin.current import make_current, mark_borrowed
 from orchestrator.admin.live_client import noted
 from orchestrator.backends import selection
-from orchestrator.backends.base import ReusedDisks, Unsafe
 from orchestrator.backends.docker import containers
 from orchestrator.backends.docker.images import container_code
 from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.spec import ClassesCode, ClusterSpec, DiskUse, VariantCode
 from orchestrator.cli.commands import bench, scenario_cluster, steps
 from orchestrator.cli.main import app
 from orchestrator.harness.session import Session
@@ -31,19 +31,20 @@ from tests.support.paths import ROOT
 
 SOURCE = (ROOT / "examples" / "acceptor_class.py").read_bytes()
 MINE = ClassesFile.of(Path("mine.py"), SOURCE)
+THROWAWAY = {"disks": DiskUse.THROWAWAY}
 KINDS = {
     "plain": {},
     "three": {"node_count": 3},
-    "classes": {"unsafe": "classes", "classes": MINE},
-    "three-classes": {"node_count": 3, "unsafe": "classes", "classes": MINE},
-    "disk-faults": {"unsafe": "disk-faults"},
-    "manual": {"unsafe": "manual"},
+    "classes": {"code": ClassesCode(MINE), **THROWAWAY},
+    "three-classes": {"node_count": 3, "code": ClassesCode(MINE), **THROWAWAY},
+    "disk-faults": THROWAWAY,
+    "manual": {"manual": True, **THROWAWAY},
     "multi": {"protocol": "multi"},
-    "variant": {"protocol": "multi", "unsafe": "disk-faults --variant no-sessions"},
+    "variant": {"protocol": "multi", "code": VariantCode("no-sessions"), **THROWAWAY},
 }
 WORLDS = ("docker", "local")
-PLANS = {
-    f"{world}:{kind}": replace(DaemonPlan(world, 5), **settings)
+SPECS = {
+    f"{world}:{kind}": replace(ClusterSpec(world, 5), **settings)
     for world in WORLDS
     for kind, settings in KINDS.items()
 }
@@ -58,9 +59,7 @@ def reach(*facts):
 
 
 def client_of(name):
-    plan = PLANS[name]
-    cluster = plan.world, plan.node_count, None
-    return LiveClient(name, *cluster, True, os.getpid(), 0, "", plan.unsafe, protocol=plan.protocol)
+    return LiveClient(name, SPECS[name], True, os.getpid(), 0, "")
 
 
 class Lab:
@@ -73,12 +72,12 @@ class Lab:
 
     def up(self, *names):
         for name in names:
-            plan = PLANS[name]
-            if is_ordinary_docker(plan):
-                self.containers[plan.node_count] = name
+            spec = SPECS[name]
+            if spec.is_ordinary_docker:
+                self.containers[spec.node_count] = name
             else:
                 self.stack.enter_context(noted(self.paths, client_of(name)))
-            make_current(self.paths, plan)
+            make_current(self.paths, spec)
 
     def run(self, words):
         with pytest.raises(Reached) as reached:
@@ -87,8 +86,8 @@ class Lab:
 
     def inspected_by(self, words):
         cluster = self.run(words)[1]
-        assert ("mine.py" in cluster.why) == bool(cluster.plan.classes)
-        return next(name for name, plan in PLANS.items() if plan == cluster.plan)
+        assert ("mine.py" in cluster.why) == bool(cluster.spec.classes)
+        return next(name for name, spec in SPECS.items() if spec == cluster.spec)
 
     def commanded_by(self, words):
         return self.run(words)[0].run
@@ -101,8 +100,8 @@ class Lab:
     def scenario(self, words):
         """Return a run's world, size, kind of disks and code."""
         _, world, count, unsafe = self.run(f"scenario {words}")
-        assert isinstance(unsafe, ReusedDisks) == (self.borrowed is not None)
-        disks = "of-up" if isinstance(unsafe, ReusedDisks) else "new" if unsafe else "ordinary"
+        assert unsafe.reuses_disks == (self.borrowed is not None)
+        disks = "of-up" if unsafe.reuses_disks else "new" if unsafe else "ordinary"
         code = unsafe.snapshot.name if unsafe.snapshot else unsafe.variant or "ours"
         return f"{world} {count} {disks} {code}"
 
@@ -110,7 +109,7 @@ class Lab:
 @pytest.fixture
 def lab(tmp_path, monkeypatch):
     def protocol(count):
-        return PLANS[made.containers[count]].protocol
+        return SPECS[made.containers[count]].protocol
 
     def borrowed(_places, _clusters, throwaway):
         made.borrowed = throwaway
@@ -130,7 +129,7 @@ def lab(tmp_path, monkeypatch):
     monkeypatch.setattr(scenario_cluster, "borrowed", borrowed)
     monkeypatch.setattr(container_code, "containers_warning", lambda *_: "")
     monkeypatch.setattr(
-        steps, "ensure_daemon", lambda _, plan: client_of(made.containers[plan.node_count])
+        steps, "ensure_daemon", lambda _, spec: client_of(made.containers[spec.node_count])
     )
     monkeypatch.setattr(LiveClient, "ask", reach)
     monkeypatch.setattr(Session, "_open", reach)
@@ -145,7 +144,7 @@ def lab(tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     "ups",
     [
-        *PLANS,
+        *SPECS,
         "docker:plain docker:classes",
         "docker:classes docker:plain",
         "docker:plain docker:classes docker:plain",
@@ -222,9 +221,9 @@ def test_cluster_stays_current_during_a_scenario_and_cannot_be_changed(lab, worl
     name = f"{world}:classes"
     lab.up("docker:plain", name)
     lab.stack.close()
-    with mark_borrowed(lab.paths, PLANS[name]):
+    with mark_borrowed(lab.paths, SPECS[name]):
         assert lab.inspected_by("state") == name
-        assert lab.run("state")[1].unsafe == Unsafe.live("classes")
+        assert lab.run("state")[1].spec.unsafe == SPECS[name].unsafe
         for words in ("kill n1", "down", f"up --world {world}"):
             assert "another run uses" in str(CliRunner().invoke(app, words).exception)
 
@@ -267,7 +266,7 @@ def test_containers_with_older_code_are_refused_before_their_live_run_ends(
     lab, monkeypatch, up, words
 ):
     def warning(node_count, unsafe):
-        return "older" if (node_count, unsafe) == (5, Unsafe.live(PLANS[up].unsafe)) else ""
+        return "older" if (node_count, unsafe) == (5, SPECS[up].unsafe) else ""
 
     lab.up(up)
     monkeypatch.setattr(container_code, "containers_warning", warning)
@@ -296,13 +295,15 @@ def test_engine_says_whose_code_containers_run_without_their_daemon(lab, monkeyp
     lab.stack.close()
     if not recorded:
         (lab.paths.state / "current.json").unlink()
-    plan = PLANS["docker:classes"]
-    monkeypatch.setattr(current, "throwaway_containers", lambda _: {5: plan})
+    spec = SPECS["docker:classes"]
+    monkeypatch.setattr(current, "throwaway_containers", lambda _: {5: spec})
     monkeypatch.setattr(steps, "ensure_daemon", reach)
-    monkeypatch.setattr("orchestrator.web.live.proxy.ensure_daemon", reach)
+    monkeypatch.setattr(
+        "orchestrator.web.live.proxy.ensure_daemon", lambda *facts, **_: reach(*facts)
+    )
     assert lab.inspected_by("state") == "docker:classes"
     assert lab.scenario("partition") == "docker 5 of-up mine.py"
-    assert lab.run("kill n1")[1] == plan
+    assert lab.run("kill n1")[1] == spec
     shared = SharedRunSource(lab.paths, run_source.ClusterRunSource(lab.paths, None, None))
     assert "mine.py" in shared.offer().why
     with pytest.raises(Reached) as reached:

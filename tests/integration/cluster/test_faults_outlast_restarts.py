@@ -11,6 +11,7 @@ from node.state.file_names import PENDING_RULES
 from orchestrator.admin.discovery import FoundCluster
 from orchestrator.admin.fault_log import FaultLog
 from orchestrator.admin.logs import Printer, follow
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.network_faults import NetworkFaults
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import read_scenario
@@ -113,7 +114,11 @@ def test_refused_start_leaves_no_rules_behind(tmp_path):
 
 
 def test_logs_prints_the_faults_of_a_running_scenario(tmp_path, monkeypatch):
-    paths, cluster, out = LabPaths(tmp_path), FoundCluster("local", 3, ""), io.StringIO()
+    paths, cluster, out = (
+        LabPaths(tmp_path),
+        FoundCluster(ClusterSpec("local", 3), ""),
+        io.StringIO(),
+    )
     follower, remove_cut, seen = FaultLog(paths, cluster), NetworkFaults.remove_cut, []
 
     def remove_after_logs(network, *arguments):

@@ -19,6 +19,7 @@ from orchestrator.backends.docker.teardown import everything, remove
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import PROJECT_VARIABLE
 from orchestrator.cli.main import app
 from orchestrator.utils.errors import LabError
@@ -27,7 +28,7 @@ from paxos import storage
 from paxos.events import Event, decode, encode
 from tests.support.web.server import recorded
 
-FOUND = FoundCluster("local", 3, "")
+FOUND = FoundCluster(ClusterSpec("local", 3), "")
 
 
 @pytest.fixture(scope="module")

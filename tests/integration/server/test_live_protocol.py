@@ -2,9 +2,9 @@
 
 import pytest
 
-from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.backends.base import Condition
 from orchestrator.backends.membership import Membership
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live import choice, run_source
 from orchestrator.live.choice import Choice
 from orchestrator.live.commands import Situation, read_orders
@@ -32,8 +32,7 @@ def test_flag_selects_multi_paxos_and_the_request_a_variant(tmp_path):
 @pytest.mark.parametrize(("is_strict", "attaches"), [(False, True), (True, False)])
 def test_server_attaches_to_the_other_protocol_only_without_the_flag(tmp_path, is_strict, attaches):
     source = run_source.ClusterRunSource(LabPaths(tmp_path), None, None, is_strict=is_strict)
-    run_owner = LiveClient("run", "local", 3, None, True, 1, 1, "token", "", protocol="multi")
-    assert source.means(run_owner) is attaches
+    assert source.means(ClusterSpec("local", 3, protocol="multi")) is attaches
 
 
 def test_containers_that_are_up_keep_their_protocol(tmp_path, monkeypatch):

@@ -6,8 +6,8 @@ import json
 import pytest
 
 from node.state.formatting import make_ready
-from orchestrator.backends.base import ReusedDisks, Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.utils.paths import LabPaths
 from paxos.variants.multi import VARIANTS
 from tests.support.terminal import UP, terminal
@@ -95,10 +95,12 @@ def test_broken_variant_of_the_web_ui_comes_before_the_current_cluster(terminal)
         assert site.post("live/end", {})[0] == 200
 
 
-@pytest.mark.parametrize(("kind", "suffix"), [(ReusedDisks, "unsafe"), (Unsafe, "throwaway")])
-def test_throwaway_disks_of_1_0_0_keep_their_name_until_they_are_erased(tmp_path, kind, suffix):
+@pytest.mark.parametrize(
+    ("disks", "suffix"), [(DiskUse.BORROWED, "unsafe"), (DiskUse.THROWAWAY, "throwaway")]
+)
+def test_throwaway_disks_of_1_0_0_keep_their_name_until_they_are_erased(tmp_path, disks, suffix):
     make_ready(tmp_path / "state/local/3-correct-live", "paxos-lab-local-3-unsafe", (1, 2, 3))
-    cluster = LocalCluster(LabPaths(tmp_path), 3, kind.live("disk-faults"))
+    cluster = LocalCluster(LabPaths(tmp_path), 3, ClusterSpec("local", 3, disks=disks).unsafe)
     with contextlib.closing(cluster):
         assert cluster.disks[1] == "paxos-lab-local-3-unsafe"
         cluster.open()

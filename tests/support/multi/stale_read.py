@@ -13,7 +13,7 @@ from orchestrator.utils.paths import LabPaths
 from tests.support.multi.etcdctl import etcdctl
 
 VARIANT = "leader-reads-alone"
-UNSAFE = Unsafe.live(f"disk-faults --variant {VARIANT}", protocol="multi")
+UNSAFE = Unsafe(VARIANT, faults=True, apart="live", protocol="multi")
 PART_SIZE = "PAXOS_LAB_PART_EVENTS"
 
 

@@ -17,6 +17,7 @@ from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.live_client import noted
 from orchestrator.admin.status import show_status
 from orchestrator.backends.membership import Membership
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.harness.session import Session
 from orchestrator.live.recording.outcomes import outcome_of, summary
 from orchestrator.scenarios.files import find_scenario, read_scenario
@@ -35,7 +36,7 @@ RUN = "20260101-120000-live"
 
 def daemon(protocol):
     """Return the description of a live run on three local processes. No process is started."""
-    return LiveClient(RUN, "local", 3, None, True, 1, 1, "", protocol=protocol)
+    return LiveClient(RUN, ClusterSpec("local", 3, protocol=protocol), True, 1, 1, "")
 
 
 def simulate(name):
@@ -109,7 +110,10 @@ def test_hints_for_the_other_protocol_match_their_transcript(shell, tmp_path, pr
 
 
 def test_replace_does_not_suggest_recover_on_throwaway_disks(shell, tmp_path):
-    with noted(LabPaths(tmp_path), replace(daemon("single"), unsafe="disk-faults")):
+    with noted(
+        LabPaths(tmp_path),
+        replace(daemon("single"), spec=ClusterSpec("local", 3, disks=DiskUse.THROWAWAY)),
+    ):
         hint = shell.run("replace n3 --nodes 3", 2)
     assert "make recover" not in hint
     assert "PROTOCOL=multi" in hint

@@ -9,6 +9,7 @@ from node.state.formatting import make_ready
 from orchestrator.admin.discovery import FoundCluster
 from orchestrator.admin.status import read_status, show_status
 from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.paths import LabPaths
 
 
@@ -25,7 +26,7 @@ def test_status_reports_a_disk_of_the_other_protocol_as_foreign(tmp_path, protoc
     shutil.rmtree(folders[protocol] / "n3")
     shutil.copytree(folders[other] / "n3", folders[protocol] / "n3")
 
-    status = read_status(paths, FoundCluster("local", 3, "", protocol=protocol))
+    status = read_status(paths, FoundCluster(ClusterSpec("local", 3, protocol=protocol), ""))
     console = Console(record=True)
     show_status(console, status)
 
@@ -35,7 +36,7 @@ def test_status_reports_a_disk_of_the_other_protocol_as_foreign(tmp_path, protoc
 
 
 def test_status_calls_an_empty_disk_lost_only_if_another_has_state(tmp_path):
-    paths, cluster = LabPaths(tmp_path), FoundCluster("local", 3, "")
+    paths, cluster = LabPaths(tmp_path), FoundCluster(ClusterSpec("local", 3), "")
     disks = LocalCluster(paths, 3).disks
     for node in ("n1", "n2", "n3"):
         (disks[0] / node).mkdir(parents=True)

@@ -9,7 +9,6 @@ import subprocess
 import pytest
 
 from node.state.formatting import make_ready
-from orchestrator.admin.clients.http_client import DaemonPlan
 from orchestrator.admin.discovery import find
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import provision, start_lock, teardown, trial_resources
@@ -20,6 +19,7 @@ from orchestrator.backends.docker.images import builder
 from orchestrator.backends.docker.ownership import claim
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.own_files import local_folders
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.cli.commands.kept_volumes import describe_kept_volumes
 from orchestrator.cli.commands.up import _erased_disks_notice
 from orchestrator.cli.main import app
@@ -194,7 +194,11 @@ def test_clean_names_the_network_that_it_had_to_keep(engine, capsys):
     assert f"{NAME}_control" in capsys.readouterr().out.partition("except for")[2]
 
 
-@pytest.mark.parametrize("unsafe", [Unsafe(), Unsafe.live("disk-faults")], ids=["plain", "faults"])
+@pytest.mark.parametrize(
+    "unsafe",
+    [Unsafe(), ClusterSpec("docker", 3, disks=DiskUse.THROWAWAY).unsafe],
+    ids=["plain", "faults"],
+)
 def test_failed_up_removes_no_copy(engine, paths, unsafe):
     planted = plant_copies(engine)
     with pytest.raises(LabError, match="exited with code 1"):
@@ -235,16 +239,21 @@ def test_up_names_the_throwaway_volumes_that_it_erases(engine, paths):
     engine.add("volumes", f"{THROWAWAY}_n1", labels(THROWAWAY))
     progress = []
     with pytest.raises(LabError, match="exited with code 1"):
-        provision.start_majority(paths, 3, progress.append, unsafe=Unsafe.live("disk-faults"))
+        provision.start_majority(
+            paths,
+            3,
+            progress.append,
+            unsafe=ClusterSpec("docker", 3, disks=DiskUse.THROWAWAY).unsafe,
+        )
     assert any(f"{THROWAWAY}_n1" in step for step in progress)
 
 
-@pytest.mark.parametrize(("flag", "is_erased"), [("disk-faults", True), ("", False)])
-def test_up_names_the_local_throwaway_disks_that_it_erases(paths, flag, is_erased):
-    plan = DaemonPlan("local", 3, unsafe=flag)
-    assert _erased_disks_notice(paths, plan) == []
-    make_ready(*LocalCluster(paths, 3, Unsafe.live(flag)).disks)
-    assert bool(_erased_disks_notice(paths, plan)) == is_erased
+@pytest.mark.parametrize(("disks", "is_erased"), [(DiskUse.THROWAWAY, True), (DiskUse.KEPT, False)])
+def test_up_names_the_local_throwaway_disks_that_it_erases(paths, disks, is_erased):
+    spec = ClusterSpec("local", 3, disks=disks)
+    assert _erased_disks_notice(paths, spec) == []
+    make_ready(*LocalCluster(paths, 3, spec.unsafe).disks)
+    assert bool(_erased_disks_notice(paths, spec)) == is_erased
 
 
 @pytest.mark.usefixtures("engine")

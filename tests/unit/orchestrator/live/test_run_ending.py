@@ -12,6 +12,7 @@ from orchestrator.admin import live_session
 from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.backends import selection
 from orchestrator.backends.docker import containers
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands import steps
 from orchestrator.harness.log_watcher import Start
 from orchestrator.live.recording import closer
@@ -24,7 +25,7 @@ from paxos.checker import check_lines
 from paxos.events.subject import BUILT_IN
 from tests.support.multi.logs import steady_run
 
-CLIENT = LiveClient("run", "local", 3, None, True, 1, 1, "")
+CLIENT = LiveClient("run", ClusterSpec("local", 3), True, 1, 1, "")
 
 
 def down(outcomes, monkeypatch, capsys):
@@ -91,7 +92,9 @@ def test_borrowing_a_cluster_prints_one_line_unless_its_run_had_a_problem(
 ):
     ended = {"ok": True, **summary(Path("run"), outcomes, BUILT_IN), **extras}
     monkeypatch.setattr(LiveClient, "ask", lambda *_: ended)
-    monkeypatch.setattr(live_session, "run_owners", lambda *_: [replace(CLIENT, world="docker")])
+    monkeypatch.setattr(
+        live_session, "run_owners", lambda *_: [replace(CLIENT, spec=ClusterSpec("docker", 3))]
+    )
     with live_session.borrowed(LabPaths(tmp_path), [("docker", 3)]):
         first, *rest = capsys.readouterr().err.splitlines()
     assert first.startswith("Ending the live run")

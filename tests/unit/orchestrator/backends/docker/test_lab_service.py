@@ -17,6 +17,7 @@ from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.compose.compose_file import document_of
 from orchestrator.backends.docker.lab import lab_service
 from orchestrator.backends.docker.names import LAB_LABEL, lab_subnet
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
 from orchestrator.live.controller import Live, LiveController
 from orchestrator.utils import container
@@ -194,4 +195,4 @@ def test_container_says_that_it_cannot_reach_a_daemon_on_the_host(monkeypatch):
     """The host's loopback interface is not the container's."""
     monkeypatch.setattr("orchestrator.admin.clients.http_client.IN_CONTAINER", True)
     with pytest.raises(LabError, match="run this command on the host"):
-        LiveClient("run", "docker", 5, None, True, 1, 0, "token").state()
+        LiveClient("run", ClusterSpec("docker", 5), True, 1, 0, "token").state()

@@ -30,6 +30,7 @@ from orchestrator.backends.docker.throwaway import layout_for
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.selection import choose_world
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import TAKE_OVER_VARIABLE, Layout
 from orchestrator.cli.commands.cluster import _Progress
 from orchestrator.cli.commands.scenario import run_scenarios
@@ -608,7 +609,8 @@ def test_failed_compose_start_of_a_new_cluster_leaves_nothing(
 def test_failed_wait_removes_only_a_new_throwaway_cluster(
     tmp_path, engine, programs, monkeypatch, kind, wait, failure
 ):
-    unsafe = Unsafe() if kind == "ordinary" else Unsafe.live("disk-faults")
+    spec = ClusterSpec("docker", 3, disks=DiskUse.KEPT if kind == "ordinary" else DiskUse.THROWAWAY)
+    unsafe = spec.unsafe
     layout = layout_for(3, unsafe)
 
     def create(*_):
@@ -624,7 +626,7 @@ def test_failed_wait_removes_only_a_new_throwaway_cluster(
     engine.add("volumes", f"{NAME}_n1", labels())
     if kind == "existing throwaway":
         create()
-        monkeypatch.setattr(provision, "settings_of_up", lambda *_: unsafe)
+        monkeypatch.setattr(provision, "spec_of_up", lambda *_: spec)
     monkeypatch.setattr(provision, "compose_up", create)
     monkeypatch.setattr(provision, "_await_answers", lambda *_: None)
     monkeypatch.setattr(provision, wait, fail)
