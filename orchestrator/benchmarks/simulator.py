@@ -17,7 +17,8 @@ from typing import Final
 
 from paxos.checker import check_lines
 from paxos.simulator import World
-from paxos.simulator.fuzz import rare_collections, run_seed
+from paxos.simulator.fuzz import run_seed
+from paxos.simulator.seed_loop import rare_collections
 
 _WARM_UP_SEEDS: Final = 400
 _RIVALS: Final = ((1, "apple"), (3, "pear"), (5, "kiwi"))

@@ -19,12 +19,13 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
 from orchestrator.verification import parallel
 from orchestrator.verification.parallel.base import go_on
-from paxos.simulator.fuzz import LIVENESS, SOMETIMES, SOMETIMES_RECOVERED, Tally, find
+from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, find
 from paxos.simulator.implementation import with_sizes
 from paxos.simulator.multi import fuzz as multi_fuzz
 from paxos.simulator.multi import plan as multi_plan
 from paxos.simulator.multi.coverage import COUNTED, COUNTED_CHANGES, COUNTED_FULL_EPOCHS
 from paxos.simulator.plan import NODE_COUNTS
+from paxos.simulator.seed_loop import LIVENESS, Tally
 
 BLOCK: Final = 10
 """The number of seeds in a task. Such a task takes about a second at most."""
@@ -47,7 +48,7 @@ class FuzzResult:
     """
 
     first: int
-    tally: Tally = field(default_factory=Tally)
+    tally: Tally
     seed: int | None = None
     seconds: float = 0.0
     interrupted: bool = False
@@ -94,11 +95,7 @@ def fuzz(order: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult
 
     Ctrl-C stops the run, and the partial result is returned.
     """
-    result = FuzzResult(
-        order.first, Tally(facts=SOMETIMES_RECOVERED if order.recovers else SOMETIMES)
-    )
-    if order.protocol == "multi":
-        result.tally = multi_fuzz.MultiTally(facts=_multi_facts(order))
+    result = FuzzResult(order.first, Tally(_coverage_goals(order)))
     started_s = time.monotonic()
     with closing(
         parallel.results(_blocks(order), order.jobs, order.scheduler, order.seconds)
@@ -125,8 +122,10 @@ def fuzz(order: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult
     return result
 
 
-def _multi_facts(order: FuzzOrder) -> tuple[str, ...]:
-    """Return the rare events that the plans of a Multi-Paxos run can reach."""
+def _coverage_goals(order: FuzzOrder) -> tuple[str, ...]:
+    """Return the rare events that the plans of a run can reach."""
+    if order.protocol == "single":
+        return SOMETIMES_RECOVERED if order.recovers else SOMETIMES
     if order.has_short_epochs:
         return *COUNTED, *COUNTED_CHANGES, *COUNTED_FULL_EPOCHS
     return (*COUNTED, *COUNTED_CHANGES) if order.reconfigures else tuple(COUNTED)
@@ -134,29 +133,31 @@ def _multi_facts(order: FuzzOrder) -> tuple[str, ...]:
 
 def _blocks(order: FuzzOrder) -> Iterator[Callable[[], tuple[Tally, int | None]]]:
     size = BLOCK if order.scheduler is None else CLUSTER_BLOCK
+    run_block = _run_single_block
     if order.protocol == "multi":
         size = max(1, size // _MULTI_SEED_COST)
+        run_block = _run_multi_block
     end = order.first + order.count
     for start in range(order.first, end, size):
-        yield partial(_run_block, order, range(start, min(start + size, end)))
+        yield partial(run_block, order, range(start, min(start + size, end)))
 
 
-def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
-    tally = Tally()
-    if order.protocol == "multi":
-        implementation = _cached_implementation_of(order.variant, protocol=order.protocol)
-        tally = multi_fuzz.MultiTally()
-        sizes = tuple(order.node_counts) or multi_plan.NODE_COUNTS
-        failed = multi_fuzz.find(
-            filter(go_on, seeds),
-            implementation,
-            sizes,
-            tally,
-            replaces=order.replaces,
-            reconfigures=order.reconfigures,
-            has_short_epochs=order.has_short_epochs,
-        )
-        return tally, None if failed is None else failed.plan.seed
+def _run_multi_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
+    tally = Tally(_coverage_goals(order))
+    outcome = multi_fuzz.find(
+        filter(go_on, seeds),
+        _cached_implementation_of(order.variant, protocol=order.protocol),
+        tuple(order.node_counts) or multi_plan.NODE_COUNTS,
+        tally,
+        replaces=order.replaces,
+        reconfigures=order.reconfigures,
+        has_short_epochs=order.has_short_epochs,
+    )
+    return tally, None if outcome is None else outcome.plan.seed
+
+
+def _run_single_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
+    tally = Tally(_coverage_goals(order))
     node_counts = tuple(order.node_counts) or NODE_COUNTS
     try:
         with running_parts(order.variant, order.classes) as implementation:

@@ -19,6 +19,7 @@ process, but its reply is never sent. If the node loses power instead, the write
 - ``steps``: the cache of protocol transitions.
 - ``conditions``: latency, loss and sync times.
 - ``plan``, ``fuzz``, ``shrink``: the fuzzer.
+- ``seed_loop``: the loop and the statistics that it shares with the Multi-Paxos fuzzer.
 - ``implementation``: the correct protocol or a broken variant, as the caller supplies it.
 - ``backend``, ``player``: execution of scenarios.
 - ``multi``: Multi-Paxos on the same clock, network and disks, and its fuzzer.

@@ -4,19 +4,18 @@ After the plan's commands, all faults are healed and, in most plans, two more cl
 each instance. Every running node must then learn a value in every instance within
 :data:`LIVENESS_S` of virtual time, so a run that is safe but never decides also fails.
 
-A protocol that does nothing violates no safety rule. :class:`Tally` therefore also counts the
+A protocol that does nothing violates no safety rule. A ``Tally`` therefore also counts the
 seeds in which each situation in :data:`SOMETIMES` occurred.
 """
 
-import gc
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import partial
 from itertools import dropwhile
 from typing import Final
 
-from paxos.checker import VIOLATED, Verdict, check_lines
+from paxos.checker import Verdict, check_lines
 from paxos.events import Event
 from paxos.protocol import NumberScheme, majority
 from paxos.rng import Rng
@@ -30,7 +29,7 @@ from paxos.simulator.backend import SimulatedBackend
 from paxos.simulator.implementation import CORRECT, Implementation
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node
 from paxos.simulator.plan import NODE_COUNTS, WEATHER, Plan, make_plan, with_recoveries
-from paxos.simulator.steps import TABLE
+from paxos.simulator.seed_loop import LIVENESS, Tally, first_failure
 from paxos.simulator.world import World
 
 LIVENESS_S: Final = 120
@@ -43,15 +42,7 @@ rest of the limit is for the final proposals.
 LIVENESS_LINES: Final = 8_000
 """The event limit after healing, so that endlessly duelling proposers fail quickly."""
 
-LIVENESS: Final = "liveness"
-"""The name of the failure in which a run is safe but does not decide."""
-
 _LAST_TIMEOUT_MS: Final = 60_000
-# Let the garbage collector run automatically only on young objects, and only rarely.
-_THRESHOLDS: Final = (30_000, 2, 1_000_000)
-_RUNS_PER_YOUNG_COLLECTION: Final = 2
-_RUNS_PER_COLLECTION: Final = 50
-_MAX_RUNS_PER_COLLECTION: Final = 5_000
 
 SOMETIMES: Final = (
     "a value was chosen",
@@ -99,46 +90,10 @@ class Outcome:
     steps: tuple[Step, ...]
     settled_s: float | None
 
-
-@dataclass(slots=True)
-class Tally:
-    """Statistics over many seeds.
-
-    Attributes:
-        line_count: the total number of events.
-        unknown_count: the number of seeds in which some rule could not be fully checked.
-        seen: the number of seeds that reached each coverage goal.
-        slowest_s: the longest time that a seed took to decide.
-        facts: the coverage goals.
-    """
-
-    seed_count: int = 0
-    line_count: int = 0
-    unknown_count: int = 0
-    seen: Counter[str] = field(default_factory=Counter)
-    slowest_s: float = 0.0
-    facts: tuple[str, ...] = SOMETIMES
-
-    def add(self, outcome: Outcome) -> None:
-        """Count one seed."""
-        self.seed_count += 1
-        self.line_count += len(outcome.events)
-        self.unknown_count += outcome.verdict.verdict not in {"ok", VIOLATED}
-        self.seen.update(outcome.seen)
-        self.slowest_s = max(self.slowest_s, outcome.settled_s or 0.0)
-
-    def merge(self, other: Tally) -> None:
-        """Add the counts of another tally."""
-        self.seed_count += other.seed_count
-        self.line_count += other.line_count
-        self.unknown_count += other.unknown_count
-        self.seen.update(other.seen)
-        self.slowest_s = max(self.slowest_s, other.slowest_s)
-
     @property
-    def unseen(self) -> tuple[str, ...]:
-        """The coverage goals that no seed reached."""
-        return tuple(fact for fact in self.facts if not self.seen[fact])
+    def counts(self) -> Counter[str]:
+        """The goals in :attr:`seen`, each counted once."""
+        return Counter(self.seen)
 
 
 def run_seed(
@@ -162,61 +117,10 @@ def find(
     recovers: bool = False,
 ) -> Outcome | None:
     """Return the outcome of the first failing seed, if any. See :func:`run_seed`."""
-    with rare_collections() as run_done:
-        for seed in seeds:
-            outcome = run_seed(seed, implementation, node_counts, recovers=recovers)
-            if tally is not None:
-                tally.add(outcome)
-            if outcome.rule is not None:
-                return outcome
-            run_done()
-    return None
-
-
-class _CollectionSchedule:
-    """A counter of runs that triggers garbage collections.
-
-    There is one counter per process, because a single batch has too few seeds to trigger a full
-    collection.
-    """
-
-    def __init__(self) -> None:
-        self._run_count = 0
-        self._cleared_count = 0
-
-    def run_done(self) -> None:
-        self._run_count += 1
-        was_cache_cleared = self._cleared_count != TABLE.cleared_count
-        if self._run_count >= (
-            _RUNS_PER_COLLECTION if was_cache_cleared else _MAX_RUNS_PER_COLLECTION
-        ):
-            self._run_count = 0
-            self._cleared_count = TABLE.cleared_count
-            gc.collect()
-        elif self._run_count % _RUNS_PER_YOUNG_COLLECTION == 0:
-            gc.collect(1)
-
-
-_COLLECTION_SCHEDULE: Final = _CollectionSchedule()
-
-
-@contextmanager
-def rare_collections() -> Iterator[Callable[[], None]]:
-    """Collect garbage only once per several runs, because collecting can take half the time.
-
-    A simulation's objects all become garbage together, when its run ends. The old generation
-    consists mostly of cached transitions, which stay alive until their cache is cleared. Until
-    then, a full collection would free little, so nearly all collections scan only young objects.
-
-    Yields:
-        A function to call after each run.
-    """
-    thresholds = gc.get_threshold()
-    gc.set_threshold(*_THRESHOLDS)
-    try:
-        yield _COLLECTION_SCHEDULE.run_done
-    finally:
-        gc.set_threshold(*thresholds)
+    run = partial(
+        run_seed, implementation=implementation, node_counts=node_counts, recovers=recovers
+    )
+    return first_failure(seeds, run, tally)
 
 
 def run_plan(plan: Plan, implementation: Implementation = CORRECT) -> Outcome:

@@ -7,8 +7,9 @@ from paxos.events.rules import rule_label
 from paxos.quorums import overlap_warning
 from paxos.scenario import VERSION, Names
 from paxos.scenario.steps import write_step
-from paxos.simulator.fuzz import LIVENESS, Outcome
+from paxos.simulator.fuzz import Outcome
 from paxos.simulator.implementation import Implementation
+from paxos.simulator.seed_loop import LIVENESS
 
 
 def as_scenario(outcome: Outcome, implementation: Implementation) -> dict[str, Any]:

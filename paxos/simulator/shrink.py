@@ -11,11 +11,12 @@ from typing import Final
 
 from paxos.checker import check_lines
 from paxos.scenario import parse
-from paxos.simulator.fuzz import LIVENESS, Outcome, rare_collections, run_plan
+from paxos.simulator.fuzz import Outcome, run_plan
 from paxos.simulator.implementation import CORRECT, Implementation
 from paxos.simulator.plan import Plan, PlanEntry
 from paxos.simulator.player import SimulatedRun, play
 from paxos.simulator.saved import as_scenario
+from paxos.simulator.seed_loop import LIVENESS, rare_collections
 
 RUN_LIMIT: Final = 2_000
 """The maximum number of plans to try."""

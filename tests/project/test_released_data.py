@@ -23,7 +23,7 @@ from paxos.events import Event, node_key
 from paxos.events.event_format import logged_value
 from paxos.protocol import node_name
 from paxos.recorder import stored_fields
-from paxos.simulator.fuzz import rare_collections
+from paxos.simulator.seed_loop import rare_collections
 from paxos.storage import open_storage
 from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import (

@@ -34,7 +34,7 @@ from paxos.check import check_and_replay_path
 from paxos.events import Event, encode, event_id_of
 from paxos.grading.exercises.file import assembled
 from paxos.scenario.steps import VERBS
-from paxos.simulator.fuzz import rare_collections
+from paxos.simulator.seed_loop import rare_collections
 from tests.released import stored
 from tests.released.grades import write_grades
 from tests.released.lab_home import lab, live_cluster

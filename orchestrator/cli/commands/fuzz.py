@@ -95,7 +95,7 @@ def fuzz_command(
     """
     from orchestrator.backends.topology import DEFAULT_NODE_COUNT  # noqa: PLC0415
     from orchestrator.utils.paths import LabPaths  # noqa: PLC0415
-    from orchestrator.verification.fuzz import run_fuzz, seed_range  # noqa: PLC0415 - fast --help
+    from orchestrator.verification.fuzz import seed_range  # noqa: PLC0415 - fast --help
     from orchestrator.verification.fuzz_batches import FuzzOrder  # noqa: PLC0415
 
     if seconds is not None and not math.isfinite(seconds):
@@ -188,7 +188,9 @@ def fuzz_command(
         from orchestrator.verification.multi.fuzz import run_multi_fuzz  # noqa: PLC0415
 
         sys.exit(run_multi_fuzz(order, LabPaths.from_environment(), as_json=as_json))
-    sys.exit(run_fuzz(order, LabPaths.from_environment(), as_json=as_json))
+    from orchestrator.verification.single_fuzz import run_single_fuzz  # noqa: PLC0415
+
+    sys.exit(run_single_fuzz(order, LabPaths.from_environment(), as_json=as_json))
 
 
 def _refuse(options: dict[str, object], where: str, advice: str) -> None:

@@ -38,6 +38,7 @@ from paxos.scenario import ScenarioError, parse
 from paxos.simulator import fuzz, shrink
 from paxos.simulator.implementation import Implementation
 from paxos.simulator.player import play
+from paxos.simulator.seed_loop import LIVENESS, Tally
 from paxos.variant_lookup import protocol_under_test
 
 _MODELS: Final = (
@@ -144,7 +145,7 @@ class ClassChecks:
 
         A random run also fails if the nodes do not learn a value after the faults have ended.
         """
-        tally = fuzz.Tally()
+        tally = Tally(fuzz.SOMETIMES)
         failure = fuzz.find(range(1, _SEED_COUNT + 1), self._implementation, tally=tally)
         if failure is None:
             inconclusive = (
@@ -160,7 +161,7 @@ class ClassChecks:
         detail = f"seed {least.plan.seed}, {least.plan.node_count} nodes"
         if run.verdict.violations:
             return _broken(run, detail, _story(record.record, run))
-        if least.rule != fuzz.LIVENESS or record.failure is None:
+        if least.rule != LIVENESS or record.failure is None:
             sentence = f"The fuzzer reported {rule_label(str(least.rule))}, but a replay did not."
             return PartResult(Outcome.UNUSABLE, detail, sentence=sentence, run=run.folder)
         is_chosen = all(run.verdict.chosen.values())

@@ -32,8 +32,9 @@ from paxos.sandbox.user_code.handler_tests import (
 )
 from paxos.sandbox.user_code.harm_stories import harm_stories
 from paxos.scenario import ScenarioError, parse
-from paxos.simulator.fuzz import Tally, find
+from paxos.simulator.fuzz import SOMETIMES, find
 from paxos.simulator.implementation import Implementation
+from paxos.simulator.seed_loop import Tally
 from paxos.storage import STORAGE_OPS
 from paxos.variant_lookup import protocol_under_test
 from paxos.variants import VARIANTS, Variant
@@ -323,7 +324,7 @@ def _fuzzed(subject: Subject) -> Check:
     variants = () if subject.is_exercise else (subject.variant, *_siblings(subject.variant))
     ranges = (range(variant.first_seed, variant.max_fuzzer_seed + 1) for variant in variants)
     seeds = sorted(set(_COMMON_SEEDS).union(*ranges))
-    tally = Tally()
+    tally = Tally(SOMETIMES)
     outcome = find(seeds, subject.implementation, tally=tally)
     report = {
         "count": len(seeds),

@@ -33,8 +33,8 @@ from paxos.grading.usage import is_overruled, uncalled_answers, with_supplied_ca
 from paxos.protocol import Config, Roles
 from paxos.sandbox.recipe import Stories
 from paxos.sandbox.user_code.checks import QUICK_STATES, Check, Subject, run_checks
-from paxos.simulator.fuzz import rare_collections
 from paxos.simulator.implementation import Implementation
+from paxos.simulator.seed_loop import rare_collections
 from paxos.variants import VARIANTS
 
 OnCheck = Callable[[str], object] | None

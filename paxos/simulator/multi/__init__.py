@@ -12,5 +12,5 @@ The fuzzer:
 - ``moves``, ``plan``: the commands of a plan, and the random plan of a seed.
 - ``clients``, ``stalls``: a plan's clients, and the messages that a plan holds back.
 - ``run``, ``sentences``: the execution of one plan, and the description of its commands.
-- ``fuzz``: checking, statistics and shrinking.
+- ``fuzz``: checking and shrinking.
 """

@@ -9,15 +9,15 @@ import traceback
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import asdict, dataclass, replace
+from functools import partial
 from pathlib import PurePath
 from typing import Final
 
-from paxos.checker import VIOLATED, Verdict, check_lines
+from paxos.checker import Verdict, check_lines
 from paxos.events import Event
-from paxos.simulator.fuzz import LIVENESS, Tally, rare_collections
 from paxos.simulator.implementation import CORRECT, Implementation
-from paxos.simulator.multi.coverage import COUNTED, count_changes, count_events, count_full_epochs
+from paxos.simulator.multi.coverage import count_changes, count_events, count_full_epochs
 from paxos.simulator.multi.liveness import LivenessCheck, NotLive
 from paxos.simulator.multi.lock_progress import check_lock_progress
 from paxos.simulator.multi.moves import Move, MultiPlan
@@ -26,6 +26,7 @@ from paxos.simulator.multi.run import PlanRun
 from paxos.simulator.multi.simplify import simpler_plans, without_features
 from paxos.simulator.multi.store_difference import describe_wrong_store
 from paxos.simulator.multi.world import MultiImplementation
+from paxos.simulator.seed_loop import LIVENESS, Tally, first_failure, rare_collections
 
 INVARIANT: Final = "invariant"
 """The name of the failure in which an assertion about a replica's state does not hold."""
@@ -45,7 +46,7 @@ class MultiOutcome:
     Attributes:
         rule: the first violated rule, another kind of failure, or ``None``.
         problem: a description of a failure that is not a violated rule, or an empty string.
-        counts: how often each thing in :data:`COUNTED` happened.
+        counts: how often each thing in ``coverage.COUNTED`` happened.
         steps: one sentence for each command that ran, up to the first violation.
         settled_s: the longest time that a node took to answer after all faults were healed.
         difference: what is wrong in a store, if that is the first violation.
@@ -60,37 +61,6 @@ class MultiOutcome:
     steps: list[str]
     settled_s: float
     difference: str = ""
-
-
-@dataclass(slots=True)
-class MultiTally(Tally):
-    """Statistics over many seeds.
-
-    Attributes:
-        totals: the sum of each count over all seeds.
-        stalled_count: the number of seeds that were safe but violated liveness.
-    """
-
-    facts: tuple[str, ...] = tuple(COUNTED)
-    totals: Counter[str] = field(default_factory=Counter)
-    stalled_count: int = 0
-
-    def count(self, outcome: MultiOutcome) -> None:
-        """Count one seed."""
-        self.seed_count += 1
-        self.line_count += len(outcome.events)
-        self.unknown_count += outcome.verdict.verdict not in {"ok", VIOLATED}
-        self.stalled_count += outcome.rule == LIVENESS
-        self.seen.update(outcome.counts.keys())
-        self.totals.update(outcome.counts)
-        self.slowest_s = max(self.slowest_s, outcome.settled_s)
-
-    def merge(self, other: Tally) -> None:
-        """Add the counts of another tally."""
-        assert isinstance(other, MultiTally), "all seeds of a run use the same protocol"
-        Tally.merge(self, other)
-        self.totals.update(other.totals)
-        self.stalled_count += other.stalled_count
 
 
 def needs_replacement(implementation: Implementation) -> bool:
@@ -181,7 +151,7 @@ def find(
     seeds: Iterable[int],
     implementation: Implementation = CORRECT,
     node_counts: Sequence[int] = NODE_COUNTS,
-    tally: MultiTally | None = None,
+    tally: Tally | None = None,
     *,
     replaces: bool = False,
     reconfigures: bool = False,
@@ -192,24 +162,16 @@ def find(
     Every variant violates safety, but some stall a cluster far more often. For a variant, the
     search therefore continues after a seed that is only not live or not completely checked.
     """
-    with rare_collections() as run_done:
-        for seed in seeds:
-            outcome = run_seed(
-                seed,
-                implementation,
-                node_counts,
-                replaces=replaces,
-                reconfigures=reconfigures,
-                has_short_epochs=has_short_epochs,
-            )
-            if tally is not None:
-                tally.count(outcome)
-            if outcome.rule is not None and (
-                implementation.name is None or outcome.rule not in {LIVENESS, NOT_CHECKED}
-            ):
-                return outcome
-            run_done()
-    return None
+    run = partial(
+        run_seed,
+        implementation=implementation,
+        node_counts=node_counts,
+        replaces=replaces,
+        reconfigures=reconfigures,
+        has_short_epochs=has_short_epochs,
+    )
+    skipped = () if implementation.name is None else (LIVENESS, NOT_CHECKED)
+    return first_failure(seeds, run, tally, skips=lambda failure: failure.rule in skipped)
 
 
 def shrink(

@@ -12,7 +12,7 @@ from paxos import protocol
 from paxos.checker.log import Span
 from paxos.checker.order import happened_before
 from paxos.simulator import World
-from paxos.simulator.fuzz import rare_collections
+from paxos.simulator.seed_loop import rare_collections
 from paxos.storage import STORAGE_OPS, read_storage
 from paxos.storage.virtual import VirtualFiles
 
@@ -104,7 +104,7 @@ def test_larger_segments_are_fewer_and_recover_the_same_state():
 def test_old_garbage_is_collected_between_short_batches_of_runs(monkeypatch):
     """Otherwise the memory of a sweep would grow with every seed."""
     for limit in ("_RUNS_PER_COLLECTION", "_MAX_RUNS_PER_COLLECTION"):
-        monkeypatch.setattr(f"paxos.simulator.fuzz.{limit}", 6)
+        monkeypatch.setattr(f"paxos.simulator.seed_loop.{limit}", 6)
     world = World(1)
     gc.collect()
     world = weakref.ref(world)

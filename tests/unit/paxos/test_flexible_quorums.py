@@ -20,9 +20,10 @@ from paxos.checker import merge
 from paxos.checker.results.explanations import explain
 from paxos.events.fold import empty, fold
 from paxos.scenario import ScenarioError, parse
-from paxos.simulator.fuzz import SOMETIMES, Tally, find
+from paxos.simulator.fuzz import SOMETIMES, find
 from paxos.simulator.implementation import CORRECT, with_sizes
 from paxos.simulator.player import play
+from paxos.simulator.seed_loop import Tally
 from tests.support.core.scenarios import changed, log_of, played
 from tests.support.thorough import THOROUGH
 
@@ -96,7 +97,7 @@ def test_rival_chooses_a_second_value_exactly_if_the_sizes_do_not_overlap(sizes)
 
 @pytest.mark.parametrize("sizes", [pair for pair in PAIRS if sum(pair) > 5], ids=str)
 def test_fuzzer_finds_nothing_if_the_sizes_overlap(sizes):
-    tally = Tally()
+    tally = Tally(SOMETIMES)
     assert find(range(100 if THOROUGH else 3), with_sizes(CORRECT, sizes), (5,), tally) is None
     assert tally.seen[SOMETIMES[0]]
     assert not tally.unknown_count

@@ -11,19 +11,12 @@ from paxos.conformance import conform
 from paxos.events import Event, problems
 from paxos.scenario import model as do
 from paxos.scenario import parse
-from paxos.simulator.fuzz import (
-    LIVENESS,
-    LIVENESS_S,
-    SOMETIMES,
-    Tally,
-    find,
-    run_plan,
-    run_seed,
-)
+from paxos.simulator.fuzz import LIVENESS_S, SOMETIMES, find, run_plan, run_seed
 from paxos.simulator.implementation import CORRECT
 from paxos.simulator.plan import PlanEntry, make_plan
 from paxos.simulator.player import play
 from paxos.simulator.saved import as_scenario
+from paxos.simulator.seed_loop import LIVENESS, Tally
 from paxos.simulator.shrink import replayed, reproduces, shrink
 from paxos.variant_lookup import implementation_of
 from tests.support.thorough import THOROUGH
@@ -50,7 +43,7 @@ def without_times(events: Sequence[Event]) -> list[Event]:
 
 
 def test_correct_protocol_is_safe_and_live_under_fuzzing() -> None:
-    tally = Tally()
+    tally = Tally(SOMETIMES)
     failure = find(SEEDS, tally=tally)
     assert failure is None, f"seed {failure.plan.seed}: {failure.rule}, {failure.verdict.as_text()}"
     assert tally.seed_count == len(SEEDS)

@@ -17,11 +17,13 @@ from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.store import Store
 from paxos.rng import Rng
 from paxos.simulator.multi import liveness
-from paxos.simulator.multi.fuzz import MultiTally, find, run_plan, run_seed, shrink
+from paxos.simulator.multi.coverage import COUNTED
+from paxos.simulator.multi.fuzz import find, run_plan, run_seed, shrink
 from paxos.simulator.multi.lock_workload import LockWorkload
 from paxos.simulator.multi.node import MultiNode
 from paxos.simulator.multi.plan import make_plan
 from paxos.simulator.multi.world import MultiWorld
+from paxos.simulator.seed_loop import Tally
 from paxos.variant_lookup import implementation_of
 from paxos.variants.multi import VARIANTS
 from tests.support.multi.fuzzing import first_outcome
@@ -60,7 +62,7 @@ class TestCorrectProtocol:
     @pytest.mark.timeout(1_800)
     def test_no_seed_fails_and_everything_happens_sometimes(self):
         """A fuzzer that never reaches a situation shows nothing about it."""
-        tally = MultiTally()
+        tally = Tally(tuple(COUNTED))
         failed = find(range(1, 1_001 if THOROUGH else 101), tally=tally)
         assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
         assert tally.unseen == ()

@@ -10,10 +10,11 @@ from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.limits import LIMITS
 from paxos.simulator.multi import liveness
 from paxos.simulator.multi.coverage import COUNTED_FULL_EPOCHS
-from paxos.simulator.multi.fuzz import MultiTally, find, run_plan, run_seed
+from paxos.simulator.multi.fuzz import find, run_plan, run_seed
 from paxos.simulator.multi.moves import Move, MultiPlan, Request, Role, Target
 from paxos.simulator.multi.plan import make_plan
 from paxos.simulator.multi.simplify import without_features
+from paxos.simulator.seed_loop import Tally
 from paxos.variant_lookup import implementation_of
 from tests.support.multi.fuzzing import verdicts, with_leader
 from tests.support.multi.logs import violated
@@ -50,7 +51,7 @@ def test_seed_decides_whether_the_voters_change_unless_the_option_is_given():
 @pytest.mark.timeout(900)
 def test_no_seed_fails_and_epochs_end_in_every_way_sometimes():
     others = "voter_changes", "replacements", "messages_across_epochs", "lasting_answers"
-    tally = MultiTally(facts=(*COUNTED_FULL_EPOCHS, *others))
+    tally = Tally(facts=(*COUNTED_FULL_EPOCHS, *others))
     failed = find(range(1, 201 if THOROUGH else 11), tally=tally, has_short_epochs=True)
     assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
     assert tally.unseen == ()

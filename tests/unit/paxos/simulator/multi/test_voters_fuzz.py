@@ -8,10 +8,11 @@ import pytest
 from paxos.multi_protocol.configuration import Configuration
 from paxos.simulator.implementation import CORRECT
 from paxos.simulator.multi.coverage import COUNTED_CHANGES
-from paxos.simulator.multi.fuzz import MultiTally, find, run_plan, shrink
+from paxos.simulator.multi.fuzz import find, run_plan, shrink
 from paxos.simulator.multi.moves import ChangeDisk, ChangeVoters, Move, MultiPlan, Role, Target
 from paxos.simulator.multi.plan import make_plan
 from paxos.simulator.multi.run import PlanRun
+from paxos.simulator.seed_loop import Tally
 from paxos.variant_lookup import implementation_of
 from tests.support.thorough import THOROUGH
 
@@ -48,7 +49,7 @@ def test_plans_without_changes_are_those_of_release_1_1_0():
 
 @pytest.mark.timeout(900)
 def test_no_seed_fails_and_every_kind_of_change_happens_sometimes():
-    tally = MultiTally(facts=(*COUNTED_CHANGES, "replacements", "lasting_answers"))
+    tally = Tally(facts=(*COUNTED_CHANGES, "replacements", "lasting_answers"))
     failed = find(range(1, 301 if THOROUGH else 21), tally=tally, reconfigures=True)
     assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
     assert tally.unseen == ()
