@@ -14,7 +14,7 @@ from node.state.files import RealFiles
 from node.state.inspection import Survey, survey
 from node.state.recovery import need_replacement, replace_disk
 from orchestrator.admin.discovery import FoundCluster
-from orchestrator.backends.docker.cluster import DockerCluster, disk_folder
+from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.compose.compose_cli import find_compose
 from orchestrator.backends.docker.containers import with_current_names
 from orchestrator.backends.docker.disk_commands import replace_volume, survey_volumes, survey_with
@@ -25,6 +25,7 @@ from orchestrator.backends.docker.provision import make_disks_ready, start_clust
 from orchestrator.backends.docker.start_lock import own_for_start
 from orchestrator.backends.docker.streams import with_timeout
 from orchestrator.backends.docker.teardown import stop_nodes
+from orchestrator.backends.docker.volume_files import disk_folder
 from orchestrator.backends.incarnations import highest_in, highest_in_files, logs_of_runs
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import Membership

@@ -133,9 +133,9 @@ def _docker_commands(cluster: Cluster | None, nodes: Sequence[str], pattern: str
     """Yield a command for each node that prints the matching records of its volume, if it has one."""
     if cluster is None or cluster.world != "docker":
         return
-    from orchestrator.backends.docker.tracked_cluster import TrackedCluster  # noqa: PLC0415 - slow to load
+    from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
 
-    assert isinstance(cluster, TrackedCluster), "a scenario's containers are tracked"
+    assert isinstance(cluster, DockerCluster), "the world `docker` has one kind of cluster"
     yield Text("To read a volume yourself, in another terminal", "bold cyan")
     for node in nodes:
         yield Text(indent(cluster.grep_command(node, pattern), "  "))

@@ -82,17 +82,13 @@ class ClusterCache:
 def _open_containers(
     paths: LabPaths, node_count: int, unsafe: Unsafe, reporter: Reporter
 ) -> Cluster:
-    from orchestrator.backends.docker import throwaway  # noqa: PLC0415
-    from orchestrator.backends.docker import tracked_cluster as tracked  # noqa: PLC0415
+    from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
+    from orchestrator.backends.docker.provision import start_temporary  # noqa: PLC0415
+    from orchestrator.backends.docker.throwaway import layout_for  # noqa: PLC0415
 
-    cluster: tracked.TrackedCluster
     if is_temporary(unsafe):
         reporter.on_temporary_containers_starting(node_count, unsafe.protocol)
-        cluster = tracked.TrackedUnsafeCluster(paths, node_count, unsafe, reporter.show_progress)
-    else:
-        if not unsafe and containers_protocol(node_count) == MULTI.name:
-            need_single("a single-decree scenario", MULTI.name, f"run it on {local_processes()}")
-        layout = throwaway.layout_for(node_count, unsafe)
-        cluster = tracked.TrackedCluster(paths, node_count, layout=layout)
-    cluster.track()
-    return cluster
+        return start_temporary(paths, node_count, unsafe, reporter.show_progress, is_tracked=True)
+    if not unsafe and containers_protocol(node_count) == MULTI.name:
+        need_single("a single-decree scenario", MULTI.name, f"run it on {local_processes()}")
+    return DockerCluster(paths, node_count, layout=layout_for(node_count, unsafe), is_tracked=True)

@@ -786,7 +786,9 @@ def _earlier_faults(cluster: Cluster) -> EarlierFaults | None:
     """Note the faults of a cluster of containers. Only containers need the slow Docker SDK."""
     if cluster.world != "docker":
         return None
-    from orchestrator.backends.docker.tracked_cluster import TrackedCluster  # noqa: PLC0415
+    from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415
     from orchestrator.live.outside.earlier import EarlierFaults  # noqa: PLC0415
 
-    return EarlierFaults(cluster) if isinstance(cluster, TrackedCluster) else None
+    if isinstance(cluster, DockerCluster) and cluster.is_tracked:
+        return EarlierFaults(cluster)
+    return None

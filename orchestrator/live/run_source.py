@@ -215,11 +215,13 @@ class ClusterRunSource:
     def _cluster(self, containers_up: int | None, unsafe: Unsafe, protocol: str) -> Cluster:
         count = self._count or DEFAULT_NODE_COUNT
         if containers_up is not None:
-            from orchestrator.live.containers import OwnContainers
+            from orchestrator.backends.docker.cluster import DockerCluster
 
-            return OwnContainers(self._paths, containers_up)
+            return DockerCluster(self._paths, containers_up, is_tracked=True)
         if self._world != "local" and self._disk_faults:
-            from orchestrator.live.containers import MadeContainers, OwnContainers
+            from orchestrator.backends.docker.cluster import DockerCluster
+            from orchestrator.backends.docker.provision import start_temporary
+            from orchestrator.backends.docker.throwaway import layout_for
 
             if self._spec in throwaway_containers(self._paths).values():
                 need_host(
@@ -227,8 +229,9 @@ class ClusterRunSource:
                     "its daemon runs on the host",
                     "repeat this command there",
                 )
-                return OwnContainers(self._paths, count, unsafe)
-            return MadeContainers(self._paths, count, unsafe)
+                layout = layout_for(count, unsafe)
+                return DockerCluster(self._paths, count, layout=layout, is_tracked=True)
+            return start_temporary(self._paths, count, unsafe, lambda _step: None, is_tracked=True)
         from orchestrator.backends.local.cluster import LocalCluster
 
         cluster = LocalCluster(

@@ -15,9 +15,10 @@ from docker.errors import NotFound
 
 from node.wire import paxos_pb2, paxos_pb2_grpc
 from orchestrator.backends.base import Condition
-from orchestrator.backends.docker.cluster import DockerCluster, clusters_up, disk_folder
+from orchestrator.backends.docker.cluster import DockerCluster, clusters_up
 from orchestrator.backends.docker.lock import locked, need_unlocked
 from orchestrator.backends.docker.provision import start_majority
+from orchestrator.backends.docker.volume_files import disk_folder
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.harness.log_watcher import Watch

@@ -2,7 +2,7 @@
 
 import pytest
 
-from orchestrator.live.containers import MadeContainers
+from orchestrator.backends.docker.provision import start_temporary
 from orchestrator.utils.paths import LabPaths
 from tests.support.docker_lab import lab_of
 from tests.support.multi.etcdctl import needs_etcdctl
@@ -17,5 +17,5 @@ def test_stale_read_is_caught_in_the_first_and_a_later_part(tmp_path, monkeypatc
     monkeypatch.setenv(PART_SIZE, "400")
     with lab_of(3, tmp_path):
         paths = LabPaths(tmp_path)
-        cluster = MadeContainers(paths, 3, UNSAFE)
+        cluster = start_temporary(paths, 3, UNSAFE, print, is_tracked=True)
         assert_stale_reads_are_caught(paths, cluster, keeps_disks=keeps_disks)

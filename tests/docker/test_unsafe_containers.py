@@ -12,7 +12,7 @@ from orchestrator.backends.docker.engine import (
     unsafe_layout_of,
     volumes_of,
 )
-from orchestrator.backends.docker.provision import UnsafeDockerCluster
+from orchestrator.backends.docker.provision import start_temporary
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import BROKEN, read_scenario
 from orchestrator.utils.errors import LabError
@@ -74,7 +74,7 @@ def test_expected_state_on_containers_is_the_state_after_the_last_step(lab: Lab)
 
 def test_cluster_that_fails_to_start_is_removed(lab: Lab) -> None:
     with pytest.raises(LabError, match="unknown variant"):
-        UnsafeDockerCluster(LabPaths(lab.home), 3, Unsafe("no-such-variant"), print)
+        start_temporary(LabPaths(lab.home), 3, Unsafe("no-such-variant"), print)
     assert left_behind(lab) == []
 
 

@@ -1,10 +1,9 @@
 """A cluster of containers with real networks and volumes, driven through the Docker SDK."""
 
 import contextlib
-import io
+import shlex
 import signal
 import socket
-import tarfile
 import tempfile
 import time
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -26,7 +25,7 @@ from orchestrator.backends.base import (
     is_reachable,
 )
 from orchestrator.backends.disk_guard import DiskGuard
-from orchestrator.backends.disk_owner import NODE_USER, OWNER_PROBLEM, volume_problem
+from orchestrator.backends.disk_owner import NODE_USER, volume_problem
 from orchestrator.backends.docker import engine, lock
 from orchestrator.backends.docker.containers import (
     protocol_of,
@@ -47,12 +46,13 @@ from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.docker.ownership import need_own
 from orchestrator.backends.docker.partitions import DockerLinkNetworks
 from orchestrator.backends.docker.throwaway import is_temporary
+from orchestrator.backends.docker.tracker import Tracker
+from orchestrator.backends.docker.volume_files import copy_steadily, disk_folder, write_state
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.multi.volume_swapper import VolumeSwapper
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
-from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.timeouts import WAIT_LIMIT_S, LabTimeout
-from orchestrator.backends.topology import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
+from orchestrator.backends.topology import CONTROL_PORT, PAXOS_PORT, Layout
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
@@ -61,13 +61,12 @@ from orchestrator.utils.option_hints import local_processes
 from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
 from paxos.limits import shortened
-from paxos.protocols import MULTI, SINGLE, protocol_info
+from paxos.protocols import MULTI, SINGLE
 from paxos.runner.outcomes import Exit
 
 _EXIT_TIMEOUT_S: Final = WAIT_LIMIT_S
 _CONNECT_TIMEOUT_S: Final = 5.0
 _CONFIRM_TIMEOUT_S: Final = 5.0
-_COPY_ATTEMPTS: Final = 3
 _HTTP_CONFLICT: Final = 409
 _MAX_EARLIER_EVENTS: Final = 2_000
 """A run's log includes up to this many events that a Multi-Paxos node logged before the run."""
@@ -100,13 +99,17 @@ def _states(api: docker.APIClient, layout: Layout) -> set[str]:
 
 
 class DockerCluster:
-    """The containers of one cluster that `make up` created. Implements ``Cluster``.
+    """The containers of one cluster, which must exist already. Implements ``Cluster``.
 
     Args:
         paths: the lab directory.
         only_look: do not take the lock that keeps two runs from using one cluster. Use this if
             you only inspect the cluster.
         layout: the names and addresses; by default those of `make up`.
+        is_tracked: refer to the containers by ID, through a :class:`Tracker`. A run needs this to
+            notice that a user has removed or recreated a container.
+        removal: for containers that belong to one run. It holds the cluster's lock already, and
+            :meth:`close` closes it, which removes the containers with their disks.
 
     Raises:
         LabError: the cluster does not exist, another run uses it, or it cannot be reached
@@ -114,7 +117,6 @@ class DockerCluster:
     """
 
     world = "docker"
-    outlives_run = True
     process_mechanism = "docker"
 
     def __init__(
@@ -124,12 +126,20 @@ class DockerCluster:
         *,
         only_look: bool = False,
         layout: Layout | None = None,
+        is_tracked: bool = False,
+        removal: contextlib.ExitStack | None = None,
     ) -> None:
+        self.outlives_run = removal is None
+        self.is_tracked = is_tracked
         self._layout = layout or engine.layout_of(node_count)
         self.members = self._layout.members
-        self._lock = None if only_look else own(paths, self._layout)
-        try:
-            self._api = engine.connect()
+        takes_lock = self.outlives_run and not only_look
+        with contextlib.ExitStack() as held:
+            if removal is not None:
+                held.push(removal)
+            if takes_lock:
+                held.enter_context(own(paths, self._layout))
+            self._api = held.enter_context(engine.connect())
             containers = engine.containers_of(self._api, self._layout)
             self._layout = with_current_names(self._layout, containers)
             self._removed = self._find_removed(containers)
@@ -141,18 +151,23 @@ class DockerCluster:
                 if IN_CONTAINER
                 else {node: self._endpoints_of(node) for node in self.members}
             )
+            self._named_layout = self._layout
+            if is_tracked:
+                self.tracker = Tracker(self._api, self._layout, self._removed)
+                held.callback(self.tracker.events.close)
+                self._layout = self.tracker.layout
             self.link_networks: LinkNetworks | None = DockerLinkNetworks(
                 self._api, self._layout, self._removed
             )
-            if not only_look:
+            if takes_lock:
                 self._need_answer()
-        except LabError:
-            self._release_lock()
-            raise
+            self._held = held.pop_all()
         self.state_place = (
             f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
+            if self.outlives_run
+            else "throwaway volumes, which have been removed"
         )
-        self.disk_swapper = VolumeSwapper(self._api, self._layout, paths)
+        self.disk_swapper = VolumeSwapper(self._api, self._named_layout, paths)
         self.disk_guard: DiskChecks = DiskGuard(self)
 
     def refresh_membership(self) -> Membership:
@@ -204,7 +219,11 @@ class DockerCluster:
 
     def start(self, nodes: Sequence[str]) -> None:
         """Start containers that have exited."""
-        at_once(self._start, nodes)
+        try:
+            at_once(self._start, nodes)
+        finally:
+            if self.is_tracked:
+                at_once(self.tracker.note_start, nodes)
 
     def _start(self, node: str) -> None:
         with engine.doing(f"starting {node}"):
@@ -281,6 +300,16 @@ class DockerCluster:
             local_copy = Path(folder) / node
             return copy_steadily(self._api, self._container(node), STATE_FOLDER, local_copy)
 
+    def grep_command(self, node: str, pattern: str) -> str:
+        """Return a shell command that prints the matching records of a node's volume."""
+        layout = self._named_layout
+        node_id = node_key(node)
+        arguments = f"-rh {shlex.quote(pattern)} {STATE_FOLDER}"
+        if self.condition(node) is Condition.RUNNING:
+            return f"docker exec {layout.container_name(node_id)} grep {arguments}"
+        mount = f"{layout.volume_name(node_id)}:{STATE_FOLDER}:ro"
+        return f"docker run --rm -v {mount} --entrypoint grep \\\n  {layout.image} {arguments}"
+
     def damage_disk(self, node: str, damage: Callable[[Path], str]) -> str:
         """Inject a fault into the volume of a stopped node.
 
@@ -322,9 +351,8 @@ class DockerCluster:
             raise LabError(f"removing files from the volume of {node} failed with exit code {code}")
 
     def close(self) -> None:
-        """Close the connection to Docker and release the lock. The containers keep running."""
-        self._api.close()
-        self._release_lock()
+        """Disconnect from Docker and release the lock. Only temporary containers are removed."""
+        self._held.close()
 
     def _container(self, node: str) -> str:
         return self._layout.container_name(node_key(node))
@@ -412,10 +440,6 @@ class DockerCluster:
         )
         return published_endpoints(self._layout, node, details)
 
-    def _release_lock(self) -> None:
-        if self._lock is not None:
-            self._lock.close()
-
 
 def need_answer(node: str, address: str) -> None:
     """Check that a node's published port can be reached from this machine.
@@ -439,13 +463,6 @@ def need_answer(node: str, address: str) -> None:
         ) from error
 
 
-def disk_folder(paths: LabPaths, layout: Layout) -> Path:
-    """Return the directory for copies of a container cluster's disks."""
-    default = layout.settings.project == DEFAULT_PROJECT and not layout.unsafe
-    name = str(layout.node_count) if default else layout.project
-    return paths.state / "docker" / f"{name}{protocol_info(layout.protocol).path_suffix}"
-
-
 def own(paths: LabPaths, layout: Layout) -> contextlib.ExitStack:
     """Lock a cluster until the returned object is closed.
 
@@ -464,47 +481,3 @@ def own(paths: LabPaths, layout: Layout) -> contextlib.ExitStack:
         folder = disk_folder(paths, replace(layout, protocol=SINGLE.name))
         locks.enter_context(own_folder(paths, folder, what))
         return locks.pop_all()
-
-
-def write_state(api: docker.APIClient, container: str, folder: str, source: Path) -> None:
-    """Copy files into the state directory of a stopped container.
-
-    Args:
-        folder: the path of the state directory in the container.
-
-    Raises:
-        LabError: the engine refused.
-    """
-    data = io.BytesIO()
-    with tarfile.open(fileobj=data, mode="w") as archive:
-        for path in sorted(source.iterdir()):
-            member = archive.gettarinfo(path, arcname=path.name)
-            member.uid = NODE_USER
-            member.gid = NODE_USER
-            member.mode = 0o644
-            with path.open("rb") as content:
-                archive.addfile(member, content)
-    with engine.doing(f"writing {folder} of {container}"):
-        api.put_archive(container, folder, data.getvalue())
-
-
-def copy_steadily(
-    api: docker.APIClient, container: str, folder: str, target: Path
-) -> dict[str, Any]:
-    """Copy a state directory out of a container, and return its parsed contents.
-
-    A copy can be inconsistent if the node was writing at the time, so a copy that cannot be
-    parsed is made again.
-
-    Raises:
-        LabError: the engine refused, or the copy is damaged.
-    """
-
-    def read(problem: str) -> dict[str, Any]:
-        return read_state_directory(target) | ({OWNER_PROBLEM: problem} if problem else {})
-
-    for _ in range(_COPY_ATTEMPTS - 1):
-        problem = copy_state(api, container, folder, target)
-        with contextlib.suppress(LabError):
-            return read(problem)
-    return read(copy_state(api, container, folder, target))

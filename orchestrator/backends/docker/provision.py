@@ -272,57 +272,37 @@ def make_disks_ready(api: docker.APIClient, layout: Layout, compose: Compose) ->
         raise LabError(message) from error
 
 
-class UnsafeDockerCluster(DockerCluster):
-    """A cluster of unsafe containers, created for one run and then removed with its disks.
+def start_temporary(
+    paths: LabPaths, node_count: int, unsafe: Unsafe, say: Say, *, is_tracked: bool = False
+) -> DockerCluster:
+    """Create unsafe containers for one run. Closing the cluster removes them with their disks.
 
-    Its image, names, addresses and disks are separate from those of `make up`.
+    Their image, names, addresses and disks are separate from those of `make up`.
 
     Raises:
         LabError: there is no engine or no image, or a node does not start. Everything created
             so far is removed.
     """
-
-    outlives_run = False
-
-    def __init__(self, paths: LabPaths, node_count: int, unsafe: Unsafe, say: Say) -> None:
-        need_host(
-            "a cluster of throwaway containers",
-            "it needs Compose and an image build",
-            f"add {option('world', 'local')} to use local processes",
+    need_host(
+        "a cluster of throwaway containers",
+        "it needs Compose and an image build",
+        f"add {option('world', 'local')} to use local processes",
+    )
+    layout = temporary_layout(node_count, unsafe)
+    with contextlib.ExitStack() as removal:
+        removal.enter_context(own_for_start(paths, layout, say))
+        api = removal.enter_context(engine.connect())
+        _need_no_cluster_of_up(api, node_count)
+        removal.callback(_remove_if_own, api, paths, layout)
+        compose = find_compose()
+        need_ports(api, layout, compose)
+        build_images(PROJECT, say, [layout.target])
+        need_own(api, paths, layout)
+        _remove_earlier_cluster(api, layout, say)
+        _start(api, paths, layout, compose, say)
+        return DockerCluster(
+            paths, node_count, layout=layout, is_tracked=is_tracked, removal=removal.pop_all()
         )
-        layout = temporary_layout(node_count, unsafe)
-        self._paths = paths
-        with contextlib.ExitStack() as held:
-            held.enter_context(own_for_start(paths, layout, say))
-            with engine.connect() as api:
-                _need_no_cluster_of_up(api, node_count)
-            self._held = held.pop_all()
-        try:
-            with engine.connect() as api:
-                compose = find_compose()
-                need_ports(api, layout, compose)
-                build_images(PROJECT, say, [layout.target])
-                need_own(api, paths, layout)
-                _remove_earlier_cluster(api, layout, say)
-                _start(api, paths, layout, compose, say)
-            super().__init__(paths, node_count, only_look=True, layout=layout)
-        except BaseException:
-            # Also on Ctrl-C: leave nothing behind.
-            self._remove_and_unlock(layout)
-            raise
-        self.state_place = "throwaway volumes, which have been removed"
-
-    def close(self) -> None:
-        """Remove containers, networks and volumes, unless ``outlives_run`` has been set."""
-        super().close()
-        if self.outlives_run:
-            self._held.close()
-        else:
-            self._remove_and_unlock(self._layout)
-
-    def _remove_and_unlock(self, layout: Layout) -> None:
-        with self._held, engine.connect() as api:
-            _remove_if_own(api, self._paths, layout)
 
 
 def _await_answers(

@@ -16,7 +16,6 @@ from docker.errors import APIError, NotFound
 
 from orchestrator.backends import own_files
 from orchestrator.backends.docker import engine
-from orchestrator.backends.docker.cluster import disk_folder
 from orchestrator.backends.docker.compose.compose_file import made_path
 from orchestrator.backends.docker.containers import with_current_names
 from orchestrator.backends.docker.images.builder import (
@@ -37,6 +36,7 @@ from orchestrator.backends.docker.names import (
 )
 from orchestrator.backends.docker.ownership import note_of, other_owner, release
 from orchestrator.backends.docker.trial_resources import abandoned
+from orchestrator.backends.docker.volume_files import disk_folder
 from orchestrator.backends.rpc import at_once
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.container import IN_CONTAINER

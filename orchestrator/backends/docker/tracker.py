@@ -13,13 +13,12 @@ from typing import Final
 import docker
 
 from orchestrator.backends.docker import engine
-from orchestrator.backends.docker.cluster import copy_steadily
-from orchestrator.backends.docker.compose.compose_cli import compose_up, find_compose
 from orchestrator.backends.docker.containers import with_aliases, without_aliases
 from orchestrator.backends.docker.disk_commands import STATE_FOLDER
 from orchestrator.backends.docker.engine import Container, inspect_if_exists
 from orchestrator.backends.docker.engine_events import EngineEvents
 from orchestrator.backends.docker.partitions import Wiring
+from orchestrator.backends.docker.volume_files import copy_steadily
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.container import START_MULTI_NODES, START_NODES, need_host
 from orchestrator.utils.errors import LabError
@@ -108,6 +107,8 @@ class Tracker:
         Raises:
             LabError: its disk is gone too, another container has its name, or Compose is missing.
         """
+        from orchestrator.backends.docker.compose import compose_cli  # noqa: PLC0415 - slow to load
+
         layout = self._named_layout
         up = START_NODES if layout.protocol == SINGLE.name else START_MULTI_NODES
         need_host(f"recreating {node}", "it needs Compose", f"run `{up} {node}` on the host")
@@ -116,7 +117,8 @@ class Tracker:
         if layout.volume_name(node_key(node)) in engine.volumes_of(self._api, layout):
             other = inspect_if_exists(self._api, name)
             if other is None:
-                compose_up(self._api, layout, find_compose(), [node], start=False)
+                compose = compose_cli.find_compose()
+                compose_cli.compose_up(self._api, layout, compose, [node], start=False)
             elif not self._has_labels(node, other["Config"]["Labels"] or {}):
                 raise LabError(f"the container {name} is not part of this cluster: rename it")
             container = self.adopt(node, if_started=False)

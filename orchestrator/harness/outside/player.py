@@ -10,8 +10,8 @@ import threading
 from collections.abc import Iterator
 from typing import Final
 
+from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.logs import ContainerFollower
-from orchestrator.backends.docker.tracked_cluster import TrackedCluster
 from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.harness.outside.polled_backend import PolledBackend
 from orchestrator.harness.outside.reconciler import Reconciler
@@ -42,7 +42,7 @@ class ReconcilingPlayer(Player):
     def __init__(
         self,
         scenario: do.Scenario,
-        cluster: TrackedCluster,
+        cluster: DockerCluster,
         clients: Clients,
         follower: ContainerFollower,
         backend: PolledBackend,

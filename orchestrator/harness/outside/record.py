@@ -5,8 +5,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from orchestrator.backends.base import Pair
+from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.logs import ContainerFollower
-from orchestrator.backends.docker.tracked_cluster import TrackedCluster
 from orchestrator.backends.rpc import Clients
 from orchestrator.harness.real_backend import RealBackend
 from paxos.events.faults import DONE_OUTSIDE, OUTSIDE
@@ -24,7 +24,7 @@ class Record:
         origin: the words with which the log marks a change.
     """
 
-    cluster: TrackedCluster
+    cluster: DockerCluster
     clients: Clients
     follower: ContainerFollower
     backend: RealBackend

@@ -4,8 +4,8 @@ import contextlib
 from collections.abc import Callable, Iterator
 
 from orchestrator.backends.base import Follower
+from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.logs import ContainerFollower
-from orchestrator.backends.docker.tracked_cluster import TrackedCluster
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.outside.player import ReconcilingPlayer
 from orchestrator.harness.outside.polled_backend import PolledBackend
@@ -23,7 +23,7 @@ class ReconcilingRunner(Runner):
         return self._backend
 
     def _prepare(self, record: RealRun, follower: Follower) -> None:
-        assert isinstance(self._cluster, TrackedCluster), "only tracked containers can be compared"
+        assert isinstance(self._cluster, DockerCluster), "only tracked containers can be compared"
         assert isinstance(follower, ContainerFollower), "containers have their own follower"
         self._cluster.tracker.identity = self._clients.greet(self._present[0]).identity
         record.player = ReconcilingPlayer(

@@ -6,8 +6,8 @@ instances are in use. So these faults are suspended for that moment. Cut links s
 
 import contextlib
 
+from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.partitions import broken
-from orchestrator.backends.docker.tracked_cluster import TrackedCluster
 from orchestrator.harness.outside.processes import STOP_CODES
 from orchestrator.harness.outside.reconciler import Reconciler
 from orchestrator.utils.errors import LabError
@@ -18,7 +18,7 @@ from paxos.runner.backend import KILLED
 class EarlierFaults:
     """The containers' state before the run. Creating it recreates the removed containers."""
 
-    def __init__(self, cluster: TrackedCluster) -> None:
+    def __init__(self, cluster: DockerCluster) -> None:
         self.cluster = cluster
         self._before = cluster.tracker.inspect()
         for node in cluster.members:

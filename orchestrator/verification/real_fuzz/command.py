@@ -120,13 +120,13 @@ def _start_cluster(options: Options, paths: LabPaths, stack: contextlib.ExitStac
         local.open()
         return local
     from orchestrator.backends.docker.compose.override import NOT_APPLYING  # noqa: PLC0415
-    from orchestrator.backends.docker.provision import UnsafeDockerCluster  # noqa: PLC0415 - slow
+    from orchestrator.backends.docker.provision import start_temporary  # noqa: PLC0415 - slow
 
     def say(progress: str) -> None:
         if progress.startswith(NOT_APPLYING):
             print(progress, file=sys.stderr)
 
-    containers = UnsafeDockerCluster(paths, options.node_count, unsafe, say)
+    containers = start_temporary(paths, options.node_count, unsafe, say)
     stack.callback(containers.close)
     return containers
 

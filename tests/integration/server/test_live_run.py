@@ -572,7 +572,7 @@ class TestCommand:
         source = ClusterRunSource(LabPaths(tmp_path), None, None)
         assert (source.offer().world, len(source.offer().members)) == ("docker", 3)
         with (
-            patch("orchestrator.live.containers.OwnContainers") as containers,
+            patch("orchestrator.backends.docker.cluster.DockerCluster") as containers,
             patch("orchestrator.backends.rpc.Clients"),
             patch("orchestrator.live.run.LiveRun") as started,
         ):

@@ -13,7 +13,7 @@ from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.engine import _address, connect
-from orchestrator.backends.docker.provision import UnsafeDockerCluster, start_majority
+from orchestrator.backends.docker.provision import start_majority, start_temporary
 from orchestrator.backends.docker.teardown import take_down
 from orchestrator.backends.selection import clusters_up, engine_answers
 from orchestrator.utils.errors import LabError
@@ -143,6 +143,6 @@ def test_nothing_starts_on_a_remote_engine(
     with pytest.raises(LabError, match=refusal):
         DockerCluster(paths, 3)
     with pytest.raises(LabError, match=refusal):
-        UnsafeDockerCluster(paths, 3, Unsafe(manual=True), print)
+        start_temporary(paths, 3, Unsafe(manual=True), print)
     assert clusters_up() == []
     assert not take_down(paths, [3], print)

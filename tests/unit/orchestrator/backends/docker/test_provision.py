@@ -510,7 +510,7 @@ def test_rootless_podman_is_refused_before_an_image_is_built(
     engine.info = {"SecurityOptions": ["name=rootless"]}
     start = provision.start_majority
     if is_throwaway:
-        start = partial(provision.UnsafeDockerCluster, unsafe=Unsafe(manual=True))
+        start = partial(provision.start_temporary, unsafe=Unsafe(manual=True))
     with pytest.raises(LabError, match="rootless Podman"):
         start(LabPaths(tmp_path), 3, say=print)
     assert builds == []
