@@ -17,6 +17,7 @@ from orchestrator.admin.current import (
 from orchestrator.admin.live_client import ensure_daemon, run_owners
 from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.backends.spec import ClusterSpec
+from orchestrator.console.spinner import showing_progress
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -213,41 +214,20 @@ def end_with_progress(
         LabError: the process that controls the run is unresponsive or has exited.
     """
     ended = threading.Event()
-    printing = threading.Lock()
 
     def follow(show: Callable[[str], None]) -> None:
-        last_progress = None
         while not ended.wait(_POLL_EVERY_S):
             # A busy process may miss a poll. Only the request itself reports an error.
             with contextlib.suppress(LabError):
-                progress = run_owner.state().get("progress")
-                with printing:
-                    if progress and progress != last_progress and not ended.is_set():
-                        show(last_progress := progress)
+                if progress := run_owner.state().get("progress"):
+                    show(progress)
 
     heading = f"Ending the live run on {run_owner.cluster} and checking its log ..."
-    with _progress_display(heading, is_quiet=is_quiet) as show:
+    if not (is_quiet or sys.stderr.isatty()):
+        print(heading, file=sys.stderr, flush=True)
+    with showing_progress(heading, spinner_only=is_quiet) as show:
         threading.Thread(target=follow, args=(show,), name="progress", daemon=True).start()
         try:
             return run_owner.ask("/live/end", {"stop_nodes": stop_nodes})
         finally:
-            with printing:
-                ended.set()
-
-
-@contextlib.contextmanager
-def _progress_display(heading: str, *, is_quiet: bool) -> Iterator[Callable[[str], None]]:
-    """Show messages on standard error: beside a spinner on a terminal, or else one per line."""
-    if sys.stderr.isatty():
-        from orchestrator.console.console import make_console  # noqa: PLC0415 - slow to import
-
-        with make_console(stderr=True).status(heading) as status:
-            yield status.update
-        return
-
-    def show(message: str) -> None:
-        if not is_quiet:
-            print(message, file=sys.stderr, flush=True)
-
-    show(heading)
-    yield show
+            ended.set()

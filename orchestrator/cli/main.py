@@ -270,7 +270,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
     """
     with Loading():
         from orchestrator.cli.commands.history import check_history_file, history_file
-        from orchestrator.console.spinner import waiting
+        from orchestrator.console.spinner import showing_progress
         from orchestrator.results.latest import is_idle, latest_run, newer_unfinished_run
         from orchestrator.results.truncated import as_truncated, is_truncated
         from orchestrator.utils.classes_file import classes_of_run
@@ -320,7 +320,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
                 )
             sys.exit(check_history_file(history, as_json=as_json))
         try:
-            with waiting("Checking the log ..."):
+            with showing_progress("Checking the log ...", spinner_only=as_json):
                 verdict = check_and_replay_path(*paths)
         except LogFormatError as error:
             raise LabError(str(error)) from error

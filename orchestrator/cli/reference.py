@@ -22,6 +22,10 @@ _INTRODUCTION: Final = """\
 In a clone, `. .venv/bin/activate` puts `paxos-lab` on your path, and `make help-all` lists \
 shortcuts. Every command takes `-h` or `--help`, and `paxos-lab --version` prints the version.
 
+Slow work, such as a scenario or `check`, shows its progress beside a spinner on a terminal. In a \
+pipe, standard error gets a line every five seconds instead. `scenario` and `check` omit those \
+lines with `--json`, and `scenario` also with `--quiet`.
+
 ## Variables of `make`
 
 `make` passes a variable such as `NODES=3` on as the option of the same name. If no given target \

@@ -1,11 +1,10 @@
 """Terminal reporters for a series of runs, with one class for each style of output."""
 
 import contextlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final, Protocol
 
 from rich.console import Console
-from rich.status import Status
 from rich.text import Text
 
 from orchestrator.console import report
@@ -13,6 +12,7 @@ from orchestrator.console.flow_text import transcript_of
 from orchestrator.console.layout import paragraph, whole
 from orchestrator.console.multi.transcript import multi_transcript_of
 from orchestrator.console.narrator import Narrator
+from orchestrator.console.spinner import showing_progress
 from orchestrator.console.stops import Stop, show_stop, wait_at_stop
 from orchestrator.results.writer import Result
 from orchestrator.utils.classes_file import ClassesFile
@@ -68,7 +68,9 @@ class Reporter:
 
     def __init__(self, series: Series) -> None:
         self._series = series
-        self._status: Status | None = None
+        self._display = contextlib.ExitStack()
+        self._show: Callable[[str], None] | None = None
+        self._progress_text = ""
         self._has_input = True
         self._unavailable: Sequence[str] = ()
 
@@ -84,18 +86,27 @@ class Reporter:
         paragraph(self._console, text, "yellow")
 
     def show_progress(self, text: str) -> None:
-        """Replace the text beside the spinner."""
-        if self._status is not None:
-            self._status.update(text)
+        """Replace the text of the progress display."""
+        self._progress_text = text
+        if self._show is not None:
+            self._show(text)
 
     @contextlib.contextmanager
     def waiting(self, scenario: Scenario) -> Iterator[None]:
-        """Show a spinner on a terminal."""
-        try:
-            with self._console.status(f"{scenario.name} ...") as self._status:
+        """Show the progress of a run."""
+        self._progress_text = f"{scenario.name} ..."
+        with self._display:
+            self._open_display()
+            try:
                 yield
-        finally:
-            self._status = None
+            finally:
+                self._show = None
+
+    def _open_display(self) -> None:
+        is_terse = self._series.silent or self._series.detail <= VERDICT
+        self._show = self._display.enter_context(
+            showing_progress(self._progress_text, console=self._console, spinner_only=is_terse)
+        )
 
     def flush(self) -> None:
         """Print the events that have been held back."""
@@ -126,7 +137,7 @@ class Reporter:
 
     def on_events(self, events: list[Event]) -> None:
         """Report the new events of real nodes."""
-        if self._status is None:
+        if self._show is None:
             return
         for event in events:
             if event["event"] == "step_started":
@@ -139,8 +150,7 @@ class Reporter:
 
     def on_stop(self, stop: Stop) -> None:
         """Print the run up to a stop, and wait for Enter."""
-        if self._status is not None:
-            self._status.stop()
+        self._display.close()
         self._show_so_far(stop.record, None)
         show_stop(self._console, stop)
         try:
@@ -149,8 +159,8 @@ class Reporter:
         except EOFError:
             self._has_input = False
             self.warn("The input has ended, so the scenario continues without waiting.")
-        if self._status is not None:
-            self._status.start()
+        if self._show is not None:
+            self._open_display()
 
     def on_interrupt(self, record: RunRecord, result: Result) -> None:
         """Print a run that Ctrl-C has ended."""

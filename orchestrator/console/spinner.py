@@ -1,45 +1,46 @@
-"""Progress displays for slow work: a spinner on a terminal, and lines in a pipe."""
+"""The progress display for slow work: a spinner on a terminal, and lines in a pipe."""
 
 import contextlib
+import os
 import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import click
 
+if TYPE_CHECKING:
+    from rich.console import Console
+
 _LINE_INTERVAL_S: Final = 5.0
+INTERVAL_VARIABLE: Final = "PAXOS_LAB_PROGRESS_S"
+"""Internal. The tests lengthen the interval, so that a slow machine prints the same output."""
 
 
 @contextlib.contextmanager
-def waiting(what: str) -> Iterator[None]:
-    """Show a spinner with this text on a terminal, and remove it afterwards.
+def showing_progress(
+    text: str, *, console: Console | None = None, spinner_only: bool = False, quiet: bool = False
+) -> Iterator[Callable[[str], None]]:
+    """Show the progress of slow work, and yield a function that replaces the text.
 
-    It is written to standard error, so a program that reads the output does not see it.
+    A terminal gets a spinner, which is removed afterwards. Otherwise standard error gets the
+    latest text every five seconds, so it gets nothing from work that ends sooner.
+
+    Args:
+        text: what to show first.
+        console: the console that the work prints to, if any. It draws the spinner instead of
+            standard error, so that the output appears above the spinner.
+        spinner_only: print no lines, because a program may parse both streams.
+        quiet: show no spinner either.
     """
-    if not sys.stderr.isatty():
-        yield
-        return
-    from orchestrator.console.console import make_console  # noqa: PLC0415 - slow to import
-
-    with make_console(stderr=True).status(what):
-        yield
-
-
-@contextlib.contextmanager
-def showing_progress(text: str, *, quiet: bool = False) -> Iterator[Callable[[str], None]]:
-    """Show progress on standard error, and yield a function that replaces the text.
-
-    A terminal gets a spinner, which is removed afterwards. A pipe or a file gets the latest text
-    every five seconds, so it gets nothing from work that ends sooner.
-    """
-    if quiet:
+    is_terminal = console.is_terminal if console else sys.stderr.isatty()
+    if quiet or (spinner_only and not is_terminal):
         yield lambda _: None
-    elif sys.stderr.isatty():
+    elif is_terminal:
         from orchestrator.console.console import make_console  # noqa: PLC0415 - slow to import
 
-        with make_console(stderr=True).status(text) as status:
+        with (console or make_console(stderr=True)).status(text) as status:
             yield status.update
     else:
         with _printing_lines(text) as update:
@@ -49,6 +50,7 @@ def showing_progress(text: str, *, quiet: bool = False) -> Iterator[Callable[[st
 @contextlib.contextmanager
 def _printing_lines(text: str) -> Iterator[Callable[[str], None]]:
     began = time.monotonic()
+    interval_s = float(os.environ.get(INTERVAL_VARIABLE) or _LINE_INTERVAL_S)
     is_over = threading.Event()
 
     def update(new_text: str) -> None:
@@ -58,7 +60,7 @@ def _printing_lines(text: str) -> Iterator[Callable[[str], None]]:
     def print_lines() -> None:
         # The work continues if the reader has closed the pipe.
         with contextlib.suppress(OSError):
-            while not is_over.wait(_LINE_INTERVAL_S):
+            while not is_over.wait(interval_s):
                 click.echo(f"[{time.monotonic() - began:.0f} s] {text}", err=True)
 
     printer = threading.Thread(target=print_lines, daemon=True)

@@ -7,6 +7,7 @@ from typing import Any
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
 
+from orchestrator.console.spinner import showing_progress
 from orchestrator.utils.repeat_hints import command_to_repeat
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult
 from paxos.simulator.fuzz import LIVENESS_S
@@ -41,12 +42,10 @@ def progress_bar(console: Console, order: FuzzOrder) -> Iterator[Callable[[FuzzR
 
 @contextmanager
 def shrinking(console: Console) -> Iterator[Callable[[int, int], None]]:
-    """Show the progress of shrinking on a terminal."""
-    if not console.is_terminal:
-        yield lambda _runs, _commands: None
-        return
-    with console.status("") as status:
-        yield lambda runs, commands: status.update(
+    """Show the progress of shrinking."""
+    # With --json, the console is on standard error.
+    with showing_progress("Shrinking", console=console, spinner_only=console.stderr) as show:
+        yield lambda runs, commands: show(
             f"Shrinking: {runs} plans tried, {commands} commands left"
         )
 

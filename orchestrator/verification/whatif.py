@@ -10,7 +10,7 @@ from rich.text import Text
 
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph
-from orchestrator.console.spinner import waiting
+from orchestrator.console.spinner import showing_progress
 from orchestrator.harness.variants import implementation_of
 from orchestrator.scenarios.files import write_scenario
 from orchestrator.utils.errors import LabError
@@ -70,7 +70,7 @@ def run_whatif(
         raise LabError("whatif does not support Multi-Paxos, which this run used")
     variant_name = variant or variant_of(events, run_description)
     given_bounds = {name: number for name, number in bounds.items() if number is not None}
-    with waiting("Checking every interleaving from that event ..."):
+    with showing_progress("Checking every interleaving from that event ...", spinner_only=as_json):
         try:
             result = whatif(
                 events,

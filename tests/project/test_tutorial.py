@@ -68,6 +68,7 @@ def test_lock_tutorial_prints_the_output_that_is_shown(tmp_path):
             "PATH": os.environ["PATH"],
             "PAXOS_LAB_HOME": str(terminal.home),
             "PAXOS_LAB_PORT_BASE": str(terminal.port_base),
+            "PAXOS_LAB_PROGRESS_S": os.environ["PAXOS_LAB_PROGRESS_S"],
             "DOCKER_HOST": "unix:///nowhere/docker.sock",
             "ETCDCTL_COMMAND_TIMEOUT": "60s",
             "ETCDCTL_DIAL_TIMEOUT": "60s",

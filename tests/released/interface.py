@@ -196,7 +196,12 @@ def _exit_codes() -> Found:
 
 
 def _environment() -> Found:
-    internal = {"PAXOS_LAB_FROM_MAKE", "PAXOS_LAB_IN_CONTAINER", "PAXOS_LAB_TEMPORARY"}
+    internal = {
+        "PAXOS_LAB_FROM_MAKE",
+        "PAXOS_LAB_IN_CONTAINER",
+        "PAXOS_LAB_PROGRESS_S",
+        "PAXOS_LAB_TEMPORARY",
+    }
     for path in (PROJECT / "orchestrator").rglob("*.py"):
         for name in re.findall(r'"(_?PAXOS_LAB_[A-Z_]+|DOCKER_HOST)"', _text(path)):
             if name not in internal:

@@ -6,7 +6,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.console.spinner import waiting
+from orchestrator.console.spinner import showing_progress
 from orchestrator.results.latest import store_histories
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
@@ -53,7 +53,7 @@ def check_history_file(path: Path, *, as_json: bool) -> int:
     """Check a history or each history of a run, print the result, and return the exit code."""
     if path.is_dir():
         return _check_run(path, as_json=as_json)
-    report = _checked(path)
+    report = _checked(path, as_json=as_json)
     if not report["operation_count"]:
         raise LabError(f"{path} has no operations; give the history.edn of a finished run")
     if as_json:
@@ -64,7 +64,10 @@ def check_history_file(path: Path, *, as_json: bool) -> int:
 
 
 def _check_run(run: Path, *, as_json: bool) -> int:
-    parts = {str(path.parent.relative_to(run)): _checked(path) for path in store_histories(run)}
+    parts = {
+        str(path.parent.relative_to(run)): _checked(path, as_json=as_json)
+        for path in store_histories(run)
+    }
     # The worst result comes last, where the reader looks first.
     names = sorted(parts, key=lambda name: (OK, UNKNOWN, VIOLATED).index(parts[name]["verdict"]))
     worst = parts[names[-1]]
@@ -76,9 +79,9 @@ def _check_run(run: Path, *, as_json: bool) -> int:
     return _EXIT_CODES[worst["verdict"]]
 
 
-def _checked(path: Path) -> dict[str, Any]:
+def _checked(path: Path, *, as_json: bool) -> dict[str, Any]:
     """Check one history, and return the result in the form of ``--json``."""
-    with waiting("Checking the history ..."):
+    with showing_progress("Checking the history ...", spinner_only=as_json):
         try:
             history = from_edn(read_text(path, _MAX_BYTES))
         except FormatError as error:

@@ -10,7 +10,7 @@ from orchestrator.admin.current import make_current, throwaway_containers
 from orchestrator.admin.spec_wording import describe_cluster, describe_options
 from orchestrator.backends.spec import BUILT_IN, ClusterSpec, VariantCode
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, ComposeSettings, Layout
-from orchestrator.console.spinner import waiting
+from orchestrator.console.spinner import showing_progress
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
@@ -161,7 +161,7 @@ def up_local(paths: LabPaths, spec: ClusterSpec) -> None:
     was_up = live_client.daemon_of(paths, "local", count) is not None
     spec = replace(spec, port_base=ComposeSettings.from_environment().port_base or PORT_BASE)
     erased = [] if was_up else _erased_disks_notice(paths, spec)
-    with waiting(f"Starting {count} processes ..."):
+    with showing_progress(f"Starting {count} processes ..."):
         daemon = live_client.ensure_daemon(paths, spec)
     make_current(paths, replace(spec, port_base=daemon.spec.port_base))
     base = daemon.spec.port_base or PORT_BASE

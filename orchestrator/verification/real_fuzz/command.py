@@ -2,14 +2,11 @@
 
 import contextlib
 import sys
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
-from typing import Final
 
 import click
-from rich.console import Console
 
 from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
@@ -17,6 +14,7 @@ from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph
+from orchestrator.console.spinner import showing_progress
 from orchestrator.harness.variants import implementation_of
 from orchestrator.results.checking import check_and_explain
 from orchestrator.results.run_folder import new_folder, write_verdict
@@ -30,8 +28,6 @@ from orchestrator.verification.real_fuzz.options import Options
 from orchestrator.verification.real_fuzz.runner import WorkloadOutcome, WorkloadRunner
 from orchestrator.verification.real_fuzz.summary import Summary
 from paxos.simulator.multi.fuzz import needs_reconfiguration, needs_replacement
-
-_PRINT_EVERY_S: Final = 10.0
 
 
 def run_real_fuzz(options: Options, paths: LabPaths, *, as_json: bool) -> int:
@@ -58,7 +54,10 @@ def run_real_fuzz(options: Options, paths: LabPaths, *, as_json: bool) -> int:
         paragraph(console, f"UNSAFE: the nodes run the broken variant {options.variant}.", "red")
     if options.classes is not None:
         paragraph(console, options.classes.sentence)
-    with interruptible(), _progress_line(console) as progress:
+    with (
+        interruptible(),
+        showing_progress("Starting the nodes", console=console) as progress,
+    ):
         folder, outcome = _record(options, paths, progress)
         progress("Checking the log")
         try:
@@ -82,7 +81,6 @@ def _record(
     options: Options, paths: LabPaths, progress: Callable[[str], None]
 ) -> tuple[Path, WorkloadOutcome]:
     """Run the faults on a new cluster, and return the run directory with its unchecked log."""
-    progress("Starting the nodes")
     clear_leftovers(paths.logs)
     outcome = None
     with contextlib.ExitStack() as stack:
@@ -129,21 +127,3 @@ def _start_cluster(options: Options, paths: LabPaths, stack: contextlib.ExitStac
     containers = start_temporary(paths, options.node_count, unsafe, say)
     stack.callback(containers.close)
     return containers
-
-
-@contextlib.contextmanager
-def _progress_line(console: Console) -> Iterator[Callable[[str], None]]:
-    """Show progress in one changing line on a terminal, and otherwise print it now and then."""
-    if console.is_terminal:
-        with console.status("") as status:
-            yield status.update
-        return
-    printed = time.monotonic()
-
-    def print_if_due(text: str) -> None:
-        nonlocal printed
-        if time.monotonic() - printed >= _PRINT_EVERY_S:
-            printed = time.monotonic()
-            paragraph(console, text)
-
-    yield print_if_due

@@ -17,7 +17,7 @@ from rich.table import Table
 from orchestrator.__main__ import main
 from orchestrator.cli.commands.web import _labelled_text
 from orchestrator.console.layout import paragraph, show_table
-from orchestrator.console.spinner import waiting
+from orchestrator.console.spinner import showing_progress
 from orchestrator.utils.paths import HOME_VARIABLE, PROJECT
 from orchestrator.utils.wrapping import wrapped
 from paxos.events import Event
@@ -180,7 +180,7 @@ def test_slow_work_shows_a_spinner_on_a_terminal(
     monkeypatch.setenv("TERM", "xterm")
     errors = place()
     monkeypatch.setattr("sys.stderr", errors)
-    with waiting("Counting sheep"):
+    with showing_progress("Counting sheep"):
         pass
     assert ("Counting sheep" in errors.getvalue()) == errors.isatty()
 

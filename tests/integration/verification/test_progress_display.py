@@ -1,4 +1,4 @@
-"""`explore` and `try` show progress on standard error, on a terminal and in a pipe."""
+"""Slow commands show progress on standard error, on a terminal and in a pipe."""
 
 import contextlib
 import io
@@ -11,6 +11,7 @@ from click.testing import CliRunner
 
 from orchestrator.cli.commands.explore import explore_command
 from orchestrator.cli.commands.trial import try_command
+from orchestrator.cli.main import app
 from orchestrator.console import spinner
 from orchestrator.utils.paths import HOME_VARIABLE, PROJECT
 from tests.support.trial.programs import HERE
@@ -62,7 +63,7 @@ def test_terminal_gets_a_spinner_with_the_latest_text(monkeypatch):
 
 
 def test_pipe_gets_lines_with_the_latest_text(monkeypatch):
-    monkeypatch.setattr(spinner, "_LINE_INTERVAL_S", 0.001)
+    monkeypatch.setenv(spinner.INTERVAL_VARIABLE, "0.001")
     monkeypatch.setattr("sys.stderr", pipe := Pipe())
     with spinner.showing_progress("starting") as show:
         assert re.fullmatch(r"\[\d+ s\] starting\n", pipe.lines.get(timeout=60))
@@ -72,7 +73,7 @@ def test_pipe_gets_lines_with_the_latest_text(monkeypatch):
 
 
 def test_pipe_gets_nothing_from_work_that_ends_before_the_first_line(monkeypatch):
-    monkeypatch.setattr(spinner, "_LINE_INTERVAL_S", 3600)
+    monkeypatch.setenv(spinner.INTERVAL_VARIABLE, "3600")
     monkeypatch.setattr("sys.stderr", pipe := Pipe())
     with spinner.showing_progress("starting") as show:
         show("level 2")
@@ -109,3 +110,36 @@ def test_json_output_in_a_pipe_has_no_progress(texts, command, words):
     done = CliRunner().invoke(command, ["--json", *words], catch_exceptions=False)
     assert done.stdout.startswith("{")
     assert not texts
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [([], ["basic ...", "Checking the log ..."]), (["--json"], [])],
+)
+def test_scenario_and_check_show_progress_in_a_pipe_unless_json(texts, options, expected):
+    for words in (["scenario", "basic", "--world=sim"], ["check"]):
+        assert CliRunner().invoke(app, [*words, *options]).exit_code == 0
+    assert texts == expected
+
+
+def test_quiet_scenario_shows_no_progress_in_a_pipe(texts):
+    assert CliRunner().invoke(app, ["scenario", "basic", "--world=sim", "--quiet"]).exit_code == 0
+    assert not texts
+
+
+def test_no_progress_is_shown_while_a_scenario_waits_at_a_stop(monkeypatch, tmp_path):
+    displays, at_stops = [], []
+
+    @contextlib.contextmanager
+    def record(text):
+        displays.append(text)
+        yield lambda _: None
+        displays.pop()
+
+    monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
+    monkeypatch.setattr(spinner, "_printing_lines", record)
+    monkeypatch.setattr(
+        "orchestrator.console.reporters.wait_at_stop", lambda *_: at_stops.append(len(displays))
+    )
+    done = CliRunner().invoke(app, ["scenario", "partition", "--world=sim", "--step"])
+    assert (done.exit_code, set(at_stops), displays) == (0, {0}, []), done.output

@@ -2,6 +2,7 @@
 
 import json
 import threading
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -14,6 +15,7 @@ from orchestrator.backends import selection
 from orchestrator.backends.docker import containers
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands import steps
+from orchestrator.console import spinner
 from orchestrator.harness.log_watcher import Start
 from orchestrator.live.recording import closer
 from orchestrator.live.recording.outcomes import outcome_of, summary, unwritten
@@ -111,7 +113,8 @@ def test_command_for_the_other_protocol_starts_no_run(tmp_path, monkeypatch):
 
 
 def test_piped_progress_starts_at_once_and_outlasts_a_missed_poll(monkeypatch, capsys):
-    polls, polled = [LabError("busy"), "Part 1.", "Part 1.", "Part 2."], threading.Event()
+    polls, polled = [LabError("busy"), "Part 1.", "Part 2."], threading.Event()
+    shown = []
 
     def state(_):
         if not polls:
@@ -121,12 +124,13 @@ def test_piped_progress_starts_at_once_and_outlasts_a_missed_poll(monkeypatch, c
             raise poll
         return {"progress": poll}
 
+    monkeypatch.setattr(spinner, "_printing_lines", lambda _: nullcontext(shown.append))
     monkeypatch.setattr(live_session, "_POLL_EVERY_S", 0.001)
     monkeypatch.setattr(LiveClient, "state", state)
     monkeypatch.setattr(LiveClient, "ask", lambda *_: {"ok": polled.wait(60)})
     assert live_session.end_with_progress(CLIENT) == {"ok": True}
-    first, *rest = capsys.readouterr().err.splitlines()
-    assert (first.startswith("Ending the live run"), rest) == (True, ["Part 1.", "Part 2."])
+    assert capsys.readouterr().err.startswith("Ending the live run")
+    assert shown == ["Part 1.", "Part 2."]
 
 
 def test_progress_names_each_part_that_is_waited_for(tmp_path, monkeypatch):

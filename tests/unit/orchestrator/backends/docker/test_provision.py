@@ -355,7 +355,7 @@ def test_hung_engine_times_out_quickly(
         with pytest.raises(LabError) as refused:
             connect()
         assert "timeout=0.2" in str(refused.value.__cause__)
-    assert silent in str(_Progress()._status.status)
+    assert silent in _Progress()._first
 
 
 @pytest.mark.parametrize(
