@@ -21,6 +21,7 @@ from orchestrator.utils.classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import compact
 from orchestrator.utils.own_files import delete_files
 from orchestrator.utils.paths import LabPaths
+from orchestrator.utils.system import is_running
 from paxos.events import Event, encode
 from paxos.scenario import Scenario
 
@@ -144,19 +145,10 @@ def read_announcement(folder: Path, name: str) -> dict[str, Any] | None:
         idle_s = time.time() - (folder / name / EVENTS_FILE).stat().st_mtime
     except OSError, ValueError, TypeError, KeyError:
         return None
-    has_exited = _has_exited(int(name.partition("-")[2]))
+    has_exited = not is_running(int(name.partition("-")[2]))
     if state == "running" and idle_s > (_SILENT_AFTER_EXIT_S if has_exited else SILENT_AFTER_S):
         state = "silent"
     return {**description, "id": name, "state": state, "has_exited": has_exited}
-
-
-def _has_exited(process: int) -> bool:
-    """Guess whether a process has exited. The ID of one in another container means nothing here."""
-    try:
-        os.kill(process, 0)
-    except OSError:
-        return True
-    return False
 
 
 def _ids(folder: Path) -> list[str]:

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.utils.locks import lock
+from orchestrator.utils.system import is_running
 
 _PART: Final = "lab-part"
 _FEED: Final = "lab-feed"
@@ -80,11 +81,11 @@ def clear_leftovers(logs: Path) -> None:
 
 def _clear(path: Path) -> None:
     latest = _LATEST.fullmatch(path.name)
-    is_leftover = latest is not None and path.is_symlink() and not _is_running(int(latest[1]))
+    is_leftover = latest is not None and path.is_symlink() and not is_running(int(latest[1]))
     if is_leftover and re.fullmatch(_RUN, str(path.readlink())):
         path.unlink()
     match = _STAGING_NAME.fullmatch(path.name)
-    if match is None or path.is_symlink() or not path.is_dir() or _is_running(int(match[3])):
+    if match is None or path.is_symlink() or not path.is_dir() or is_running(int(match[3])):
         return
     with contextlib.ExitStack() as locks:
         handle = os.open(path, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
@@ -97,13 +98,3 @@ def _clear(path: Path) -> None:
             path.rename(run)
         else:
             shutil.rmtree(path)
-
-
-def _is_running(process: int) -> bool:
-    try:
-        os.kill(process, 0)
-    except ProcessLookupError:
-        return False
-    except PermissionError, OverflowError:
-        return True
-    return True

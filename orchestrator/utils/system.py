@@ -1,7 +1,22 @@
-"""A portable query for the memory that this process uses."""
+"""Portable queries about processes."""
 
+import os
 import resource
 import sys
+
+
+def is_running(process: int) -> bool:
+    """Return whether a process with this ID exists, or ``True`` if that cannot be determined.
+
+    The ID of a process in another container means nothing here.
+    """
+    try:
+        os.kill(process, 0)
+    except ProcessLookupError:
+        return False
+    except PermissionError, OverflowError:
+        pass
+    return True
 
 
 def peak_mib() -> int:

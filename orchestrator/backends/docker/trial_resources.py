@@ -22,6 +22,7 @@ from docker.types import IPAMConfig, IPAMPool
 from orchestrator.backends import topology
 from orchestrator.backends.docker import engine
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.system import is_running
 from paxos.events import node_key
 
 _PROCESS_LABEL: Final = f"{engine.LABEL}.try.process"
@@ -132,7 +133,7 @@ class LeftoverResources(NamedTuple):
 
 def abandoned(api: docker.APIClient) -> LeftoverResources:
     """Return the leftovers of killed trials on this machine."""
-    return _find(api, _first_name(), _is_gone)
+    return _find(api, _first_name(), lambda process: not is_running(process))
 
 
 def _find(
@@ -168,11 +169,3 @@ def _machine() -> str:
     """Identify the host and PID namespace, within which a process ID is unique."""
     space = Path("/proc/self/ns/pid")
     return f"{socket.gethostname()}/{space.stat().st_ino if space.exists() else 0}"
-
-
-def _is_gone(process: int) -> bool:
-    try:
-        os.kill(process, 0)
-    except OSError as error:
-        return isinstance(error, ProcessLookupError)
-    return False

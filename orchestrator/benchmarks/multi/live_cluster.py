@@ -17,6 +17,7 @@ from orchestrator.benchmarks import cpu
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import undisturbed
+from orchestrator.utils.system import is_running
 from paxos.protocols import MULTI
 
 _QUIET_S: Final = 0.6
@@ -64,10 +65,8 @@ class LiveCluster:
     def _await_exit(self) -> None:
         # ``ensure_daemon`` has started a thread that reaps the process.
         deadline = time.monotonic() + _EXIT_LIMIT_S
-        with contextlib.suppress(ProcessLookupError):
-            while time.monotonic() < deadline:
-                os.kill(self._daemon.process, 0)
-                time.sleep(_EXIT_POLL_S)
+        while is_running(self._daemon.process) and time.monotonic() < deadline:
+            time.sleep(_EXIT_POLL_S)
         self._has_ended = True
 
 

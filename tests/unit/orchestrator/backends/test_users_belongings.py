@@ -95,7 +95,7 @@ def programs(tmp_path, monkeypatch):
 def engine(monkeypatch):
     for module in (provision, start_lock):
         monkeypatch.setattr(module, "build_images", lambda *_: None)
-    monkeypatch.setattr(trial_resources, "_is_gone", lambda _process: True)
+    monkeypatch.setattr(trial_resources, "is_running", lambda _process: False)
     with pretended_engine() as engine:
         monkeypatch.setenv("DOCKER_HOST", engine.address)
         yield engine
