@@ -5,6 +5,7 @@ In reading order:
 ``session``         runs a series of scenarios, and saves and checks each run.
 ``placement``       selects the cluster of each run, unless the caller passes its own policy.
 ``runner``          runs one scenario on real nodes. ``simulation`` does so in the simulator.
+``recording``       marks where a run begins and ends in each node's log.
 ``real_backend``    carries out a step on a cluster of :mod:`orchestrator.backends`.
 ``network_faults``  cuts links, and sets the nodes' message filters.
 ``manual_network``  holds all messages and timers for manual delivery.

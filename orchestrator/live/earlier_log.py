@@ -14,7 +14,7 @@ from orchestrator.backends.multi.client import replica_state
 from orchestrator.backends.multi.reports import Data, checkpoint_epoch
 from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.harness.multi.initial_state import readable_disks
-from orchestrator.harness.runner import RealRun
+from orchestrator.harness.recording import RealRun
 from paxos.events import Event, logged_value
 from paxos.multi_protocol.data import packed, to_json
 from paxos.multi_protocol.limits import LIMITS

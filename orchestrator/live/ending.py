@@ -15,10 +15,10 @@ from node.wire.control_pb2 import InfoReply
 from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.disk_guard import OutdatedDiskError
 from orchestrator.backends.readiness import running
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import NodeSilent, at_once
 from orchestrator.backends.timeouts import WAIT_LIMIT_S
 from orchestrator.harness.log_watcher import write_log_lost
-from orchestrator.harness.runner import Runner
+from orchestrator.harness.recording import Recording
 from orchestrator.live.commands import Situation
 from orchestrator.live.recording.closer import NO_SPACE
 from orchestrator.live.recording.fault_record import KEEPS_DOWN
@@ -50,19 +50,20 @@ _DISK_FAULT_TEXTS: Final = {
 Conditions = Callable[[], Mapping[str, Condition]]
 
 
-class Ending(Runner):
+class Ending:
     """The steps that end a live run. Call them in the order in which they are defined."""
 
     def __init__(
         self,
         cluster: Cluster,
-        clients: Clients,
+        recording: Recording,
         recorder: Recorder,
         situation: Situation,
         follower: Follower,
         reconciler: Reconciler | None,
     ) -> None:
-        super().__init__(cluster, clients)
+        self._cluster = cluster
+        self._recording = recording
         self._recorder = recorder
         self._record = recorder.record
         self._watch = recorder.watch
@@ -94,7 +95,7 @@ class Ending(Runner):
 
     def stop_nodes(self) -> None:
         """Shut down the running nodes, and read their logs to the end."""
-        at_once(self._stop, self._present)
+        at_once(self._stop, self._cluster.membership.present)
 
     def save(self, paths: LabPaths, report: Callable[[str], None]) -> dict[str, Any]:
         """Close and check the log, and return the result. ``report`` gets progress messages."""
@@ -116,7 +117,7 @@ class Ending(Runner):
 
     def _final_info(self, node: str) -> InfoReply | None:
         if node not in self._watch.shut_down:
-            return super()._final_info(node)
+            return self._recording.final_info(node)
         incarnation, seq = self._watch.shut_down[node]
         return InfoReply(incarnation=incarnation, seq=seq)
 
@@ -137,7 +138,7 @@ class Ending(Runner):
         record.scenario = replace(notes.played(self._situation.instances), variant=variant)
         self._watch.keep_all(part.events)
         try:
-            self._end(record, self._follower.drain)
+            self._recording.end(self._follower.drain, final_info=self._final_info)
         except (LabError, NodeSilent) as error:
             # The log is closed nevertheless, so the run still gets a verdict.
             record.failure = record.failure or str(error)

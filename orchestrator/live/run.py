@@ -1,6 +1,6 @@
 """One live run, from repairing the cluster at the start to writing the run directory.
 
-It uses the same classes as a scenario (:class:`~orchestrator.harness.runner.Runner` and
+It uses the same classes as a scenario (:class:`~orchestrator.harness.recording.Recording` and
 :class:`~paxos.runner.run.Player`), so faults are confirmed and undone in the same way, and the run
 directory has the same format. Only the controller thread uses it, except for steps that wait.
 
@@ -25,7 +25,7 @@ from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import write_log_lost
 from orchestrator.harness.multi.replacement_actions import RealReplacing
 from orchestrator.harness.real_backend import write_disk_read
-from orchestrator.harness.runner import RealRun, Runner
+from orchestrator.harness.recording import RealRun, Recording
 from orchestrator.live.commands import (
     InForce,
     Order,
@@ -107,7 +107,7 @@ _REPEATED_IDS_REASON: Final = (
 )
 
 
-class LiveRun(Runner):
+class LiveRun:
     """One live run. Implements ``ActiveRun``.
 
     Args:
@@ -132,7 +132,8 @@ class LiveRun(Runner):
         variant: str = "",
         classes: ClassesFile | None = None,
     ) -> None:
-        super().__init__(cluster, clients)
+        self._cluster = cluster
+        self._clients = clients
         self._paths = paths
         self._bells = bells
         self._variant = variant or None
@@ -202,14 +203,15 @@ class LiveRun(Runner):
         recorder.classes = self._classes
         self._player = self._record.player
         self._faults = self._player.executor.faults
-        opened.callback(self._restore_settings, self._record)
+        self._recording = Recording(self._cluster, self._clients, self._record)
+        opened.callback(self._recording.restore_settings)
         self._follower: Follower = self._cluster.follow(self._watch.put)
         opened.callback(self._follower.close)
         self._began = time.monotonic()
         # The end of a container's log must arrive before the run begins, because it may have
         # higher incarnations than the node's current one.
         at_once(lambda node: self._follower.drain(node, 0), self._present)
-        self._begin(self._record)
+        self._recording.begin()
         infos = at_once(self._clients.info, self._present)
         highest = max(info.highest_instance for info in infos)
         recorder.begin(highest)
@@ -260,6 +262,10 @@ class LiveRun(Runner):
     def has_lost_cluster(self) -> bool:
         """Whether containers with other disks have replaced all of this run's containers."""
         return self._reconciler is not None and self._reconciler.record.cluster.tracker.is_replaced
+
+    @property
+    def _present(self) -> tuple[str, ...]:
+        return self._cluster.membership.present
 
     @property
     def _removed(self) -> set[str]:
@@ -438,7 +444,7 @@ class LiveRun(Runner):
             except Exception:  # A bug in the export must not keep the faults from being undone.
                 traceback.print_exc(file=sys.stderr)
             parts = self.recorder, self._situation, self._follower, self._reconciler
-            ending = Ending(self._cluster, self._clients, *parts)
+            ending = Ending(self._cluster, self._recording, *parts)
             ending.undo(self._remaining, is_cluster_stopped=self._is_cluster_stopped)
             self._record.elapsed_s = time.monotonic() - self._began
             if self._stops_nodes:
@@ -771,7 +777,7 @@ class LiveRun(Runner):
         ends = {}
         for node in self._present:
             with contextlib.suppress(LabError, NodeSilent):
-                if (info := self._final_info(node)) is not None:
+                if (info := self._recording.final_info(node)) is not None:
                     ends[node] = info.incarnation, info.seq
             if node not in ends:
                 self._follower.drain(node, _DRAIN_TIMEOUT_S)

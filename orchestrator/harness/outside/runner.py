@@ -1,7 +1,7 @@
 """The runner of scenarios on containers."""
 
 import contextlib
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 from orchestrator.backends.base import Follower
 from orchestrator.backends.docker.cluster import DockerCluster
@@ -9,7 +9,8 @@ from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.outside.player import ReconcilingPlayer
 from orchestrator.harness.outside.polled_backend import PolledBackend
-from orchestrator.harness.runner import RealRun, Runner
+from orchestrator.harness.recording import RealRun
+from orchestrator.harness.runner import Runner
 from paxos.events.faults import DONE_OUTSIDE
 from paxos.limits import shortened
 from paxos.scenario import Scenario
@@ -25,7 +26,9 @@ class ReconcilingRunner(Runner):
     def _prepare(self, record: RealRun, follower: Follower) -> None:
         assert isinstance(self._cluster, DockerCluster), "only tracked containers can be compared"
         assert isinstance(follower, ContainerFollower), "containers have their own follower"
-        self._cluster.tracker.identity = self._clients.greet(self._present[0]).identity
+        self._cluster.tracker.identity = self._clients.greet(
+            self._cluster.membership.present[0]
+        ).identity
         record.player = ReconcilingPlayer(
             record.scenario, self._cluster, self._clients, follower, self._backend
         )
@@ -46,9 +49,5 @@ class ReconcilingRunner(Runner):
                 record.failure = "; ".join([record.failure, *causes])
                 record.timed_out = False
 
-    def _last_seq(
-        self, record: RealRun, node: str, drain: Callable[[str, float], bool]
-    ) -> int | None:
-        # The reconciler has already logged whether a removed container's log is complete.
-        is_removed = node in self._player.reconciler.processes.removed
-        return None if is_removed else super()._last_seq(record, node, drain)
+    def _removed(self) -> set[str]:
+        return self._player.reconciler.processes.removed

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.harness.log_watcher import Start
-from orchestrator.harness.runner import RealRun
+from orchestrator.harness.recording import RealRun
 from orchestrator.live.commands import Situation
 from orchestrator.live.feed import Bells
 from orchestrator.live.recording.closer import Closer

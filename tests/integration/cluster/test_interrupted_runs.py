@@ -16,6 +16,7 @@ from orchestrator.backends.base import Condition, Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.harness.recording import Recording
 from orchestrator.harness.runner import Runner
 from orchestrator.results.writer import Result, collect
 from orchestrator.scenarios.files import FOLDER, read_scenario
@@ -112,13 +113,13 @@ def test_interrupted_run_keeps_its_log_and_leaves_no_fault(
 def test_interrupt_after_the_last_step_keeps_the_run(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    end = Runner._end
+    end = Recording.end
 
-    def ended(self: Runner, *given: Any) -> None:
+    def ended(self: Recording, *given: Any, **named: Any) -> None:
         os.kill(os.getpid(), signal.SIGINT)
-        end(self, *given)
+        end(self, *given, **named)
 
-    monkeypatch.setattr(Runner, "_end", ended)
+    monkeypatch.setattr(Recording, "end", ended)
     with opened(tmp_path, Unsafe()) as (cluster, clients):
         is_interrupted, result = play(cluster, clients, tmp_path, "basic")
     assert is_interrupted

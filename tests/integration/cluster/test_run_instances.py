@@ -10,7 +10,7 @@ from node.wire.limits import NUMBER_LIMIT
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
-from orchestrator.harness import runner
+from orchestrator.harness import recording
 from orchestrator.harness.runner import Runner
 from orchestrator.results.writer import Result, collect
 from orchestrator.scenarios.files import read_scenario
@@ -92,10 +92,10 @@ def test_instances_of_another_client_are_left_alone(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     assert clients.propose("n1", 500, "mine", 10_000, None).outcome == "ok"
-    first_free = runner.first_free
+    first_free = recording.first_free
     first_answers = [500]
     monkeypatch.setattr(
-        runner,
+        recording,
         "first_free",
         lambda *asked: first_answers.pop() if first_answers else first_free(*asked),
     )

@@ -18,7 +18,7 @@ from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.harness import cluster_cache
 from orchestrator.harness.network_faults import NetworkFaults
 from orchestrator.harness.real_backend import RealBackend
-from orchestrator.harness.runner import Runner
+from orchestrator.harness.recording import Recording
 from orchestrator.harness.session import Session
 from orchestrator.harness.step_limits import steps_for_real_nodes
 from orchestrator.utils.errors import LabError
@@ -61,13 +61,13 @@ def freeze_before(monkeypatch, owner, method):
     """Send SIGSTOP to n2 before the first call of a method. It then looks like a starved node."""
     real, condition, frozen = getattr(owner, method), LocalCluster.condition, []
 
-    def frozen_first(self, *given):
+    def frozen_first(self, *given, **named):
         if not frozen:
             frozen.append(self._cluster)
             os.kill(self._cluster.pids[1], signal.SIGSTOP)
             self._cluster._await_state("n2", paused=True)
             monkeypatch.setattr(LocalCluster, "condition", never_paused)
-        return real(self, *given)
+        return real(self, *given, **named)
 
     def never_paused(self, node):
         actual = condition(self, node)
@@ -93,7 +93,7 @@ def test_step_timeout_is_reported_as_one_and_the_series_continues(series):
     assert (results[0].folder / "verdict.json").exists()
 
 
-@pytest.mark.parametrize(("owner", "method"), [(Runner, "_end"), (NetworkFaults, "end_rule")])
+@pytest.mark.parametrize(("owner", "method"), [(Recording, "end"), (NetworkFaults, "end_rule")])
 def test_silent_node_aborts_only_its_own_run_and_the_log_is_kept(
     series, monkeypatch, owner, method
 ):
@@ -121,7 +121,7 @@ def test_failed_fault_and_failed_undo_are_both_reported_and_the_run_is_kept(
 
 
 def test_series_continues_after_a_run_that_could_not_start(series, monkeypatch):
-    freeze_before(monkeypatch, Runner, "_begin")
+    freeze_before(monkeypatch, Recording, "begin")
     code, results, printed = series(scenario("first"), scenario("next"))
     assert [(result.scenario, result.exit_code) for result in results] == [("next", 0)]
     assert code == 2

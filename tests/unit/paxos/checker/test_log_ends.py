@@ -8,7 +8,7 @@ from typing import Any, cast
 import pytest
 
 from orchestrator.harness.log_watcher import Start, Watch
-from orchestrator.harness.runner import RealRun, Runner
+from orchestrator.harness.recording import RealRun, Recording
 from orchestrator.web.assets.core_archive import scenario_data
 from paxos.checker import Verdict, check_lines, merge
 from paxos.events import Event, closing_fields
@@ -116,7 +116,7 @@ def closed_by_runner(events: list[Event], last: Mapping[str, int]) -> dict[str, 
     }
     cluster = cast("Any", SimpleNamespace(members=tuple(begins)))
     played = cast("RealRun", SimpleNamespace(watch=watch, pieces=pieces))
-    Runner(cluster, cast("Any", None))._extend_to_consistent_cut(played)
+    Recording(cluster, cast("Any", None), played)._extend_to_consistent_cut()
     return {node: own[0]["last"] or 0 for node, own in pieces.items()}
 
 
