@@ -29,7 +29,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 from paxos.events import Event, event_id_of
 from paxos.protocols import MULTI
-from paxos.runner.backend import KILLED, SECOND, Backend, Position
+from paxos.runner.backend import KILLED, MS, SECOND, Backend, Position
 from paxos.runner.multi.interfaces import MultiInterfaces
 from paxos.runner.outcomes import ClientAnswer, Exit
 from paxos.scenario import IndexedEvents
@@ -37,6 +37,7 @@ from paxos.scenario import model as do
 from paxos.scenario.verb import DOWN
 
 POWER_LIMIT_S: Final = WAIT_LIMIT_S
+_POLL_EVERY_NS: Final = 200 * MS
 _REFUSAL_POLL_S: Final = 5.0
 _CONTROL_SERVICE_FAULTS: Final = frozenset({"power_loss", "fail_sync", "tear"})
 _DISK_DAMAGE: Final = {"corrupt": corrupt_directory, "lose": empty_directory}
@@ -51,6 +52,7 @@ class WatchedBackend(Backend):
         self._answered = self.answering
         self.watch = watch
         self.journal = journal or Journal(watch.put)
+        self._polls: list[Callable[[int], None]] = []
 
     def now_ns(self) -> int:
         return self.journal.now_ns()
@@ -65,10 +67,35 @@ class WatchedBackend(Backend):
         return {node: self.watch.of_node(node) for node in self.watch.nodes()}
 
     def until_events(self, seen: Callable[[IndexedEvents], bool], until_ns: int) -> bool:
+        return self.polling(partial(self._await_events, seen), until_ns)
+
+    def until(self, done: Callable[[], bool], until_ns: int) -> bool:
+        return self.polling(partial(self._await_replies, done), until_ns)
+
+    def add_poll(self, poll: Callable[[int], None]) -> None:
+        """Have ``poll`` called regularly during every wait, on the thread that waits.
+
+        It gets the time at which the wait began, and may raise to end the wait.
+        """
+        self._polls.append(poll)
+
+    def polling(self, wait: Callable[[int], bool], until_ns: int) -> bool:
+        """Return whether ``wait`` succeeds by ``until_ns``. With polls, it gets short deadlines."""
+        if not self._polls:
+            return wait(until_ns)
+        began_ns = self.now_ns()
+        while not wait(min(until_ns, self.now_ns() + _POLL_EVERY_NS)):
+            for poll in self._polls:
+                poll(began_ns)
+            if self.now_ns() >= until_ns:
+                return wait(until_ns)
+        return True
+
+    def _await_events(self, seen: Callable[[IndexedEvents], bool], until_ns: int) -> bool:
         left_s = (until_ns - self.now_ns()) / SECOND
         return bool(self.watch.wait_for(lambda events: seen(events) or None, left_s))
 
-    def until(self, done: Callable[[], bool], until_ns: int) -> bool:
+    def _await_replies(self, done: Callable[[], bool], until_ns: int) -> bool:
         with self._answered:
             return self._answered.wait_for(done, (until_ns - self.now_ns()) / SECOND)
 

@@ -10,7 +10,7 @@ import contextlib
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import KW_ONLY, dataclass
 from functools import partial
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from orchestrator.backends.base import Cluster, Sink, Unsafe
 from orchestrator.backends.rpc import Clients, NodeSilent
@@ -33,6 +33,9 @@ from paxos.events import Event
 from paxos.runner.errors import is_timeout
 from paxos.runner.run import RunRecord
 from paxos.scenario import Scenario
+
+if TYPE_CHECKING:
+    from orchestrator.harness.outside.changes import OutsideChanges
 
 _MAX_FAILED_STARTS: Final = 3
 """A series stops when this many runs in a row could not start."""
@@ -194,7 +197,9 @@ class Session:
             self._event_sink(world, node_count, unsafe, announcement) as sink,
         ):
             on_stop = reporter.on_stop if self._has_stops(scenario) else None
-            runner = _runner_class(world)(cluster, clients, sink, on_stop=on_stop)
+            runner = Runner(
+                cluster, clients, sink, on_stop=on_stop, outside_changes=_outside_changes(world)
+            )
             try:
                 record = runner.record_run(scenario, run, reporter.on_first_step, brake)
                 aborted = None
@@ -286,12 +291,13 @@ class Session:
         return self._clusters.prepare_run(self._reporter)
 
 
-def _runner_class(world: str) -> type[Runner]:
+def _outside_changes(world: str) -> type[OutsideChanges] | None:
+    """Return the class that records a user's Docker commands, if the nodes are containers."""
     if world != "docker":
-        return Runner
-    from orchestrator.harness.outside.runner import ReconcilingRunner  # noqa: PLC0415 - slow to load
+        return None
+    from orchestrator.harness.outside import changes  # noqa: PLC0415 - slow to load
 
-    return ReconcilingRunner
+    return changes.OutsideChanges
 
 
 def counts_for(scenario: Scenario, wanted: Sequence[int]) -> list[int]:

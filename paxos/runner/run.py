@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any
 
 from paxos.events.election import OtherElection
@@ -18,6 +19,8 @@ from paxos.scenario import Scenario, Step
 
 Starts = Mapping[str, tuple[int, int]]
 """For each node, the incarnation and sequence number of its first event in the run."""
+RunStep = Callable[[int, Step], None]
+"""Performs a step, given its number, or raises ``StepFailed``."""
 
 
 class Player:
@@ -72,22 +75,27 @@ class Player:
                 self._count_at_last_command = self._backend.line_count(include_runner=False)
 
     def run_until_failure(
-        self, steps: Sequence[Step], on_stop: Callable[[], None] | None = None
+        self,
+        steps: Sequence[Step],
+        on_stop: Callable[[], None] | None = None,
+        run_step: RunStep | None = None,
     ) -> StepFailed | None:
         """Run steps until one fails, and return that failure, if any.
 
         Args:
             on_stop: called after each step that has ``look``, once that sentence is logged.
+            run_step: performs each step, if the caller must act before or after the executor.
 
         Raises:
             NotPossible: the backend does not support one of the steps. No step was run.
         """
         before_new_waits = set(commands_before_new_waits(steps))
+        announce_and_run = partial(self.announce_and_run, run_step=run_step)
 
         def run_and_stop(number: int, step: Step) -> bool:
             if number in before_new_waits:
                 await_logged_election(self._backend, step.limit_s)
-            has_run = self.announce_and_run(number, step)
+            has_run = announce_and_run(number, step)
             if step.look and on_stop is not None:
                 self._backend.begin_step()
                 self._backend.write("step_started", step=number, say=step.look, stop=True)
@@ -96,20 +104,21 @@ class Player:
 
         for step in steps:
             self._backend.check(step.action)
-        run_step = run_and_stop if on_stop or before_new_waits else self.announce_and_run
+        run_command = run_and_stop if on_stop or before_new_waits else announce_and_run
         try:
-            self.run_when_due(script_of(steps), run_step)
+            self.run_when_due(script_of(steps), run_command)
         except StepFailed as failed:
             return failed
         return None
 
-    def announce_and_run(self, number: int, step: Step) -> bool:
+    def announce_and_run(self, number: int, step: Step, run_step: RunStep | None = None) -> bool:
         """Log a step's ``say`` text, if any, and perform the step."""
         if step.say:
             self._backend.begin_step()
             self._backend.write("step_started", step=number, say=step.say)
+        run_step = run_step or self._run_step
         try:
-            self._run_step(number, step)
+            run_step(number, step)
         except StepFailed as failed:
             failed.step_number = number
             raise

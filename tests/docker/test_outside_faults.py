@@ -17,11 +17,12 @@ from orchestrator.backends import node_code
 from orchestrator.backends.docker.engine import layouts_of
 from orchestrator.cli.commands.current_code import need_current_code
 from orchestrator.harness.network_faults import NetworkFaults
-from orchestrator.harness.outside import player
+from orchestrator.harness.outside import changes
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
+from paxos.runner.run import Player
 from paxos.scenario import model as do
 from tests.support.docker_commands import User
 from tests.support.docker_lab import lab_of, lab_that_is_up
@@ -147,14 +148,14 @@ def user(lab):
 
 def run_disturbed(user, monkeypatch, *steps, **fields):
     """Run a scenario, and give each step's `say` text to Docker. Return the result and the faults."""
-    give = player.ReconcilingPlayer.announce_and_run
+    give = Player.announce_and_run
 
-    def give_after_docker(self, number, step):
+    def give_after_docker(self, number, step, run_step):
         if step.say:
             user.docker(step.say)
-        return give(self, number, step)
+        return give(self, number, step, run_step)
 
-    monkeypatch.setattr(player.ReconcilingPlayer, "announce_and_run", give_after_docker)
+    monkeypatch.setattr(Player, "announce_and_run", give_after_docker)
     file = user.home / "disturbed.yaml"
     file.write_text(json.dumps({"version": 1, "title": "T", "nodes": 3, "steps": steps, **fields}))
     with contextlib.closing(Session(LabPaths(user.home), rows=0)) as session:
@@ -168,7 +169,7 @@ def after_docker(command, fault):
 
 class TestSingleDecree:
     def test_scenario_shows_survives_and_undoes_docker_commands(self, user, monkeypatch, capsys):
-        monkeypatch.setattr(player, "SHORT_LIMIT_S", 60)
+        monkeypatch.setattr(changes, "SHORT_LIMIT_S", 60)
         result, faults = run_disturbed(
             user,
             monkeypatch,
@@ -184,7 +185,7 @@ class TestSingleDecree:
         assert (result.exit_code, user.inspect()) == (0, HEALTHY)
 
     def test_scenario_stops_waiting_for_a_killed_node(self, user, monkeypatch):
-        monkeypatch.setattr(player, "SHORT_LIMIT_S", 0.5)
+        monkeypatch.setattr(changes, "SHORT_LIMIT_S", 0.5)
         step = {"say": "kill n2", "learned": {"by": "n2"}}
         result, faults = run_disturbed(user, monkeypatch, step)
         assert (
@@ -193,7 +194,7 @@ class TestSingleDecree:
         assert (faults, result.exit_code, user.inspect()) == (["+kill n2"], 1, HEALTHY)
 
     def test_failure_names_the_restart_policy(self, user, monkeypatch):
-        monkeypatch.setattr(player, "SHORT_LIMIT_S", 2)
+        monkeypatch.setattr(changes, "SHORT_LIMIT_S", 2)
         user.docker("update --restart unless-stopped n3")
         try:
             result, _ = run_disturbed(
@@ -346,7 +347,7 @@ def test_random_commands_on_multi_paxos(tmp_path):
 
 
 def test_multi_paxos_scenario_continues_without_a_removed_container(tmp_path, monkeypatch):
-    monkeypatch.setattr(player, "SHORT_LIMIT_S", 60)
+    monkeypatch.setattr(changes, "SHORT_LIMIT_S", 60)
     with lab_of(3, tmp_path) as lab:
         result, faults = run_disturbed(
             User(lab, layouts_of(3)[1]),

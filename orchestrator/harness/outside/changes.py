@@ -1,4 +1,4 @@
-"""The steps of a scenario on containers that a user may change at any time.
+"""The changes that a user makes to the containers while a scenario runs on them.
 
 The scenario continues after a change, because Paxos tolerates most of them. But its steps were not
 written for that change, and in general nothing shows whether an awaited event can still happen. So
@@ -10,19 +10,20 @@ import threading
 from collections.abc import Iterator
 from typing import Final
 
+from orchestrator.backends.base import Cluster, Follower
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.rpc import Clients, NodeSilent
-from orchestrator.harness.outside.polled_backend import PolledBackend
 from orchestrator.harness.outside.reconciler import Reconciler
 from orchestrator.harness.outside.record import Record
 from orchestrator.harness.preflight import commanded
+from orchestrator.harness.real_backend import RealBackend
+from orchestrator.harness.recording import RealRun
 from orchestrator.utils.errors import LabError
-from paxos.events.faults import OUTSIDE
+from paxos.events.faults import DONE_OUTSIDE, OUTSIDE
+from paxos.limits import shortened
 from paxos.runner.backend import SECOND
 from paxos.runner.errors import StepFailed, StepTimedOut
-from paxos.runner.run import Player
-from paxos.runner.script import rows_of
 from paxos.scenario import model as do
 from paxos.scenario.multi.actions import LEADER, NewDisk, Replace
 
@@ -32,32 +33,36 @@ _MAX_SHORTENED_S: Final = 120.0
 _EXIT_TIMEOUT_S: Final = 0.2
 
 
-class ReconcilingPlayer(Player):
-    """A player that records outside changes before each step and during each wait.
+class OutsideChanges:
+    """Records a scenario's outside changes before each step and during each wait, and undoes them.
 
-    Attributes:
-        crashes: a description of each exit that neither a step nor a Docker command explains.
+    Create it before the run's recording begins.
     """
 
     def __init__(
         self,
-        scenario: do.Scenario,
-        cluster: DockerCluster,
+        cluster: Cluster,
         clients: Clients,
-        follower: ContainerFollower,
-        backend: PolledBackend,
+        follower: Follower,
+        backend: RealBackend,
+        record: RealRun,
     ) -> None:
-        super().__init__(backend, rows_of(scenario))
-        self.crashes: list[str] = []
+        assert isinstance(cluster, DockerCluster), "only containers can be compared"
+        assert isinstance(follower, ContainerFollower), "containers have their own follower"
+        cluster.tracker.identity = clients.greet(cluster.membership.present[0]).identity
+        # A description of each exit that neither a step nor a Docker command explains.
+        self._crashes: list[str] = []
         self._cluster = cluster
-        self._polled = backend
-        self._faults = self.executor.faults
-        self.reconciler = Reconciler(
+        self._backend = backend
+        self._record = record
+        self._executor = record.player.executor
+        self._faults = self._executor.faults
+        self._reconciler = Reconciler(
             Record(cluster, clients, follower, backend, self._faults, self._log_crash)
         )
         self._may_exit = {
             step.action.node
-            for step in scenario.steps
+            for step in record.scenario.steps
             if isinstance(step.action, do.Failpoint | do.DiskFault | do.Exits)
         }
         # For each node that is not in the state in which the steps left it, that state.
@@ -66,12 +71,17 @@ class ReconcilingPlayer(Player):
         self._keeps_limit = False
         self._is_half_done = False
         self._has_engine_events = threading.Event()
-        backend.poll = self._poll
+        backend.add_poll(self._poll)
         cluster.tracker.events.on_change = self._has_engine_events.set
         cluster.tracker.note_processes()
 
     @property
-    def changes(self) -> list[str]:
+    def removed(self) -> set[str]:
+        """The nodes whose containers were removed."""
+        return self._reconciler.processes.removed
+
+    @property
+    def _changes(self) -> list[str]:
         """The outside changes so far, such as ``kill n2``."""
         return [
             f"{'end of ' * (event['event'] == 'fault_undone')}{event['fault']} "
@@ -82,6 +92,26 @@ class ReconcilingPlayer(Player):
 
     @contextlib.contextmanager
     def undoing(self) -> Iterator[None]:
+        """Undo all faults after the block, and add the outside changes to the run's failure."""
+        try:
+            with self._undoing_faults():
+                yield
+        finally:
+            self._note_disturbance()
+
+    def _note_disturbance(self) -> None:
+        record = self._record
+        causes = list(self._crashes)
+        if changes := self._changes:
+            causes.append(f"{DONE_OUTSIDE}: {shortened(', '.join(changes))}")
+        causes += self._reconciler.processes.policy_restarts.values()
+        record.is_disturbed = bool(causes)
+        if causes and record.failure is not None:
+            record.failure = "; ".join([record.failure, *causes])
+            record.timed_out = False
+
+    @contextlib.contextmanager
+    def _undoing_faults(self) -> Iterator[None]:
         """Undo all faults after the block, including those from outside."""
         # The outer context undoes the changes that are found only after the inner one has ended.
         with self._faults:
@@ -100,10 +130,10 @@ class ReconcilingPlayer(Player):
         # If the engine does not answer, the undo fails too and reports that.
         with self._backend.undisturbed(), contextlib.suppress(LabError, NodeSilent):
             self._compare()
-            if self.changes:
-                self.reconciler.prepare_end()
+            if self._changes:
+                self._reconciler.prepare_end()
 
-    def _run_step(self, number: int, step: do.Step) -> None:
+    def run_step(self, number: int, step: do.Step) -> None:
         """Run a step once its nodes are ready. If it fails, look for an outside change."""
         self._keeps_limit = step.limit_s > _MAX_SHORTENED_S
         try:
@@ -111,7 +141,7 @@ class ReconcilingPlayer(Player):
         except (LabError, NodeSilent, StepFailed) as error:
             raise StepFailed(f"step {number}: {error}") from error
         try:
-            self.executor.tick_and_run(number, step)
+            self._executor.tick_and_run(number, step)
         except StepFailed:
             with self._backend.undisturbed(), contextlib.suppress(LabError, NodeSilent):
                 self._find_cause(step.action)
@@ -119,7 +149,7 @@ class ReconcilingPlayer(Player):
 
     def _await_nodes(self, step: do.Step) -> None:
         """Wait until a step's nodes are in the state that it expects."""
-        backend = self._polled
+        backend = self._backend
         action = step.action
         self._poll(backend.now_ns())
         needed = self._targets(action)
@@ -155,7 +185,7 @@ class ReconcilingPlayer(Player):
             targets = set(self._backend.members)
         for node in self._cluster.membership.present:
             if node not in targets or node not in containers:
-                self.reconciler.processes.compare(node, containers.get(node))
+                self._reconciler.processes.compare(node, containers.get(node))
 
     def _poll(self, began_ns: int) -> None:
         if self._has_engine_events.is_set():
@@ -168,20 +198,20 @@ class ReconcilingPlayer(Player):
 
     def _compare(self) -> None:
         self._has_engine_events.clear()
-        before = self.changes + self.crashes
+        before = self._changes + self._crashes
         planned = {node: self._state(node) for node in self._backend.members} | self._planned
-        self.reconciler.compare()
-        if self.changes:
+        self._reconciler.compare()
+        if self._changes:
             # This also calls the nodes, so an undisturbed run leaves it out.
-            self.reconciler.reconcile()
+            self._reconciler.reconcile()
         self._planned = {node: s for node, s in planned.items() if s != self._state(node)}
-        if before != self.changes + self.crashes:
+        if before != self._changes + self._crashes:
             self._changed_ns = self._backend.now_ns()
 
     def _state(self, node: str) -> str:
         states = {
-            "removed": self.reconciler.processes.removed,
-            "off the control network": self.reconciler.networks.off_control,
+            "removed": self._reconciler.processes.removed,
+            "off the control network": self._reconciler.networks.off_control,
             "down": set(self._faults.down),
             "paused": set(self._faults.paused),
         }
@@ -190,6 +220,6 @@ class ReconcilingPlayer(Player):
     def _log_crash(self, node: str) -> None:
         # The step `exits` logs an exit that the scenario has planned.
         if node not in self._may_exit and (exit_ := self._faults.notice(node, _EXIT_TIMEOUT_S)):
-            self.crashes.append(
+            self._crashes.append(
                 f"{node} has exited: {self._cluster.complaint(node) or exit_.reason}"
             )
