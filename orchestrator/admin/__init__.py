@@ -2,5 +2,6 @@
 
 ``current`` and ``discovery`` find the cluster. ``live_client`` finds the process that controls its
 live run, and ``live_session`` ends that run. ``status``, ``state``, ``logs`` and ``recovery``
-implement the commands ``status``, ``state``, ``logs`` and ``recover``.
+implement the commands ``status``, ``state``, ``logs`` and ``recover``. ``stored_spec`` reads and
+writes the description of a cluster as JSON, and ``spec_wording`` puts it into words.
 """

@@ -108,7 +108,7 @@ def running_clusters(
             spec = ClusterSpec("docker", count, disks=disks)
             specs.setdefault(_key(spec), spec)
 
-    ordinary = cache(_running_containers)
+    ordinary = cache(running_containers)
     throwaway = cache(lambda: throwaway_containers(paths))
     for key, spec in specs.items():
         if world not in {None, spec.world} or node_count not in {None, spec.node_count}:
@@ -197,7 +197,8 @@ def borrowed_error(spec: ClusterSpec) -> LabError:
     return LabError(f"another run uses the {describe_cluster(spec)}: {WAIT_FOR_IT}")
 
 
-def _running_containers() -> dict[int, ClusterSpec]:
+def running_containers() -> dict[int, ClusterSpec]:
+    """Ask the engine for the ordinary clusters of containers that are up, by size."""
     from orchestrator.backends.docker.containers import containers_protocol
     from orchestrator.backends.selection import clusters_up
 

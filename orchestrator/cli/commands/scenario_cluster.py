@@ -2,31 +2,65 @@
 
 from collections.abc import Sequence
 from contextlib import AbstractContextManager
+from functools import cached_property
 
 from orchestrator.admin.current import (
     RunningCluster,
     current_cluster,
     running_clusters,
+    running_containers,
     started_clusters,
 )
 from orchestrator.admin.live_session import borrowed
-from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.admin.unchecked import unchecked_newer_containers
 from orchestrator.backends.base import Unsafe
-from orchestrator.backends.selection import Choice, choose_world, needs_own_cluster
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.cli.commands import scenario_cluster_wording as wording
 from orchestrator.cli.commands.current_code import need_current_code
+from orchestrator.harness.cluster_choice import (
+    ClusterChoice,
+    ClusterOptions,
+    NamesTaken,
+    Obstacle,
+    WorldReason,
+    can_run_classes,
+    choose_cluster,
+    needs_own_cluster,
+    obstacle_to,
+)
 from orchestrator.harness.placement import DefaultPlacement
 from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.classes_warning import classes_warning
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.option_hints import local_processes
 from orchestrator.utils.paths import LabPaths
-from paxos.events.rules import OWN_CLASSES
-from paxos.protocols import MULTI
 from paxos.scenario import Scenario
+
+
+class _LabClusters:
+    """The clusters of a lab directory, each list read at most once. Implements ``KnownClusters``."""
+
+    def __init__(self, paths: LabPaths, world: str | None, counts: Sequence[int]) -> None:
+        self._paths = paths
+        node_count = counts[0] if len(counts) == 1 else None
+        cluster = None if world == "sim" else current_cluster(paths, world, node_count)
+        self.current = cluster.spec if cluster else None
+
+    @cached_property
+    def ordinary_containers(self) -> list[ClusterSpec]:
+        return list(running_containers().values())
+
+    @cached_property
+    def throwaway_containers(self) -> list[ClusterSpec]:
+        specs = (cluster.spec for cluster in running_clusters(self._paths, "docker"))
+        return [spec for spec in specs if spec.is_throwaway]
+
+    @cached_property
+    def existing_sizes(self) -> list[int]:
+        from orchestrator.backends.docker.cluster import clusters_there  # noqa: PLC0415 - slow to load
+
+        return clusters_there()
 
 
 class Placement:
@@ -38,8 +72,8 @@ class Placement:
         classes: the user's ``--classes``, if given.
 
     Attributes:
-        cluster: the running cluster that the options select. Without options, the current one.
-        classes: the classes that the scenarios run. By default, those of that cluster.
+        classes: the classes that the scenarios run. By default, those of the running cluster that
+            the options select.
 
     Raises:
         LabError: the scenarios would run that cluster's classes, whose file has since been edited.
@@ -54,21 +88,20 @@ class Placement:
         classes: ClassesFile | None,
     ) -> None:
         self._paths = paths
-        self._world = world
-        self._counts = counts
-        node_count = counts[0] if len(counts) == 1 else None
-        self.cluster = None if world == "sim" else current_cluster(paths, world, node_count)
-        self.classes = classes
-        if classes is None and self.cluster and all(map(_can_run_classes, scenarios)):
-            self.classes = self.cluster.spec.classes
-            if self.classes and (outdated := classes_warning(self.classes, "")):
+        self._clusters = _LabClusters(paths, world, counts)
+        current = self._clusters.current
+        if classes is None and current and all(map(can_run_classes, scenarios)):
+            classes = current.classes
+            if classes and (outdated := classes_warning(classes, "")):
                 raise LabError(outdated)
+        self.classes = classes
+        self._options = ClusterOptions(world, counts, classes)
 
     def throwaway_cluster(self, scenario: Scenario, node_count: int) -> ClusterSpec | None:
         """Return the running cluster with throwaway disks that a run uses, if any."""
-        if self.cluster is None or self._obstacle(self.cluster, scenario):
+        spec = self._clusters.current
+        if spec is None or obstacle_to(spec, self._options, scenario):
             return None
-        spec = self.cluster.spec
         return spec if spec.is_throwaway and spec.node_count == node_count else None
 
     def unsafe_for(self, scenario: Scenario, node_count: int) -> Unsafe:
@@ -114,90 +147,35 @@ class Placement:
             need_current_code(throwaway.world, throwaway.node_count, throwaway.unsafe)
         return borrowed(self._paths, ordinary, throwaway=throwaway)
 
-    def choose(self, scenario: Scenario) -> Choice:
+    def choose(self, scenario: Scenario) -> ClusterChoice:
         """Choose a scenario's world and cluster sizes.
 
         Raises:
             LabError: the scenario needs temporary containers, and those of ``up`` have their names.
         """
-        cluster = self.cluster
-        world = self._world
-        if (
-            cluster
-            and not self._obstacle(cluster, scenario)
-            and not cluster.spec.is_ordinary_docker
-        ):
-            spec = cluster.spec
-            # Local processes of a scenario's other sizes need no `up`, so they run too.
-            counts = self._counts or ([spec.node_count] if spec.world == "docker" else [])
-            why = f"World: {spec.world} (the current cluster, {describe_cluster(cluster.spec)})."
-            unchecked = unchecked_newer_containers(self._paths, world, spec)
-            return Choice(spec.world, counts, " ".join([why, *unchecked]))
-        if world == "docker" and (self.classes or needs_own_cluster(scenario)):
-            self._require_free_containers(scenario)
-        if self.classes:
-            why = "World: local processes, the default for your classes."
-            return Choice(world or "local", self._counts, why)
-        return choose_world(world, scenario, self._counts)
+        choice = choose_cluster(self._clusters, self._options, scenario)
+        if isinstance(choice, NamesTaken):
+            raise wording.names_taken_error(choice, scenario)
+        return choice
+
+    def explain(self, scenario: Scenario, choice: ClusterChoice) -> str:
+        """Say why a scenario runs in its world."""
+        sentences = [wording.reason_sentence(choice, self._clusters, self._options, scenario)]
+        if choice.reason is WorldReason.CURRENT_CLUSTER and (current := self._clusters.current):
+            sentences += unchecked_newer_containers(self._paths, self._options.world, current)
+        return " ".join(sentences)
 
     def notice(self, scenario: Scenario, world: str) -> str:
         """Say why a scenario does not use the current cluster, and what it uses; else return ""."""
-        if self.cluster and (obstacle := self._obstacle(self.cluster, scenario)):
-            unused = self.cluster
-        elif (current := current_with_other_code(self._paths)) and current != self.cluster:
-            unused = current
-            obstacle = "the options select other nodes"
+        selected = self._clusters.current
+        if selected and (obstacle := obstacle_to(selected, self._options, scenario)):
+            unused = selected
+        elif (current := current_with_other_code(self._paths)) and current.spec != selected:
+            unused = current.spec
+            obstacle = Obstacle.NOT_SELECTED
         else:
             return ""
-        place = {"sim": "in the simulator", "local": "on local processes"}
-        code = f"the variant {scenario.variant}" if scenario.variant else "the built-in code"
-        return (
-            f"Not using the current cluster ({describe_cluster(unused.spec)}), because {obstacle}. "
-            f"Instead, {self.classes.name if self.classes else code} runs "
-            f"{place.get(world, 'on other containers')}."
-        )
-
-    def _obstacle(self, cluster: RunningCluster, scenario: Scenario) -> str:
-        """Return the reason why a scenario cannot use a cluster, or "" if it can."""
-        if scenario.protocol == MULTI.name:
-            return "a Multi-Paxos scenario needs new disks"
-        spec = cluster.spec
-        needed = Unsafe.of(scenario)
-        counts = self._counts or scenario.node_counts
-        if spec.protocol == MULTI.name:
-            return "the scenario runs single-decree Paxos"
-        if not _can_run_classes(scenario):
-            return "the scenario runs a broken variant"
-        if self.classes != spec.classes:
-            return "its nodes do not run the code of --classes"
-        if spec.variant and not spec.classes:
-            return "state/current.json has no record of its classes"
-        if needed.manual and not spec.manual:
-            return "the scenario needs new nodes with manual delivery"
-        if spec.manual and not needed.manual:
-            return "its messages wait for manual delivery"
-        if needed.faults:
-            return "the scenario injects disk faults"
-        if needed.quorums:
-            return "the scenario has its own quorum sizes"
-        if spec.node_count not in counts:
-            return f"the scenario needs {' or '.join(map(str, counts))} nodes"
-        return ""
-
-    def _require_free_containers(self, scenario: Scenario) -> None:
-        counts = self._counts or scenario.node_counts
-        for cluster in running_clusters(self._paths, "docker"):
-            if cluster.spec.is_throwaway and cluster.spec.node_count in counts:
-                down = ClusterHints("docker", cluster.spec.node_count).make("down")
-                raise LabError(
-                    f"{scenario.name} needs new temporary containers, but the "
-                    f"{describe_cluster(cluster.spec)} have their names; remove those with `{down}`, "
-                    f"or use {local_processes()}"
-                )
-
-
-def _can_run_classes(scenario: Scenario) -> bool:
-    return scenario.protocol != MULTI.name and scenario.variant in {None, OWN_CLASSES}
+        return wording.unused_cluster_notice(unused, obstacle, self._options, scenario, world)
 
 
 def current_with_other_code(paths: LabPaths) -> RunningCluster | None:

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
 from orchestrator.cli.commands.scenario_cluster import Placement
+from orchestrator.cli.commands.scenario_cluster_wording import skipped_sentence
 from orchestrator.harness.classes_preflight import for_classes
 from orchestrator.harness.session import counts_for
 from orchestrator.harness.variants import implementation_of, new_seed
@@ -97,9 +98,9 @@ def plan_runs(
         if notice := placement.notice(scenario, choice.world):
             plan.notices.append(notice)
         elif world is None:
-            plan.remarks.append(choice.why)
-        if choice.left_out:
-            plan.remarks.append(choice.left_out)
+            plan.remarks.append(placement.explain(scenario, choice))
+        if choice.skipped:
+            plan.remarks.append(skipped_sentence(choice, scenario))
     if not plan.runs:
         raise errors[0]
     if skipped_for_size:

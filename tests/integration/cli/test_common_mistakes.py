@@ -4,6 +4,8 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.backends import selection
+from orchestrator.backends.docker import containers
+from orchestrator.cli.commands.scenario_cluster import Placement
 from orchestrator.cli.commands.steps import command_of, step_of
 from orchestrator.cli.main import app
 from orchestrator.live.not_sent import was_not_sent
@@ -11,7 +13,7 @@ from orchestrator.live.refusal import sentence
 from orchestrator.results.latest import newer_unfinished_run
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.paths import HOME_VARIABLE
+from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from paxos.scenario.verbs import VERBS
 
 
@@ -27,11 +29,15 @@ def test_only_a_call_without_a_connection_counts_as_not_sent():
     assert not was_not_sent("UNAVAILABLE: Socket closed")
 
 
-def test_cluster_of_another_size_is_named(monkeypatch):
+def test_cluster_of_another_size_is_named(monkeypatch, tmp_path):
+    monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/none")
     monkeypatch.setattr(selection, "clusters_up", lambda: [3])
-    choice = selection.choose_world(None, read_scenario(find_scenario("basic")), [5])
+    monkeypatch.setattr(containers, "containers_protocol", lambda _: "single")
+    scenario = read_scenario(find_scenario("basic"))
+    placement = Placement(LabPaths(tmp_path), [scenario], None, [5], None)
+    choice = placement.choose(scenario)
     assert choice.world == "local"
-    assert "a cluster of 3 is up; this run needs 5 nodes" in choice.why
+    assert "a cluster of 3 is up; this run needs 5 nodes" in placement.explain(scenario, choice)
 
 
 def test_question_gets_no_full_stop():

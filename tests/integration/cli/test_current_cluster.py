@@ -124,7 +124,7 @@ def lab(tmp_path, monkeypatch):
     monkeypatch.setattr(run_source, "engine_answers", lambda: True)
     for module in (selection, run_source):
         monkeypatch.setattr(module, "clusters_up", lambda: sorted(made.containers))
-    for module in (selection, run_source, containers):
+    for module in (run_source, containers):
         monkeypatch.setattr(module, "containers_protocol", protocol)
     monkeypatch.setattr(scenario_cluster, "borrowed", borrowed)
     monkeypatch.setattr(container_code, "containers_warning", lambda *_: "")

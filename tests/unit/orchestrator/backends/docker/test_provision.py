@@ -29,11 +29,11 @@ from orchestrator.backends.docker.teardown import everything, remove, take_down
 from orchestrator.backends.docker.throwaway import layout_for
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients
-from orchestrator.backends.selection import choose_world
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import TAKE_OVER_VARIABLE, Layout
 from orchestrator.cli.commands.cluster import _Progress
 from orchestrator.cli.commands.scenario import run_scenarios
+from orchestrator.cli.commands.scenario_cluster import Placement
 from orchestrator.cli.main import app
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import find_scenario, read_scenario
@@ -673,9 +673,14 @@ def test_scenario_for_several_sizes_runs_on_those_that_exist(
     sizes, basic = (read_scenario(find_scenario(name)) for name in ("sizes", "basic"))
     for name in NAMES:
         engine.add("containers", f"{NAME}_{name}", labels(), "exited")
-    chosen = choose_world("docker", sizes, [])
+
+    def choose(scenario, counts):
+        paths = LabPaths.from_environment()
+        return Placement(paths, [scenario], "docker", counts, None).choose(scenario)
+
+    chosen = choose(sizes, [])
     assert chosen.counts == [3]
-    assert "Skipped: sizes with 5, 7, 9 nodes" in chosen.left_out
+    assert chosen.skipped == [5, 7, 9]
     monkeypatch.setattr(Session, "run_and_print", lambda *_: None)
     # The fake engine's containers have no files to compare with the project's.
     monkeypatch.setattr(
@@ -686,5 +691,5 @@ def test_scenario_for_several_sizes_runs_on_those_that_exist(
         run_scenarios(["sizes"], world, [], None, 0, None, as_json=False)
         assert "Skipped: sizes with 5, 7, 9 nodes" in capsys.readouterr().out
     # Where there is none at all, the cluster itself says what is missing.
-    assert choose_world("docker", basic, []).counts == []
-    assert choose_world("docker", sizes, [5]).counts == [5]
+    assert choose(basic, []).counts == []
+    assert choose(sizes, [5]).counts == [5]
