@@ -91,7 +91,7 @@ def test_containers_of_classes_are_found_repaired_and_removed_without_their_daem
             for name in names:
                 lab.api.stop(name)
             (paths.state / "current.json").unlink()
-            assert current_cluster(paths).plan.classes == read_snapshot(file)
+            assert current_cluster(paths).spec.classes == read_snapshot(file)
 
             terminal.done("up --nodes 3 --disk-faults", 2)
             with pytest.raises(LabError, match="make down"):

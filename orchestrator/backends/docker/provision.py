@@ -72,7 +72,7 @@ def start_majority(
     """Start the nodes that have usable disks, and wait until they and their links are ready.
 
     Args:
-        unsafe: the settings of a separate cluster with throwaway disks, from ``Unsafe.live``.
+        unsafe: the settings of a separate cluster with throwaway disks, from ``ClusterSpec.unsafe``.
         allows_older_disks: start nodes on outdated disks too, which is unsafe.
 
     Raises:
