@@ -2,7 +2,8 @@
 
 ``DOCKER_HOST`` comes first, then the context in ``DOCKER_CONTEXT``, then the one that
 `docker context use` selected. Docker Desktop, Colima, OrbStack and rootless engines rely on
-contexts. The SDK is not used here, because it reads only ``DOCKER_HOST`` and is slow to import.
+contexts. The SDK's reader is not used, because the SDK is slow to import, and commands such as
+`status` need the address even if no engine runs. It also ignores a context that does not exist.
 """
 
 import hashlib
