@@ -92,7 +92,7 @@ def readable_paths() -> list[Path]:
     paths: list[str | Path] = [
         *_SYSTEM_PATHS,
         *zoneinfo.TZPATH,
-        *mimetypes.knownfiles,
+        *map(Path, mimetypes.knownfiles),
         *(Path(prefix, name) for prefix in prefixes for name in ("bin", "lib", "pyvenv.cfg")),
         *(sysconfig.get_path(name) for name in ("stdlib", "platstdlib")),
         *site.getsitepackages(),
