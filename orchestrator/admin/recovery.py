@@ -14,15 +14,13 @@ from node.state.files import RealFiles
 from node.state.inspection import Survey, survey
 from node.state.recovery import need_replacement, replace_disk
 from orchestrator.admin.discovery import FoundCluster
-from orchestrator.backends.docker.cluster import DockerCluster
-from orchestrator.backends.docker.compose.compose_cli import find_compose
+from orchestrator.backends.docker.cluster import DockerCluster, own
 from orchestrator.backends.docker.containers import with_current_names
 from orchestrator.backends.docker.disk_commands import replace_volume, survey_volumes, survey_with
 from orchestrator.backends.docker.engine import connect, containers_of, doing, layout_of
-from orchestrator.backends.docker.images.builder import build_images
 from orchestrator.backends.docker.images.commands import Say
+from orchestrator.backends.docker.preflight import ensure_image
 from orchestrator.backends.docker.provision import make_disks_ready, start_cluster
-from orchestrator.backends.docker.start_lock import own_for_start
 from orchestrator.backends.docker.streams import with_timeout
 from orchestrator.backends.docker.teardown import stop_nodes
 from orchestrator.backends.docker.volume_files import disk_folder
@@ -35,7 +33,7 @@ from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.paths import PROJECT, LabPaths
+from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
 from paxos.storage import StorageError
 from paxos.storage.damage import starts_of
@@ -109,14 +107,14 @@ def _recover_local(paths: LabPaths, count: int, node: str, say: Say) -> Recovery
 def _recover_container(paths: LabPaths, count: int, node: str, say: Say) -> Recovery:
     layout = layout_of(count)
     number = node_key(node)
-    with own_for_start(paths, layout, say), connect() as api:
-        build_images(PROJECT, say, [layout.target])
+    with connect() as api:
+        compose = ensure_image(api, paths, layout, say)
+    with own(paths, layout), connect() as api:
         need_replacement(survey_volumes(api, layout, layout.image), number)
         # The node may still be running on state that it read before the damage.
         stop_nodes(api, layout, [number])
         say(f"searching all logs and asking peers for the highest incarnation of {node}")
         highest_incarnation = max(_known_incarnations(api, paths, layout, node))
-        compose = find_compose()
         # Let Compose recreate a missing volume, so that Compose accepts the volume later.
         make_disks_ready(api, layout, compose)
         replaced = replace_volume(api, layout, number, highest_incarnation)

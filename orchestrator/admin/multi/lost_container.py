@@ -7,11 +7,11 @@ from orchestrator.admin import live_session
 from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.live_client import ensure_daemon
 from orchestrator.backends.docker import engine
+from orchestrator.backends.docker.cluster import own
 from orchestrator.backends.docker.compose.compose_cli import compose_up, find_compose
 from orchestrator.backends.docker.containers import with_current_names
 from orchestrator.backends.docker.disk_commands import survey_volumes
 from orchestrator.backends.docker.provision import make_disks_ready
-from orchestrator.backends.docker.start_lock import own_for_start
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.container import START_MULTI_NODES, need_host
@@ -50,7 +50,7 @@ def with_container(paths: LabPaths, client: LiveClient, node: str) -> LiveClient
     )
     live_session.end(paths, client, aside=True)
     if not exists:
-        with own_for_start(paths, layout, lambda _sentence: None), engine.connect() as api:
+        with own(paths, layout), engine.connect() as api:
             compose = find_compose()
             make_disks_ready(api, layout, compose)
             compose_up(api, layout, compose, [node])

@@ -3,6 +3,7 @@
 ``cluster``        kills, starts and pauses containers. Start reading here.
 ``partitions``     cuts and heals links by disconnecting containers from networks.
 ``provision``      creates a cluster, from the files of ``compose`` and the images of ``images``.
+``preflight``      checks the engine and the ports, and builds the image, before a start.
 ``teardown``       stops and removes a cluster.
 ``disk_commands``  inspects, formats and recovers the nodes' volumes.
 ``logs``           follows the nodes' events.

@@ -209,6 +209,10 @@ class DockerCluster:
         """Return the current state of a node's container."""
         return engine.condition_of(self._state(node))
 
+    def is_healthy(self, node: str) -> bool:
+        """Return whether the engine's health check reports that a node serves."""
+        return bool(self._state(node).get("Health", {}).get("Status") == "healthy")
+
     def kill(self, node: str) -> Exit:
         """Send SIGKILL and wait for the container to exit."""
         return self._end(node, "SIGKILL", "end")
@@ -415,12 +419,11 @@ class DockerCluster:
 
     def _need_answer(self) -> None:
         for node in self.members:
-            state = self._state(node)
-            serves = state.get("Health", {}).get("Status") == "healthy"
+            serves = self.is_healthy(node)
             with contextlib.suppress(LabError):
                 # Docker publishes no ports of a container that is off the control network.
                 serves = serves and is_reachable(self, node)
-            if serves and engine.condition_of(state) is Condition.RUNNING:
+            if serves and self.condition(node) is Condition.RUNNING:
                 need_answer(node, self._endpoints[node].control)
                 return
 

@@ -42,10 +42,6 @@ _EXIT_TIMEOUT_S: Final = 3
 GONE_OR_BUSY: Final = (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT)
 
 
-class NoImageForLock(LabError):
-    """The engine has no image from which to start the lock container."""
-
-
 @contextlib.contextmanager
 def locked(paths: LabPaths, layout: Layout) -> Iterator[None]:
     """Hold a cluster's lock for the duration of the block.
@@ -145,7 +141,7 @@ def _create(api: docker.APIClient, paths: LabPaths, layout: Layout) -> str:
                 host_config=host,
             )
             return str(container["Id"])
-    raise NoImageForLock(f"there is no image {layout.image}: `make up` builds it")
+    raise LabError(f"there is no image {layout.image}: `make up` builds it")
 
 
 def _images(api: docker.APIClient, layout: Layout) -> Iterator[str]:

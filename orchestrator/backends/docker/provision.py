@@ -1,5 +1,8 @@
 """Start-up of container clusters: those of ``up``, and temporary ones for a single run.
 
+Both kinds go through the same steps: ensure the image, take the lock, format the disks, run
+``docker compose up``, and wait until the nodes are ready.
+
 A ``Layout`` holds the names and addresses of one cluster. A cluster with ``Unsafe`` settings, such
 as a deliberately broken variant of Paxos, gets throwaway disks, which are deleted with it.
 """
@@ -14,17 +17,15 @@ from node.state.failure_codes import FailureCode
 from node.state.inspection import Health, Survey
 from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.docker import engine, teardown
-from orchestrator.backends.docker.cluster import DockerCluster, need_answer
+from orchestrator.backends.docker.cluster import DockerCluster, need_answer, own
 from orchestrator.backends.docker.compose.compose_cli import (
     Compose,
     compose_up,
-    find_compose,
     need_ports,
 )
 from orchestrator.backends.docker.compose.override import override_notices
 from orchestrator.backends.docker.containers import (
     protocol_of,
-    with_current_names,
 )
 from orchestrator.backends.docker.disk_commands import (
     CommandFailed,
@@ -32,11 +33,10 @@ from orchestrator.backends.docker.disk_commands import (
     parse_survey,
     run_disk_command,
 )
-from orchestrator.backends.docker.images.builder import build_images
 from orchestrator.backends.docker.images.commands import Say
-from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
-from orchestrator.backends.docker.partitions import DockerLinkNetworks
-from orchestrator.backends.docker.start_lock import own_for_start
+from orchestrator.backends.docker.ownership import claim, other_owner, release
+from orchestrator.backends.docker.preflight import ensure_image
+from orchestrator.backends.docker.restore import remove_stranded, restore_containers
 from orchestrator.backends.docker.throwaway import layout_for, spec_of_up, temporary_layout
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.readiness import await_links, await_serving, repair_cluster
@@ -81,38 +81,189 @@ def start_majority(
             to create it. Any other is kept for inspection.
     """
     layout = layout_for(node_count, unsafe, protocol)
-    with own_for_start(paths, layout, say), engine.connect() as api:
-        existing = spec_of_up(api, node_count) if unsafe else None
-        is_new_throwaway = bool(unsafe) and (existing is None or existing.unsafe != unsafe)
-        if is_new_throwaway:
-            _need_no_cluster_of_up(api, node_count)
-            _remove_earlier_cluster(api, layout, say)
-        _need_same_protocol(api, layout)
-        compose = find_compose()
-        need_ports(api, layout, compose)
-        build_images(PROJECT, say, [layout.target])
-        if allows_older_disks:
-            node_ids = run_disk_command(api, layout, layout.image, ["allow-older"])["nodes"]
-            if node_ids:
-                say(older_disk_sentence(map(node_name, node_ids)))
-        try:
-            return start_cluster(api, paths, layout, compose, say)
-        except BaseException:
-            # Also on Ctrl-C: the containers would block an `up` with a corrected file.
+    with engine.connect() as api:
+        compose = ensure_image(api, paths, layout, say)
+        with own(paths, layout):
+            existing = spec_of_up(api, node_count) if unsafe else None
+            is_new_throwaway = bool(unsafe) and (existing is None or existing.unsafe != unsafe)
             if is_new_throwaway:
-                say("removing the containers, because the cluster did not start")
-                with contextlib.suppress(LabError):
-                    _remove_if_own(api, paths, layout)
-            raise
+                _need_no_cluster_of_up(api, node_count)
+                _remove_earlier_cluster(api, layout, compose, say)
+            _need_same_protocol(api, layout)
+            if allows_older_disks:
+                _allow_older_disks(api, layout, say)
+            try:
+                return start_cluster(api, paths, layout, compose, say)
+            except BaseException:
+                # Also on Ctrl-C: the containers would block an `up` with a corrected file.
+                if is_new_throwaway:
+                    say("removing the containers, because the cluster did not start")
+                    with contextlib.suppress(LabError):
+                        _remove_if_own(api, paths, layout)
+                raise
 
 
-def _remove_earlier_cluster(api: docker.APIClient, layout: Layout, say: Say) -> None:
+def start_temporary(
+    paths: LabPaths, node_count: int, unsafe: Unsafe, say: Say, *, is_tracked: bool = False
+) -> DockerCluster:
+    """Create unsafe containers for one run. Closing the cluster removes them with their disks.
+
+    Their image, names, addresses and disks are separate from those of `make up`.
+
+    Raises:
+        LabError: there is no engine or no image, or a node does not start. Everything created
+            so far is removed.
+    """
+    need_host(
+        "a cluster of throwaway containers",
+        "it needs Compose and an image build",
+        f"add {option('world', 'local')} to use local processes",
+    )
+    layout = temporary_layout(node_count, unsafe)
+    with contextlib.ExitStack() as removal:
+        api = removal.enter_context(engine.connect())
+        compose = ensure_image(api, paths, layout, say)
+        removal.enter_context(own(paths, layout))
+        _need_no_cluster_of_up(api, node_count)
+        removal.callback(_remove_if_own, api, paths, layout)
+        _remove_earlier_cluster(api, layout, compose, say)
+        _format_and_compose_up(api, paths, layout, compose, say)
+        cluster = DockerCluster(
+            paths, node_count, layout=layout, is_tracked=is_tracked, removal=removal.pop_all()
+        )
+    try:
+        with contextlib.closing(Clients(cluster)) as clients:
+            _await_answers(cluster, clients, layout.members, say)
+    except BaseException:
+        # Also on Ctrl-C: leave nothing behind.
+        cluster.close()
+        raise
+    return cluster
+
+
+def start_cluster(
+    api: docker.APIClient, paths: LabPaths, layout: Layout, compose: Compose, say: Say
+) -> Membership:
+    """Do the work of :func:`start_majority`, once the image is built and the lock is held."""
+    restore_containers(api, layout, say)
+    disks = _format_and_compose_up(api, paths, layout, compose, say)
+    cluster = DockerCluster(paths, layout.node_count, only_look=True, layout=layout)
+    with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
+        _await_answers(cluster, clients, [*map(node_name, disks.having(Health.SOUND))], say)
+        # A node with an unusable disk may still be running on state that it loaded before the
+        # damage.
+        teardown.stop_nodes(api, layout, [finding.node_id for finding in disks.out])
+        _await_links(cluster, clients, say)
+    return cluster.membership
+
+
+def _format_and_compose_up(
+    api: docker.APIClient, paths: LabPaths, layout: Layout, compose: Compose, say: Say
+) -> Survey:
+    """Prepare the disks, start all containers, and return the survey of the disks."""
+    for notice in override_notices(PROJECT, layout, engine.missing_limits(api)):
+        say(notice)
+    is_new = not engine.containers_of(api, layout) and not engine.volumes_of(api, layout)
+    claim(api, paths, layout)
+    try:
+        say("inspecting the disks")
+        disks = make_disks_ready(api, layout, compose)
+        usable_ids = disks.having(Health.SOUND)
+        say(
+            f"starting {len(usable_ids)} nodes, {len(layout.link_networks)} links and a control network"
+        )
+        # Start even the nodes with unusable disks, because Compose 1 connects a container to its
+        # networks only when the container starts. This is safe, because a node rejects an unusable
+        # disk before it serves any request.
+        compose_up(api, layout, compose, layout.members)
+    except BaseException:
+        # Also on Ctrl-C: a new cluster that failed to start must not block other users.
+        if is_new:
+            with contextlib.suppress(LabError):
+                teardown.remove_with_disks(api, layout)
+                release(api, layout)
+        raise
+    return disks
+
+
+def make_disks_ready(api: docker.APIClient, layout: Layout, compose: Compose) -> Survey:
+    """Create missing volumes and format a new cluster, without starting any node.
+
+    Raises:
+        LabError: fewer than a majority of the disks are usable, or they cannot be written.
+    """
+    format_container = f"{layout.project}_format"
+    remove_stranded(api, layout)
+    if format_container in engine.containers_of(api, layout):
+        teardown.remove_container(api, format_container)
+    compose_up(api, layout, compose, [])
+    try:
+        return parse_survey(answer_of(api, format_container), layout)
+    except LabError as error:
+        code = error.code if isinstance(error, CommandFailed) else FailureCode.OTHER
+        if code is FailureCode.DISKS_LOST:
+            hints = ClusterHints(node_count=layout.node_count)
+            clean = hints.make("down" if layout.unsafe else "clean")
+            raise LabError(f"{error}. `{clean}` deletes all disks") from error
+        message = f"cannot prepare the disks of {layout.project}: {error}"
+        if code is FailureCode.DISKS_INACCESSIBLE:
+            state = ClusterHints("docker", layout.node_count, layout.protocol).make("state")
+            message += f". `{state}` checks who owns them"
+        raise LabError(message) from error
+
+
+def _await_answers(
+    cluster: DockerCluster, clients: Clients, nodes: Sequence[str], say: Say
+) -> None:
+    """Wait until these nodes answer requests.
+
+    The engine's health checks are not awaited. Podman runs none without systemd, and Docker 27
+    and later check a starting container only every five seconds.
+
+    Raises:
+        LabError: a node exited, its ports cannot be reached, or it did not answer in time.
+    """
+    say("waiting until every node answers")
+    *first_limits_s, last_limit_s = _ANSWER_TIMEOUTS_S
+    for limit_s in first_limits_s:
+        with contextlib.suppress(LabTimeout):
+            return await_serving(cluster, clients, nodes, limit_s)
+        for node in filter(cluster.is_healthy, nodes):
+            need_answer(node, cluster.endpoints(node).control)
+    return await_serving(cluster, clients, nodes, last_limit_s)
+
+
+def _await_links(cluster: DockerCluster, clients: Clients, say: Say) -> None:
+    """Wait until every link is ready, and undo the faults that an earlier run left behind."""
+    say("waiting until every link is ready")
+    try:
+        await_links(cluster, clients, (), _LINK_NOTICE_S)
+    except NodesIsolated as isolated:
+        say(f"still waiting: {isolated}")
+    except LabTimeout:
+        say("still waiting for some links")
+    for repair in repair_cluster(cluster, clients):
+        say(repair)
+
+
+def _allow_older_disks(api: docker.APIClient, layout: Layout, say: Say) -> None:
+    if node_ids := run_disk_command(api, layout, layout.image, ["allow-older"])["nodes"]:
+        say(older_disk_sentence(map(node_name, node_ids)))
+
+
+def _remove_earlier_cluster(
+    api: docker.APIClient, layout: Layout, compose: Compose, say: Say
+) -> None:
     """Remove what is left of a throwaway cluster, because other code may have written its disks."""
     if disks := engine.volumes_of(api, layout):
         say("erasing the throwaway disks of an earlier cluster; its decisions are lost")
         for name in disks:
             say(f"erasing the volume {name}")
+    had_containers = bool(engine.containers_of(api, layout))
     teardown.remove_with_disks(api, layout)
+    if had_containers:
+        # The first check skipped the ports of the nodes that were running.
+        need_ports(api, layout, compose)
 
 
 def _remove_if_own(api: docker.APIClient, paths: LabPaths, layout: Layout) -> None:
@@ -145,185 +296,3 @@ def _need_same_protocol(api: docker.APIClient, layout: Layout) -> None:
     running = protocol_of(layout, engine.containers_of(api, layout)) or layout.protocol
     if running != layout.protocol:
         raise other_is_running(f"{layout.node_count} containers", running, layout.protocol)
-
-
-def start_cluster(
-    api: docker.APIClient, paths: LabPaths, layout: Layout, compose: Compose, say: Say
-) -> Membership:
-    """Do the work of :func:`start_majority`, once the lock is held and the image is built."""
-    _restore_names(api, layout, say)
-    # Compose can start an exited container, but not a paused one.
-    for name, container in engine.containers_of(api, layout).items():
-        if container["State"] == "paused":
-            say(f"{name} was paused; resuming it")
-            with engine.doing(f"resuming {name}"):
-                api.unpause(name)
-    # Compose cannot start a node whose address another node has taken. This fails if the networks
-    # do not exist yet, and then there is nothing to repair.
-    with contextlib.suppress(LabError):
-        containers = engine.containers_of(api, layout)
-        removed = [f"n{n}" for n in layout.node_ids if layout.container_name(n) not in containers]
-        link_networks = DockerLinkNetworks(api, layout, removed)
-        for node in link_networks.restore_addresses() if containers else ():
-            say(f"{node} was reconnected to the control network")
-        for low, high in link_networks.replug():
-            say(f"the link {low}-{high} was reconnected")
-    _start(api, paths, layout, compose, say)
-    say("waiting until every link is ready")
-    cluster = DockerCluster(paths, layout.node_count, only_look=True, layout=layout)
-    with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
-        try:
-            await_links(cluster, clients, (), _LINK_NOTICE_S)
-        except NodesIsolated as isolated:
-            say(f"still waiting: {isolated}")
-        except LabTimeout:
-            say("still waiting for some links")
-        for repair in repair_cluster(cluster, clients):
-            say(repair)
-    return cluster.membership
-
-
-def _restore_names(api: docker.APIClient, layout: Layout, say: Say) -> None:
-    current = with_current_names(layout, engine.containers_of(api, layout))
-    for number in layout.node_ids:
-        name = current.container_name(number)
-        usual = layout.container_name(number)
-        if name != usual:
-            say(f"renaming {name} back to {usual}")
-            with engine.doing(f"renaming {name} back to {usual}"):
-                api.rename(name, usual)
-
-
-def _remove_stranded(api: docker.APIClient, layout: Layout) -> None:
-    """Remove the containers that cannot start, because one of their networks was removed.
-
-    A container refers to a network by its ID, so a new network of the same name does not help.
-    """
-    networks = engine.networks_of(api, layout)
-    needed = {layout.control_network_name, *map(layout.network_name, layout.link_networks)}
-    for name, container in engine.containers_of(api, layout).items():
-        joined = (container.get("NetworkSettings") or {}).get("Networks") or {}
-        # The ID is empty before the first start, and Podman reports the name instead.
-        is_stranded = not needed <= networks.keys() or any(
-            joined[network].get("NetworkID", "") not in {"", network, networks[network]["Id"]}
-            for network in needed.intersection(joined)
-        )
-        if is_stranded and container["State"] in {"exited", "created"}:
-            teardown.remove_container(api, name)
-
-
-def _start(
-    api: docker.APIClient, paths: LabPaths, layout: Layout, compose: Compose, say: Say
-) -> None:
-    for notice in override_notices(PROJECT, layout, engine.missing_limits(api)):
-        say(notice)
-    # An earlier check came before the build of the image, which can take minutes.
-    need_ports(api, layout, compose)
-    is_new = not engine.containers_of(api, layout) and not engine.volumes_of(api, layout)
-    claim(api, paths, layout)
-    try:
-        say("inspecting the disks")
-        disks = make_disks_ready(api, layout, compose)
-        usable_ids = disks.having(Health.SOUND)
-        unusable_ids = [finding.node_id for finding in disks.out]
-        say(
-            f"starting {len(usable_ids)} nodes, {len(layout.link_networks)} links and a control network"
-        )
-        # Start even the nodes with unusable disks, because Compose 1 connects a container to its
-        # networks only when the container starts. This is safe, because a node rejects an unusable
-        # disk before it serves any request.
-        compose_up(api, layout, compose, layout.members)
-    except BaseException:
-        # Also on Ctrl-C: a new cluster that failed to start must not block other users.
-        if is_new:
-            with contextlib.suppress(LabError):
-                teardown.remove_with_disks(api, layout)
-                release(api, layout)
-        raise
-    say("waiting until every node answers")
-    _await_answers(api, paths, layout, usable_ids)
-    # A node with an unusable disk may still be running on state that it loaded before the damage.
-    teardown.stop_nodes(api, layout, unusable_ids)
-
-
-def make_disks_ready(api: docker.APIClient, layout: Layout, compose: Compose) -> Survey:
-    """Create missing volumes and format a new cluster, without starting any node.
-
-    Raises:
-        LabError: fewer than a majority of the disks are usable, or they cannot be written.
-    """
-    format_container = f"{layout.project}_format"
-    _remove_stranded(api, layout)
-    if format_container in engine.containers_of(api, layout):
-        teardown.remove_container(api, format_container)
-    compose_up(api, layout, compose, [])
-    try:
-        return parse_survey(answer_of(api, format_container), layout)
-    except LabError as error:
-        code = error.code if isinstance(error, CommandFailed) else FailureCode.OTHER
-        if code is FailureCode.DISKS_LOST:
-            hints = ClusterHints(node_count=layout.node_count)
-            clean = hints.make("down" if layout.unsafe else "clean")
-            raise LabError(f"{error}. `{clean}` deletes all disks") from error
-        message = f"cannot prepare the disks of {layout.project}: {error}"
-        if code is FailureCode.DISKS_INACCESSIBLE:
-            state = ClusterHints("docker", layout.node_count, layout.protocol).make("state")
-            message += f". `{state}` checks who owns them"
-        raise LabError(message) from error
-
-
-def start_temporary(
-    paths: LabPaths, node_count: int, unsafe: Unsafe, say: Say, *, is_tracked: bool = False
-) -> DockerCluster:
-    """Create unsafe containers for one run. Closing the cluster removes them with their disks.
-
-    Their image, names, addresses and disks are separate from those of `make up`.
-
-    Raises:
-        LabError: there is no engine or no image, or a node does not start. Everything created
-            so far is removed.
-    """
-    need_host(
-        "a cluster of throwaway containers",
-        "it needs Compose and an image build",
-        f"add {option('world', 'local')} to use local processes",
-    )
-    layout = temporary_layout(node_count, unsafe)
-    with contextlib.ExitStack() as removal:
-        removal.enter_context(own_for_start(paths, layout, say))
-        api = removal.enter_context(engine.connect())
-        _need_no_cluster_of_up(api, node_count)
-        removal.callback(_remove_if_own, api, paths, layout)
-        compose = find_compose()
-        need_ports(api, layout, compose)
-        build_images(PROJECT, say, [layout.target])
-        need_own(api, paths, layout)
-        _remove_earlier_cluster(api, layout, say)
-        _start(api, paths, layout, compose, say)
-        return DockerCluster(
-            paths, node_count, layout=layout, is_tracked=is_tracked, removal=removal.pop_all()
-        )
-
-
-def _await_answers(
-    api: docker.APIClient, paths: LabPaths, layout: Layout, node_ids: Sequence[int]
-) -> None:
-    """Wait until these nodes answer requests.
-
-    The engine's health checks are not awaited. Podman runs none without systemd, and Docker 27
-    and later check a starting container only every five seconds.
-
-    Raises:
-        LabError: a node exited, its ports cannot be reached, or it did not answer in time.
-    """
-    nodes = {f"n{number}": layout.container_name(number) for number in node_ids}
-    cluster = DockerCluster(paths, layout.node_count, only_look=True, layout=layout)
-    with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
-        *first_limits_s, last_limit_s = _ANSWER_TIMEOUTS_S
-        for limit_s in first_limits_s:
-            with contextlib.suppress(LabTimeout):
-                return await_serving(cluster, clients, nodes, limit_s)
-            for node, name in nodes.items():
-                if engine.inspect(api, name)["State"].get("Health", {}).get("Status") == "healthy":
-                    need_answer(node, cluster.endpoints(node).control)
-        return await_serving(cluster, clients, nodes, last_limit_s)

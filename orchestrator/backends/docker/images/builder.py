@@ -249,7 +249,7 @@ def empty_wheelhouse(root: Path) -> None:
     delete_files(wheelhouse, [_STAMP, *_downloaded_wheels(wheelhouse), _DOWNLOADED])
 
 
-def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> None:
+def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> bool:
     """Build the node images that are missing, or whose sources or base image have changed.
 
     An image that is up to date is left alone. In the containerd image store even a fully cached
@@ -259,17 +259,20 @@ def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> No
         root: The project directory, which contains the Dockerfile.
         targets: Keys of :data:`IMAGE_OF_TARGET`.
 
+    Returns:
+        Whether any image was built.
+
     Raises:
         ImageError: The base image or the wheels are not available, or the build failed.
     """
     targets = [t for t in targets if not _is_current_compose_build(root, IMAGE_OF_TARGET[t])]
     if not targets:
-        return
+        return False
     base = base_image(say)
     digest = sources_digest(root, image_id(base) or base)
     outdated = [target for target in targets if _built_from(IMAGE_OF_TARGET[target]) != digest]
     if not outdated:
-        return
+        return False
     if base != OFFICIAL_IMAGE:
         fill_wheelhouse(root, base, say)
     elif not _is_filled(root, base):
@@ -290,6 +293,7 @@ def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> No
         if before is not None and before != image_id(image) and not _has_tag(before):
             # This fails while a container uses the old image. `make clean` removes such leftovers.
             run(["docker", "image", "rm", before], check=False)
+    return True
 
 
 def _has_tag(image: str) -> bool:

@@ -90,7 +90,7 @@ def test_advice_for_too_few_disks_does_not_depend_on_the_message(
     for name in ("n2", "n3"):
         fault(tmp_path / name, monkeypatch)
     code, output, _ = node("format-all", "--majority")
-    for name in ("_remove_stranded", "compose_up"):
+    for name in ("remove_stranded", "compose_up"):
         monkeypatch.setattr(provision, name, Mock())
     with pytest.raises(LabError, match=f"reworded. `make {target} "):
         provision.make_disks_ready(engine_with(code, output, "error: reworded"), LAYOUT, Mock())

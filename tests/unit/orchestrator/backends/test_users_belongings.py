@@ -11,7 +11,7 @@ import pytest
 from node.state.formatting import make_ready
 from orchestrator.admin.discovery import find
 from orchestrator.backends.base import Unsafe
-from orchestrator.backends.docker import provision, start_lock, teardown, trial_resources
+from orchestrator.backends.docker import preflight, provision, teardown, trial_resources
 from orchestrator.backends.docker.compose import compose_cli
 from orchestrator.backends.docker.compose.compose_file import compose_file
 from orchestrator.backends.docker.engine import connect, layout_of
@@ -93,8 +93,7 @@ def programs(tmp_path, monkeypatch):
 
 @pytest.fixture
 def engine(monkeypatch):
-    for module in (provision, start_lock):
-        monkeypatch.setattr(module, "build_images", lambda *_: None)
+    monkeypatch.setattr(preflight, "build_images", lambda *_: None)
     monkeypatch.setattr(trial_resources, "is_running", lambda _process: False)
     with pretended_engine() as engine:
         monkeypatch.setenv("DOCKER_HOST", engine.address)

@@ -16,7 +16,7 @@ from node.state.formatting import make_ready
 from node.state.inspection import Finding, Health, Survey
 from orchestrator.admin.discovery import open_inspector
 from orchestrator.backends.base import Unsafe
-from orchestrator.backends.docker import provision, start_lock, teardown
+from orchestrator.backends.docker import preflight, provision, teardown
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.compose import compose_cli
 from orchestrator.backends.docker.compose import override as override_module
@@ -60,8 +60,7 @@ def engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
     monkeypatch.setenv("PAXOS_LAB_PORT_BASE", "17500")
     for module in (provision, compose_cli, teardown):
         monkeypatch.setattr(module, "PROJECT", tmp_path)
-    for module in (provision, start_lock):
-        monkeypatch.setattr(module, "build_images", lambda *_: None)
+    monkeypatch.setattr(preflight, "build_images", lambda *_: None)
     with pretended_engine() as engine:
         monkeypatch.setenv("DOCKER_HOST", engine.address)
         yield engine
@@ -152,7 +151,7 @@ def test_container_on_a_recreated_network_is_removed_before_compose_runs(engine,
         settings = {"Networks": {control: {"NetworkID": network_id}}}
         engine.things["containers"][f"{NAME}_{node}"]["NetworkSettings"] = settings
     with connect() as api, pytest.raises(LabError, match="exited with code 1"):
-        provision.make_disks_ready(api, layout, provision.find_compose())
+        provision.make_disks_ready(api, layout, compose_cli.find_compose())
     assert engine.changes == [f"DELETE containers/{NAME}_n2"]
 
 
@@ -171,7 +170,7 @@ def test_override_file_is_applied_or_reported_as_not_applied(
 ):
     monkeypatch.delenv("PAXOS_LAB_PROJECT")
     monkeypatch.setenv("PAXOS_LAB_PORT_BASE", base)
-    monkeypatch.setattr(provision, "need_ports", lambda *_: None)
+    monkeypatch.setattr(preflight, "need_ports", lambda *_: None)
     add_compose(programs, "exit 1")
     engine.info, progress = info, []
     (override := tmp_path / "docker-compose.override.yml").touch()
@@ -229,25 +228,30 @@ def test_start_asks_compose_for_its_version_once(tmp_path, programs):
     assert sum(call.endswith("version --short") for call in programs.calls) == 1
 
 
-@pytest.mark.parametrize("has_image", [True, False])
 @pytest.mark.usefixtures("engine")
-def test_busy_port_is_reported_before_the_image_is_built(
-    tmp_path, programs, monkeypatch, has_image
-):
-    def own_without_image(*_):
-        raise start_lock.NoImageForLock("no image")
-
+def test_busy_port_is_reported_before_the_image_is_built(tmp_path, programs, monkeypatch):
     builds = []
-    for module in (provision, start_lock):
-        monkeypatch.setattr(module, "build_images", lambda *arguments: builds.append(arguments))
-    if not has_image:
-        monkeypatch.setattr(start_lock, "own", own_without_image)
+    monkeypatch.setattr(preflight, "build_images", lambda *arguments: builds.append(arguments))
     add_compose(programs, "exit 1")
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
         monkeypatch.setattr(Layout, "control_port", lambda *_: port)
         assert f"port {port} " in refusal(tmp_path)
     assert builds == []
+
+
+@pytest.mark.parametrize(("is_built", "check_count"), [(False, 1), (True, 2)])
+@pytest.mark.usefixtures("engine", "sound_disks")
+def test_ports_are_checked_again_only_after_a_build(
+    tmp_path, programs, monkeypatch, is_built, check_count
+):
+    checks = []
+    monkeypatch.setattr(preflight, "build_images", lambda *_: is_built)
+    for module in (preflight, provision):
+        monkeypatch.setattr(module, "need_ports", lambda *call: checks.append(call))
+    add_compose(programs, "exit 1")
+    assert "exited with code 1" in refusal(tmp_path)
+    assert len(checks) == check_count
 
 
 @pytest.mark.parametrize(
@@ -500,12 +504,8 @@ def test_only_rootless_podman_is_refused(
 def test_rootless_podman_is_refused_before_an_image_is_built(
     tmp_path, engine, monkeypatch, is_throwaway
 ):
-    def own_without_image(*_):
-        raise start_lock.NoImageForLock("there is no image")
-
     builds = []
-    monkeypatch.setattr(start_lock, "own", own_without_image)
-    monkeypatch.setattr(start_lock, "build_images", lambda *call: builds.append(call))
+    monkeypatch.setattr(preflight, "build_images", lambda *call: builds.append(call))
     engine.version["Components"] = [{"Name": "Podman Engine"}]
     engine.info = {"SecurityOptions": ["name=rootless"]}
     start = provision.start_majority

@@ -1,35 +1,39 @@
-"""Locking of a cluster that is about to start, when the engine may have no image yet."""
-
-import contextlib
+"""Checks of the engine, the ports and the image, before a cluster is locked and started."""
 
 import docker
 
 from orchestrator.backends.docker import engine
-from orchestrator.backends.docker.cluster import own
-from orchestrator.backends.docker.compose.compose_cli import find_compose, need_ports
+from orchestrator.backends.docker.compose.compose_cli import Compose, find_compose, need_ports
 from orchestrator.backends.docker.images.builder import build_images
 from orchestrator.backends.docker.images.commands import Say
-from orchestrator.backends.docker.lock import NoImageForLock
+from orchestrator.backends.docker.lock import need_unlocked
+from orchestrator.backends.docker.ownership import need_own
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
 from orchestrator.utils.paths import PROJECT, LabPaths
 
 
-def own_for_start(paths: LabPaths, layout: Layout, say: Say) -> contextlib.ExitStack:
-    """Lock a cluster. The lock is a container, so on a new engine build the image first.
+def ensure_image(api: docker.APIClient, paths: LabPaths, layout: Layout, say: Say) -> Compose:
+    """Build a cluster's image unless it is up to date, and return the Compose that will start it.
+
+    Call this before taking the cluster's lock, which is a container and needs an image itself.
+    A build can take minutes, so the quick checks that could refuse the start come first.
 
     Raises:
-        LabError: the engine cannot run the nodes, a port is in use, or another run holds the lock.
+        LabError: the engine cannot run the nodes, another run or lab directory has the cluster,
+            Compose is missing, a port is in use, or the build failed.
     """
-    with engine.connect() as api:
-        _need_supported_engine(api)
-    with contextlib.suppress(NoImageForLock):
-        return own(paths, layout)
-    with engine.connect() as api:
-        need_ports(api, layout, find_compose())
-    build_images(PROJECT, say, [layout.target])
-    return own(paths, layout)
+    _need_supported_engine(api)
+    engine.need_near_engine()
+    need_own(api, paths, layout)
+    need_unlocked(api, layout)
+    compose = find_compose()
+    need_ports(api, layout, compose)
+    if build_images(PROJECT, say, [layout.target]):
+        # Another program may have taken a port during the build.
+        need_ports(api, layout, compose)
+    return compose
 
 
 def _need_supported_engine(api: docker.APIClient) -> None:
