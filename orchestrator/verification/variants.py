@@ -16,6 +16,7 @@ from orchestrator.console.layout import paragraph
 from orchestrator.utils.errors import LabError
 from orchestrator.verification import parallel, variant_checks
 from orchestrator.verification.explore import Search, run_explore
+from orchestrator.verification.source_diff import print_diff
 from orchestrator.verification.variant_docs import diff, smallest
 from paxos.events import event_id_of, narrate
 from paxos.events.rules import RULEBOOK, rule_label
@@ -27,7 +28,6 @@ from paxos.variants.clauses import contradiction
 from paxos.variants.multi import VARIANTS as _MULTI_VARIANTS
 
 _EMPTY_CELL: Final = "-"
-_DIFF_STYLES: Final = {"-": "red", "+": "green"}
 
 
 def run_variants(
@@ -84,10 +84,7 @@ def run_variant(name: str) -> int:
     paragraph(console, f"Seen in {variant.seen_in}. {variant.story}")
     for sentence in smallest(variant):
         paragraph(console, sentence)
-    console.print()
-    for line in diff(variant):
-        console.print(Text(line, _DIFF_STYLES.get(line[0], "")), soft_wrap=True)
-    console.print()
+    print_diff(console, diff(variant))
     if variant.counterexample_bounds is not None:
         model = variant_checks.model_of(variant.counterexample_bounds)
         under_test = protocol_under_test(implementation_of(name))

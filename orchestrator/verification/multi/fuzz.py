@@ -27,6 +27,7 @@ from paxos.simulator.multi.fuzz import (
     needs_replacement,
     run_seed,
     shrink,
+    violated_rules,
 )
 from paxos.simulator.multi.liveness import LIVENESS_S
 from paxos.simulator.multi.plan import NODE_COUNTS
@@ -82,7 +83,7 @@ class _MultiFuzzer:
             return "fails with an exception"
         if failure.rule == NOT_CHECKED:
             return "fails because its log cannot be checked completely"
-        return f"violates {', '.join(map(rule_label, _violated_rules(failure)))}"
+        return f"violates {', '.join(map(rule_label, violated_rules(failure.verdict)))}"
 
     def shrink_and_save(self, console: Console, failure: MultiOutcome) -> SavedFailure:
         with shrinking(console) as progress:
@@ -98,7 +99,7 @@ class _MultiFuzzer:
         found: dict[str, Any] = {
             "seed": failure.plan.seed,
             "rule": failure.rule,
-            "rules": _violated_rules(failure),
+            "rules": violated_rules(failure.verdict),
             "nodes": minimal.plan.node_count,
             "nodes_before": failure.plan.node_count,
             "settings": dict(minimal.plan.settings),
@@ -166,10 +167,6 @@ class _MultiFuzzer:
 
     def what_held(self) -> str:
         return "safety held, and the nodes answered under lasting faults and after healing."
-
-
-def _violated_rules(outcome: MultiOutcome) -> list[str]:
-    return list(dict.fromkeys(violation.rule for violation in outcome.verdict.violations))
 
 
 def _describe_setup(saved: dict[str, Any]) -> str:

@@ -32,14 +32,15 @@ from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.repeat_hints import command_to_repeat
 from orchestrator.utils.signals import interruptible
 from orchestrator.verification import parallel
-from orchestrator.verification.source_diff import source_diff
+from orchestrator.verification.source_diff import print_diff, source_diff
 from orchestrator.verification.variant_docs import source_without_comments
-from paxos.checker import Verdict, check_lines
+from paxos.checker import check_lines
 from paxos.events.multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK, rule_label
 from paxos.multi_protocol.replica import Replica
-from paxos.simulator.multi.fuzz import run_seed
+from paxos.simulator.multi.fuzz import run_seed, violated_rules
 from paxos.simulator.player import play
+from paxos.simulator.seed_loop import first_failure
 from paxos.variants.clauses import contradiction, rule_links
 from paxos.variants.multi import VARIANTS
 
@@ -50,7 +51,6 @@ SCENARIO_SEED: Final = 1
 _RULES_WIDTH: Final = 17
 """Two columns of rules of this width fit a terminal of 80 columns."""
 _RULE_NAMES: Final = (*RULEBOOK, *LOG_RULES)
-_DIFF_STYLES: Final = {"-": "red", "+": "green"}
 _INTRODUCTION: Final = """\
 Multi-Paxos has {count} broken variants of its own, defined in `paxos/variants/multi/`.
 Each has a scenario of the same name in `scenarios/broken-multi/`, which shows the harm.
@@ -94,21 +94,22 @@ def detect(name: str) -> Detection:
     implementation = implementation_of(name, protocol="multi")
     expected_rule = read_scenario(find_scenario(name)).breaks
     scenario_rules = _scenario_rules(name)
-    for seed in range(1, SEED_LIMIT + 1):
-        if rules := _violated_rules(run_seed(seed, implementation).verdict):
-            return Detection(name, expected_rule, scenario_rules, rules, seed)
-    return Detection(name, expected_rule, scenario_rules, (), None)
+    unsafe = first_failure(
+        range(1, SEED_LIMIT + 1),
+        partial(run_seed, implementation=implementation),
+        skips=lambda failure: not failure.verdict.violations,
+    )
+    if unsafe is None:
+        return Detection(name, expected_rule, scenario_rules, (), None)
+    fuzzer_rules = violated_rules(unsafe.verdict)
+    return Detection(name, expected_rule, scenario_rules, fuzzer_rules, unsafe.plan.seed)
 
 
 def _scenario_rules(name: str) -> tuple[str, ...]:
     scenario = read_scenario(find_scenario(name))
     implementation = implementation_of(name, protocol="multi")
     record = play(scenario, scenario.node_counts[0], SCENARIO_SEED, implementation)
-    return _violated_rules(check_lines(record.events))
-
-
-def _violated_rules(verdict: Verdict) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(violation.rule for violation in verdict.violations))
+    return violated_rules(check_lines(record.events))
 
 
 def run_multi_variants(
@@ -149,8 +150,8 @@ def _print_table(detections: Sequence[Detection]) -> None:
         f"{sum(d.caught for d in detections)} of {len(detections)} caught. The table lists the violated "
         "rules, earliest first: in the fuzzer's first unsafe seed, and in the variant's scenario.",
     )
-    violated_rules = {rule for d in detections for rule in (*d.scenario_rules, *d.fuzzer_rules)}
-    if labels := [rule_label(rule) for rule in _RULE_NAMES if rule in violated_rules]:
+    violated = {rule for d in detections for rule in (*d.scenario_rules, *d.fuzzer_rules)}
+    if labels := [rule_label(rule) for rule in _RULE_NAMES if rule in violated]:
         paragraph(console, f"Rules: {', '.join(labels)}.")
     paragraph(console, f"Next: `paxos-lab variant {detections[0].variant}` explains one.")
 
@@ -167,10 +168,7 @@ def describe(name: str) -> None:
     paragraph(console, f"{variant.title}.", "bold")
     paragraph(console, variant.consequence)
     paragraph(console, f"{contradiction(name)} See docs/explanation/multi-paxos.md.")
-    console.print()
-    for line in diff(name):
-        console.print(Text(line, _DIFF_STYLES.get(line[0], "")), soft_wrap=True)
-    console.print()
+    print_diff(console, diff(name))
 
 
 def diff(name: str) -> list[str]:

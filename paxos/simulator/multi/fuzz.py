@@ -63,6 +63,11 @@ class MultiOutcome:
     difference: str = ""
 
 
+def violated_rules(verdict: Verdict) -> tuple[str, ...]:
+    """Return the rules that a run violates, in the order of their first violations."""
+    return tuple(dict.fromkeys(violation.rule for violation in verdict.violations))
+
+
 def needs_replacement(implementation: Implementation) -> bool:
     """Return whether this is a variant whose plans always replace disks."""
     return isinstance(implementation, MultiImplementation) and implementation.needs_replacement
