@@ -21,14 +21,12 @@ from rich.text import Text
 
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph
-from orchestrator.console.spinner import showing_progress
 from orchestrator.harness.session import Session
 from orchestrator.harness.variants import implementation_of
 from orchestrator.scenarios.files import write_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import interruptible
-from orchestrator.verification import parallel
 from orchestrator.verification.explore_output import (
     STYLES,
     cost_since,
@@ -36,6 +34,7 @@ from orchestrator.verification.explore_output import (
     exit_code,
     explain_untested,
     hanging,
+    search_in_workers,
     shown_verdicts,
     with_progress,
 )
@@ -351,7 +350,7 @@ _UNTIL: Final = {"nothing": (), "broken": explorer.ALWAYS, "agreement": ("agreem
 
 
 @dataclass(frozen=True, slots=True)
-class _Job:
+class _ModelCheck:
     """The work for one model.
 
     Attributes:
@@ -381,18 +380,20 @@ def run_explore_command(
     if not model and all(value is None or value is False for value in option_values):
         return _run_default()
     names: Sequence[str | None] = [model] if isinstance(model, str) else model or [None]
-    model_jobs = [_job(name, *positional_options, **options) for name in names]
-    if len(model_jobs) == 1 and scheduler is None:
-        return model_jobs[0].run()
+    checks = [_model_check(name, *positional_options, **options) for name in names]
+    if len(checks) == 1 and scheduler is None:
+        return checks[0].run()
     codes = []
-    tasks = [job.task for job in model_jobs]
-    with contextlib.closing(parallel.results(tasks, jobs or 1, scheduler)) as results:
-        for name, model_job in zip(names, model_jobs, strict=True):
-            with showing_progress(f"searching {name or 'the model'}", quiet=options["as_json"]):
-                result = next(results)
+    quiet = options["as_json"]
+    searches = [
+        (name or "the model", check.task) for name, check in zip(names, checks, strict=True)
+    ]
+    results = search_in_workers(searches, jobs or 1, scheduler, quiet=quiet)
+    with contextlib.closing(results):
+        for name, check, result in zip(names, checks, results, strict=True):
             if len(names) > 1:
-                make_console(quiet=options["as_json"]).rule(str(name), align="left")
-            codes.append(model_job.report(result))
+                make_console(quiet=quiet).rule(str(name), align="left")
+            codes.append(check.report(result))
     return 1 if 1 in codes else max(codes)
 
 
@@ -414,7 +415,7 @@ def _report_task_result(
     return _report(search, *searched)
 
 
-def _job(
+def _model_check(
     model: str | None,
     acceptors: int | None,
     variant: str | None,
@@ -427,7 +428,7 @@ def _job(
     as_json: bool,
     quorums: tuple[int, int] | None = None,
     **bounds: int | None,
-) -> _Job:
+) -> _ModelCheck:
     overrides = {name: value for name, value in bounds.items() if value is not None}
     if model == MESSAGES:
         node_options: dict[str, object] = {
@@ -440,7 +441,7 @@ def _job(
             "quorums": quorums,
         }
         _reject_node_options({**overrides, **node_options})
-        return _messages_job(acceptors, overrides, as_json=as_json)
+        return _messages_check(acceptors, overrides, as_json=as_json)
     if acceptors is not None:
         raise LabError("--acceptors applies only to the model `messages`; use --nodes instead")
     if quorums and variant:
@@ -474,7 +475,7 @@ def _job(
     )
     search = make_search(under_test=under_test)
     task = partial(_search_task, make_search, variant)
-    return _Job(partial(run_explore, search), task, partial(_report_task_result, search))
+    return _ModelCheck(partial(run_explore, search), task, partial(_report_task_result, search))
 
 
 def _select_model(model: str | None, variant: str | None) -> explorer.Model:
@@ -509,7 +510,9 @@ def _reject_node_options(options: dict[str, object]) -> None:
         )
 
 
-def _messages_job(acceptors: int | None, overrides: dict[str, int], *, as_json: bool) -> _Job:
+def _messages_check(
+    acceptors: int | None, overrides: dict[str, int], *, as_json: bool
+) -> _ModelCheck:
     bounds = {
         "acceptors": 3 if acceptors is None else acceptors,
         "values": 2,
@@ -520,7 +523,7 @@ def _messages_job(acceptors: int | None, overrides: dict[str, int], *, as_json: 
         if not 1 <= value <= maximums[name]:
             raise LabError(f"{name} must be from 1 to {maximums[name]}, not {value}")
     size = bounds["acceptors"], bounds["values"], bounds["ballots"]
-    return _Job(
+    return _ModelCheck(
         partial(run_messages, *size, as_json=as_json),
         partial(messages.explore_messages, *size, watch=go_on),
         partial(_report_messages, as_json=as_json),

@@ -2,7 +2,7 @@
 
 import contextlib
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -13,6 +13,7 @@ from orchestrator.console.spinner import showing_progress
 from orchestrator.utils.signals import at_interrupt
 from orchestrator.utils.system import peak_mib
 from orchestrator.utils.wrapping import wrapped
+from orchestrator.verification import parallel
 from paxos import explorer
 from paxos.explorer import messages
 from paxos.explorer.coverage import Untested
@@ -31,7 +32,7 @@ STYLES: Final = {
 
 
 @dataclass
-class _Progress:
+class _SearchWatcher:
     """A ``watch`` callback that shows progress and can stop the search."""
 
     show: Callable[[str], None]
@@ -54,12 +55,28 @@ class _Progress:
 
 
 @contextlib.contextmanager
-def with_progress(*, quiet: bool) -> Iterator[_Progress]:
+def with_progress(*, quiet: bool) -> Iterator[_SearchWatcher]:
     """Yield a ``watch`` callback that shows progress, and stops the search at Ctrl-C."""
     with showing_progress("starting", quiet=quiet) as show:
-        progress = _Progress(show)
+        progress = _SearchWatcher(show)
         with at_interrupt(progress.stop):
             yield progress
+
+
+def search_in_workers[Result](
+    searches: Sequence[tuple[str, Callable[[], Result]]],
+    jobs: int,
+    scheduler: str | None,
+    *,
+    quiet: bool,
+) -> Generator[Result]:
+    """Yield the results of named searches in order, and show the name of the one awaited."""
+    tasks = [task for _, task in searches]
+    with contextlib.closing(parallel.results(tasks, jobs, scheduler)) as results:
+        for name, _ in searches:
+            with showing_progress(f"searching {name}", quiet=quiet):
+                result = next(results)
+            yield result
 
 
 def cost_since(cpu_before_s: float = 0.0) -> dict[str, float]:

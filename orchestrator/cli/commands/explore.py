@@ -62,12 +62,12 @@ def _explore_multi(arguments: dict[str, Any]) -> int:
                 "model (see --list), and change its bounds with --ballots or --crashes"
             )
     with Loading():
-        from orchestrator.verification.multi.explore import Options, run_multi_explore
+        from orchestrator.verification.multi.explore import MultiExploreOptions, run_multi_explore
 
     defaults = {"limit": _MULTI_STATE_LIMIT, "until": "broken", "jobs": 1}
     options = {name: arguments[name] for name in _MULTI_OPTIONS - {"model"}}
     options |= {name: arguments[name] or default for name, default in defaults.items()}
-    return run_multi_explore(arguments["model"], Options(**options))
+    return run_multi_explore(arguments["model"], MultiExploreOptions(**options))
 
 
 @click.command("explore")

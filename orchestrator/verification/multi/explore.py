@@ -17,7 +17,6 @@ from rich.text import Text
 
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph, whole
-from orchestrator.console.spinner import showing_progress
 from orchestrator.harness.session import Session
 from orchestrator.harness.variants import implementation_of
 from orchestrator.results.writer import new_run_name
@@ -25,7 +24,6 @@ from orchestrator.scenarios.files import write_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import interruptible
-from orchestrator.verification import parallel
 from orchestrator.verification.explore_output import (
     STYLES,
     cost_since,
@@ -33,6 +31,7 @@ from orchestrator.verification.explore_output import (
     exit_code,
     explain_untested,
     hanging,
+    search_in_workers,
     shown_verdicts,
     with_progress,
 )
@@ -60,7 +59,7 @@ _Searched = tuple[Explored, dict[str, float]]
 
 
 @dataclass(frozen=True, slots=True)
-class Options:
+class MultiExploreOptions:
     """The command line's options. ``ballots`` and ``crashes`` override each model's bounds."""
 
     variant: str | None
@@ -78,7 +77,7 @@ class Options:
         return VARIANTS[self.variant].replica if self.variant else Replica
 
 
-def run_multi_explore(names: Sequence[str], options: Options) -> int:
+def run_multi_explore(names: Sequence[str], options: MultiExploreOptions) -> int:
     """Check the named models, or else the default ones up to the first that fails.
 
     Returns:
@@ -143,7 +142,7 @@ def _other_tools_hint(variant: str) -> str:
     return f"run `paxos-lab variant {variant}` or `paxos-lab fuzz --protocol multi --variant {variant}`"
 
 
-def _model(name: str, options: Options) -> Model:
+def _model(name: str, options: MultiExploreOptions) -> Model:
     if name not in MODELS:
         raise LabError(f"unknown Multi-Paxos model {name!r}; use one of: {', '.join(MODELS)}")
     model = MODELS[name]
@@ -160,16 +159,10 @@ def _model(name: str, options: Options) -> Model:
     return replace(model, reaches=()) if is_smaller else model
 
 
-def _searches(models: Sequence[Model], options: Options) -> Generator[_Searched]:
+def _searches(models: Sequence[Model], options: MultiExploreOptions) -> Generator[_Searched]:
     if options.scheduler is not None or (options.jobs > 1 and len(models) > 1):
-        tasks = [partial(_search, model, options, go_on) for model in models]
-        with contextlib.closing(
-            parallel.results(tasks, options.jobs, options.scheduler)
-        ) as results:
-            for model in models:
-                with showing_progress(f"searching {model.name}", quiet=options.as_json):
-                    searched = next(results)
-                yield searched
+        tasks = [(model.name, partial(_search, model, options, go_on)) for model in models]
+        yield from search_in_workers(tasks, options.jobs, options.scheduler, quiet=options.as_json)
         return
     for model in models:
         with with_progress(quiet=options.as_json) as progress:
@@ -177,7 +170,7 @@ def _searches(models: Sequence[Model], options: Options) -> Generator[_Searched]
         yield searched
 
 
-def _search(model: Model, options: Options, watch: Watch) -> _Searched:
+def _search(model: Model, options: MultiExploreOptions, watch: Watch) -> _Searched:
     before_s = time.process_time()
     explored = Search(model, options.replica_class).run(_UNTIL[options.until], options.limit, watch)
     return explored, cost_since(before_s)
@@ -219,7 +212,7 @@ def _show(console: Console, explored: Explored) -> None:
         paragraph(console, early_end_text(explored.ended, explored.why, progress))
 
 
-def _as_json(explored: Explored, options: Options) -> dict[str, Any]:
+def _as_json(explored: Explored, options: MultiExploreOptions) -> dict[str, Any]:
     model = explored.model
     progress = explored.progress
     return {
@@ -244,7 +237,7 @@ def _as_json(explored: Explored, options: Options) -> dict[str, Any]:
 
 
 def _report_counterexample(
-    console: Console, explored: Explored, options: Options
+    console: Console, explored: Explored, options: MultiExploreOptions
 ) -> dict[str, Any]:
     """Print, replay and save the shortest counterexample, if there is one."""
     if not explored.counterexamples:

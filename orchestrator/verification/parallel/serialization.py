@@ -49,7 +49,7 @@ class OtherCode(Exception):
     """The worker's Paxos Lab code differs from the client's."""
 
 
-class _Call:
+class _CallOnUnpickling:
     """An object that calls a function when it is unpickled."""
 
     def __init__(self, function: Callable[..., object], *arguments: object) -> None:
@@ -61,12 +61,12 @@ class _Call:
 
 def probe() -> bytes:
     """Return a pickle that loads only in a process with identical Paxos Lab code."""
-    return pickle.dumps(_Call(_compare, CODE))
+    return pickle.dumps(_CallOnUnpickling(_compare, CODE))
 
 
 def packed(task: Callable[[], object]) -> bytes:
     """Return the outer pickle. Loading it on a worker runs the task and gives a pickled result."""
-    return pickle.dumps(_Call(_run, CODE, pickle.dumps(task)))
+    return pickle.dumps(_CallOnUnpickling(_run, CODE, pickle.dumps(task)))
 
 
 def _compare(code: str) -> None:

@@ -15,7 +15,7 @@ import pytest
 
 from orchestrator.__main__ import main
 from orchestrator.utils.wrapping import WIDTH
-from orchestrator.verification.explore_output import _Progress
+from orchestrator.verification.explore_output import _SearchWatcher
 from paxos.explorer import Progress
 
 QUICK = ["--nodes", "2", "--proposing", "1", "--values", "1", "--ballots", "1", "--crashes", "0"]
@@ -234,14 +234,14 @@ class TestTerminal:
     def test_interrupt_prints_partial_result(
         self, call: Call, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        looked = _Progress.__call__
+        looked = _SearchWatcher.__call__
 
-        def interrupted(self: _Progress, counts: Progress) -> bool:
+        def interrupted(self: _SearchWatcher, counts: Progress) -> bool:
             if counts.depth == 9:
                 signal.raise_signal(signal.SIGINT)
             return looked(self, counts)
 
-        monkeypatch.setattr(_Progress, "__call__", interrupted)
+        monkeypatch.setattr(_SearchWatcher, "__call__", interrupted)
         result = call("explore", "pair")
         assert result.exit_code == 3
         assert "The search was stopped" in result.output

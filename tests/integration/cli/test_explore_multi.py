@@ -99,14 +99,14 @@ def test_state_limit_exits_3(explore):
 
 
 def test_ctrl_c_exits_3_and_starts_no_further_model(explore, monkeypatch):
-    watch = explore_output._Progress.__call__
+    watch = explore_output._SearchWatcher.__call__
 
     def interrupted(self, counts):
         if counts.depth == 3:
             signal.raise_signal(signal.SIGINT)
         return watch(self, counts)
 
-    monkeypatch.setattr(explore_output._Progress, "__call__", interrupted)
+    monkeypatch.setattr(explore_output._SearchWatcher, "__call__", interrupted)
     code, output = explore("--json")
     assert (code, [report["ended"] for report in objects(output)]) == (3, ["stopped"])
 
