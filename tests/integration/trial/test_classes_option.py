@@ -225,4 +225,4 @@ def test_seed_that_is_slow_for_lack_of_nacks_is_inconclusive(monkeypatch):
     done = run(f"fuzz --seeds 1..10 --jobs 1 {MINE}")
     assert done.exit_code == 3
     assert "without a Nack" in done.stdout
-    assert "SEEDS=1..10 CLASSES='my paxos.py'" in done.stdout
+    assert f"paxos-lab fuzz --seeds 1..10 {MINE}" in done.stdout
