@@ -426,8 +426,8 @@ def completion(shell: str) -> None:
 
 
 _LAZY_COMMANDS: Final = {
+    "cli.commands.up": {"up": "Start a live cluster, on containers or local processes."},
     "cli.commands.cluster": {
-        "up": "Start a live cluster, on containers or local processes.",
         "down": "Stop the cluster and check its logs. Disks are kept.",
         "clean": "Delete containers, networks, volumes, images and local disks.",
         "recover": "Bring back a node that lost its disk, as a non-voting node.",

@@ -6,18 +6,27 @@ from typing import Final
 
 import click
 
+from orchestrator.backends.topology import TAKE_OVER_VARIABLE
 from paxos.protocols import PROTOCOL_NAMES
 
 Decorator = Callable[[Callable[..., None]], Callable[..., None]]
+
+WORLDS: Final = click.Choice(["docker", "local"])
 
 NODES: Final = click.option(
     "--nodes", type=click.Choice(["3", "5", "7", "9"]), help="Number of nodes."
 )
 REAL_WORLD: Final = click.option(
     "--world",
-    type=click.Choice(["docker", "local"]),
+    type=WORLDS,
     envvar="WORLD",
     help="Containers or local processes. Default: the current cluster.",
+)
+TAKE_OVER: Final = click.option(
+    "--take-over",
+    is_flag=True,
+    envvar=TAKE_OVER_VARIABLE,
+    help="Take over a cluster that was created from another lab directory.",
 )
 FORCE: Final = click.option("--force", is_flag=True, help="Do not ask for confirmation.")
 UNSAFE_OLDER_DISK_OPTION: Final = click.option(

@@ -1,119 +1,125 @@
-"""The parts of ``up``: its checks, the start of local processes, and its summary."""
+"""The ``up`` command, which starts a cluster of containers or of local processes."""
 
 import contextlib
-from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from pathlib import Path
+
+import click
 
 from orchestrator.admin import live_client, live_session
-from orchestrator.admin.current import make_current, throwaway_containers
-from orchestrator.admin.spec_wording import describe_cluster, describe_options
-from orchestrator.backends.spec import BUILT_IN, ClusterSpec, VariantCode
-from orchestrator.backends.topology import DEFAULT_NODE_COUNT, ComposeSettings, Layout
+from orchestrator.admin.current import make_current, need_not_borrowed, throwaway_containers
+from orchestrator.admin.spec_wording import describe_cluster
+from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT, ComposeSettings
+from orchestrator.cli.classes_option import CLASSES, read_classes
+from orchestrator.cli.commands.up_summary import print_docker_summary, print_local_summary
+from orchestrator.cli.options import NODES, TAKE_OVER, UNSAFE_OLDER_DISK_OPTION, WORLDS
+from orchestrator.cli.step_progress import StepProgress
 from orchestrator.console.spinner import showing_progress
 from orchestrator.utils.cluster_hints import ClusterHints
-from orchestrator.utils.command_hints import command
+from orchestrator.utils.container import need_host
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
-from orchestrator.utils.paths import PROJECT, LabPaths
+from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.protocol_errors import other_is_running
-from paxos.events import node_key
-from paxos.protocols import MULTI
-
-if TYPE_CHECKING:
-    from orchestrator.backends.membership import Membership
+from paxos.protocols import MULTI, PROTOCOL_NAMES, SINGLE
 
 # Slow imports are deferred, to keep the other commands fast.
 # ruff: noqa: PLC0415
 
-_THROWAWAY_NOTE: Final = "The disks are used only until `make down`."
-_DOWN_HINT: Final = {"make down": "stop and check"}
 
+@click.command()
+@NODES
+@TAKE_OVER
+@click.option("--world", type=WORLDS, help="Containers (the default), or local processes.")
+@click.option(
+    "--protocol",
+    type=click.Choice(PROTOCOL_NAMES),
+    default=SINGLE.name,
+    help="Single-decree Paxos (the default), or Multi-Paxos with a key-value store for etcdctl.",
+)
+@click.option("--disk-faults", is_flag=True, help="Use throwaway disks, to allow disk faults.")
+@click.option("--manual", is_flag=True, help="Like --disk-faults, and messages wait for `deliver`.")
+@click.option("--variant", help="UNSAFE: like --disk-faults, with this broken Multi-Paxos variant.")
+@CLASSES
+@UNSAFE_OLDER_DISK_OPTION
+def up(
+    nodes: str | None,
+    *,
+    take_over: bool,
+    world: str | None = None,
+    disk_faults: bool = False,
+    manual: bool = False,
+    protocol: str = SINGLE.name,
+    variant: str | None = None,
+    classes: str | None = None,
+    unsafe_older_disk: bool = False,
+) -> None:
+    """Start a live cluster, on containers or local processes.
 
-def need_variant(variant: str, protocol: str) -> None:
-    """Check the value of ``--variant``.
-
-    Raises:
-        LabError: there is no such Multi-Paxos variant.
+    Returns when every node and link is ready. The cluster runs until `paxos-lab down`.
     """
-    if protocol != MULTI.name:
-        raise LabError(
-            f"`up` runs only variants of Multi-Paxos; add {option('protocol', 'multi')}, "
-            "or run a scenario with this variant"
+    count = int(nodes or DEFAULT_NODE_COUNT)
+    on_host = ClusterHints("docker", count, protocol).up
+    need_host("`up`", "Compose runs on the host", f"run `{on_host}` there")
+    paths = LabPaths.from_environment()
+    need_not_borrowed(paths, world or "docker", count)
+    if snapshot := read_classes(classes, protocol=protocol, variant=variant):
+        # Later commands check the file for edits, and may have another working directory.
+        snapshot = replace(snapshot, path=str(Path(snapshot.path).absolute()))
+    if variant is not None:
+        _need_variant(variant, protocol)
+    is_throwaway = snapshot or variant or manual or disk_faults
+    spec = ClusterSpec(
+        world or "docker",
+        count,
+        protocol=protocol,
+        code=code_of(variant, snapshot),
+        disks=DiskUse.THROWAWAY if is_throwaway else DiskUse.KEPT,
+        manual=manual,
+    )
+    if world == "local":
+        if unsafe_older_disk:
+            _allow_older_local_disks(paths, spec)
+        _up_local(paths, spec)
+    else:
+        _up_docker(paths, spec, take_over=take_over, allows_older_disks=unsafe_older_disk)
+
+
+def _up_docker(
+    paths: LabPaths, spec: ClusterSpec, *, take_over: bool, allows_older_disks: bool
+) -> None:
+    """Create or repair a cluster of containers, and print how to use it."""
+    from orchestrator.backends.docker import provision, teardown
+    from orchestrator.backends.docker.throwaway import layout_for
+
+    count = spec.node_count
+    protocol = spec.protocol
+    unsafe = spec.unsafe
+    _need_same_nodes(paths, spec)
+    if unsafe:
+        borrowed_cluster = live_session.borrowed(paths, [], throwaway=spec)
+    else:
+        borrowed_cluster = live_session.borrowed(paths, [("docker", count)], protocol=protocol)
+    with borrowed_cluster, StepProgress() as progress:
+        if take_over:
+            teardown.take_over([count])
+        membership = provision.start_majority(
+            paths,
+            count,
+            progress.say,
+            protocol=protocol,
+            unsafe=unsafe,
+            allows_older_disks=allows_older_disks,
         )
-    from paxos.variants.multi import VARIANTS
-
-    if variant not in VARIANTS:
-        raise LabError(f"there is no Multi-Paxos variant {variant!r}; use {', '.join(VARIANTS)}")
-
-
-def need_same_nodes(paths: LabPaths, spec: ClusterSpec) -> None:
-    """Check that existing containers have a spec's settings, before their live run is ended.
-
-    Raises:
-        LabError: they have other settings or other classes.
-    """
-    for owner in live_client.run_owners(paths, spec.world, spec.node_count):
-        has_same_names = owner.spec.is_throwaway == spec.is_throwaway
-        if owner.is_daemon and has_same_names and owner.protocol != spec.protocol:
-            raise other_is_running(owner.cluster, owner.protocol, spec.protocol)
-    if (
-        spec.is_throwaway
-        and (existing := throwaway_containers(paths).get(spec.node_count, spec)) != spec
-    ):
-        is_edited = existing.classes and spec.classes and existing.classes != spec.classes
-        raise LabError(
-            f"{describe_cluster(existing)} already exist, and have other "
-            f"{'code' if is_edited else 'options'} than you asked for; remove them with "
-            "`make down`, and repeat this command"
-        )
-
-
-def _print_endpoints(ports: Sequence[int], running: Sequence[str], spec: ClusterSpec) -> None:
-    """Print the addresses for etcdctl, and commands to try.
-
-    Args:
-        ports: each node's client port on 127.0.0.1.
-        running: the nodes that the commands may name.
-    """
-    endpoints = [f"127.0.0.1:{port}" for port in ports]
-    print(f"etcdctl endpoints of n1 to n{len(ports)}: {','.join(endpoints)}\n\nTry next:")
-    hints = {}
-    if running:
-        first, second, third = _examples(running)
-        if spec.manual:
-            hints[f"paxos-lab put fruit apple --at {first}"] = f"send a write to {first}"
-            hints[f"paxos-lab deliver prepare {first} {second}"] = "deliver a message"
-        else:
-            print(f"  etcdctl --endpoints {endpoints[node_key(first) - 1]} put fruit apple")
-            if spec.is_throwaway and spec.code == BUILT_IN:
-                hints[f"paxos-lab disk-fault {third} fail_sync"] = "fail a sync"
-            else:
-                hints[f"paxos-lab kill {first}"] = "inject a fault; --help-all lists more"
-            hints["paxos-lab get fruit"] = "read with the lab's own client"
-    _print_hints(hints | {"make state": "show the leader, slots and store"} | _DOWN_HINT)
-
-
-def _running(live_state: Mapping[str, Any]) -> list[str]:
-    return [node for node, condition in live_state["conditions"].items() if condition == "running"]
-
-
-def _examples(running: Sequence[str]) -> list[str]:
-    """Return the first three running nodes. If there are fewer, repeat the last."""
-    return [*running, running[-1], running[-1]][:3]
-
-
-def _print_hints(hints: Mapping[str, str]) -> None:
-    width = max(len(command(hint)) for hint in hints)
-    for hint, meaning in hints.items():
-        print(f"  {command(hint):<{width}}  {meaning}")
-
-
-def _variant_warning(spec: ClusterSpec) -> list[str]:
-    """Return a sentence that says that the code is broken, if the nodes run a variant."""
-    if not isinstance(spec.code, VariantCode):
-        return []
-    return [f"The code is broken on purpose: `paxos-lab variant {spec.code.name}` shows how."]
+        if protocol == MULTI.name:
+            # Normally the first lab command starts the live run. An external client such as etcdctl
+            # cannot do that, so start the run now.
+            progress.say("starting the live run, which records all events")
+            live_client.ensure_daemon(paths, spec)
+        elapsed_s = progress.elapsed_s
+    make_current(paths, spec)
+    print_docker_summary(spec, layout_for(count, unsafe), membership, elapsed_s)
 
 
 def _erased_disks_notice(paths: LabPaths, spec: ClusterSpec) -> list[str]:
@@ -128,7 +134,7 @@ def _erased_disks_notice(paths: LabPaths, spec: ClusterSpec) -> list[str]:
     return [f"An earlier cluster's throwaway disks in {place} were erased, with its decisions."]
 
 
-def allow_older_local_disks(paths: LabPaths, spec: ClusterSpec) -> None:
+def _allow_older_local_disks(paths: LabPaths, spec: ClusterSpec) -> None:
     """Let local nodes start on outdated disks. A running cluster is restarted for that."""
     from node.state.outdated import allow_outdated
     from orchestrator.backends.local.cluster import LocalCluster
@@ -153,9 +159,9 @@ def allow_older_local_disks(paths: LabPaths, spec: ClusterSpec) -> None:
         live_session.print_paragraphs(older_disk_sentence(map(node_name, node_ids)), aside=True)
 
 
-def up_local(paths: LabPaths, spec: ClusterSpec) -> None:
+def _up_local(paths: LabPaths, spec: ClusterSpec) -> None:
     """Start local processes and their live run, and print how to use them."""
-    from orchestrator.backends.local.cluster import CONTROL_PORT_OFFSET, PORT_BASE
+    from orchestrator.backends.local.cluster import PORT_BASE
 
     count = spec.node_count
     was_up = live_client.daemon_of(paths, "local", count) is not None
@@ -164,110 +170,43 @@ def up_local(paths: LabPaths, spec: ClusterSpec) -> None:
     with showing_progress(f"Starting {count} processes ..."):
         daemon = live_client.ensure_daemon(paths, spec)
     make_current(paths, replace(spec, port_base=daemon.spec.port_base))
-    base = daemon.spec.port_base or PORT_BASE
-    live_state = daemon.look()
-    active_faults = live_state["standing"]
-    running = _running(live_state)
-    live_session.print_paragraphs(
-        f"The cluster is up{' already' if was_up else ''}. {daemon.state()['why']}",
-        *_variant_warning(spec),
-        *erased,
-        *([_THROWAWAY_NOTE] if spec.is_throwaway else []),
-        *([f"Active faults: {'; '.join(active_faults)}."] if active_faults else []),
-        *([live_state["warning"]] if "warning" in live_state else []),
-    )
-    if spec.protocol == MULTI.name:
-        _print_endpoints(range(base + 1, base + count + 1), running, spec)
-        return
-    live_session.print_paragraphs(
-        f"Client ports of n1 to n{count}: 127.0.0.1:{base + 1} to {base + count}. Control ports: "
-        f"{base + CONTROL_PORT_OFFSET + 1} to {base + CONTROL_PORT_OFFSET + count}.",
-    )
-    _print_next_commands(running, spec)
+    print_local_summary(spec, daemon, erased, was_up=was_up)
 
 
-def _print_next_commands(running: Sequence[str], spec: ClusterSpec) -> None:
-    print("\nTry next:")
-    hints = {}
-    if running:
-        first, second, third = _examples(running)
-        hints[f"paxos-lab propose {first} apple"] = "propose a value"
-        if spec.manual:
-            deliver = f"paxos-lab deliver prepare {first} {second} --ballot 1.{first}"
-            hints[deliver] = "deliver a message"
-        elif spec.is_throwaway and spec.code == BUILT_IN:
-            hints[f"paxos-lab disk-fault {third} fail_sync"] = "fail a sync"
-        else:
-            hints[f"paxos-lab kill {third}"] = "inject a fault; --help-all lists more"
-    _print_hints(hints | {"make web": "open the web UI"} | _DOWN_HINT)
+def _need_variant(variant: str, protocol: str) -> None:
+    """Check the value of ``--variant``.
 
-
-def _describe_ports(layout: Layout) -> str:
-    """Return the range of the nodes' ports, or a line per node if an override file moved any."""
-    from orchestrator.backends.docker.compose.override import override_in
-    from orchestrator.backends.docker.containers import published_endpoints
-
-    count = layout.node_count
-    if override_in(PROJECT) and layout == Layout(DEFAULT_NODE_COUNT):
-        from orchestrator.admin.discovery import open_inspector
-
-        with open_inspector(count) as cluster:
-            endpoints = {
-                n: published_endpoints(layout, n, container)
-                for n, container in cluster.containers.items()
-            }
-        if any(
-            ports != published_endpoints(layout, node, None) for node, ports in endpoints.items()
-        ):
-            return "\n".join(
-                f"{n}: client {ports.paxos}, control {ports.control}"
-                for n, ports in endpoints.items()
-            )
-    return (
-        f"Client ports of n1 to n{count}: 127.0.0.1:{layout.paxos_port(1)} to "
-        f"{layout.paxos_port(count)}. Control ports: {layout.control_port(1)} to "
-        f"{layout.control_port(count)}."
-    )
-
-
-def print_docker_summary(
-    spec: ClusterSpec, layout: Layout, membership: Membership, elapsed_s: float
-) -> None:
-    """Print the state and the ports of a cluster of containers, and commands to try."""
-    count = layout.node_count
-    hints = ClusterHints(node_count=None if count == DEFAULT_NODE_COUNT else count)
-    scenario = "partition" if count == DEFAULT_NODE_COUNT and membership.is_complete else "sizes"
-    up_count = len(membership.present)
-    link_count = up_count * (up_count - 1) // 2
-    healthy = f"{up_count} of {count}" if membership.out else count
-    links = "1 link is" if link_count == 1 else f"{link_count} links are"
-    print()
-    live_session.print_paragraphs(
-        f"{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
-    )
-    live_session.print_paragraphs(*membership.sentences())
-    if spec.is_throwaway:
-        code = spec.classes.name if spec.classes else f"with {describe_options(spec)}"
-        live_session.print_paragraphs(
-            f"These nodes are separate from the ordinary ones. They run {code}. {_THROWAWAY_NOTE}",
-            *_variant_warning(spec),
+    Raises:
+        LabError: there is no such Multi-Paxos variant.
+    """
+    if protocol != MULTI.name:
+        raise LabError(
+            f"`up` runs only variants of Multi-Paxos; add {option('protocol', 'multi')}, "
+            "or run a scenario with this variant"
         )
-    if membership.protocol == MULTI.name:
-        ports = [layout.paxos_port(number) for number in layout.node_ids]
-        _print_endpoints(ports, membership.present, spec)
-        return
-    live_session.print_paragraphs(*_describe_ports(layout).splitlines())
-    if spec.is_throwaway:
-        _print_next_commands(membership.present, spec)
-        return
-    print("\nTry next:")
-    commands = {
-        f"scenario-{scenario}": "run a scenario",
-        "state": "show each acceptor's disk and memory",
-        "status": "show nodes, links and faults",
-        "web": "watch it and inject faults in the web UI",
-        "down": "stop it; the volumes keep the disks",
-    }
-    if "n1" in membership.out or not membership.can_choose:
-        del commands[f"scenario-{scenario}"]
-    _print_hints({hints.make(verb): meaning for verb, meaning in commands.items()})
+    from paxos.variants.multi import VARIANTS
+
+    if variant not in VARIANTS:
+        raise LabError(f"there is no Multi-Paxos variant {variant!r}; use {', '.join(VARIANTS)}")
+
+
+def _need_same_nodes(paths: LabPaths, spec: ClusterSpec) -> None:
+    """Check that existing containers have a spec's settings, before their live run is ended.
+
+    Raises:
+        LabError: they have other settings or other classes.
+    """
+    for owner in live_client.run_owners(paths, spec.world, spec.node_count):
+        has_same_names = owner.spec.is_throwaway == spec.is_throwaway
+        if owner.is_daemon and has_same_names and owner.protocol != spec.protocol:
+            raise other_is_running(owner.cluster, owner.protocol, spec.protocol)
+    if (
+        spec.is_throwaway
+        and (existing := throwaway_containers(paths).get(spec.node_count, spec)) != spec
+    ):
+        is_edited = existing.classes and spec.classes and existing.classes != spec.classes
+        raise LabError(
+            f"{describe_cluster(existing)} already exist, and have other "
+            f"{'code' if is_edited else 'options'} than you asked for; remove them with "
+            "`make down`, and repeat this command"
+        )

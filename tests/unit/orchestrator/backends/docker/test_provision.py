@@ -31,10 +31,10 @@ from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import TAKE_OVER_VARIABLE, Layout
-from orchestrator.cli.commands.cluster import _Progress
 from orchestrator.cli.commands.scenario import run_scenarios
 from orchestrator.cli.commands.scenario_cluster import Placement
 from orchestrator.cli.main import app
+from orchestrator.cli.step_progress import StepProgress
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.errors import LabError
@@ -359,7 +359,7 @@ def test_hung_engine_times_out_quickly(
         with pytest.raises(LabError) as refused:
             connect()
         assert "timeout=0.2" in str(refused.value.__cause__)
-    assert silent in _Progress()._first
+    assert silent in StepProgress()._first
 
 
 @pytest.mark.parametrize(
