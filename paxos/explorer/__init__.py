@@ -5,7 +5,10 @@
 ``rules``            R1 to R7, agreement, validity, and the reachability properties;
 ``summaries``        the facts about a node that the rules read;
 ``coverage``         the properties that a model's bounds are too small to test;
-``tables``           transition tables over numbered node states;
+``actions``          the actions at a node, and their costs;
+``local_steps``      the actions that are possible in a node's state;
+``tables``           transition tables over numbered node states: a ``node_table`` for each node;
+``numbering``        numbers for objects, and bit sets;
 ``breadth_first``    the search loop, its progress and its result;
 ``counterexample``   conversion of a counterexample to a scenario;
 ``plain_engine``     the reference engine, which needs only the standard library;
@@ -23,13 +26,14 @@
 
 from collections.abc import Collection
 
+from paxos.explorer.actions import Action, Envelope
 from paxos.explorer.breadth_first import Ended, Explored, Move, Progress, Search, Trace, Watch
 from paxos.explorer.dead_messages import NotReducible
 from paxos.explorer.model import MODELS, VALUES, Model, ModelError, ProtocolUnderTest
 from paxos.explorer.plain_engine import PlainSearch
 from paxos.explorer.reduced import ReducedSearch
 from paxos.explorer.rules import ALWAYS, TITLES
-from paxos.explorer.tables import Action, Envelope, Tables
+from paxos.explorer.tables import Tables
 
 ENGINES = ("plain", "arrays")
 

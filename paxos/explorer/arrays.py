@@ -18,10 +18,12 @@ from typing import Any, Final
 
 import numpy as np
 
+from paxos.explorer.actions import PRICES
 from paxos.explorer.breadth_first import Move, Search, Trace
 from paxos.explorer.model import ModelError
+from paxos.explorer.node_table import ALL, RULES, rules_of
 from paxos.explorer.rules import check_state
-from paxos.explorer.tables import ALL, PRICES, RULES, Tables, rules_of
+from paxos.explorer.tables import Tables
 
 _U64: Final = np.uint64
 _ONE: Final = _U64(1)
@@ -188,13 +190,13 @@ class ArrayTables:
         rows = table.rows[part]
         arrays.reserve(len(table.parts), len(rows))
         for column, row in enumerate(rows[first:], first):
-            arrays.need[part, column] = row.need + _RESERVED if row.need >= 0 else row.cost
+            arrays.need[part, column] = row.need + _RESERVED if row.need is not None else row.cost
             arrays.cost[part, column] = row.cost
             arrays.target[part, column] = row.target
             arrays.broken[part, column] = row.broken
             if row.broken:
                 self.any_broken = True
-            if row.need >= 0 and row.cost:
+            if row.need is not None and row.cost:
                 self.any_priced = True
         arrays.count[part] = len(rows)
         arrays.fresh[part] = False

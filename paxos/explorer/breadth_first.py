@@ -6,9 +6,11 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
+from paxos.explorer.actions import Action
 from paxos.explorer.model import Model, ModelError
+from paxos.explorer.node_table import Row
 from paxos.explorer.rules import ALWAYS
-from paxos.explorer.tables import Action, Row, Tables
+from paxos.explorer.tables import Tables
 from paxos.protocol import NodeId
 
 

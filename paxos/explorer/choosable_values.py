@@ -30,7 +30,7 @@ from typing import Final, NamedTuple
 
 from paxos import protocol
 from paxos.explorer.node import Pair
-from paxos.explorer.tables import Interned, bits_of
+from paxos.explorer.numbering import Interned, bits_of
 
 _REQUEST: Final = 1
 """The request number of the single client request that each ballot has in this search."""

@@ -12,10 +12,11 @@ from typing import Any, Final
 
 from paxos.events import show
 from paxos.explorer import node as nodes
+from paxos.explorer.actions import Action, Envelope, Interruption
 from paxos.explorer.breadth_first import Move, Trace
 from paxos.explorer.model import INSTANCE, Model, ProtocolUnderTest
 from paxos.explorer.node import Local
-from paxos.explorer.tables import Action, Envelope, Start, new_starts
+from paxos.explorer.tables import Start, new_starts
 from paxos.protocol import Message, NodeId, Persist, Phase, Promise, Send, Timer, node_name
 from paxos.protocol.kinds import message_kind
 from paxos.recorder import carried_by
@@ -123,15 +124,16 @@ def turns(
         elif action.verb in _INTERRUPTIONS and before.pending:
             place, done = current[member]
             turn = taken[place]
-            taken[place] = replace(turn, action=replace(turn.action, after=(action.verb, done)))
+            interrupted = replace(turn.action, after=Interruption(action.verb, done))
+            taken[place] = replace(turn, action=interrupted)
             local[member] = _after_move(before, move, model, under_test)
         else:
             local[member] = _after_move(before, move, model, under_test)
             taken.append(Turn(member, action, before, local[member].pending))
             current[member] = len(taken) - 1, 0
             if action.after is not None:
-                carry_out(member, action.after[1])
-                interruption = Move(member, Action(action.after[0]))
+                carry_out(member, action.after.done_count)
+                interruption = Move(member, Action(action.after.verb))
                 local[member] = _after_move(local[member], interruption, model, under_test)
             if model.whole_steps:
                 carry_out(member, len(local[member].pending))

@@ -9,8 +9,11 @@ from dataclasses import dataclass
 
 from paxos import protocol
 from paxos.explorer import node as nodes
+from paxos.explorer.actions import Envelope
 from paxos.explorer.node import Local, Pair
-from paxos.explorer.tables import Envelope, Interned, Sent, Tables, bits_of
+from paxos.explorer.node_table import Sent
+from paxos.explorer.numbering import Interned, bits_of
+from paxos.explorer.tables import Tables
 
 _Request = protocol.Prepare | protocol.Accept
 

@@ -7,8 +7,9 @@ Promise for a third ballot, and a full search with three ballots does not get th
 
 from collections.abc import Iterator
 
+from paxos.explorer.actions import Action
+from paxos.explorer.node_table import Row
 from paxos.explorer.plain_engine import PlainSearch, State
-from paxos.explorer.tables import Action, Row
 from paxos.protocol import Prepare, Promise
 
 

@@ -38,7 +38,7 @@ from itertools import combinations, product
 from typing import Final
 
 from paxos import protocol
-from paxos.explorer.tables import Interned, bits_of
+from paxos.explorer.numbering import Interned, bits_of
 from paxos.protocol import Accept, Accepted, Ballot, Message, NodeId, Prepare, Promise, Proposal
 
 CHOSEN: Final = "a value can be chosen"

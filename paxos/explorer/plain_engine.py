@@ -8,10 +8,12 @@ then the ballots, crashes and disk faults used.
 import operator
 from collections.abc import Collection, Iterator, Sequence
 
+from paxos.explorer.actions import PRICES
 from paxos.explorer.breadth_first import Move, Search, Trace
+from paxos.explorer.node_table import ALL, Row, rules_of
 from paxos.explorer.rules import check_state
 from paxos.explorer.summaries import Facts
-from paxos.explorer.tables import ALL, PRICES, Row, Tables, rules_of
+from paxos.explorer.tables import Tables
 
 State = tuple[int, ...]
 
@@ -60,7 +62,7 @@ class PlainSearch(Search):
             earlier_parts = parts[:position]
             later_parts = parts[position + 1 :]
             for row in table.rows[part]:
-                if row.need >= 0 and not available >> row.need & 1:
+                if row.need is not None and not available >> row.need & 1:
                     continue
                 spent = self._spent(used, row.cost) if row.cost else used
                 if spent is not None:

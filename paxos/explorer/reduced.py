@@ -19,8 +19,9 @@ the plain engine's search, and ``reduced_arrays`` has the numpy engine's.
 from collections.abc import Iterator
 
 from paxos.explorer.dead_messages import DeadMessages
+from paxos.explorer.node_table import Row
 from paxos.explorer.plain_engine import PlainSearch, State
-from paxos.explorer.tables import Row, Tables
+from paxos.explorer.tables import Tables
 
 
 class ReducedSearch(PlainSearch):

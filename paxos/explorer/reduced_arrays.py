@@ -8,7 +8,8 @@ import numpy as np
 
 from paxos.explorer.arrays import ArraySearch, ArrayTables, Numbers, Words, unique
 from paxos.explorer.dead_messages import DeadMessages
-from paxos.explorer.tables import Interned, Tables
+from paxos.explorer.numbering import Interned
+from paxos.explorer.tables import Tables
 
 _SHIFT: Final = 32
 _UNKNOWN: Final = -1

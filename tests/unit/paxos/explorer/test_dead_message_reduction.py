@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from paxos.explorer import ALWAYS, ENGINES, Model, NotReducible, dead_messages, explore
+from paxos.explorer.actions import Envelope
 from paxos.explorer.reduced import ReducedSearch
-from paxos.explorer.tables import Envelope
 from paxos.protocol import Accepted
 from tests.support.core.explorer_cases import protocol_under_test, visited
 from tests.support.thorough import THOROUGH

@@ -123,7 +123,9 @@ class TestCounts:
         """Callers that run their own search loop rely on this."""
         search = visited(Model(2, 1, 1, 1))
         for state in search.reached:
-            needed = {(place, row.need) for place, row, _ in search.rows(state) if row.need >= 0}
+            needed = {
+                (place, row.need) for place, row, _ in search.rows(state) if row.need is not None
+            }
             held = {place: search.tables.available(place, state[:2]) for place in (0, 1)}
             assert all(held[place] >> bit & 1 for place, bit in needed)
             assert bool(needed) <= any(held.values())

@@ -12,6 +12,7 @@ import pytest
 from orchestrator.harness.variants import implementation_of
 from paxos.checker import check_lines
 from paxos.explorer import ALWAYS, Action, Envelope, Model, Move, ProtocolUnderTest, Trace, explore
+from paxos.explorer.actions import Interruption
 from paxos.explorer.counterexample import NotPlayable, scenario, steps, turns
 from paxos.explorer.node import Local
 from paxos.explorer.plain_engine import PlainSearch
@@ -190,7 +191,7 @@ class TestSteps:
         self, verb: str, done: int, expected: dict[str, object]
     ) -> None:
         """The failpoint is armed before the input, and awaited after it."""
-        cut = Move(1, Action("start_ballot", value="apple", after=(verb, done)))
+        cut = Move(1, Action("start_ballot", value="apple", after=Interruption(verb, done)))
         armed, begun, gone = steps((cut,), self.MODEL, ProtocolUnderTest())
         assert armed == {"failpoint": {"node": "n1", **expected}}
         assert begun["propose"]["value"] == "apple"
