@@ -16,6 +16,7 @@ modules in this order:
 ``manifest``         the events that a complete log must contain;
 ``input``            reads files; ``parsing`` validates their events;
 ``collector``        groups the events by writer, as a ``log``;
+``cleanup``          sorts that log, and removes duplicates and the events of later runs;
 ``foreign_logs``     detects files from another run, with the help of ``cross_references``;
 ``order``            the happened-before relation, and one merged sequence of all events;
 ``gaps``             finds missing events;

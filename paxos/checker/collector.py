@@ -1,41 +1,32 @@
 """Collection of events into a ``Log``: grouped by writer and limited to the manifest."""
 
-from array import array
-from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from functools import partial
-from itertools import pairwise, starmap
-from operator import itemgetter, lt
 from pathlib import Path
-from sys import intern
-from typing import Any, Final
+from typing import Final
 
+from paxos.checker.cleanup import drop_later_runs, sort_writer
 from paxos.checker.foreign_logs import OriginEvidence
-from paxos.checker.input.sources import NODE_FILE, raw_lines
+from paxos.checker.input.file_events import events_in
 from paxos.checker.log import ORCHESTRATOR, Log, Span, Store
 from paxos.checker.multi.kinds import is_other_timer
-from paxos.checker.order.keys import event_id_at, key_at, key_of, parse_event_id
-from paxos.checker.parsing import parse_line
-from paxos.checker.run_description import CLOSED, STARTED, Piece, Run
-from paxos.events import Event, LogFormatError, event_id_of
+from paxos.checker.order.keys import Key, key_of, parse_event_id
+from paxos.checker.run_description import CLOSED, STARTED, Run
+from paxos.events import Event, event_id_of
 
-# The first lines of each file, up to this count, are compared with the merged log. Later
-# lines are sampled at growing intervals.
-_SAMPLED_COUNT: Final = 256
 _NO_FOREIGN_LOGS: Final[Mapping[str, str]] = {}
-_NUMBERS: Final = itemgetter("incarnation", "seq")
-_INTERNED: Final = ("node", "event", "ballot", "source", "to")
-
-
-def _is_ascending(items: Iterable[Any]) -> bool:
-    return all(starmap(lt, pairwise(items)))
 
 
 class Collector:
     """Builder of a ``Log``. It counts all events, and keeps those whose type is in ``used``.
 
-    It skips the writers in ``foreign_logs``, whose logs are from another run.
+    A *writer* is a node or the orchestrator. The *manifest* says where the run begins and ends in
+    each writer's log, and which instances are checked.
+
+    Args:
+        foreign_logs: the writers to skip, because their logs are from another run.
+        store: creates the container for one writer's events.
 
     Attributes:
         origins: evidence of which run each writer's events come from.
@@ -47,16 +38,16 @@ class Collector:
         used: frozenset[str],
         foreign_logs: Mapping[str, str] = _NO_FOREIGN_LOGS,
         *,
-        _store: Store = list,
+        store: Store = list,
     ) -> None:
-        self._store = _store
+        self._store = store
         self._log = Log(
             run=run, foreign_logs=dict(foreign_logs), misplaced_events=dict(foreign_logs)
         )
         self._manifest = self._log.manifest
-        self._first = self._manifest.first_events()
+        self._run_begins: dict[str, Key] = self._manifest.first_events()
         self._used = used
-        self._kept: defaultdict[str, list[Event]] = defaultdict(partial(_store, ()))
+        self._kept: defaultdict[str, list[Event]] = defaultdict(partial(store, ()))
         instances = self._manifest.instances
         # ``None`` is in the set so that events without an instance are kept too.
         self._checked_instances = None if instances is None else {None, *instances}
@@ -69,47 +60,13 @@ class Collector:
         Raises:
             LogFormatError: a line is not a valid event. The message says which, and why.
         """
-        self.take(self._events_in(path))
-
-    def _events_in(self, path: Path) -> Iterator[Event]:
-        owner = NODE_FILE.fullmatch(path.name)
-        first_files = self.origins.first_files
-        foreign_logs = self._log.foreign_logs
-        samples = self.origins.samples.setdefault(path, [])
-        next_sample = 1
-        for number, raw in raw_lines(path):
-            if number >= next_sample:
-                samples.append(raw)
-                next_sample = number + 1 + number // _SAMPLED_COUNT
-            try:
-                event = parse_line(raw, self._used)
-            except ValueError as error:
-                # An unfinished first line means that the file is not a log at all.
-                if number > 1 and not raw.endswith(b"\n"):
-                    self._take_torn(path, owner[1] if owner else "")
-                    continue
-                raise LogFormatError(f"{path}:{number} is not a log event: {error}") from error
-            if owner and event["node"] != owner[1]:
-                self._log.misplaced_events.setdefault(
-                    owner[1],
-                    f"{path.name}:{number} is an event of {event['node']}, not of {owner[1]}",
-                )
-            if event["node"] not in first_files:
-                first_files[event["node"]] = path
-            if event["node"] in foreign_logs:
-                continue
-            for name in _INTERNED:
-                if isinstance(event.get(name), str):
-                    event[name] = intern(event[name])
-            yield event
-
-    def _take_torn(self, path: Path, owner: str) -> None:
-        self._log.torn[owner] = f"the last line of {path.name} is truncated"
+        self.take(events_in(path, self._used, self._log, self.origins))
 
     def take(self, events: Iterable[Event]) -> None:
         """Add events that are already validated."""
+        # This loop runs for every event, so the usual case avoids method calls.
         log = self._log
-        first = self._first
+        run_begins = self._run_begins
         used = self._used
         checked_instances = self._checked_instances
         for event in events:
@@ -118,11 +75,9 @@ class Collector:
             if checked_instances is not None:
                 instance = event.get("instance")
                 if type(instance) is int and instance not in checked_instances:
-                    start = node, event["incarnation"]
-                    self.origins.unchecked_seqs.setdefault(start, array("Q")).append(event["seq"])
-                    self._other_instances.add(instance)
-            if first and node in first and key_of(event) < first[node]:
-                self._leave_out(event)
+                    self._count_unchecked(event, instance)
+            if node in run_begins and key_of(event) < run_begins[node]:
+                self._skip_earlier(event)
                 continue
             try:
                 span = log.spans[node][event["incarnation"]]
@@ -142,9 +97,14 @@ class Collector:
             elif event_type == CLOSED:
                 self.origins.closing = event
             elif node == ORCHESTRATOR and event_type in used:
-                self._look_for_instance(event)
+                self._note_unlisted_instance(event)
 
-    def _leave_out(self, event: Event) -> None:
+    def _count_unchecked(self, event: Event, instance: int) -> None:
+        """Count an event of an instance that is not checked."""
+        self.origins.unchecked_seqs[event["node"], event["incarnation"]].append(event["seq"])
+        self._other_instances.add(instance)
+
+    def _skip_earlier(self, event: Event) -> None:
         """Skip an event from before the run, and note if it is in one of the run's instances."""
         if "identity" in event:
             self.origins.previous_identities[event["node"]] = str(event["identity"])
@@ -154,13 +114,13 @@ class Collector:
             if self._manifest.is_in_log:
                 self._log.early.setdefault(event["node"], event_id_of(event))
 
-    def _look_for_instance(self, event: Event) -> None:
+    def _note_unlisted_instance(self, event: Event) -> None:
         """Note the first client request or reply in an instance that ``log_closed`` omits."""
         started = self._manifest.started
         if started is None or self._manifest.closed is None:
             return
         earliest = self._log.in_unlisted_instance
-        begin = parse_event_id(started)[1]
+        _, begin = parse_event_id(started)
         if key_of(event) > begin and (earliest is None or key_of(event) < key_of(earliest)):
             self._log.in_unlisted_instance = event
 
@@ -179,63 +139,9 @@ class Collector:
         log.events = dict(self._kept)
         for node, spans in log.spans.items():
             log.line_count += sum(len(span.numbers) for span in spans.values())
-            first, *later = spans.values()
-            if first.is_unbroken and not later:
-                continue
-            for span in spans.values():
-                if not _is_ascending(span.numbers):
-                    span.numbers = array("Q", sorted(span.numbers))
-            if node in log.events:
-                log.events[node] = self._distinct(node, log.events[node])
+            sort_writer(log, node, self._store)
         if self._manifest.is_final:
             for node, pieces in self._manifest.pieces.items():
                 if pieces and node in log.spans:
-                    self._trim(node, pieces[-1])
+                    drop_later_runs(log, node, pieces[-1], self._store)
         return log
-
-    def _trim(self, node: str, final: Piece) -> None:
-        """Remove the events that a later run appended to the same file.
-
-        Consecutive events after the recorded end are kept, because the logs of other nodes may
-        end later and refer to those events. If the node's last incarnation in the run exited, the
-        events in which the next incarnation reports its recovered state are kept too.
-        """
-        log = self._log
-        spans = log.spans[node]
-        last = key_at(final.incarnation + 1, 0)
-        if final.last is not None:
-            span = spans.get(final.incarnation, Span())
-            beyond = next((hole for hole, _ in span.holes(final.last + 1)), None)
-            last = key_at(final.incarnation, beyond - 1) if beyond is not None else last
-        else:
-            following = min((number for number in spans if number > final.incarnation), default=0)
-            for event in log.events.get(node, []):
-                if event["incarnation"] == following and event["event"] == "node_ready":
-                    last = key_of(event)
-        node_events = log.events.get(node, [])
-        log.events[node] = node_events
-        if node_events and key_of(node_events[-1]) > last:
-            log.events[node] = self._store(event for event in node_events if key_of(event) <= last)
-            log.outside_count += sum(
-                "instance" in event for event in node_events if key_of(event) > last
-            )
-        for incarnation in list(spans):
-            numbers = spans[incarnation].numbers
-            del numbers[bisect_right(numbers, last - key_at(incarnation, 0)) :]
-            if not numbers:
-                del spans[incarnation]
-
-    def _distinct(self, node: str, events: list[Event]) -> list[Event]:
-        """Sort events and drop duplicates. Record a clash if different events share an ID."""
-        if _is_ascending(map(_NUMBERS, events)):
-            return events
-        kept = self._store(())
-        for event in sorted(events, key=key_of):
-            if not kept or key_of(kept[-1]) != key_of(event):
-                kept.append(event)
-            elif kept[-1] != event:
-                key = key_of(event)
-                self._log.clashes.append(
-                    (node, key, f"two different events have the ID {event_id_at(node, key)}")
-                )
-        return kept

@@ -11,9 +11,10 @@ incarnation. The orchestrator records which range of these numbers belongs to th
 
 import json
 from array import array
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 
 from paxos.checker.cross_references import compare_references
@@ -41,7 +42,9 @@ class OriginEvidence:
     first_files: dict[str, Path] = field(default_factory=dict)
     identities: dict[str, str] = field(default_factory=dict)
     previous_identities: dict[str, str] = field(default_factory=dict)
-    unchecked_seqs: dict[tuple[str, int], array[int]] = field(default_factory=dict)
+    unchecked_seqs: defaultdict[tuple[str, int], array[int]] = field(
+        default_factory=lambda: defaultdict(partial(array, "Q"))
+    )
     samples: dict[Path, list[bytes]] = field(default_factory=dict)
     closing: Event | None = None
 

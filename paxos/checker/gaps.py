@@ -394,7 +394,7 @@ class Gaps:
 
     def _torn(self, node: str) -> str | None:
         # A truncated merged file may lack events of every node.
-        return self._log.torn.get(node) or self._log.torn.get("")
+        return self._log.torn.get(node) or self._log.torn.get(None)
 
     def _find_references_past_ends(self) -> None:
         """Find references to events that lie after the end of their node's log.

@@ -11,7 +11,7 @@ from bisect import bisect_left
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from paxos.checker.input.sources import raw_lines
 from paxos.checker.manifest import Manifest
@@ -23,9 +23,23 @@ ORCHESTRATOR: Final = "orchestrator"
 
 Writers = dict[str, list[Event]]
 """The events of each writer, in the writer's order."""
-Clashes = list[tuple[str, Key, str]]
 Store = Callable[[Iterable[Event]], list[Event]]
 """Creates the container of one writer's events: a list, or a file-backed list for a long log."""
+
+
+class Clash(NamedTuple):
+    """Two different events with one ID."""
+
+    node: str
+    key: Key
+    reason: str
+
+
+class Hole(NamedTuple):
+    """A range of missing sequence numbers, including both ends."""
+
+    first: int
+    last: int
 
 
 @dataclass(slots=True)
@@ -34,14 +48,14 @@ class Span:
 
     numbers: array[int] = field(default_factory=lambda: array("Q"))
 
-    def holes(self, first: int) -> Iterator[tuple[int, int]]:
+    def holes(self, first: int) -> Iterator[Hole]:
         """Yield the missing ranges between ``first`` and the last event that is present."""
         if self.is_unbroken and self.numbers[0] <= first:
             return
         expected = first
         for number in self.numbers:
             if number > expected:
-                yield expected, number - 1
+                yield Hole(expected, number - 1)
             if number >= expected:
                 expected = number + 1
 
@@ -69,9 +83,9 @@ class Log:
     Attributes:
         events: each writer's used events within the run, in the order in which it wrote them.
         spans: the sequence numbers that are present, by writer and incarnation.
-        torn: a message for each writer whose file ends in a truncated line. The key ``""``
+        torn: a message for each writer whose file ends in a truncated line. The key ``None``
             means a file of several writers.
-        clashes: (node, position, message) for each case of two different events with one ID.
+        clashes: the IDs that several different events have.
         misplaced_events: a message for each node whose file contains another node's events.
         early: for each node, the first event of a checked instance that precedes the
             beginning given in ``run_started``.
@@ -91,8 +105,8 @@ class Log:
 
     events: dict[str, list[Event]] = field(default_factory=dict)
     spans: dict[str, dict[int, Span]] = field(default_factory=dict)
-    torn: dict[str, str] = field(default_factory=dict)
-    clashes: list[tuple[str, Key, str]] = field(default_factory=list)
+    torn: dict[str | None, str] = field(default_factory=dict)
+    clashes: list[Clash] = field(default_factory=list)
     misplaced_events: dict[str, str] = field(default_factory=dict)
     early: dict[str, str] = field(default_factory=dict)
     in_unlisted_instance: Event | None = None
@@ -147,16 +161,16 @@ def find_event(writers: Writers, name: str) -> Event | None:
 
 
 def drop_events(
-    writers: Writers, clashes: Clashes, event_types: Collection[str], store: Store
-) -> tuple[Writers, Clashes]:
+    writers: Writers, clashes: list[Clash], event_types: Collection[str], store: Store
+) -> tuple[Writers, list[Clash]]:
     """Return a log's ``events`` and ``clashes`` without these types of event."""
     kept = {
         node: store(event for event in events if event["event"] not in event_types)
         for node, events in writers.items()
     }
     clashes = [
-        (node, key, reason)
-        for node, key, reason in clashes
-        if any(key_of(event) == key for event in kept.get(node, ()))
+        clash
+        for clash in clashes
+        if any(key_of(event) == clash.key for event in kept.get(clash.node, ()))
     ]
     return {node: node_events for node, node_events in kept.items() if node_events}, clashes

@@ -27,7 +27,7 @@ def spooled(file: IO[bytes], events: Iterable[Event]) -> list[Event]:
 
 def load_spooled(paths: Iterable[str | Path], file: IO[bytes], also: Collection[str] = ()) -> Log:
     """Read a log as ``load`` does, but keep its events in a temporary file."""
-    new = partial(Collector, _store=partial(spooled, file))
+    new = partial(Collector, store=partial(spooled, file))
     return load_files(log_files(*paths), USED.union(also), new)
 
 

@@ -13,7 +13,7 @@ from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.verification import whatif
 from paxos.checker import LogFormatError, check_path, collector, run_description
-from paxos.checker.input import blocks, reader
+from paxos.checker.input import blocks, file_events, reader
 from paxos.checker.input.sources import raw_lines
 from paxos.sandbox.api import answer
 
@@ -124,7 +124,7 @@ def test_rare_syntax_opens_also_in_a_large_file(tmp_path, name):
 
 def assert_refused_unparsed(monkeypatch, path, expected):
     """Check that both commands refuse a log, and parse none of its events."""
-    parsed = calls_of(monkeypatch, collector, "parse_line")
+    parsed = calls_of(monkeypatch, file_events, "parse_line")
     decoded = calls_of(monkeypatch, reader, "decode")
     with pytest.raises(LogFormatError, match=expected):
         check_path(path)
