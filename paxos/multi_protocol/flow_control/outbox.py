@@ -17,7 +17,7 @@ The stage withholds messages, which the network could also lose. It also sends c
 a peer asks for them, within a limit of their own (see ``peer_progress``). Neither can affect safety.
 """
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from paxos.multi_protocol.clients import Clients
 from paxos.multi_protocol.commands import encoded_bytes
@@ -56,6 +56,20 @@ from paxos.multi_protocol.messages import (
 from paxos.protocol import NodeId
 
 
+@dataclass(slots=True)
+class Traffic:
+    """The data that has moved during one election timeout.
+
+    Attributes:
+        moved_bytes: the bytes that have arrived here, or that a peer has confirmed.
+        has_long_report: whether a Promise in parts, to or from this node, has advanced. Sending the
+            last part of a Promise clears it.
+    """
+
+    moved_bytes: int = 0
+    has_long_report: bool = False
+
+
 class Outbox:
     """Flow control for one replica. It sees each input before the roles, and their effects after.
 
@@ -64,9 +78,7 @@ class Outbox:
         poll: the peers that are ahead of this node.
         source: the choice of the peer from which this node catches up.
         kept_slot_count: how many values the last checkpoint kept only for peers that are behind.
-        moved_bytes: the bytes that have arrived here or were confirmed in this election timeout.
-        has_long_report: whether a Promise in parts, to or from this node, has advanced in this
-            election timeout. Sending the last part of a Promise clears it.
+        traffic: the data that has moved in the current election timeout.
     """
 
     def __init__(
@@ -80,8 +92,7 @@ class Outbox:
         self.poll = CatchUpPoll(context, learner)
         self.source = CatchUpSource(context, self.poll)
         self.kept_slot_count = 0
-        self.moved_bytes = 0
-        self.has_long_report = False
+        self.traffic = Traffic()
         # The delay with which the resend timer was last set. That time has passed when it fires.
         self._resend_delay_ms = 0
 
@@ -99,8 +110,7 @@ class Outbox:
 
     def reset_traffic(self) -> None:
         """Forget the traffic so far, because another election timeout begins."""
-        self.moved_bytes = 0
-        self.has_long_report = False
+        self.traffic = Traffic()
 
     def trim_log(self) -> None:
         """Discard old values before a checkpoint, except those that a lagging peer still needs.
@@ -149,21 +159,22 @@ class Outbox:
     def _on_message(self, peer: NodeId, message: Message) -> None:
         match message:
             case Accepted(slot):
-                self.moved_bytes += self.peers[peer].link.on_accepted(slot)
+                self.traffic.moved_bytes += self.peers[peer].link.on_accepted(slot)
             case Have(applied):
                 self.peers[peer].on_peer_applied(applied)
             case Ping(_, offset):
                 source = self.source.on_ping(peer, message)
                 self.context.send(peer, Pong(self.learner.applied, offset, source))
             case _:
-                self.moved_bytes += payload_bytes(message)
-                self.has_long_report |= type(message) is Promise and message.last is not None
+                self.traffic.moved_bytes += payload_bytes(message)
+                if type(message) is Promise and message.last is not None:
+                    self.traffic.has_long_report = True
 
     def _on_pong(self, peer: NodeId, pong: Pong) -> list[Effect]:
         progress = self.peers[peer]
         confirmed_before = progress.link.confirmed_offset
         transferred = progress.on_pong(pong)
-        self.moved_bytes += progress.link.confirmed_offset - confirmed_before
+        self.traffic.moved_bytes += progress.link.confirmed_offset - confirmed_before
         self.poll.on_pong(peer, pong.slot)
         self.clients.on_round_trip(peer)
         self._send_withheld(peer, pong.slot)
@@ -194,8 +205,8 @@ class Outbox:
         """
         is_resend = type(step_input) is TimerFired and step_input.timer is Timer.RESEND
         leaving: list[Effect] = []
-        # For each peer that the roles have a message for: whether its back-off lets any leave.
-        may_send: dict[NodeId, bool] = {}
+        addressed: set[NodeId] = set()
+        backed_off: set[NodeId] = set()
         for effect in self.context.take_effects():
             if type(effect) is not Send or effect.to not in self.peers:
                 leaving.append(effect)
@@ -203,12 +214,16 @@ class Outbox:
                     self._on_timer_set(effect)
                 continue
             peer = effect.to
-            if peer not in may_send:
-                may_send[peer] = not is_resend or self.peers[peer].try_resend()
-            if may_send[peer] and (message := self._allowed_part(peer, effect.message, step_input)):
+            # The back-off decides once per step, for all retransmissions to a peer.
+            if is_resend and peer not in addressed and not self.peers[peer].try_resend():
+                backed_off.add(peer)
+            addressed.add(peer)
+            if peer in backed_off:
+                continue
+            if message := self._allowed_part(peer, effect.message, step_input):
                 leaving.append(effect if message is effect.message else Send(peer, message))
         for peer, progress in self.peers.items():
-            if peer in may_send and progress.link.end_step():
+            if peer in addressed and progress.link.end_step():
                 leaving.append(Send(peer, progress.ping()))
             is_catching_up = peer in self.poll.targets or peer == self.source.peer
             needs_clock = is_catching_up or progress.snapshot_back_off.delay_ms
@@ -221,40 +236,47 @@ class Outbox:
     ) -> Message | None:
         """Return as much of a message as may leave now, and count it as in flight."""
         progress = self.peers[peer]
-        link = progress.link
         match message:
-            case Accept(slot) if not progress.takes_accepts:
-                link.withhold(slot)
-                passes = False
-            case Accept(slot):
-                passes = link.try_send(slot, message_bytes(message), withheld_as=slot)
-            case Forward(commands=commands):
-                allowed = tuple(
-                    command
-                    for command in commands
-                    if link.try_send(command.name, encoded_bytes(command), withheld_as=command.name)
-                )
-                if len(allowed) < len(commands):
-                    return replace(message, commands=allowed) if allowed else None
-                passes = True
-            case Promise(slot):
-                passes = link.try_send(
-                    PromisePart(slot), message_bytes(message), withheld_as=MessageKind.PROMISE
-                )
-                # A candidate that hears nothing keeps asking for the first part.
-                if progress.continues_promise(message):
-                    self.has_long_report = message.last is not None
+            case Accept():
+                return message if self._try_accept(progress, message) else None
+            case Forward():
+                return self._allowed_commands(progress.link, message)
+            case Promise():
+                return message if self._try_promise(progress, message) else None
             case Entries():
-                return progress.allowed_entries(
-                    message, is_source=self._names_source(step_input, peer)
-                )
+                is_source = self._names_source(step_input, peer)
+                return progress.allowed_entries(message, is_source=is_source)
             case Snapshot():
-                passes = progress.try_snapshot(
-                    message, is_source=self._names_source(step_input, peer)
-                )
+                is_source = self._names_source(step_input, peer)
+                return message if progress.try_snapshot(message, is_source=is_source) else None
             case _:
-                passes = True
-        return message if passes else None
+                return message
+
+    def _try_accept(self, progress: PeerProgress, accept: Accept) -> bool:
+        if not progress.takes_accepts:
+            progress.link.withhold(accept.slot)
+            return False
+        return progress.link.try_send(accept.slot, message_bytes(accept), withheld_as=accept.slot)
+
+    def _try_promise(self, progress: PeerProgress, promise: Promise) -> bool:
+        may_leave = progress.link.try_send(
+            PromisePart(promise.slot), message_bytes(promise), withheld_as=MessageKind.PROMISE
+        )
+        # A candidate that hears nothing keeps asking for the first part.
+        if progress.continues_promise(promise):
+            self.traffic.has_long_report = promise.last is not None
+        return may_leave
+
+    def _allowed_commands(self, link: Link, forward: Forward) -> Forward | None:
+        """Return a Forward without the commands that must wait, or ``None`` if all must."""
+        allowed = tuple(
+            command
+            for command in forward.commands
+            if link.try_send(command.name, encoded_bytes(command), withheld_as=command.name)
+        )
+        if len(allowed) == len(forward.commands):
+            return forward
+        return replace(forward, commands=allowed) if allowed else None
 
     def _names_source(self, step_input: Input | None, peer: NodeId) -> bool:
         """Return whether the input is a Pong in which this peer names this node as its source."""

@@ -49,7 +49,9 @@ RULES = {
         Admission, "_take_fitting", "self.admitted_bytes < self.window_bytes", "True"
     ),
     "shrink": Rule(Admission, "shrink_window", "self.admitted_bytes <= batch_bytes", "True"),
-    "report excuse": Rule(Admission, "are_links_busy", "self.outbox.has_long_report", "False"),
+    "report excuse": Rule(
+        Admission, "are_links_busy", "self.outbox.traffic.has_long_report", "False"
+    ),
     "source excuse": Rule(Admission, "are_links_busy", "self.is_catching_up", "False"),
     "busy excuse": Rule(
         Admission,
@@ -69,9 +71,7 @@ RULES = {
     "gap only": Rule(
         PeerProgress, "_gap_only", "self.link.is_in_flight(entries.slot + count)", "False"
     ),
-    "no Accepts in a transfer": Rule(
-        Outbox, "_allowed_part", "not progress.takes_accepts", "False"
-    ),
+    "no Accepts in a transfer": Rule(Outbox, "_try_accept", "not progress.takes_accepts", "False"),
     "slow start": Rule(
         PeerProgress,
         "_continue_transfer",

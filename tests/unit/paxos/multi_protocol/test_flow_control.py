@@ -481,7 +481,7 @@ def test_only_a_report_that_advances_excuses_the_timeout_of_its_sender(slots, is
     cluster.deliver(cluster.take(Accept, to=2))
     cluster.request(2, "get", "k")
     cluster.step(2, Received(3, Prepare(2, Ballot(5, 3))))
-    cluster[2].outbox.moved_bytes = 0
+    cluster[2].outbox.traffic.moved_bytes = 0
     for slot in slots:
         cluster.step(2, Received(3, Prepare(slot, Ballot(5, 3))))
     cluster.fire(2, Timer.ELECTION)
