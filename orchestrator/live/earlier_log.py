@@ -1,13 +1,15 @@
-"""The replicated log and the store that Multi-Paxos nodes hold when a live run starts.
+"""The replicated log that Multi-Paxos nodes hold when a live run starts.
 
-They are for display only, and are no part of the run's event log.
+It becomes the field ``before`` of ``live.json``, so that the web UI can draw nodes that are not
+new. It is for display only, and is no part of the run's event log.
 """
 
 from collections.abc import Mapping, Sequence
 from functools import partial
-from typing import Final
+from typing import Any, Final, NotRequired, TypedDict
 
-from orchestrator.admin.multi.replicas import rebuild_store, slots_on_disks
+from node.wire.control_pb2 import ReplicaStateReply
+from orchestrator.admin.multi.replicas import slots_on_disks
 from orchestrator.backends.ballots import ballot_text
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.multi.client import replica_state
@@ -15,115 +17,131 @@ from orchestrator.backends.multi.reports import Data, checkpoint_epoch
 from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.harness.multi.initial_state import readable_disks
 from orchestrator.harness.recording import RealRun
+from orchestrator.live.earlier_store import newest_store, store_fields
 from paxos.events import Event, logged_value
-from paxos.multi_protocol.data import packed, to_json
 from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.store import Store
 
 # The result is sent to the web UI again with every change of ``live.json``, so it must be small.
 _MAX_PROPOSAL_COUNT: Final = 24
-_MAX_ENTRIES_CHARS: Final = 64_000
+
+type VotersByEpoch = dict[int, list[str] | None]
+"""The voters of each epoch (a range of slots with fixed voters). ``None`` means every node."""
 
 
-def earlier_log(cluster: Cluster, clients: Clients, nodes: Sequence[str], run: RealRun) -> Data:
-    """Return the highest slot in use, each node's state and the store; nothing for unused nodes."""
-    replies = at_once(partial(replica_state, clients), nodes)
-    if not any(state.promised.node_id or state.applied_slot for state in replies):
+class AcceptedProposal(TypedDict):
+    """The proposal that a node has accepted for a slot."""
+
+    slot: int
+    ballot: str
+    value: str | Data
+
+
+class EarlierNode(TypedDict):
+    """A node's state. The optional fields are left out if the run's events already show them.
+
+    Attributes:
+        leads: the node's ballot, if it acts as leader.
+        proposals: its proposals in the latest slots.
+    """
+
+    promised: str | None
+    leads: str | None
+    applied_slot: NotRequired[int]
+    checkpoint_slot: NotRequired[int]
+    proposals: NotRequired[list[AcceptedProposal]]
+
+
+class EarlierLog(TypedDict, total=False):
+    """The state of a cluster before a run. It is empty if there is nothing to show.
+
+    Attributes:
+        slot: the highest slot in use.
+        voters: present only if some epoch has spares, which are nodes that do not vote.
+    """
+
+    slot: int
+    nodes: dict[str, EarlierNode]
+    store: Data
+    voters: VotersByEpoch
+
+
+def earlier_log(
+    cluster: Cluster, clients: Clients, nodes: Sequence[str], run: RealRun
+) -> EarlierLog:
+    """Read the state of these nodes from their memory and their disks."""
+    states = dict(zip(nodes, at_once(partial(replica_state, clients), nodes), strict=True))
+    if not any(state.promised.node_id or state.applied_slot for state in states.values()):
         return {}
     disks = readable_disks(cluster, nodes)
     slots = slots_on_disks(disks, len(cluster.members))
-    node_states: dict[str, Data] = {}
-    for node, reply in zip(nodes, replies, strict=True):
-        node_states[node] = {
-            "promised": ballot_text(reply.promised),
-            "leads": ballot_text(reply.highest) if reply.role == "leader" else None,
-        }
-        # An event log that begins with the node's start already says what the node recovered.
-        if not any(log_range["first"] == 1 for log_range in run.pieces[node]):
-            node_states[node] |= {
-                "applied_slot": reply.applied_slot,
-                "checkpoint_slot": reply.checkpoint_slot,
-                "proposals": _proposals(node, slots[-_MAX_PROPOSAL_COUNT:]),
-            }
-    last, store = _newest_store(disks, slots, run.initial_stores)
-    return {
-        "slot": max(slot for r in replies for slot in (r.applied_slot, *r.accepted_slots)),
-        "nodes": node_states,
-        "store": store_fields(last, store),
-        **_voters_field(disks, store, cluster.members),
-    }
+    newest = newest_store(disks, slots, run.initial_stores)
+    earlier = EarlierLog(
+        slot=max(map(_highest_slot, states.values())),
+        nodes={node: _earlier_node(node, state, slots, run) for node, state in states.items()},
+        store=store_fields(newest.slot, newest.store),
+    )
+    voters = _voters_by_epoch(disks, newest.store, len(cluster.members))
+    if any(voters.values()):
+        earlier["voters"] = voters
+    return earlier
 
 
-def before_next_part(before: Data, latest: Event | None) -> Data:
+def before_next_part(before: Mapping[str, Any], latest: Event | None) -> EarlierLog:
     """Return the earlier state of a long run's next part: only the voters, if there are spares.
 
     Args:
         before: the earlier state of the current part.
         latest: the run's event that opened the highest slot or began the highest epoch.
     """
-    if latest is None:
-        slot, voters = before.get("slot"), before.get("voters")
-    else:
-        slot = latest["slot"]
+    if latest is None and "voters" in before:
+        return EarlierLog(slot=before["slot"], nodes={}, voters=before["voters"])
+    if latest is not None and "voters" in latest:
         # A live cluster never has lowered limits.
-        voters = {LIMITS.epoch_of(slot): latest["voters"]} if "voters" in latest else None
-    return {"slot": slot, "nodes": {}, "voters": voters} if voters else {}
+        epoch = LIMITS.epoch_of(latest["slot"])
+        return EarlierLog(slot=latest["slot"], nodes={}, voters={epoch: latest["voters"]})
+    return {}
 
 
-def _voters_field(disks: Mapping[str, Data], store: Store, members: Sequence[str]) -> Data:
-    """Return the voters of each epoch on the disks, unless no epoch has spares."""
-    checkpoints = filter(None, (disk["checkpoint"] for disk in disks.values()))
-    voters_by_epoch = {
-        checkpoint_epoch(checkpoint): (checkpoint["store"] or {}).get("voters")
-        for checkpoint in checkpoints
-    }
-    voters_by_epoch[store.configuration.epoch] = store.configuration.voters
-    voters = {
-        epoch: list(names) if names and len(names) < len(members) else None
-        for epoch, names in voters_by_epoch.items()
-    }
-    return {"voters": voters} if any(voters.values()) else {}
+def _highest_slot(state: ReplicaStateReply) -> int:
+    return max([state.applied_slot, *state.accepted_slots])
 
 
-def store_fields(slot: int, store: Store) -> Data:
-    """Describe the store after a slot. Of a large store, list only the latest keys that fit."""
-    entries = []
-    free_chars = _MAX_ENTRIES_CHARS
-    for key, entry in sorted(store.entries.items(), key=lambda pair: -pair[1].modified):
-        fields = {name: packed(field) for name, field in {"key": key, **entry.fields()}.items()}
-        if (size := len(to_json(fields))) <= free_chars:
-            entries.append(fields)
-            free_chars -= size
-    return {
-        "slot": slot,
-        "revision": store.revision,
-        "key_count": len(store.entries),
-        "entries": entries[::-1],
-        "sessions": {name: number for name, (number, _) in store.sessions.items()},
-        "leases": {name: lease._asdict() for name, lease in store.leases.items()},
-        "stamp": store.stamp,
-        "epoch": store.configuration.epoch,
-        "disks": store.configuration.disks,
-        **({"voters": store.configuration.voters} if store.configuration.voters else {}),
-    }
+def _earlier_node(
+    node: str, state: ReplicaStateReply, slots: Sequence[Data], run: RealRun
+) -> EarlierNode:
+    earlier = EarlierNode(
+        promised=ballot_text(state.promised),
+        leads=ballot_text(state.highest) if state.role == "leader" else None,
+    )
+    # An event log that begins with the node's start already says what the node recovered.
+    starts_in_run = any(log_range["first"] == 1 for log_range in run.pieces[node])
+    if not starts_in_run:
+        earlier["applied_slot"] = state.applied_slot
+        earlier["checkpoint_slot"] = state.checkpoint_slot
+        earlier["proposals"] = _proposals(node, slots[-_MAX_PROPOSAL_COUNT:])
+    return earlier
 
 
-def _proposals(node: str, slots: Sequence[Data]) -> list[Data]:
+def _proposals(node: str, slots: Sequence[Data]) -> list[AcceptedProposal]:
     return [
-        {
-            "slot": slot["slot"],
-            "ballot": proposal["ballot"],
-            "value": logged_value(proposal["value"]),
-        }
+        AcceptedProposal(
+            slot=slot["slot"], ballot=proposal["ballot"], value=logged_value(proposal["value"])
+        )
         for slot in slots
         if (proposal := slot["accepted"].get(node))
     ]
 
 
-def _newest_store(
-    disks: Mapping[str, Data], slots: Sequence[Data], in_memory: Mapping[int, str]
-) -> tuple[int, Store]:
-    """Return the store from the disks, unless a node has applied more slots than they prove."""
-    slot, store = rebuild_store(disks, slots)
-    applied = max(in_memory, default=0)
-    return (applied, Store.load(in_memory[applied])) if applied > slot else (slot, store)
+def _voters_by_epoch(disks: Mapping[str, Data], store: Store, member_count: int) -> VotersByEpoch:
+    """Return the voters in the epoch of each disk's checkpoint, and in the store's epoch."""
+    checkpoints = [disk["checkpoint"] for disk in disks.values() if disk["checkpoint"]]
+    stored_voters = {
+        checkpoint_epoch(checkpoint): (checkpoint["store"] or {}).get("voters")
+        for checkpoint in checkpoints
+    }
+    stored_voters[store.configuration.epoch] = store.configuration.voters
+    return {
+        epoch: list(voters) if voters and len(voters) < member_count else None
+        for epoch, voters in stored_voters.items()
+    }

@@ -2,7 +2,7 @@
 
 import json
 
-from orchestrator.live.earlier_log import store_fields
+from orchestrator.live.earlier_store import store_fields
 from paxos.multi_protocol.commands import decode_batch
 from paxos.multi_protocol.store import Store
 from tests.support.web.nodejs import ask_node
