@@ -55,10 +55,10 @@ class LocalSteps:
             local, self._under_test, self._model, envelope.to, envelope.message
         )
 
-    def interruptions(self, local: Local, done_count: int) -> tuple[Step, ...]:
-        """Return the faults that can hit a step after this many of its effects."""
+    def interruptions(self, local: Local, *, is_first_effect: bool) -> tuple[Step, ...]:
+        """Return the faults that can hit a step before its next effect is done."""
         # A crash before the first effect equals a crash before the step.
-        crashes = self._crashes(local) if done_count else ()
+        crashes = () if is_first_effect else self._crashes(local)
         return (*crashes, *self._disk_faults(local))
 
     def _while_down(self, node_id: NodeId, local: Local) -> Iterator[Step]:

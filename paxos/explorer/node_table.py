@@ -7,7 +7,7 @@ kind of number has a type of its own.
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple, NewType
 
-from paxos.explorer.actions import Cost, Envelope
+from paxos.explorer.actions import Cost, Envelope, Verb
 from paxos.explorer.node import Local
 from paxos.explorer.numbering import Interned, bits_of
 from paxos.explorer.summaries import Outbox
@@ -99,6 +99,14 @@ class Edge(NamedTuple):
     broken: RuleSet
 
 
+class Fault(NamedTuple):
+    """A crash or disk fault that can hit a local state which has pending effects."""
+
+    verb: Verb
+    cost: Cost
+    after: LocalId
+
+
 class Effected(NamedTuple):
     """The result of a local state's next effect. ``message`` is ``None`` for a write to disk."""
 
@@ -143,6 +151,7 @@ class NodeTable:
         self.delivered: dict[tuple[LocalId, ArrivingId], LocalId] = {}
         self.local_facts: dict[LocalId, int] = {}
         self.spontaneous_edges: dict[LocalId, tuple[Edge, ...]] = {}
+        self.faults: dict[tuple[LocalId, bool], tuple[Fault, ...]] = {}
         self.effects: dict[LocalId, Effected] = {}
 
     def sent_envelopes(self, sent: SentId) -> Iterator[Envelope]:

@@ -34,6 +34,7 @@ from paxos.explorer.node_table import (
     ArrivingSet,
     Edge,
     Effected,
+    Fault,
     LeavingId,
     LocalId,
     NodeTable,
@@ -227,9 +228,9 @@ class Tables:
         broken = edge.broken
         done_count = 0
         while table.locals.items[local].pending:
-            for fault in self._steps.interruptions(table.locals.items[local], done_count):
-                target, newly_broken = self._settle(table, table.locals.number(fault.after), sent)
-                interruption = Interruption(fault.action.verb, done_count)
+            for fault in self._faults(table, local, is_first_effect=done_count == 0):
+                target, newly_broken = self._settle(table, fault.after, sent)
+                interruption = Interruption(fault.verb, done_count)
                 action = self.actions.number(
                     Action(step.verb, step.value, step.envelope, interruption)
                 )
@@ -237,6 +238,21 @@ class Tables:
             local, sent, newly_broken = self._carry_out(table, local, sent)
             broken |= newly_broken
             done_count += 1
+
+    def _faults(
+        self, table: NodeTable, local: LocalId, *, is_first_effect: bool
+    ) -> tuple[Fault, ...]:
+        faults = table.faults.get((local, is_first_effect))
+        if faults is None:
+            steps = self._steps.interruptions(
+                table.locals.items[local], is_first_effect=is_first_effect
+            )
+            faults = tuple(
+                Fault(action.verb, cost, table.locals.number(after))
+                for action, cost, after in steps
+            )
+            table.faults[local, is_first_effect] = faults
+        return faults
 
     # Effects.
 
