@@ -22,7 +22,7 @@ from orchestrator.trial.acceptor import kill_at_reply, kill_at_write, power_loss
 from orchestrator.trial.acceptor.file_system import Unobservable
 from orchestrator.trial.acceptor.sequences import Crash, Question, Questions
 from orchestrator.trial.capture import codec
-from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.capture.recording import TrafficCapture
 from orchestrator.trial.runner import Trial
 from orchestrator.trial.targets import base
 from orchestrator.trial.targets.process import Processes
@@ -66,7 +66,7 @@ class BatchTranscript:
         unobserved: the reason why a power loss could not undo the program's unsynced changes.
     """
 
-    recording: Recording
+    recording: TrafficCapture
     exchanges: dict[int, list[Exchange]]
     unanswered: list[int] = field(default_factory=list)
     trouble: base.TrialError | None = None
@@ -99,7 +99,7 @@ class AcceptorDriver:
         """Run sequences concurrently. A sequence with a fault other than a kill must run alone."""
         plans = dict(enumerate(sequences, self._instance_count + 1))
         names = {f"sequence-{instance}": instance for instance in plans}
-        recording = Recording(
+        recording = TrafficCapture(
             "try-acceptor",
             "An acceptor alone",
             names,
@@ -238,7 +238,7 @@ class AcceptorDriver:
                 self.node.output(),
             )
 
-    def _exchange(self, recording: Recording, stub: PaxosStub, exchange: Exchange) -> None:
+    def _exchange(self, recording: TrafficCapture, stub: PaxosStub, exchange: Exchange) -> None:
         request = exchange.request
         recorder = recording.recorder
         call = recorder.sent(protocol.node_name(request.ballot.node_id), self.node.name, request)
@@ -260,7 +260,7 @@ class AcceptorDriver:
             exchange.line = reply_flight.line if reply_flight else None
 
     def _race(
-        self, recording: Recording, stub: PaxosStub, instance: int, steps: Questions
+        self, recording: TrafficCapture, stub: PaxosStub, instance: int, steps: Questions
     ) -> list[Exchange]:
         """Send two requests at once. Return their exchanges if both were granted, else nothing.
 

@@ -19,7 +19,7 @@ from paxos.checker import Verdict, check_lines, merge
 from paxos.events import Event, closing_fields, narrate
 
 
-class Recording:
+class TrafficCapture:
     """A run with one node under test, already started, and members that Paxos Lab simulates.
 
     Args:

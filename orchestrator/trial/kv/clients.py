@@ -19,7 +19,7 @@ FIRST_VALUE: Final = 900_001
 _TIMEOUT_RANGE_S: Final = (0.1, 5.0)
 
 
-class ClientPool:
+class StoreClients:
     """As many clients as are needed for each to have at most one request open.
 
     A reply counts however late it comes, so a slow node is never taken for a faulty one.

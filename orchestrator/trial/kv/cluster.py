@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from orchestrator.trial.kv.clients import ClientPool
+from orchestrator.trial.kv.clients import StoreClients
 from orchestrator.trial.kv.journal import CLIENT, RecentMessages
 from orchestrator.trial.kv.link_text import Link, described
 from orchestrator.trial.kv.network import Network, Packet
@@ -79,7 +79,7 @@ class StoreCluster(contextlib.ExitStack):
         self._rng = random.Random(seed)  # noqa: S311
         self._numbers = itertools.count(1)
         self.network = Network(self.names, self._rng, self.note)
-        self.clients = ClientPool()
+        self.clients = StoreClients()
         self.workload = RequestMix()
         self.journal = RecentMessages()
         self.faults: list[Fault] = []

@@ -20,7 +20,7 @@ from orchestrator.trial.acceptor import traced_power
 from orchestrator.trial.acceptor.failures import RESTART
 from orchestrator.trial.acceptor.file_system import Unobservable
 from orchestrator.trial.capture import codec
-from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.capture.recording import TrafficCapture
 from orchestrator.trial.proposer.accepts import ObservedAcceptors, OwnCalls
 from orchestrator.trial.proposer.cases import CASES, NODE_UNDER_TEST, Case
 from orchestrator.trial.proposer.failures import sentence_of, story_of
@@ -180,7 +180,7 @@ def _test_power_loss(trial: Trial, case: Case, attempt: int = 1) -> PartResult:
 PART: Final = Part("proposer.cases", _play_all, 20, frozenset({"Propose"}))
 
 
-def _failed_result(recording: Recording, violation: Violation, detail: str) -> PartResult:
+def _failed_result(recording: TrafficCapture, violation: Violation, detail: str) -> PartResult:
     sentence = sentence_of(violation)
     count = len(recording.recorder.members) - 1
     return PartResult(
@@ -198,7 +198,7 @@ class _Session:
 
     def __init__(self, trial: Trial, cases: Sequence[Case]) -> None:
         names = {f"case-{number}": number for number in range(1, len(cases) + 1)}
-        self.recording: Final = Recording(
+        self.recording: Final = TrafficCapture(
             "try-proposer",
             "Your proposer, as n3",
             names,
@@ -223,7 +223,7 @@ class _Session:
             for number, case in enumerate(cases, 1)
         }
 
-    def play(self) -> Recording:
+    def play(self) -> TrafficCapture:
         killed = [acceptors for acceptors in self._cases.values() if acceptors.case.is_killed]
         try:
             with self._trial.program.node(NODE_UNDER_TEST) as node:

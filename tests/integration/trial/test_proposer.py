@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.capture.recording import TrafficCapture
 from orchestrator.trial.proposer import checks
 from orchestrator.trial.proposer.cases import CASES
 from orchestrator.trial.proposer.fake_acceptors import Acceptors
@@ -120,7 +120,7 @@ def test_further_cases_run_only_if_there_is_time(tmp_path, monkeypatch):
 def test_earlier_ballots_of_a_small_case_obey_the_rules_and_leave_its_reports():
     required, others = small_cases()
     for case in (c for c in required + others[:100] if isinstance(c, ReportsCase)):
-        recording = Recording("case", "", {"case": 1}, "n3", members=case.members)
+        recording = TrafficCapture("case", "", {"case": 1}, "n3", members=case.members)
         Acceptors(case, 1, recording.recorder, None).set_up()
         votes = [event for event in recording.events() if event["event"] == "accepted_sent"]
         assert {(event["node"], event["ballot"], event["value"]) for event in votes} == {

@@ -1,6 +1,6 @@
 """Builders of recorded network traffic for an acceptor or a proposer under test."""
 
-from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.capture.recording import TrafficCapture
 from paxos.protocol import (
     Accept,
     Accepted,
@@ -21,7 +21,9 @@ def acceptor(script):
     ``a1`` accepts ballot 1, ``p2`` promises ballot 2, and ``p2:1`` also reports ballot 1.
     ``c1`` is an Accept without a reply, ``n1`` one with a Nack, and ``kill`` a restart.
     """
-    recording = Recording("try-acceptor", "An acceptor alone", {"main": 1}, acceptors_only=True)
+    recording = TrafficCapture(
+        "try-acceptor", "An acceptor alone", {"main": 1}, acceptors_only=True
+    )
     for word in script.split():
         if word == "kill":
             recording.killed()
@@ -41,7 +43,7 @@ def acceptor(script):
 
 def proposer(asked, *, sends_learn=True):
     """Record n3 running both phases with ``asked``, then claiming that n1 and n3 accepted."""
-    recording = Recording("try-proposer", "A proposer alone", {"main": 1}, "n3")
+    recording = TrafficCapture("try-proposer", "A proposer alone", {"main": 1}, "n3")
     recorder, ballot = recording.recorder, Ballot(1, 3)
     request_event = recorder.requested("n3", 1, "apple", 100)
     for node in asked:

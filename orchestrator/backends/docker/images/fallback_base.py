@@ -73,22 +73,24 @@ SET_UP_PYTHON: Final = (
 
 
 @dataclass(frozen=True, slots=True)
-class Obstacle:
+class BuildObstacle:
     """The reason why this host cannot build the base image, and what the user can do."""
 
     reason: str
     remedy: str
 
 
-def find_obstacle() -> Obstacle | None:
+def find_obstacle() -> BuildObstacle | None:
     """Return what prevents a build of the base image, as far as that is known in advance."""
     if sys.platform != "linux":
-        return Obstacle("it gets a copy of this Python, which is not built for Linux", _no_build())
+        return BuildObstacle(
+            "it gets a copy of this Python, which is not built for Linux", _no_build()
+        )
     if shutil.which("mmdebstrap") is None:
         install = "run 'apt-get install mmdebstrap', or " if shutil.which("apt-get") else ""
-        return Obstacle("it needs mmdebstrap, which is not installed", install + _no_build())
+        return BuildObstacle("it needs mmdebstrap, which is not installed", install + _no_build())
     if sysconfig.get_config_var("Py_GIL_DISABLED"):
-        return Obstacle("the nodes' wheels do not fit a free-threaded Python", _other_python())
+        return BuildObstacle("the nodes' wheels do not fit a free-threaded Python", _other_python())
     return None
 
 

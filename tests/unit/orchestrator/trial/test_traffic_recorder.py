@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from orchestrator.results.store import kept_runs
-from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.capture.recording import TrafficCapture
 from orchestrator.utils.paths import LabPaths
 from paxos.check import check_and_replay_path
 from paxos.checker import check_lines
@@ -70,7 +70,7 @@ def test_rules_that_traffic_cannot_show_are_not_checked():
 def test_old_prepare_is_ballot_reuse_only_after_a_restart():
     """Requests can overtake each other on their way to the recorder."""
     for is_killed in (False, True):
-        recording = Recording("try", "", {"main": 1}, "n3")
+        recording = TrafficCapture("try", "", {"main": 1}, "n3")
         for round_ in (1, 2):
             recording.recorder.sent("n3", "n1", Prepare(1, Ballot(round_, 3)))
         if is_killed:
@@ -91,7 +91,7 @@ def test_reply_of_a_killed_process_is_dropped_after_restart():
 
 def test_concurrent_threads_write_one_complete_log():
     instances, ballot = {f"i{number}": number for number in range(1, 301)}, Ballot(1, 101)
-    recording = Recording("try", "", instances, acceptors_only=True)
+    recording = TrafficCapture("try", "", instances, acceptors_only=True)
 
     def ask(number, recorder=recording.recorder):
         entered = recorder.delivered(recorder.sent("g1", "n1", Prepare(number, ballot)))

@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.capture.recording import TrafficCapture
 from orchestrator.trial.proposer.failures import sentence_of
 from orchestrator.utils.paths import LabPaths
 from paxos import explorer, protocol
@@ -69,7 +69,7 @@ HELD = {"n1": APPLE, "n2": PEAR, "n3": None}
 
 def retrying(first, second, value):
     """Record n3 hearing ``first`` in one ballot and ``second`` in the next, then proposing."""
-    recording = Recording("try-proposer", "A proposer alone", {"main": 1}, "n3")
+    recording = TrafficCapture("try-proposer", "A proposer alone", {"main": 1}, "n3")
     exchanged = recording.recorder.exchanged
     for node in ("n1", "n2"):
         ballot, own = HELD[node].ballot, HELD[node].value
@@ -129,7 +129,7 @@ def test_only_an_accept_without_any_promise_is_called_a_skipped_phase_1():
 
 def test_ballot_reused_after_a_restart_names_the_acceptors_that_make_it_safe():
     """Two values in one incarnation are not safe among any acceptors."""
-    recording, ballot = Recording("try-proposer", "Reuse", {"main": 1}, "n3"), Ballot(1, 3)
+    recording, ballot = TrafficCapture("try-proposer", "Reuse", {"main": 1}, "n3"), Ballot(1, 3)
     recording.recorder.sent("n3", "n1", Prepare(1, ballot))
     recording.killed()
     recording.started()

@@ -7,7 +7,7 @@ import zipfile
 
 import pytest
 
-from orchestrator.trial.capture.recording import Recording
+from orchestrator.trial.capture.recording import TrafficCapture
 from orchestrator.web.assets.stories import story_files
 from paxos.checker import explain, explain_path
 from paxos.events import decode
@@ -94,7 +94,7 @@ class RandomProgram:
 
     def __init__(self, seed):
         self.random = random.Random(seed)
-        self.recording = Recording("random", "Random traffic", {"main": 1})
+        self.recording = TrafficCapture("random", "Random traffic", {"main": 1})
         self.wire = self.recording.recorder
         self.promised = dict.fromkeys(NODES, Ballot(0, 0))
         self.accepted = {node: [] for node in NODES}
@@ -177,7 +177,7 @@ def test_traffic_of_random_programs(first_seed):
 
 def test_reply_before_a_majority_does_not_count_later_acceptances():
     """With flexible quorums, n3 answers after one acceptance, and the others follow."""
-    recording = Recording("flexible", "Flexible quorums", {"main": 1}, "n3")
+    recording = TrafficCapture("flexible", "Flexible quorums", {"main": 1}, "n3")
     wire, ballot = recording.recorder, Ballot(1, 3)
     request = wire.requested("n3", 1, "apple", 100)
     for node in NODES:

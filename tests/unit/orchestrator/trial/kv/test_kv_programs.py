@@ -4,7 +4,7 @@ import itertools
 
 import pytest
 
-from orchestrator.trial.kv.clients import FIRST_VALUE, ClientPool
+from orchestrator.trial.kv.clients import FIRST_VALUE, StoreClients
 from orchestrator.trial.kv.node import absolute
 from orchestrator.trial.kv.protocol import ProtocolError
 from orchestrator.trial.output import Excerpt
@@ -21,7 +21,7 @@ def _holds(value):
 
 def _exchange(*steps):
     """Send each request after the previous one's reply, and return the history's violation."""
-    clients, clock = ClientPool(), itertools.count()
+    clients, clock = StoreClients(), itertools.count()
     for f, key, reply in steps:
         sent = clients.request("n0", f, key, next(clock))
         clients.on_reply(sent["src"], reply | {"in_reply_to": sent["body"]["msg_id"]}, next(clock))
@@ -29,7 +29,7 @@ def _exchange(*steps):
 
 
 def test_each_client_numbers_its_requests_from_one():
-    clients = ClientPool()
+    clients = StoreClients()
     sent = [clients.request("n0", "write", 1, 0) for _ in range(2)]
     assert clients.on_reply("c2", WRITTEN | {"in_reply_to": 1}, 1)
     sent.append(clients.request("n0", "read", 1, 2))

@@ -9,7 +9,7 @@ import pytest
 from orchestrator.trial.acceptor.file_system import FileSystem
 from orchestrator.trial.acceptor.system_calls import STDOUT_PIPE, parse
 from orchestrator.trial.kv import cluster, protocol
-from orchestrator.trial.kv.clients import FIRST_VALUE, ClientPool
+from orchestrator.trial.kv.clients import FIRST_VALUE, StoreClients
 from orchestrator.trial.kv.journal import JOURNAL_LIMIT_BYTES
 from orchestrator.trial.kv.network import Network, Packet
 from orchestrator.trial.kv.node import absolute
@@ -26,7 +26,7 @@ def _read(*chunks):
 
 def _answer(f, body):
     """Return a request on a key that holds a value, after this reply."""
-    clients = ClientPool()
+    clients = StoreClients()
     for function, reply in (("write", {"type": "write_ok"}), (f, body)):
         sent = clients.request("n0", function, 1, 0)
         assert clients.on_reply(sent["src"], reply | {"in_reply_to": sent["body"]["msg_id"]}, 1)
@@ -82,7 +82,7 @@ def test_only_a_definite_error_counts_as_a_failure(f, body, status):
     ],
 )
 def test_reply_that_breaks_the_protocol_is_an_error(client, body):
-    clients = ClientPool()
+    clients = StoreClients()
     clients.request("n0", "read", 1, 0)
     with pytest.raises(protocol.ProtocolError):
         clients.on_reply(client, body, 1)
@@ -98,13 +98,13 @@ def test_value_of_another_type_is_a_protocol_error_and_no_violation():
 
 
 def test_open_requests_have_their_own_clients_and_values():
-    clients = ClientPool()
+    clients = StoreClients()
     sent = [clients.request("n0", "write", 1, 0) for _ in range(3)]
     assert len({r["src"] for r in sent}) == len({r["body"]["value"] for r in sent}) == 3
 
 
 def test_second_reply_to_a_request_is_ignored():
-    clients = ClientPool()
+    clients = StoreClients()
     clients.request("n0", "write", 1, 0)
     assert clients.on_reply("c1", {"type": "write_ok", "in_reply_to": 1}, 1)
     assert not clients.on_reply("c1", {"type": "error", "code": 11, "in_reply_to": 1}, 2)
