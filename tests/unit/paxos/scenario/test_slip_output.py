@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 from click.testing import CliRunner
 
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands import steps
 from orchestrator.cli.main import app
 from orchestrator.scenarios.slips import search
@@ -156,7 +157,7 @@ def live_run(monkeypatch):
         world="local",
         node_count=3,
         protocol="single",
-        unsafe={},
+        spec=ClusterSpec("local", 3),
         ask=lambda *_: {"ok": True, "sentence": "Done.", "exit_code": 0},
     )
     monkeypatch.setattr(steps, "_connect", lambda *_: client)
