@@ -118,7 +118,7 @@ def test_late_promises_do_not_move_phase_1_below_the_accept():
     output = run(f"scenario basic {SIM}").stdout
     assert output.index("Promise(1.n1)") < output.index("Accept(1.n1")
     assert "UNSAFE" not in output
-    assert "CLASSES='my paxos.py'" in output
+    assert "--classes 'my paxos.py'" in output
 
 
 def test_run_records_the_file_and_check_does_not_execute_it():
