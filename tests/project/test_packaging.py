@@ -85,10 +85,13 @@ class TestLocks:
     def test_every_dependency_has_a_lower_bound_that_the_lock_satisfies(
         self, root: Path, project: dict[str, Any]
     ) -> None:
-        """`.ci/lowest` installs exactly these bounds."""
+        """`.ci/lowest` installs exactly the lower bounds."""
         locked = pins(root / "requirements.txt")
         for requirement in map(Requirement, project["project"]["dependencies"]):
-            assert [bound.operator for bound in requirement.specifier] == [">="], requirement
+            # A new landlockpy may deny more, and so fail correct submissions.
+            expected = ["<", ">="] if requirement.name == "landlockpy" else [">="]
+            operators = sorted(bound.operator for bound in requirement.specifier)
+            assert operators == expected, requirement
             assert locked[requirement.name.replace(".", "-")] in requirement.specifier, requirement
 
     @pytest.mark.parametrize(
