@@ -5,7 +5,7 @@ on the controller thread (:meth:`LiveController.work`). That must be the main th
 ``serve``), because local processes live only as long as the thread that started them, and
 because the thread that receives Ctrl-C undoes the faults.
 
-A bell wakes an event stream when there is something new to send; see ``feed``.
+A bell wakes an event stream when there is something new to send; see ``bells``.
 """
 
 import queue
@@ -19,9 +19,10 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
 
+from orchestrator.live.bells import Bell, Bells
 from orchestrator.live.choice import Choice, Chooser, read_choice
-from orchestrator.live.feed import Bell, Bells, Feed
 from orchestrator.live.refusal import Refusal, sentence
+from orchestrator.results.feed import Feed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 from paxos.protocols import SINGLE, protocol_info

@@ -26,6 +26,7 @@ from orchestrator.harness.log_watcher import write_log_lost
 from orchestrator.harness.multi.replacement_actions import RealReplacing
 from orchestrator.harness.real_backend import write_disk_read
 from orchestrator.harness.recording import RealRun, Recording
+from orchestrator.live.bells import Bells
 from orchestrator.live.commands import (
     InForce,
     Order,
@@ -37,7 +38,6 @@ from orchestrator.live.commands import (
 from orchestrator.live.earlier_log import before_next_part, earlier_log
 from orchestrator.live.earlier_state import InitialDisks, latest_instance
 from orchestrator.live.ending import Ending
-from orchestrator.live.feed import Bells
 from orchestrator.live.instance_numbers import (
     chosen_on_disks,
     learned_values,

@@ -16,9 +16,9 @@ from orchestrator.backends.docker.probe import engine_problem
 from orchestrator.backends.selection import clusters_up, engine_answers
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.live.bells import Bells
 from orchestrator.live.choice import Choice, check_containers_run
 from orchestrator.live.controller import Offer
-from orchestrator.live.feed import Bells
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.container import IN_CONTAINER, need_host

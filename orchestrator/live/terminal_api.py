@@ -21,8 +21,8 @@ from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.backends.node_code import current_code, outdated_warning
 from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.backends.topology import Layout
+from orchestrator.live.bells import Bells
 from orchestrator.live.controller import ActiveRun, LiveController, Offer
-from orchestrator.live.feed import Bells
 from orchestrator.live.kv_commands import CLIENT_VERBS
 from orchestrator.live.leader import retry_until_leader
 from orchestrator.live.not_sent import was_not_sent

@@ -19,9 +19,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.live.bells import Bells
 from orchestrator.live.controller import ActiveRun, Live, LiveController, Offer
-from orchestrator.live.feed import Bells, Feed
 from orchestrator.live.refusal import Refusal
+from orchestrator.results.feed import Feed
 from tests.support.core.big_log import write_log
 from tests.support.web.server import Listener, Page, serving
 
@@ -40,7 +41,7 @@ class Simulated:
     """
 
     def __init__(self, folder: Path, lines: list[bytes], rate: float, bells: Bells) -> None:
-        self.live = Live("20260101-000000-live", Feed(folder / "feed.jsonl", bells))
+        self.live = Live("20260101-000000-live", Feed(folder / "feed.jsonl", bells.ring))
         self.commands: list[Mapping[str, Any]] = []
         self._lines = lines
         self._rate = rate

@@ -13,7 +13,7 @@ from orchestrator.backends.docker.provision import start_majority
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.state_directory import corrupt_directory
 from orchestrator.backends.topology import Layout
-from orchestrator.live.feed import Bells
+from orchestrator.live.bells import Bells
 from orchestrator.live.run_source import ClusterRunSource
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from paxos.storage.segment_names import segment_name

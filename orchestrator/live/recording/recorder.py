@@ -14,8 +14,8 @@ from typing import Any, Final
 
 from orchestrator.harness.log_watcher import Start
 from orchestrator.harness.recording import RealRun
+from orchestrator.live.bells import Bells
 from orchestrator.live.commands import Situation
-from orchestrator.live.feed import Bells
 from orchestrator.live.recording.closer import Closer
 from orchestrator.live.recording.fault_record import FaultRecord
 from orchestrator.live.recording.outcomes import Outcome, worst_verdict

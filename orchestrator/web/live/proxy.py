@@ -20,9 +20,9 @@ from orchestrator.admin.live_client import ensure_daemon, run_owners
 from orchestrator.admin.live_session import as_seen_here
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.choice import check_containers_run, check_throwaway_runs, read_choice
-from orchestrator.live.feed import BATCH_BYTES
 from orchestrator.live.refusal import Refusal, sentence
 from orchestrator.live.terminal_api import SharedRunSource
+from orchestrator.results.feed import BATCH_BYTES
 from orchestrator.utils import json_io
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.container import IN_CONTAINER

@@ -11,8 +11,8 @@ from starlette.responses import JSONResponse, PlainTextResponse, Response, Strea
 from starlette.routing import Route
 
 from orchestrator.live.controller import MAX_EVENT_STREAMS, LiveController
-from orchestrator.live.feed import BATCH_BYTES
 from orchestrator.results.announcements import EVENTS_FILE, list_announcements, read_announcement
+from orchestrator.results.feed import BATCH_BYTES
 from orchestrator.utils.json_io import compact
 from orchestrator.web.live.sse import BATCH_S, message
 from orchestrator.web.security import has_token

@@ -13,8 +13,8 @@ from typing import Final
 from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
+from orchestrator.live.bells import Bell
 from orchestrator.live.controller import Live, LiveController
-from orchestrator.live.feed import Bell
 from orchestrator.utils import json_io
 from orchestrator.web.solutions import without_source
 
@@ -35,7 +35,7 @@ class EventStream(Response):
         super().__init__()
         self._controller = controller
         self._live = live
-        self._after = after
+        self._reader = live.feed.follow(after)
         self._sent: dict[str, bytes] = {}
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -101,9 +101,8 @@ class EventStream(Response):
         # line_count changes with every event, so ignore it when deciding whether to send the state.
         if self._has_changed("live", json_io.compact({**state, "line_count": 0})):
             parts.append(message("live", json_io.compact(state)))
-        lines, self._after = self._live.feed.read(self._after)
-        if lines:
-            parts.append(message("lines", lines.removesuffix(b"\n"), self._after))
+        if lines := self._reader.read():
+            parts.append(message("lines", lines.removesuffix(b"\n"), self._reader.cursor))
         for name, content in self._live.check_results.items():
             if self._has_changed(name, content):
                 parts.append(message(name, content))

@@ -9,8 +9,8 @@ from typing import Any
 from playwright.sync_api import Browser, expect
 from playwright.sync_api import Page as Tab
 
+from orchestrator.live.bells import Bells
 from orchestrator.live.controller import LiveController, Offer
-from orchestrator.live.feed import Bells
 from paxos.checker import VIOLATED, check_lines
 from paxos.events import Event, encode, event_id_of, narrate
 from tests.benchmarks.feed_load import Simulated, serving_controller

@@ -8,10 +8,9 @@ import subprocess
 
 import pytest
 
-from orchestrator.live import feed
-from orchestrator.live.feed import Bells
+from orchestrator.live.bells import Bells
 from orchestrator.live.run_source import ClusterRunSource
-from orchestrator.results import writer
+from orchestrator.results import feed, writer
 from orchestrator.utils.paths import LabPaths
 from tests.support.terminal import UP, terminal
 

@@ -15,7 +15,7 @@ from orchestrator.backends.membership import Absence, Membership
 from orchestrator.backends.rpc import Clients
 from orchestrator.cli.main import run
 from orchestrator.harness.preflight import NodesUnavailable, cast
-from orchestrator.live.feed import Bells
+from orchestrator.live.bells import Bells
 from orchestrator.live.refusal import Refusal
 from orchestrator.live.run import LiveRun
 from orchestrator.scenarios.files import find_scenario, read_scenario

@@ -11,8 +11,9 @@ from pathlib import Path
 
 import pytest
 
+from orchestrator.live.bells import Bell
 from orchestrator.live.controller import LiveController
-from orchestrator.live.feed import BATCH_BYTES, Bell, Bells, Feed
+from orchestrator.results.feed import BATCH_BYTES, Feed, follow_file
 from orchestrator.utils.errors import LabError
 from orchestrator.web.live.sse import EventStream, message
 from tests.benchmarks.feed_load import (
@@ -32,32 +33,57 @@ FULL_BYTES = (20 if THOROUGH else 12) * BATCH_BYTES
 
 @pytest.fixture
 def feed(tmp_path: Path) -> Iterator[Feed]:
-    new_feed = Feed(tmp_path / "feed.jsonl", Bells())
+    new_feed = Feed(tmp_path / "feed.jsonl")
     yield new_feed
     new_feed.close()
+
+
+def read(feed: Feed, after: int, limit_bytes: int = BATCH_BYTES) -> tuple[bytes, int]:
+    """Return the batch that a client gets when it resumes, and its cursor afterwards."""
+    reader = feed.follow(after)
+    return reader.read(limit_bytes), max(reader.cursor, after)
 
 
 class TestFeed:
     def test_read_resumes_at_the_cursor(self, feed: Feed) -> None:
         feed.append(LINES[:3])
         feed.append(LINES[3:5])
-        assert feed.read(0) == (b"".join(LINES[:5]), 5)
-        assert feed.read(2) == (b"".join(LINES[2:5]), 5)
-        assert feed.read(4) == (LINES[4], 5)
-        assert feed.read(5) == (b"", 5)
-        assert feed.read(99) == (b"", 99)
+        assert read(feed, 0) == (b"".join(LINES[:5]), 5)
+        assert read(feed, 2) == (b"".join(LINES[2:5]), 5)
+        assert read(feed, 4) == (LINES[4], 5)
+        assert read(feed, 5) == (b"", 5)
+        assert read(feed, 99) == (b"", 99)
 
     @pytest.mark.parametrize("limit", [1, 13, 14, 100, 1_000])
     def test_batch_has_complete_lines_and_a_size_limit(self, feed: Feed, limit: int) -> None:
         feed.append(LINES)
         received, cursor = b"", 0
         while cursor < len(LINES):
-            data, after = feed.read(cursor, limit)
+            data, after = read(feed, cursor, limit)
             assert data.endswith(b"\n")
             assert data.count(b"\n") == after - cursor
             assert len(data) <= limit or after == cursor + 1
             received, cursor = received + data, after
         assert received == b"".join(LINES)
+
+    @pytest.mark.parametrize("limit", [1, 14, BATCH_BYTES])
+    def test_reader_of_a_file_waits_for_the_end_of_a_line(self, tmp_path: Path, limit: int) -> None:
+        path = tmp_path / "feed.jsonl"
+        long_line = b"x" * (2 * BATCH_BYTES) + b"\n"
+        with path.open("wb", buffering=0) as writer, path.open("rb") as file:
+            reader = follow_file(file)
+            writer.write(LINES[0] + long_line[:-1])
+            assert [reader.read(limit), reader.read(limit), reader.cursor] == [LINES[0], b"", 1]
+            writer.write(b"\n" + LINES[1])
+            assert [reader.read(limit), reader.read(limit)] == [long_line, LINES[1]]
+            assert reader.cursor == 3
+
+    def test_reader_ahead_of_the_feed_skips_lines_that_arrive_later(self, feed: Feed) -> None:
+        feed.append(LINES[:2])
+        reader = feed.follow(4)
+        assert reader.read() == b""
+        feed.append(LINES[2:6])
+        assert (reader.read(), reader.cursor) == (b"".join(LINES[4:6]), 6)
 
     def test_feed_file_is_a_valid_log(self, feed: Feed, tmp_path: Path) -> None:
         feed.append(LINES)
@@ -67,12 +93,12 @@ class TestFeed:
         """The feed's directory becomes the run directory while clients still read it."""
         folder = tmp_path / "run"
         folder.mkdir()
-        feed = Feed(folder / "feed.jsonl", Bells())
+        feed = Feed(folder / "feed.jsonl")
         feed.append(LINES[:2])
         folder.rename(tmp_path / "aside")
-        assert feed.read(0) == (b"".join(LINES[:2]), 2)
+        assert read(feed, 0) == (b"".join(LINES[:2]), 2)
         feed.close()
-        assert feed.read(0) == (b"", 0)
+        assert read(feed, 0) == (b"", 0)
 
     def test_a_line_that_cannot_be_written_is_never_published(
         self, feed: Feed, monkeypatch: pytest.MonkeyPatch
@@ -89,7 +115,7 @@ class TestFeed:
         feed.append(LINES[2:3])
         monkeypatch.undo()
         feed.append(LINES[3:4])
-        assert (feed.count, feed.read(0)) == (2, (b"".join(LINES[:2]), 2))
+        assert (feed.count, read(feed, 0)) == (2, (b"".join(LINES[:2]), 2))
         assert "No space left" in feed.failure
 
 

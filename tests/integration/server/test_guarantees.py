@@ -10,8 +10,8 @@ from typing import Any, Final
 import pytest
 
 from orchestrator.live.controller import Live, LiveController, NoRunSource
-from orchestrator.live.feed import Feed
 from orchestrator.live.run_source import ClusterRunSource
+from orchestrator.results.feed import Feed
 from orchestrator.utils.paths import LabPaths
 from orchestrator.web import serve
 from orchestrator.web.generated import GeneratedContent
@@ -116,7 +116,7 @@ class TestBatching:
 def stream(folder: Path, lines: list[bytes], every_s: float) -> list[tuple[float, bytes]]:
     """Stream events at a rate in virtual time. Return each message's time in s and its events."""
     controller = LiveController(NoRunSource("Nothing is up."))
-    live = Live("a run", Feed(folder / "feed.jsonl", controller.bells))
+    live = Live("a run", Feed(folder / "feed.jsonl", controller.bells.ring))
     sent: list[tuple[float, bytes]] = []
 
     async def send(message: Any) -> None:

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from node.wire import paxos_pb2
-from orchestrator.live.feed import Bells
+from orchestrator.live.bells import Bells
 from orchestrator.live.recording import recorder
 from orchestrator.live.refusal import Refusal
 from orchestrator.live.run_source import ClusterRunSource

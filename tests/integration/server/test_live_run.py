@@ -16,9 +16,10 @@ from orchestrator.__main__ import main
 from orchestrator.cli.commands.web import run_web
 from orchestrator.harness.network_faults import NetworkFaults
 from orchestrator.live import run_source
+from orchestrator.live.bells import Bells
 from orchestrator.live.controller import ActiveRun, Live, LiveController
-from orchestrator.live.feed import Bells, Feed
 from orchestrator.live.run_source import ClusterRunSource
+from orchestrator.results.feed import Feed
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
@@ -427,7 +428,7 @@ class TestInternalErrors:
         monkeypatch.setattr(NetworkFaults, "probe", broken_once)
         with pytest.raises(RuntimeError, match="unforeseen"):
             at_work.command({"isolate": "n2"})
-        rows = at_work.live.feed.read(0)[0].splitlines()
+        rows = at_work.live.feed.follow().read().splitlines()
         assert [row for row in rows if b'"fault_undone"' in row]
         monkeypatch.setattr(UndoLog, "undo_all", broken)
         answer = at_work.end()
@@ -466,7 +467,7 @@ class TestInternalErrors:
         def broke_off(
             _logs: Path, _port: int, controller: LiveController, *_: object, **__: object
         ) -> None:
-            controller.live = Live("run", Feed(tmp_path / "feed.jsonl", Bells()))
+            controller.live = Live("run", Feed(tmp_path / "feed.jsonl"))
             controller.live.ended = {"run": "run", "sentence": "The run broke off."}
             controller.live.feed.close()
 

@@ -10,7 +10,7 @@ from node.state.formatting import make_ready
 from node.state.outdated import allow_outdated
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import Clients
-from orchestrator.live.feed import Bells
+from orchestrator.live.bells import Bells
 from orchestrator.live.refusal import Refusal
 from orchestrator.live.run import LiveRun
 from orchestrator.utils.paths import LabPaths

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
-from orchestrator.live.feed import Bells
+from orchestrator.live.bells import Bells
 from orchestrator.live.run import LiveRun
 from orchestrator.utils.paths import LabPaths
 from tests.support.multi.etcdctl import etcdctl

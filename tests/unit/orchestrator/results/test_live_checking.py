@@ -15,9 +15,9 @@ from typing import Any
 
 import pytest
 
-from orchestrator.live.feed import Bells, Feed
 from orchestrator.live.recording.packed_lines import PackedEvents
 from orchestrator.results.checking import LiveChecker
+from orchestrator.results.feed import Feed
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.streaming.feed_index import pieces_of
 from orchestrator.results.streaming.moving_cut import At, MovingCut
@@ -184,7 +184,7 @@ class TestLiveChecker:
     @pytest.fixture
     def feed(self, tmp_path: Path) -> Iterator[Feed]:
         """A feed that is kept in ``events.jsonl``."""
-        with contextlib.closing(Feed(tmp_path / "events.jsonl", Bells())) as feed:
+        with contextlib.closing(Feed(tmp_path / "events.jsonl")) as feed:
             yield feed
 
     def test_new_events_trigger_a_new_verdict(self, feed: Feed, tmp_path: Path) -> None:
