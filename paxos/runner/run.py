@@ -28,10 +28,17 @@ class Player:
 
     Args:
         rows: maps each ``measure`` step's row name to the names of the step's instances.
+        executor: carries out the steps on ``backend``, if the default one does not fit.
     """
 
-    def __init__(self, backend: Backend, rows: Mapping[str, list[str]] | None = None) -> None:
-        self.executor = StepExecutor(backend, rows or {})
+    def __init__(
+        self,
+        backend: Backend,
+        rows: Mapping[str, list[str]] | None = None,
+        *,
+        executor: StepExecutor | None = None,
+    ) -> None:
+        self.executor = executor or StepExecutor(backend, rows or {})
         self._backend = backend
         self._count_at_last_command = 0
 
@@ -65,12 +72,24 @@ class Player:
         )
 
     def run_when_due[AnyStep](
-        self, script: Iterable[TimedCommand[AnyStep]], run_command: Callable[[int, AnyStep], bool]
+        self,
+        script: Iterable[TimedCommand[AnyStep]],
+        run_command: Callable[[int, AnyStep], bool],
+        *,
+        on_progress: Callable[[], None] = lambda: None,
+        on_due: Callable[[int], None] = lambda _began_ns: None,
     ) -> None:
-        """Run a script. ``run_command`` takes a command and its number, and returns whether it ran."""
+        """Run a script, and wait before each command that has a moment.
+
+        Args:
+            run_command: takes a command's number and the command, and returns whether it ran.
+            on_progress: called when a wait begins, and whenever the backend progresses during it.
+            on_due: called when a wait ends, with the time at which it began.
+        """
         for number, (command, moment) in enumerate(script, start=1):
             if moment is not None:
-                self._wait_until_due(moment)
+                began_ns = self._wait_until_due(moment, on_progress)
+                on_due(began_ns)
             if run_command(number, command):
                 self._count_at_last_command = self._backend.line_count(include_runner=False)
 
@@ -116,7 +135,7 @@ class Player:
         if step.say:
             self._backend.begin_step()
             self._backend.write("step_started", step=number, say=step.say)
-        run_step = run_step or self._run_step
+        run_step = run_step or self.executor.tick_and_run
         try:
             run_step(number, step)
         except StepFailed as failed:
@@ -130,10 +149,11 @@ class Player:
         self.executor.operations.give_up()
         self._backend.write("run_finished", completed=failure is None, reason=failure or "")
 
-    def _wait_until_due(self, moment: AtEvent) -> None:
+    def _wait_until_due(self, moment: AtEvent, on_progress: Callable[[], None]) -> int:
+        """Wait for a command's moment, and return the time at which the wait began."""
         backend = self._backend
         backend.tick()
-        self._observe_progress()
+        on_progress()
         began_ns = backend.now_ns()
         include_runner = not moment.since_command
         until_ns = began_ns + moment.limit_ms * MS
@@ -141,19 +161,8 @@ class Player:
         while backend.line_count(
             include_runner=include_runner
         ) < count and backend.wait_for_progress(until_ns):
-            self._observe_progress()
-        self._note_wait(began_ns)
-
-    # --- hooks for subclasses that record their steps -------------------------------
-
-    def _run_step(self, number: int, step: Step) -> None:
-        self.executor.tick_and_run(number, step)
-
-    def _observe_progress(self) -> None:
-        """React to progress while waiting for the next command to become due."""
-
-    def _note_wait(self, began_ns: int | None = None, /) -> None:
-        """React when the next command has become due."""
+            on_progress()
+        return began_ns
 
 
 @dataclass(slots=True)

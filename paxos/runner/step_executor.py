@@ -1,6 +1,7 @@
 """Execution of a single step. Steps wait for events; time limits use the backend's clock."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from contextlib import AbstractContextManager, nullcontext
 
 from paxos.events import node_key
 from paxos.runner.backend import MS, SECOND, Backend
@@ -43,18 +44,30 @@ class StepExecutor:
 
     Args:
         rows: maps each ``measure`` step's row name to the names of the step's instances.
+        adapts_steps: adapt each step to the states of its nodes, and skip it if it has no effect.
+            Otherwise the backend refuses such a step.
+        changing_disk: the context in which a Multi-Paxos node gets a new or restored disk.
 
     Attributes:
         measured: the client requests of each ``measure`` step, by its row name.
     """
 
-    def __init__(self, backend: Backend, rows: Mapping[str, list[str]]) -> None:
+    def __init__(
+        self,
+        backend: Backend,
+        rows: Mapping[str, list[str]],
+        *,
+        adapts_steps: bool = True,
+        changing_disk: Callable[[], AbstractContextManager[None]] = nullcontext,
+    ) -> None:
         self.backend = backend
         multi = backend.multi
         self.operations = Operations(backend) if multi is None else KvOperations(backend, multi)
         self.faults = Faults(backend)
         self.measured: dict[str, list[Operation]] = {}
         self._rows = rows
+        self._adapts_steps = adapts_steps
+        self._changing_disk = changing_disk
         self._voter_changes: list[VotersChange] = []
         self._errors: tuple[type[Exception], ...] = (StepFailed, NotPossible, *backend.errors)
         # The number of events when the last command began.
@@ -131,15 +144,15 @@ class StepExecutor:
         # Defer interrupts, so that a fault is never left half applied.
         with self.backend.undisturbed():
             if (change := self._prepare_change(action)) is not None:
-                self.change_cluster(change, limit_s)
+                self._change_cluster(change, limit_s)
 
     def _prepare_change(self, action: do.Action) -> do.Action | None:
         """Adapt an action to the states of its nodes. Return ``None`` if it has no effect."""
-        if isinstance(action, NodeStep):
+        if self._adapts_steps and isinstance(action, NodeStep):
             return prepare_step(self.backend, self.faults, action)
         return action
 
-    def change_cluster(self, action: do.Action, limit_s: float = 0.0) -> None:
+    def _change_cluster(self, action: do.Action, limit_s: float) -> None:
         """Perform an action that changes nodes or links."""
         faults = self.faults
         match action:
@@ -158,11 +171,13 @@ class StepExecutor:
             case do.DiskFault():
                 faults.disk_fault(action)
             case NewDisk(node):
-                start_on_new_disk(self.backend, faults, node, logged_epoch(self.backend))
+                with self._changing_disk():
+                    start_on_new_disk(self.backend, faults, node, logged_epoch(self.backend))
             case Admit():
                 send_admit(self.backend, action, limit_s)
             case RestoreDisk(node):
-                restore_disk(self.backend, node)
+                with self._changing_disk():
+                    restore_disk(self.backend, node)
             case do.Refuses(node):
                 if faults.refuses(node, limit_s) is None:
                     raise StepFailed(
@@ -174,7 +189,7 @@ class StepExecutor:
             case do.Configure(settings):
                 self.backend.control.configure(dict(settings))
             case _:
-                raise AssertionError(f"StepExecutor.change_cluster has no case for {action}")
+                raise AssertionError(f"StepExecutor has no case for {action}")
 
     def _all_nodes_for(self, command: do.Command) -> tuple[str, ...]:
         """Expand ``all`` to the nodes whose state allows the command."""
@@ -190,11 +205,12 @@ class StepExecutor:
 
     def _reconfigure(self, action: Replace | ChangeVoters) -> None:
         self._voter_changes = [old for old in self._voter_changes if not old.operation.outcome]
-        attempt = (
-            self._begin_replacement(action)
-            if isinstance(action, Replace)
-            else self._begin_change(action)
-        )
+        attempt: Replacement | VotersChange
+        if isinstance(action, Replace):
+            with self._changing_disk():
+                attempt = self._begin_replacement(action)
+        else:
+            attempt = self._begin_change(action)
         if not action.background:
             await_success(attempt)
 

@@ -1,12 +1,10 @@
 """The sandbox's cluster for Multi-Paxos: the simulator's, with the sandbox's limits and commands."""
 
 from paxos.runner.errors import NotPossible
-from paxos.runner.multi.replace_procedure import Replacement
 from paxos.sandbox.recipe import OnMessage, Recipe
 from paxos.sandbox.takeover import RememberingNetwork
-from paxos.sandbox.world import InterruptibleBackend, RecipeStepExecutor, SandboxWorld
-from paxos.scenario import model as do
-from paxos.scenario.multi.actions import TIMEOUT_MS, NewDisk, Replace, RestoreDisk
+from paxos.sandbox.world import InterruptibleBackend, SandboxWorld
+from paxos.scenario.multi.actions import TIMEOUT_MS
 from paxos.simulator.multi.backend import MultiSimulatedBackend
 from paxos.simulator.multi.world import MultiNetwork, MultiWorld
 from paxos.simulator.network import Network, Sent
@@ -87,22 +85,3 @@ class MultiSandboxWorld(SandboxWorld, MultiWorld):
 
 class MultiInterruptibleBackend(InterruptibleBackend, MultiSimulatedBackend):
     """A Multi-Paxos run whose scenario can be interrupted."""
-
-
-class MultiStepExecutor(RecipeStepExecutor):
-    """A step executor that finishes changing a node's disk before the scenario is interrupted."""
-
-    def __init__(self, backend: InterruptibleBackend, cluster: SandboxWorld) -> None:
-        super().__init__(backend, {})
-        self._uncut = cluster.uncut
-
-    def change_cluster(self, action: do.Action, limit_s: float = 0.0) -> None:
-        """Change the cluster, without interruption if the action replaces a disk."""
-        if isinstance(action, NewDisk | RestoreDisk):
-            self._uncut(super().change_cluster, action, limit_s)
-        else:
-            super().change_cluster(action, limit_s)
-
-    def _begin_replacement(self, action: Replace) -> Replacement:
-        replacement: Replacement = self._uncut(super()._begin_replacement, action)
-        return replacement

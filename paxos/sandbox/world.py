@@ -15,8 +15,9 @@ A *simulator step* runs one scheduled action, such as delivering a message or fi
 In this module's names, *cut* means an interruption of the scenario, not a network cut.
 """
 
+import contextlib
 import heapq
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import takewhile
 from typing import Any, Final
 
@@ -25,10 +26,8 @@ from paxos.protocol import ProposeRequested
 from paxos.runner.backend import MS
 from paxos.runner.errors import NotPossible
 from paxos.runner.outcomes import Exit
-from paxos.runner.step_executor import StepExecutor
 from paxos.sandbox.recipe import OnMessage, Recipe
 from paxos.sandbox.takeover import Entry, RememberingNetwork
-from paxos.scenario import model as do
 from paxos.simulator.backend import SimulatedBackend
 from paxos.simulator.network import Network
 from paxos.simulator.node import Node
@@ -167,14 +166,16 @@ class SandboxWorld(World):
             self.now_ns + _TICK_NS if self._unfinished_tick_ns is None else self._unfinished_tick_ns
         )
         self._unfinished_tick_ns = None
-        while self.uncut(self.advance, until_ns):
-            pass
+        with self.uncut():
+            while self.advance(until_ns):
+                pass
 
-    def uncut(self, action: Callable[..., Any], *args: object) -> Any:
-        """Call a function, and do not interrupt the scenario while that function runs."""
+    @contextlib.contextmanager
+    def uncut(self) -> Iterator[None]:
+        """Do not interrupt the scenario during the block."""
         self._uncut_depth += 1
         try:
-            return action(*args)
+            yield
         finally:
             self._uncut_depth -= 1
 
@@ -294,7 +295,8 @@ class InterruptibleBackend(SimulatedBackend):
 
     def end(self, verb: str, nodes: Sequence[str]) -> list[Exit]:
         """Kill or stop nodes, and wait for them to exit. The wait cannot be interrupted."""
-        return list(self._sandbox.uncut(super().end, verb, nodes))
+        with self._sandbox.uncut():
+            return super().end(verb, nodes)
 
     def settle(self, node: str, limit_s: float) -> None:
         """Wait, without interruption, until a node has finished handling a delivered message.
@@ -302,14 +304,5 @@ class InterruptibleBackend(SimulatedBackend):
         A user's ``deliver`` command has a ``limit_s`` of zero, which would end this wait before
         the node had handled the message. The timeout is therefore raised to at least ``_SETTLE_S``.
         """
-        self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
-
-
-class RecipeStepExecutor(StepExecutor):
-    """An executor that leaves it to the simulator to refuse a step, even one without effect.
-
-    A stored recipe must replay as it did, also where a command was refused or its scenario failed.
-    """
-
-    def _prepare_change(self, action: do.Action) -> do.Action:
-        return action
+        with self._sandbox.uncut():
+            super().settle(node, max(limit_s, _SETTLE_S))

@@ -144,7 +144,7 @@ def run_plan(plan: Plan, implementation: Implementation = CORRECT) -> Outcome:
     return Outcome(plan, rule, verdict, seen, world.lines, tuple(run.steps), settled_s)
 
 
-class _Run(Player):
+class _Run:
     """The execution of one plan in its own simulation."""
 
     def __init__(self, plan: Plan, implementation: Implementation) -> None:
@@ -163,12 +163,17 @@ class _Run(Player):
         instances = {name: number for number, name in enumerate(plan.instances, start=1)}
         self._uses_ranges = dict(plan.settings).get("number_scheme") == NumberScheme.RANGES
         self._simulated_backend = SimulatedBackend(self.world, instances)
-        super().__init__(self._simulated_backend)
+        self._player = Player(self._simulated_backend)
+        self._executor = self._player.executor
         self._simulated_backend.begin(plan.settings)
 
     def perform(self) -> float | None:
         """Run the plan, heal, and return the seconds that it then took to decide."""
-        self.run_when_due(self.plan.script(), lambda _, action: self._try_command(action))
+        self._player.run_when_due(
+            self.plan.script(),
+            lambda _, action: self._try_command(action),
+            on_due=lambda _: self._note_wait(),
+        )
         self._heal_all()
         return self._settle()
 
@@ -177,13 +182,13 @@ class _Run(Player):
     def _try_command(self, action: do.Action) -> bool:
         """Perform a command if it is possible now, and return whether it was."""
         self.world.tick()
-        if not self._simulated_backend.allows(action, self.executor.faults):
+        if not self._simulated_backend.allows(action, self._executor.faults):
             # Record the wait even for a skipped command, so that a replay keeps the same timing.
             self._note_wait()
             return False
         step = Step(action)
         try:
-            self.executor.run_action(0, step)
+            self._executor.run_action(0, step)
         except StepFailed as failed:
             if not (isinstance(action, do.Command) and action.verb == "start"):
                 raise AssertionError(f"a step passed its checks but failed: {failed}") from failed
@@ -192,7 +197,7 @@ class _Run(Player):
         self.steps.append(step)
         return True
 
-    def _note_wait(self, _began_ns: int | None = None) -> None:
+    def _note_wait(self) -> None:
         """Record a step that waits for the latest node event."""
         events = reversed(self.world.lines)
         event = next(event for event in events if event["node"] != "orchestrator")
@@ -202,7 +207,7 @@ class _Run(Player):
 
     def _heal_all(self) -> None:
         """Heal all faults, and restart nodes that have a pending failpoint or sync failure."""
-        for name in self.executor.faults.in_force:
+        for name in self._executor.faults.in_force:
             if name != WEATHER:
                 self._try_command(do.Heal((name,)))
         for node in self.world.nodes.values():

@@ -483,7 +483,7 @@ class TestExport:
         scenario = parse("exported", result["scenario"])
         arguments = scenario, made["nodes"], made["seed"], implementation_of(scenario.variant)
         if result["paused"] or (result["held"] and not scenario.manual):
-            again = replay(*arguments).player
+            again = replay(*arguments).play
         else:
             assert result["scenario_why"] == ""
             again = play(*arguments)

@@ -116,7 +116,7 @@ def test_fork_at_any_event_of_a_staged_scenario_can_be_exported():
     for position in range(5, sandbox.run(recipe, stories)["line_count"]):
         result = sandbox.run(sandbox.fork(recipe, position, {"kill": "n3"}, stories), stories)
         export = parse("export", result["scenario"])
-        exported = replay(export, 3, 1, CORRECT).player if export.sandbox else play(export, 3, 1)
+        exported = replay(export, 3, 1, CORRECT).play if export.sandbox else play(export, 3, 1)
         assert prepares(exported.events) == prepares(map(json.loads, result["lines"].splitlines()))
 
 
