@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any, Final, Self
+from typing import Any, Final, Protocol, Self
 
 from node.wire import control_pb2
 from node.wire.control_pb2 import InfoReply
@@ -48,8 +48,8 @@ class WatchedBackend(Backend):
 
     def __init__(self, watch: Watch, journal: Journal | None = None) -> None:
         self.instances = watch.events.instances
-        self.answering = threading.Condition()
-        self._answered = self.answering
+        self._answered = threading.Condition()
+        self.answering = self._answered
         self.watch = watch
         self.journal = journal or Journal(watch.put)
         self._polls: list[Callable[[int], None]] = []
@@ -99,10 +99,24 @@ class WatchedBackend(Backend):
         with self._answered:
             return self._answered.wait_for(done, (until_ns - self.now_ns()) / SECOND)
 
-    def _answer_client(self, answer: Callable[[ClientAnswer], None], reply: ClientAnswer) -> None:
+    def pass_reply(self, answer: Callable[[ClientAnswer], None], reply: ClientAnswer) -> None:
+        """Call ``answer`` with a node's reply to a client, and wake the step that waits for it."""
         with self._answered:
             answer(reply)
             self._answered.notify_all()
+
+
+class StartPolicy(Protocol):
+    """How a run starts nodes, if it must continue after a node has refused its disk."""
+
+    def prepare(self, nodes: Sequence[str]) -> Sequence[str]:
+        """Check the disks of the nodes that must be launched, and return those nodes."""
+
+    def log_refusals(self, nodes: Sequence[str]) -> None:
+        """Log the exit of each node that refused its disk, after a start has failed."""
+
+    def exit_details(self, node: str, exit_code: int) -> dict[str, str]:
+        """Return further fields for a node's ``node_exited`` event."""
 
 
 class RealBackend(WatchedBackend):
@@ -111,6 +125,8 @@ class RealBackend(WatchedBackend):
     Args:
         watch: holds the run's instances, and receives the nodes' events from a follower.
         journal: receives the orchestrator's events. By default they go to ``watch``.
+        start_policy: replaces the default, which refuses outdated disks and logs no failed start.
+        restarts_nodes: restart nodes when the faults are undone, if the cluster outlives the run.
 
     Attributes:
         settings: the settings that the run has changed.
@@ -125,6 +141,8 @@ class RealBackend(WatchedBackend):
         journal: Journal | None = None,
         *,
         manual: bool = False,
+        start_policy: StartPolicy | None = None,
+        restarts_nodes: bool = True,
     ) -> None:
         super().__init__(watch, journal)
         self.name = cluster.world
@@ -134,6 +152,8 @@ class RealBackend(WatchedBackend):
         self._cluster = cluster
         self._clients = clients
         self._manual = manual
+        self._start_policy = start_policy
+        self._restarts_nodes = restarts_nodes
         self._network = NetworkFaults(cluster, clients, self.instances)
         self._manual_network = ManualNetwork(cluster, clients, self.instances)
         self.settings: dict[str, Any] = {}
@@ -174,6 +194,11 @@ class RealBackend(WatchedBackend):
 
     disks = control
 
+    def write(self, event: str, **fields: Any) -> str:
+        if event == "node_exited" and self._start_policy is not None:
+            fields |= self._start_policy.exit_details(fields["of"], fields["exit_code"])
+        return super().write(event, **fields)
+
     def check(self, action: do.Action) -> None:
         if isinstance(action, do.GateRule):
             rules_of(action, self.instances)
@@ -203,7 +228,7 @@ class RealBackend(WatchedBackend):
 
     @property
     def outlives_run(self) -> bool:
-        return self._cluster.outlives_run
+        return self._restarts_nodes and self._cluster.outlives_run
 
     def mechanism(self, fault: str) -> str:
         if fault == "cut":
@@ -234,6 +259,14 @@ class RealBackend(WatchedBackend):
         return replace(exit_, lost_power=True)
 
     def start(self, nodes: Sequence[str]) -> list[int]:
+        try:
+            return self._start(nodes)
+        except LabError:
+            if self._start_policy is not None:
+                self._start_policy.log_refusals(nodes)
+            raise
+
+    def _start(self, nodes: Sequence[str]) -> list[int]:
         self._launch(nodes)
         at_once(self._configure_after_start, nodes)
         infos = at_once(self._clients.info, nodes)
@@ -249,12 +282,12 @@ class RealBackend(WatchedBackend):
         return [info.incarnation for info in infos]
 
     def _launch(self, nodes: Sequence[str]) -> None:
-        self._check_disks(nodes)
+        if self._start_policy is None:
+            self._cluster.disk_guard.need_current(nodes)
+        else:
+            nodes = self._start_policy.prepare(nodes)
         self._network.prepare_to_run(nodes)
         self._cluster.start(nodes)
-
-    def _check_disks(self, nodes: Sequence[str]) -> None:
-        self._cluster.disk_guard.need_current(nodes)
 
     def _configure_after_start(self, node: str) -> None:
         # Each node is configured as soon as it serves, because it must apply the run's settings
@@ -333,7 +366,7 @@ class RealBackend(WatchedBackend):
                 cause_position,
                 is_manual=self.manual,
             )
-            self._answer_client(answer, reply)
+            self.pass_reply(answer, reply)
 
         def is_received(events: IndexedEvents) -> bool:
             causes = (event.get("cause") for event in events.of("propose_received"))

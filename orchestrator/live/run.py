@@ -24,7 +24,7 @@ from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import write_log_lost
 from orchestrator.harness.multi.replacement_actions import RealReplacing
-from orchestrator.harness.real_backend import write_disk_read
+from orchestrator.harness.real_backend import RealBackend, write_disk_read
 from orchestrator.harness.recording import RealRun, Recording
 from orchestrator.live.bells import Bells
 from orchestrator.live.commands import (
@@ -32,6 +32,7 @@ from orchestrator.live.commands import (
     Order,
     Situation,
     describe_action,
+    observed_order,
     read_orders,
     read_wait,
 )
@@ -52,7 +53,7 @@ from orchestrator.live.kv_commands import (
     await_applied,
 )
 from orchestrator.live.leader import with_leader_named
-from orchestrator.live.live_backend import LiveBackend
+from orchestrator.live.node_starts import LiveStartPolicy
 from orchestrator.live.older_disks import OlderDisk, older_disks_at_start
 from orchestrator.live.recording.closer import NO_SPACE
 from orchestrator.live.recording.fault_record import KEEPS_DOWN
@@ -61,6 +62,7 @@ from orchestrator.live.recording.recorder import Recorder
 from orchestrator.live.refusal import Refusal, sentence
 from orchestrator.live.wait_conditions import cut_off
 from orchestrator.results.journal import NODE as LAB
+from orchestrator.results.journal import Journal
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.streaming.moving_cut import At
 from orchestrator.results.writer import new_run_name
@@ -95,7 +97,7 @@ from paxos.scenario.multi.actions import (
 
 if TYPE_CHECKING:
     from orchestrator.harness.outside.reconciler import Reconciler
-    from orchestrator.live.outside.earlier import EarlierFaults
+    from orchestrator.live.earlier_faults import EarlierFaults
 
 FIRST: Final = "live-1"
 _DRAIN_TIMEOUT_S: Final = 5.0
@@ -189,10 +191,18 @@ class LiveRun:
         self.recorder = recorder
         self._watch = recorder.watch
         self.live = recorder.part.live
-        self._backend = LiveBackend(
-            self._cluster, self._clients, self._watch, manual=self._situation.manual
+        journal = Journal(self._watch.put)
+        self._start_policy = LiveStartPolicy(self._cluster, self._watch, journal)
+        self._backend = RealBackend(
+            self._cluster,
+            self._clients,
+            self._watch,
+            journal,
+            manual=self._situation.manual,
+            start_policy=self._start_policy,
+            # The undo log would restart every node. `Ending.undo` skips those that lost their disks.
+            restarts_nodes=not self._situation.hurts_disks,
         )
-        self._backend.allows_disk_faults = self._situation.hurts_disks
         self.class_errors = self._watch.class_errors
         if self._replacing is not None:
             self._replacing.on_join = self._add_node
@@ -233,22 +243,19 @@ class LiveRun:
             # Once an event of this process has arrived, its start is in the node's log file.
             self._watch.wait_until_at(node, 1, 1, _DRAIN_TIMEOUT_S)
         for older in older_disks_at_start(self._cluster, self._watch.before_run):
-            self._backend.log_older_disk(older)
+            self._start_policy.log_older_disk(older)
         self._watch.before_run.clear()
 
     def _follow_engine(self, earlier: EarlierFaults) -> None:
         """Start recording what Docker's own commands do to the containers."""
         from orchestrator.backends.docker.logs import ContainerFollower  # noqa: PLC0415
         from orchestrator.harness.outside import reconciler  # noqa: PLC0415
-        from orchestrator.live.outside.record import LiveRecord  # noqa: PLC0415
+        from orchestrator.harness.outside.record import Record  # noqa: PLC0415
 
         assert isinstance(self._follower, ContainerFollower), "containers have their own follower"
         run = self._clients, self._follower, self._backend, self._faults, self._log_exit
-        self._reconciler = reconciler.Reconciler(
-            LiveRecord(
-                earlier.cluster, *run, situation=self._situation, add_order=self._add_observed
-            )
-        )
+        record = Record(earlier.cluster, *run, on_change=self._add_observed)
+        self._reconciler = reconciler.Reconciler(record)
         earlier.restore(self._reconciler)
 
     def notify_changes(self, callback: Callable[[], None]) -> None:
@@ -371,11 +378,11 @@ class LiveRun:
         if allows_older_disks:
             data = {key: value for key, value in data.items() if key != UNSAFE_OLDER_DISK}
         orders = read_orders(data, self._situation, self._last_conditions)
-        self._backend.allows_older_disks = allows_older_disks
+        self._start_policy.allows_older_disks = allows_older_disks
         try:
             sentences = [self._carry_out(order, self._seen()) for order in orders]
         finally:
-            self._backend.allows_older_disks = False
+            self._start_policy.allows_older_disks = False
         self.recorder.notes.name(data)
         if any(isinstance(order.step.action, do.Deliver) for order in orders):
             # Each reply lists the pending messages, and only the last list is still true.
@@ -408,7 +415,7 @@ class LiveRun:
         self._reconciler.reconcile()
         while self._watch.repeated_starts:
             older = OlderDisk.between(*self._watch.repeated_starts.pop(0))
-            self._backend.log_older_disk(older)
+            self._start_policy.log_older_disk(older)
             write_log_lost(self._backend.journal, self._watch, older.of, _REPEATED_IDS_REASON)
         self._conditions()
         return bool(before != self._watch.of_node(LAB)[-1]["seq"])
@@ -619,7 +626,6 @@ class LiveRun:
             self._undo_unconfirmed(action)
             raise
         self._remember(order)
-        self.recorder.faults.take_order(order, self._situation)
         displayed_action = action
         if isinstance(action, do.Propose):
             # Every other command shows an instance's number, not its name in the scenario.
@@ -648,8 +654,9 @@ class LiveRun:
                     step = replace(failed.step, action=do.Command("start", tuple(up)))
                     self._carry_out(Order(step, ({"start": up},)), seen)
 
-    def _add_observed(self, order: Order) -> None:
+    def _add_observed(self, action: do.Command | do.Cut | do.Heal) -> None:
         """Record a change from outside the lab like a command."""
+        order = observed_order(action, self._situation)
         if order.file:
             notes = self.recorder.notes
             notes.name(order.file[0])
@@ -658,10 +665,9 @@ class LiveRun:
                 notes.steps += map(dict, order.file)
             else:
                 notes.add(order.file, self._seen())
-        self._remember(order)
-        self.recorder.faults.take_order(order, self._situation)
+        self._remember(order, is_outside=True)
 
-    def _remember(self, order: Order) -> None:
+    def _remember(self, order: Order, *, is_outside: bool = False) -> None:
         """Update the state that the next command is checked against."""
         in_force = self._situation.in_force
         match order.step.action:
@@ -678,9 +684,7 @@ class LiveRun:
             case NewDisk(node=node):
                 self._armed_to_crash.discard(node)
             case do.Cut() | do.GateRule() as fault:
-                unnamed = fault.fault if isinstance(fault, do.Cut) else fault.name
-                names = [step.get("name", unnamed) for step in order.file]
-                in_force[fault.name] = InForce(fault, tuple(names))
+                in_force[fault.name] = InForce(fault, order.file, is_outside=is_outside)
             case do.Heal(names=names):
                 for name in names or tuple(in_force):
                     in_force.pop(name, None)
@@ -689,7 +693,10 @@ class LiveRun:
             case do.Command(verb=verb, nodes=nodes) if verb in {"kill", "power_loss", "stop"}:
                 self._armed_to_crash.difference_update(nodes)
                 self._read_disks(nodes)
-            case do.Failpoint(node=node) | do.DiskFault(node=node, fault="fail_sync"):
+            case do.Failpoint(node=node) as failpoint:
+                self._armed_to_crash.add(node)
+                self.recorder.faults.take_failpoint(failpoint, order.file[0])
+            case do.DiskFault(node=node, fault="fail_sync"):
                 self._armed_to_crash.add(node)
             case _:
                 pass
@@ -793,7 +800,7 @@ def _earlier_faults(cluster: Cluster) -> EarlierFaults | None:
     if cluster.world != "docker":
         return None
     from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415
-    from orchestrator.live.outside.earlier import EarlierFaults  # noqa: PLC0415
+    from orchestrator.live.earlier_faults import EarlierFaults  # noqa: PLC0415
 
     if isinstance(cluster, DockerCluster) and cluster.is_tracked:
         return EarlierFaults(cluster)

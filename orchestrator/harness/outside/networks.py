@@ -82,24 +82,24 @@ class NetworkChanges:
         origin = f"left over from {left_over_from.name!r}" if left_over_from else record.origin
         record.backend.links.observe_cut(cut.name, [link])
         record.faults.observe_cut(cut, origin, is_active=True)
-        record.add_cut(cut, link)
+        record.on_change(cut)
 
     def _note_heal(self, cut: do.Cut) -> None:
         record = self._record
         record.backend.links.observe_cut(cut.name, ())
         record.faults.observe_cut(cut, record.origin, is_active=False)
-        record.add_heal(cut.name)
+        record.on_change(do.Heal((cut.name,)))
 
     def _note_control_lost(self, node: str) -> None:
         self.off_control.add(node)
         self._record.log(_DISCONNECT, node, is_active=True)
         # The second group holds every node, so this cut disconnects no link. No step repeats it.
-        self._record.add_cut(do.Cut(_DISCONNECT, control_fault(node), ((node,), self._members)))
+        self._record.on_change(do.Cut(_DISCONNECT, control_fault(node), ((node,), self._members)))
 
     def _note_control_restored(self, node: str, *, repair_evidence: str = "") -> None:
         self.off_control.discard(node)
         self._record.log(_DISCONNECT, node, is_active=False, by_lab=repair_evidence)
-        self._record.add_heal(control_fault(node))
+        self._record.on_change(do.Heal((control_fault(node),)))
 
 
 def _links_of(cuts: Iterable[_RecordedCut]) -> set[Pair]:

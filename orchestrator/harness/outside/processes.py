@@ -114,7 +114,7 @@ class ProcessChanges:
             exit_ = None
         if node in record.faults.paused:
             # A scenario cannot stop a paused node.
-            record.add(do.Command("resume", (node,)), {"resume": [node]})
+            record.on_change(do.Command("resume", (node,)))
         self._note("kill" if code == KILLED else "stop", node, exit_)
 
     def _note_removal(self, node: str) -> None:
@@ -131,7 +131,7 @@ class ProcessChanges:
     def _note(self, verb: str, node: str, exit_: Exit | None = None) -> None:
         record = self._record
         record.faults.observe_node(verb, node, record.origin, exit_)
-        record.add(do.Command(verb, (node,)), {verb: [node]})
+        record.on_change(do.Command(verb, (node,)))
         if verb in {"start", "resume"}:
             record.outside.discard(node)
         else:

@@ -1,10 +1,8 @@
 """The part of a run that the reconciler reads and updates."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Any
 
-from orchestrator.backends.base import Pair
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.rpc import Clients
@@ -16,12 +14,13 @@ from paxos.scenario import model as do
 
 @dataclass(slots=True)
 class Record:
-    """A run's record of its faults. A live run extends it, to list and export them.
+    """A run's record of its faults.
 
     Attributes:
         log_crash: logs the exit of a node that nobody stopped.
         outside: the nodes whose last exit or pause was caused outside the lab.
         origin: the words with which the log marks a change.
+        on_change: called with each change after it was logged. A live run lists and exports them.
     """
 
     cluster: DockerCluster
@@ -32,15 +31,7 @@ class Record:
     log_crash: Callable[[str], object]
     outside: set[str] = field(default_factory=set)
     origin: str = DONE_OUTSIDE
-
-    def add(self, action: do.Action, *steps: Mapping[str, Any]) -> None:
-        """Record an action, with the steps that repeat it in the exported scenario."""
-
-    def add_cut(self, cut: do.Cut, link: Pair | None = None) -> None:
-        """Record the cut of a link, or else of a node's connection to the control network."""
-
-    def add_heal(self, name: str) -> None:
-        """Record the end of a cut."""
+    on_change: Callable[[do.Command | do.Cut | do.Heal], None] = lambda _action: None
 
     def log(self, fault: str, node: str, *, is_active: bool, by_lab: str = "") -> None:
         """Log a fault that no step can inject. ``by_lab`` is the evidence of the lab's repair."""

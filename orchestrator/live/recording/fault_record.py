@@ -4,10 +4,10 @@ A new part of the run starts by repeating these faults, so that the part can be 
 replayed without the earlier parts.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Final
 
-from orchestrator.live.commands import Order, Situation
+from orchestrator.live.commands import InForce
 from paxos.events import HEADER, Event
 from paxos.scenario import model as do
 
@@ -38,7 +38,6 @@ class FaultRecord:
         self._network_events: list[Event] = []
         # The events are keyed by node, and then by "exit", "process" or "disk".
         self._node_events: dict[str, dict[str, Event]] = {}
-        self._network_steps: dict[str, tuple[StepData, ...]] = {}
         self._failpoints: dict[str, dict[do.Failpoint, StepData]] = {}
 
     def take_event(self, event: Event) -> None:
@@ -74,15 +73,9 @@ class FaultRecord:
             case _:
                 pass
 
-    def take_order(self, order: Order, situation: Situation) -> None:
-        """Note a command that was carried out."""
-        action = order.step.action
-        if isinstance(action, do.Cut | do.GateRule):
-            self._network_steps[action.name] = order.file
-        elif isinstance(action, do.Failpoint):
-            self._failpoints.setdefault(action.node, {})[action] = order.file[0]
-        for name in self._network_steps.keys() - situation.in_force.keys():
-            del self._network_steps[name]
+    def take_failpoint(self, failpoint: do.Failpoint, step: StepData) -> None:
+        """Note a failpoint that a command has armed. It has no event until it fires."""
+        self._failpoints.setdefault(failpoint.node, {})[failpoint] = step
 
     def events(self) -> list[Event]:
         """Return the events of the active faults, without their headers."""
@@ -97,12 +90,14 @@ class FaultRecord:
             )
         ]
 
-    def steps(self, settings: Mapping[str, Any]) -> Iterator[StepData]:
+    def steps(
+        self, settings: Mapping[str, Any], network_faults: Iterable[InForce]
+    ) -> Iterator[StepData]:
         """Yield the steps that inject the active faults into a healthy cluster."""
         if settings:
             yield {"configure": dict(settings)}
-        for steps in self._network_steps.values():
-            yield from steps
+        for fault in network_faults:
+            yield from fault.steps
         for armed in self._failpoints.values():
             yield from armed.values()
         for node, node_events in self._node_events.items():

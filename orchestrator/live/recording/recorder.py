@@ -297,7 +297,7 @@ class Recorder:
         self._began_ns = self.record.backend.now_ns()
         self._progress = ProgressReader(len(self.watch.events.all), only_proposed=True)
         self.notes = self._new_notes()
-        self.notes.steps += map(dict, self.faults.steps(settings))
+        self.notes.steps += map(dict, self.faults.steps(settings, situation.in_force.values()))
         if situation.protocol == MULTI.name:
             # The exported scenario does not repeat the pending requests, so it must not wait for
             # them either.

@@ -185,7 +185,7 @@ class RelayedBackend(WatchedBackend):
         )
 
         async def call() -> None:
-            self._answer_client(answer, await self._relays.propose(proposal.at, request, cause))
+            self.pass_reply(answer, await self._relays.propose(proposal.at, request, cause))
 
         self._loop.call_soon_threadsafe(self._relays.spawn, call())
 

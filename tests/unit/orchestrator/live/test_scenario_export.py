@@ -162,9 +162,37 @@ class TestYaml:
         assert YAML(typ=kind, pure=True).load(as_yaml(data)) == data
 
 
+def test_outside_change_to_a_node_is_exported_as_its_command():
+    situation = commands.Situation(FIVE, {}, hurts_disks=False)
+    assert commands.observed_order(do.Command("kill", ("n2",)), situation).file == (
+        {"kill": ["n2"]},
+    )
+
+
+@pytest.mark.parametrize(
+    ("cut", "manual", "cut_steps", "heal_steps"),
+    [
+        (
+            do.Cut.link("cut n2-n4", "n2", "n4", FIVE),
+            False,
+            ({"cut": ["n2", "n4"]},),
+            ({"heal": ["cut"]},),
+        ),
+        (do.Cut.link("cut n2-n4", "n2", "n4", FIVE), True, (), ()),
+        (do.Cut("disconnect", "disconnect n2", (("n2",), FIVE)), False, (), ()),
+    ],
+)
+def test_outside_cut_is_exported_only_if_a_step_can_repeat_it(cut, manual, cut_steps, heal_steps):
+    situation = commands.Situation(FIVE, {}, hurts_disks=False, manual=manual)
+    order = commands.observed_order(cut, situation)
+    assert (order.step.action, order.file) == (cut, cut_steps)
+    situation.in_force[cut.name] = commands.InForce(cut, order.file)
+    assert commands.observed_order(do.Heal((cut.name,)), situation).file == heal_steps
+
+
 def second_cut(cut: do.Cut, argument: Any, members: tuple[str, ...] = FIVE) -> commands.Order:
     """Return the order for a cut while another cut of the same kind is active."""
-    first = commands.InForce(cut, (cut.fault,))
+    first = commands.InForce(cut, ({cut.fault: argument},))
     situation = commands.Situation(members, {}, hurts_disks=False, in_force={"first": first})
     (order,) = commands._cut(commands.Order(Step(cut), ({cut.fault: argument},)), cut, situation)
     return order

@@ -1,1 +1,0 @@
-"""The additions of a live run to :mod:`orchestrator.harness.outside`."""
