@@ -134,15 +134,15 @@ def throwaway_containers(paths: LabPaths) -> dict[int, ClusterSpec]:
 
     if other_machine(engine_address()) is not None or not engine_answers():
         return {}
-    from orchestrator.backends.docker.engine import connect
+    from orchestrator.backends.docker.engine import connect, layout_for
     from orchestrator.backends.docker.ownership import other_owner
-    from orchestrator.backends.docker.throwaway import layout_for, spec_of_up
+    from orchestrator.backends.docker.throwaway import spec_of_up
 
     specs = {}
     with connect() as api:
         for count in NODE_COUNTS:
             spec = spec_of_up(api, count)
-            if spec and not other_owner(api, paths, layout_for(count, spec.unsafe)):
+            if spec and not other_owner(api, paths, layout_for(spec)):
                 specs[count] = spec
     return specs
 

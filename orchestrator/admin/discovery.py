@@ -28,7 +28,7 @@ from orchestrator.admin.unchecked import (
     unchecked_disks,
     unchecked_newer_containers,
 )
-from orchestrator.backends.base import SAFE, Endpoints, Unsafe
+from orchestrator.backends.base import Endpoints
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.own_files import local_folders
@@ -87,16 +87,14 @@ class FoundCluster:
         if self.daemon and not self.daemon.is_daemon:
             return _WebUiCluster(paths, self.daemon)
         base = self.daemon.spec.port_base if self.daemon else None
-        return LocalCluster(
-            paths, self.node_count, self.spec.unsafe, port_base=base, protocol=self.protocol
-        )
+        return LocalCluster(paths, replace(self.spec, port_base=base))
 
 
 class _WebUiCluster(LocalCluster):
     """The local nodes of the web UI. They took any free ports, so only its server knows those."""
 
     def __init__(self, paths: LabPaths, server: LiveClient) -> None:
-        super().__init__(paths, server.node_count, server.spec.unsafe, protocol=server.protocol)
+        super().__init__(paths, server.spec)
         self._server = server
 
     @cached_property
@@ -294,9 +292,7 @@ class ClusterInspector:
 
 
 @contextlib.contextmanager
-def open_inspector(
-    node_count: int, unsafe: Unsafe = SAFE, *, protocol: str = SINGLE.name
-) -> Iterator[ClusterInspector]:
+def open_inspector(spec: ClusterSpec) -> Iterator[ClusterInspector]:
     """Open an inspector for a cluster of containers.
 
     Raises:
@@ -304,9 +300,8 @@ def open_inspector(
     """
     from orchestrator.backends.docker import engine
     from orchestrator.backends.docker.containers import protocol_of, with_current_names
-    from orchestrator.backends.docker.throwaway import layout_for
 
-    layout = layout_for(node_count, unsafe, protocol)
+    layout = engine.layout_for(spec)
     with engine.connect() as api:
         containers = engine.containers_of(api, layout)
         if protocol_of(layout, containers) != layout.protocol:

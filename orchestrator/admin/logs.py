@@ -138,9 +138,7 @@ def follow(
 def _follow_containers(
     _paths: LabPaths, found_cluster: FoundCluster, sink: Sink, last_count: int
 ) -> Iterator[Follower]:
-    with open_inspector(
-        found_cluster.node_count, found_cluster.spec.unsafe, protocol=found_cluster.protocol
-    ) as cluster:
+    with open_inspector(found_cluster.spec) as cluster:
         containers = {
             node: entry["Name"].removeprefix("/") for node, entry in cluster.containers.items()
         }

@@ -30,6 +30,7 @@ from orchestrator.backends.membership import Membership
 from orchestrator.backends.multi.directory_swapper import DirectorySwapper
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import Clients, NodeSilent
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
@@ -69,7 +70,9 @@ def need_cause(paths: LabPaths, found_cluster: FoundCluster, node: str) -> None:
     """Run the checks of :func:`recover`, so that a live run is ended only if they pass."""
     with _checking_node(found_cluster, node):
         if found_cluster.world == "local":
-            disks: Survey | None = survey(*LocalCluster(paths, found_cluster.node_count).disks)
+            disks: Survey | None = survey(
+                *LocalCluster(paths, ClusterSpec("local", found_cluster.node_count)).disks
+            )
         else:
             layout = layout_of(found_cluster.node_count)
             with connect() as api:
@@ -93,7 +96,7 @@ def _checking_node(cluster: FoundCluster, node: str) -> Iterator[None]:
 
 
 def _recover_local(paths: LabPaths, count: int, node: str, say: Say) -> Recovery:
-    with contextlib.closing(LocalCluster(paths, count)) as cluster:
+    with contextlib.closing(LocalCluster(paths, ClusterSpec("local", count))) as cluster:
         cluster.own()
         need_replacement(survey(*cluster.disks), node_key(node))
         folder = cluster.disks[0]

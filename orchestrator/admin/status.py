@@ -90,7 +90,7 @@ def read_status(paths: LabPaths, found_cluster: FoundCluster) -> dict[str, Any]:
 def _code_warning(cluster: FoundCluster) -> dict[str, str]:
     from orchestrator.backends.docker.images.container_code import containers_warning
 
-    warning = containers_warning(cluster.node_count, cluster.spec.unsafe)
+    warning = containers_warning(cluster.spec)
     return {"warning": warning} if warning else {}
 
 
@@ -156,9 +156,7 @@ def _docker_status(paths: LabPaths, found_cluster: FoundCluster) -> dict[str, An
     from orchestrator.backends.docker.disk_commands import survey_volumes
     from orchestrator.backends.docker.partitions import DockerLinkNetworks
 
-    with open_inspector(
-        found_cluster.node_count, found_cluster.spec.unsafe, protocol=found_cluster.protocol
-    ) as cluster:
+    with open_inspector(found_cluster.spec) as cluster:
         nodes = [_container_report(cluster, node) for node in cluster.members]
         name = cluster.layout.project
         if not cluster.has_containers:

@@ -32,7 +32,7 @@ def local_folders(paths: LabPaths, node_count: int) -> list[Path]:
 
     codes = _any_of(["correct", OWN_CLASSES, *variants.VARIANTS, *multi_variants.VARIANTS])
     runs = _any_of(["live", "fuzz", *_scenario_names(paths)])
-    # See ``Unsafe.name``.
+    # See ``_folder_name`` in ``local/cluster.py``.
     unsafe = rf"-({codes}|quorums-[1-9]-[1-9])(-manual)?(-({runs}))?"
     known = re.compile(f"{node_count}(-multi)?({unsafe})?")
     return [path for path in folders if known.fullmatch(path.name) or _has_recorded_name(path)]

@@ -2,11 +2,11 @@
 
 from dataclasses import KW_ONLY, dataclass, replace
 from enum import Enum, auto
+from pathlib import Path
 
-from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.utils.classes_file import ClassesFile
 from paxos.events.rules import OWN_CLASSES
-from paxos.protocols import SINGLE
+from paxos.protocols import SINGLE, protocol_info
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,9 +23,15 @@ class VariantCode:
 
 @dataclass(frozen=True, slots=True)
 class ClassesCode:
-    """A user's role classes. ``file`` is ``None`` if only a discovery file describes them."""
+    """A user's role classes.
+
+    Attributes:
+        file: a copy of their file, or ``None`` if only a discovery file describes the cluster.
+        path: the place from which local nodes load them, if there is no copy.
+    """
 
     file: ClassesFile | None = None
+    path: Path | None = None
 
 
 type NodeCode = BuiltInCode | VariantCode | ClassesCode
@@ -39,22 +45,30 @@ class DiskUse(Enum):
     KEPT = auto()
     """The ordinary disks, which outlast ``down``."""
     THROWAWAY = auto()
-    """New, empty disks that allow disk faults, and are used only until the cluster is stopped."""
+    """The new, empty disks of a live cluster. They allow disk faults, and last until it stops."""
     BORROWED = auto()
     """The throwaway disks that ``up`` has created, with their data."""
+    TEMPORARY = auto()
+    """New, empty disks for a scenario or the fuzzer, which starts the nodes and stops them."""
 
 
 @dataclass(frozen=True, slots=True)
 class ClusterSpec:
     """A cluster of real nodes, whether it is requested, running or stopped.
 
-    Only built-in code with automatic delivery may run on kept disks.
+    Settings that make the nodes unsafe for real data need a separate cluster with throwaway disks.
 
     Attributes:
         world: ``docker`` or ``local``.
         manual: whether messages and timers wait for manual delivery.
         port_base: local node *i* listens on port ``port_base + i``. With ``None``, local nodes
             take any free ports.
+        quorums: the quorum sizes, as for ``--unsafe-quorums``, or ``None`` for majorities.
+        limits: the lowered Multi-Paxos limits, as for ``--unsafe-limits``.
+        pre_vote: whether correct Multi-Paxos nodes run the pre-vote under automatic delivery.
+        disk_faults: whether temporary disks allow disk faults. Other throwaway disks always do.
+        run_name: the name of the run that has the temporary disks to itself. Without it,
+            consecutive scenarios with equal settings share a cluster.
     """
 
     world: str
@@ -65,10 +79,15 @@ class ClusterSpec:
     disks: DiskUse = DiskUse.KEPT
     manual: bool = False
     port_base: int | None = None
+    quorums: tuple[int, int] | None = None
+    limits: str = ""
+    pre_vote: bool = True
+    disk_faults: bool = False
+    run_name: str = ""
 
     def __post_init__(self) -> None:
-        is_safe = self.code == BUILT_IN and not self.manual
-        assert is_safe or self.is_throwaway, "unsafe nodes must not run on kept disks"
+        is_unsafe = any(self._unsafe_settings().values())
+        assert self.is_throwaway or not is_unsafe, "unsafe nodes must not run on kept disks"
 
     @property
     def is_throwaway(self) -> bool:
@@ -102,19 +121,32 @@ class ClusterSpec:
                 return OWN_CLASSES
 
     @property
-    def unsafe(self) -> Unsafe:
-        """The settings with which a backend starts these nodes."""
-        if not self.is_throwaway:
-            return SAFE
-        return Unsafe(
-            self.variant,
-            manual=self.manual,
-            faults=True,
-            apart="live",
-            protocol=self.protocol,
-            snapshot=self.classes,
-            reuses_disks=self.disks is DiskUse.BORROWED,
-        )
+    def is_live_throwaway(self) -> bool:
+        """Whether the disks are the throwaway disks of a live cluster, borrowed or not."""
+        return self.disks in {DiskUse.THROWAWAY, DiskUse.BORROWED}
+
+    @property
+    def reserved_for(self) -> str:
+        """The name of the only run that may use the disks, or "" if runs can share them."""
+        return "live" if self.is_live_throwaway else self.run_name
+
+    @property
+    def environment(self) -> dict[str, str]:
+        """The environment variables that pass the protocol and the unsafe settings to a node."""
+        variables = self._unsafe_settings() | dict(protocol_info(self.protocol).environment)
+        return {name: text for name, text in variables.items() if text}
+
+    def _unsafe_settings(self) -> dict[str, str]:
+        classes_path = self.code.path if isinstance(self.code, ClassesCode) else None
+        return {
+            "PAXOS_UNSAFE_VARIANT": self.variant,
+            "PAXOS_UNSAFE_CLASSES": str(classes_path or ""),
+            "PAXOS_UNSAFE_MANUAL": "yes" if self.manual else "",
+            "PAXOS_UNSAFE_NO_PRE_VOTE": "" if self.pre_vote else "yes",
+            "PAXOS_UNSAFE_FAULTS": "yes" if self.disk_faults or self.is_live_throwaway else "",
+            "PAXOS_UNSAFE_LIMITS": self.limits,
+            "PAXOS_UNSAFE_QUORUMS": ",".join(map(str, self.quorums or ())),
+        }
 
     def has_options_of(self, other: ClusterSpec) -> bool:
         """Compare the kind of disks, the delivery and the code, but not the files of classes."""

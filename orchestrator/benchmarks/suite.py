@@ -13,6 +13,7 @@ from orchestrator.backends.base import Cluster
 from orchestrator.backends.docker.containers import containers_protocol
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.benchmarks import latency, throughput
 from orchestrator.benchmarks.etcd import etcd
 from orchestrator.benchmarks.etcd_cluster import NoEtcd
@@ -119,7 +120,7 @@ def _opened(
         need_single("this benchmark", protocol, f"use {local_processes()}")
         cluster = DockerCluster(paths, size)
     else:
-        cluster = LocalCluster(LabPaths(folder), size, keeps_disks=False)
+        cluster = LocalCluster(LabPaths(folder), ClusterSpec("local", size), keeps_disks=False)
     clients = Clients(cluster)
     try:
         if isinstance(cluster, LocalCluster):

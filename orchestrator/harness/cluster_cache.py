@@ -1,9 +1,10 @@
 """The opening of the cluster on which a scenario runs, and its reuse by the next scenario."""
 
-from orchestrator.backends.base import Cluster, Unsafe
+from orchestrator.backends.base import Cluster
 from orchestrator.backends.docker.containers import containers_protocol
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients, NodeSilent
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.console.reporters import Reporter
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
@@ -12,46 +13,34 @@ from orchestrator.utils.protocol_errors import need_single
 from paxos.protocols import MULTI
 
 
-def is_temporary(unsafe: Unsafe) -> bool:
-    """Return whether these settings get a cluster of their own, and not one that ``up`` started."""
-    return bool(unsafe) and not unsafe.reuses_disks
-
-
 class ClusterCache:
     """At most one open cluster of real nodes, with its gRPC clients."""
 
     def __init__(self) -> None:
-        self._key: tuple[str, int, Unsafe] | None = None
+        self._spec: ClusterSpec | None = None
         self._cluster: Cluster | None = None
         self._clients: Clients | None = None
 
-    def can_reuse(self, world: str, node_count: int, unsafe: Unsafe) -> bool:
+    def can_reuse(self, spec: ClusterSpec) -> bool:
         """Return whether the open cluster fits. One with disk faults is used for one run only."""
-        return self._key == (world, node_count, unsafe) and not unsafe.apart
+        return self._spec == spec and not spec.reserved_for
 
     def open(
-        self,
-        paths: LabPaths,
-        world: str,
-        node_count: int,
-        unsafe: Unsafe,
-        reporter: Reporter,
-        *,
-        keeps_disks: bool,
+        self, paths: LabPaths, spec: ClusterSpec, reporter: Reporter, *, keeps_disks: bool
     ) -> None:
         """Start local processes, or connect to containers. No cluster may be open."""
-        if world == "local":
+        if spec.world == "local":
             from orchestrator.backends.local.cluster import LocalCluster  # noqa: PLC0415 - loaded only if used
 
-            reporter.on_processes_starting(node_count)
-            local = LocalCluster(paths, node_count, unsafe, keeps_disks=keeps_disks)
+            reporter.on_processes_starting(spec.node_count)
+            local = LocalCluster(paths, spec, keeps_disks=keeps_disks)
             # Set before opening, so that close() stops the nodes if the start fails half-way.
             self._cluster = local
             local.open()
         else:
-            self._cluster = _open_containers(paths, node_count, unsafe, reporter)
+            self._cluster = _open_containers(paths, spec, reporter)
         self._clients = Clients(self._cluster)
-        self._key = world, node_count, unsafe
+        self._spec = spec
 
     def prepare_run(self, reporter: Reporter) -> tuple[Cluster, Clients]:
         """Undo the faults that the open cluster still has, and return it.
@@ -74,21 +63,19 @@ class ClusterCache:
             self._clients.close()
         if self._cluster is not None:
             self._cluster.close()
-        self._key = None
+        self._spec = None
         self._cluster = None
         self._clients = None
 
 
-def _open_containers(
-    paths: LabPaths, node_count: int, unsafe: Unsafe, reporter: Reporter
-) -> Cluster:
+def _open_containers(paths: LabPaths, spec: ClusterSpec, reporter: Reporter) -> Cluster:
     from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
+    from orchestrator.backends.docker.engine import layout_for  # noqa: PLC0415
     from orchestrator.backends.docker.provision import start_temporary  # noqa: PLC0415
-    from orchestrator.backends.docker.throwaway import layout_for  # noqa: PLC0415
 
-    if is_temporary(unsafe):
-        reporter.on_temporary_containers_starting(node_count, unsafe.protocol)
-        return start_temporary(paths, node_count, unsafe, reporter.show_progress, is_tracked=True)
-    if not unsafe and containers_protocol(node_count) == MULTI.name:
+    if spec.disks is DiskUse.TEMPORARY:
+        reporter.on_temporary_containers_starting(spec.node_count, spec.protocol)
+        return start_temporary(paths, spec, reporter.show_progress, is_tracked=True)
+    if not spec.is_throwaway and containers_protocol(spec.node_count) == MULTI.name:
         need_single("a single-decree scenario", MULTI.name, f"run it on {local_processes()}")
-    return DockerCluster(paths, node_count, layout=layout_for(node_count, unsafe), is_tracked=True)
+    return DockerCluster(paths, spec.node_count, layout=layout_for(spec), is_tracked=True)

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import Protocol
 
-from orchestrator.backends.base import Unsafe
 from orchestrator.backends.spec import ClusterSpec
+from orchestrator.harness.planned_run import has_disk_faults, needs_own_cluster
 from orchestrator.utils.classes_file import ClassesFile
 from paxos.events.rules import OWN_CLASSES
 from paxos.protocols import MULTI
@@ -172,21 +172,15 @@ def obstacle_to(
         return Obstacle.OTHER_CLASSES
     if cluster.variant and not cluster.classes:
         return Obstacle.UNKNOWN_CLASSES
-    needed = Unsafe.of(scenario)
-    if needed.manual != cluster.manual:
-        return Obstacle.NEEDS_MANUAL if needed.manual else Obstacle.NEEDS_AUTOMATIC
-    if needed.faults:
+    if scenario.manual != cluster.manual:
+        return Obstacle.NEEDS_MANUAL if scenario.manual else Obstacle.NEEDS_AUTOMATIC
+    if has_disk_faults(scenario):
         return Obstacle.NEEDS_DISK_FAULTS
-    if needed.quorums:
+    if scenario.quorums:
         return Obstacle.NEEDS_QUORUMS
     if cluster.node_count not in options.sizes_for(scenario):
         return Obstacle.OTHER_SIZE
     return None
-
-
-def needs_own_cluster(scenario: Scenario) -> bool:
-    """Return whether a scenario needs unsafe settings or new disks, without simulating it."""
-    return scenario.protocol == MULTI.name or bool(Unsafe.of(scenario))
 
 
 def can_run_classes(scenario: Scenario) -> bool:

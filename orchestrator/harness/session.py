@@ -1,9 +1,8 @@
-"""Runs a series of scenarios: decides what runs on which cluster, and saves and checks each run.
+"""Runs a series of scenarios: opens the cluster of each, and saves and checks the run.
 
 A reporter from :mod:`orchestrator.console.reporters` is informed of each step, and prints it.
 
-A world is where the nodes run: ``sim`` (the simulator), ``local`` or ``docker``. ``Unsafe`` holds
-the settings that need a separate cluster, such as a deliberately broken variant of Paxos.
+A world is where the nodes run: ``sim`` (the simulator), ``local`` or ``docker``.
 """
 
 import contextlib
@@ -12,13 +11,15 @@ from dataclasses import KW_ONLY, dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from orchestrator.backends.base import Cluster, Sink, Unsafe
+from orchestrator.backends.base import Cluster, Sink
 from orchestrator.backends.rpc import Clients, NodeSilent
+from orchestrator.backends.spec import ClusterSpec, DiskUse
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console.console import make_console
 from orchestrator.console.reporters import BRIEF, SCREEN, reporter_class
 from orchestrator.console.stops import Stop
-from orchestrator.harness.cluster_cache import ClusterCache, is_temporary
-from orchestrator.harness.placement import DefaultPlacement, PlacementPolicy
+from orchestrator.harness.cluster_cache import ClusterCache
+from orchestrator.harness.planned_run import PlannedRun
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
 from orchestrator.harness.runner import RunAborted, Runner
 from orchestrator.results.announcements import Announcement, announcing
@@ -26,6 +27,7 @@ from orchestrator.results.scenario_faults import sharing_faults
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.writer import Place, Result, collect, new_run_name
 from orchestrator.utils.classes_file import ClassesFile
+from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import UNDONE, braked
@@ -39,6 +41,16 @@ if TYPE_CHECKING:
 
 _MAX_FAILED_STARTS: Final = 3
 """A series stops when this many runs in a row could not start."""
+
+
+def default_state_hints(spec: ClusterSpec) -> ClusterHints | None:
+    """Return the options with which ``state`` reads a cluster's disks if no cluster is running."""
+    if spec.is_throwaway:
+        return None
+    return ClusterHints(
+        spec.world if spec.world == "local" else None,
+        None if spec.node_count == DEFAULT_NODE_COUNT else spec.node_count,
+    )
 
 
 @dataclass(eq=False)
@@ -57,7 +69,7 @@ class Session:
         is_demo: each run has a numbered title and its own verdict, and no table follows.
         step: wait for Enter after each step that has ``look``.
         classes: the user's role classes, which every node runs.
-        placement: selects the cluster of each run. The default ignores the current cluster.
+        state_hints: returns the options with which ``state`` reads a run's disks, if it can.
         save: checks a finished run and writes its directory, in place of ``collect``.
     """
 
@@ -73,7 +85,7 @@ class Session:
     is_demo: bool = False
     step: bool = False
     classes: ClassesFile | None = None
-    placement: PlacementPolicy | None = None
+    state_hints: Callable[[ClusterSpec], ClusterHints | None] = default_state_hints
     save: Callable[[Place, RunRecord], Result] | None = None
 
     def __post_init__(self) -> None:
@@ -84,7 +96,6 @@ class Session:
         self._planned_count = 1
         self._is_interrupted = False
         self._not_run: list[str] = []
-        self._placement = self.placement or DefaultPlacement(self.classes)
         self._save = self.save or partial(collect, self.paths, classes=self.classes)
         self._clusters = ClusterCache()
         self._reporter = reporter_class(self)(self)
@@ -93,7 +104,7 @@ class Session:
         """Print a sentence, unless the output is JSON or only the verdict was requested."""
         self._reporter.say(text, style)
 
-    def run_series(self, plays: Sequence[tuple[Scenario, str, int]]) -> None:
+    def run_series(self, runs: Sequence[PlannedRun]) -> None:
         """Run scenarios in order. If there are several, skip those that need an unavailable node.
 
         A series continues after a timeout or a failed control call. :meth:`show_end` reports them.
@@ -104,28 +115,24 @@ class Session:
         """
         remedies = []
         failed_starts = 0
-        self._planned_count = len(plays)
-        for play in plays:
-            name = play[0].name
+        self._planned_count = len(runs)
+        for run in runs:
+            name = run.scenario.name
             if failed_starts == _MAX_FAILED_STARTS:
                 self._not_run.append(name)
                 continue
             try:
-                self.run_and_print(*play)
+                self.run_and_print(run)
                 failed_starts = 0
             except NodesUnavailable as unavailable:
-                if len(plays) == 1:
+                if len(runs) == 1:
                     raise
                 self._reporter.warn(f"Skipped: {unavailable.lack}")
                 remedies.append(unavailable.way_out)
                 self._not_run.append(name)
             except LabError as error:
                 may_be_transient = is_timeout(error) or isinstance(error.__cause__, NodeSilent)
-                if (
-                    len(plays) == 1
-                    or self._is_interrupted
-                    or not (may_be_transient or self.results)
-                ):
+                if len(runs) == 1 or self._is_interrupted or not (may_be_transient or self.results):
                     raise
                 why = "timed out before its first step" if is_timeout(error) else "did not run"
                 self._reporter.warn(f"{name} {why}: {error}")
@@ -133,26 +140,29 @@ class Session:
                 failed_starts += 1
                 self.close()
         if remedies:
-            summary = f"{len(remedies)} of {len(plays)} scenarios were skipped. {remedies[0]}"
+            summary = f"{len(remedies)} of {len(runs)} scenarios were skipped. {remedies[0]}"
             if not self.results:
                 raise LabError(summary)
             self._reporter.warn(summary)
 
-    def run_and_print(self, scenario: Scenario, world: str, node_count: int) -> Result:
+    def run_and_print(self, run: PlannedRun) -> Result:
         """Run one scenario, check its log, and print the result.
 
         Raises:
             LabError: the cluster cannot run it.
             KeyboardInterrupt: it was interrupted. The run so far is saved like any other.
         """
-        self._reporter.on_run_start(scenario, world, node_count, self._planned_count)
+        scenario = run.scenario
+        self._reporter.on_run_start(
+            scenario, run.spec.world, run.spec.node_count, self._planned_count
+        )
         if self.step and not self._has_stops(scenario):
             self._reporter.warn(
                 f"{scenario.name} marks no place to stop, so it runs without waiting. "
                 "To mark one, add `look: SENTENCE` to a step."
             )
         with self._reporter.waiting(scenario):
-            result, record = self._run_and_save(scenario, world, node_count)
+            result, record = self._run_and_save(scenario, run.spec)
         self.results.append(result)
         self._reporter.on_run_end(scenario, record, result)
         return result
@@ -176,29 +186,30 @@ class Session:
             codes.add(2)
         return next((code for code in (1, 2, 3) if code in codes), 0)
 
-    def _run_and_save(
-        self, scenario: Scenario, world: str, node_count: int
-    ) -> tuple[Result, RunRecord]:
-        """Run a scenario on the cluster that it needs, then save and check its log."""
+    def _run_and_save(self, scenario: Scenario, spec: ClusterSpec) -> tuple[Result, RunRecord]:
+        """Run a scenario on its cluster, then save and check its log."""
         run = new_run_name(self.paths, scenario.name)
-        if world == "sim":
-            return self._play_sim(scenario, node_count, run)
+        if spec.world == "sim":
+            return self._play_sim(scenario, spec.node_count, run)
         if any(is_virtual(step.action) for step in scenario.steps):
             raise LabError(ONLY_VIRTUAL)
-        unsafe = self._placement.unsafe_for(scenario, node_count)
-        cluster, clients = self._open(world, node_count, unsafe)
+        cluster, clients = self._open(spec)
         scenario = cast(scenario, cluster.membership)
         reporter = self._reporter
         with (
             braked() as brake,
             announcing(
-                self.paths, scenario, run, world, cluster.members, self.classes
+                self.paths, scenario, run, spec.world, cluster.members, self.classes
             ) as announcement,
-            self._event_sink(world, node_count, unsafe, announcement) as sink,
+            self._event_sink(spec, announcement) as sink,
         ):
             on_stop = reporter.on_stop if self._has_stops(scenario) else None
             runner = Runner(
-                cluster, clients, sink, on_stop=on_stop, outside_changes=_outside_changes(world)
+                cluster,
+                clients,
+                sink,
+                on_stop=on_stop,
+                outside_changes=_outside_changes(spec.world),
             )
             try:
                 record = runner.record_run(scenario, run, reporter.on_first_step, brake)
@@ -221,9 +232,9 @@ class Session:
         if record.is_interrupted or brake.is_on:
             reporter.on_interrupt(record, result)
             raise KeyboardInterrupt(UNDONE)
-        if self.alone or not is_temporary(unsafe):
+        if self.alone or spec.disks is not DiskUse.TEMPORARY:
             # In a series, an unsafe run has its own disks, which no command reads.
-            hints = self._placement.state_hints(world, node_count, unsafe)
+            hints = self.state_hints(spec)
             advice = "" if hints is None else f"; `{hints.make('state')}` reads them"
             self.state_places.append(cluster.state_place + advice)
         return result, record
@@ -260,20 +271,20 @@ class Session:
         return result, record
 
     @contextlib.contextmanager
-    def _event_sink(
-        self, world: str, node_count: int, unsafe: Unsafe, announcement: Announcement
-    ) -> Iterator[Sink]:
+    def _event_sink(self, spec: ClusterSpec, announcement: Announcement) -> Iterator[Sink]:
         """Yield the receiver of a run's events, which also informs the web UI and ``logs``."""
 
         def show(events: list[Event]) -> None:
             announcement.add_events(events)
             self._reporter.on_events(events)
 
-        if is_temporary(unsafe):
+        if spec.disks is DiskUse.TEMPORARY:
             # The run has a cluster of its own, which `logs` does not follow.
             yield show
             return
-        with sharing_faults(self.paths, world, node_count, is_unsafe=bool(unsafe)) as share:
+        with sharing_faults(
+            self.paths, spec.world, spec.node_count, is_unsafe=spec.is_throwaway
+        ) as share:
 
             def receive(events: list[Event]) -> None:
                 share(events)
@@ -281,13 +292,11 @@ class Session:
 
             yield receive
 
-    def _open(self, world: str, node_count: int, unsafe: Unsafe) -> tuple[Cluster, Clients]:
+    def _open(self, spec: ClusterSpec) -> tuple[Cluster, Clients]:
         """Return a cluster without faults: that of the previous run if it fits, or a new one."""
-        if not self._clusters.can_reuse(world, node_count, unsafe):
+        if not self._clusters.can_reuse(spec):
             self.close()
-            self._clusters.open(
-                self.paths, world, node_count, unsafe, self._reporter, keeps_disks=self.keeps_disks
-            )
+            self._clusters.open(self.paths, spec, self._reporter, keeps_disks=self.keeps_disks)
         return self._clusters.prepare_run(self._reporter)
 
 

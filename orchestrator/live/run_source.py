@@ -10,11 +10,11 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from orchestrator.admin.current import container_sizes, is_borrowed, throwaway_containers
-from orchestrator.backends.base import SAFE, Cluster, Unsafe
+from orchestrator.backends.base import Cluster
 from orchestrator.backends.docker.containers import containers_protocol
 from orchestrator.backends.docker.probe import engine_problem
 from orchestrator.backends.selection import clusters_up, engine_answers
-from orchestrator.backends.spec import ClusterSpec, DiskUse
+from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.live.bells import Bells
 from orchestrator.live.choice import Choice, check_containers_run
@@ -78,7 +78,8 @@ class ClusterRunSource:
         elif disk_faults or (world != "docker" and spec.port_base is None):
             spec = replace(spec, disks=DiskUse.THROWAWAY)
         # This applies only to nodes that a run creates, never to the containers of `make up`.
-        self._unsafe = spec.unsafe
+        is_docker = world != "local" and self._disk_faults
+        self._own_nodes = replace(spec, world="docker" if is_docker else "local")
         self._protocol = protocol
         self._is_strict = is_strict
         self.disks: Disks | None = None
@@ -127,7 +128,7 @@ class ClusterRunSource:
         up = None
         protocol = self._protocol
         local = f"A live run starts {count} local processes, and stops them when it ends."
-        if self._unsafe:
+        if self._own_nodes.is_throwaway:
             local += f" {_THROWAWAY_NOTE}"
         if self._world == "local":
             world = "local"
@@ -166,26 +167,24 @@ class ClusterRunSource:
         from orchestrator.live.run import LiveRun
 
         up = self.containers_up()
-        unsafe = self._unsafe
-        protocol = self._protocol
+        spec = self._own_nodes
         if up is not None:
             check_containers_run(up, self._choice)
-        elif self._choice is not None and unsafe:
+            spec = ClusterSpec("docker", up)
+        elif (choice := self._choice) and spec.is_throwaway:
             # Only temporary nodes can switch, because other nodes keep the disks of their protocol.
-            protocol = self._choice.protocol
-            unsafe = replace(unsafe, protocol=protocol, variant=self._choice.variant)
-        cluster = self._cluster(up, unsafe, protocol)
-        self.disks = disks_in_use(cluster, SAFE if up else unsafe)
-        variant = unsafe.variant if up is None else ""
-        mode_options = {"hurts_disks": up is None and bool(unsafe), "manual": unsafe.manual}
+            spec = replace(spec, protocol=choice.protocol, code=code_of(choice.variant, None))
+        cluster = self._cluster(spec)
+        self.disks = disks_in_use(cluster, spec)
         return LiveRun(
             self._paths,
             cluster,
             Clients(cluster),
             bells,
-            variant=variant,
-            classes=unsafe.snapshot,
-            **mode_options,
+            variant=spec.variant,
+            classes=spec.classes,
+            hurts_disks=spec.is_throwaway,
+            manual=spec.manual,
         )
 
     def _no_engine(self) -> str:
@@ -212,31 +211,25 @@ class ClusterRunSource:
             raise LabError(f"No cluster of {qualifier}containers is up: {self._start_hint}")
         return min(matching_sizes, key=container_sizes(self._paths).index)
 
-    def _cluster(self, containers_up: int | None, unsafe: Unsafe, protocol: str) -> Cluster:
-        count = self._count or DEFAULT_NODE_COUNT
-        if containers_up is not None:
+    def _cluster(self, spec: ClusterSpec) -> Cluster:
+        if spec.world == "docker":
             from orchestrator.backends.docker.cluster import DockerCluster
-
-            return DockerCluster(self._paths, containers_up, is_tracked=True)
-        if self._world != "local" and self._disk_faults:
-            from orchestrator.backends.docker.cluster import DockerCluster
+            from orchestrator.backends.docker.engine import layout_for
             from orchestrator.backends.docker.provision import start_temporary
-            from orchestrator.backends.docker.throwaway import layout_for
 
-            if self._spec in throwaway_containers(self._paths).values():
+            if spec.is_throwaway:
+                if self._spec not in throwaway_containers(self._paths).values():
+                    return start_temporary(self._paths, spec, lambda _step: None, is_tracked=True)
                 need_host(
                     "a live run on throwaway containers",
                     "its daemon runs on the host",
                     "repeat this command there",
                 )
-                layout = layout_for(count, unsafe)
-                return DockerCluster(self._paths, count, layout=layout, is_tracked=True)
-            return start_temporary(self._paths, count, unsafe, lambda _step: None, is_tracked=True)
+            layout = layout_for(spec)
+            return DockerCluster(self._paths, spec.node_count, layout=layout, is_tracked=True)
         from orchestrator.backends.local.cluster import LocalCluster
 
-        cluster = LocalCluster(
-            self._paths, count, unsafe, port_base=self._spec.port_base, protocol=protocol
-        )
+        cluster = LocalCluster(self._paths, spec)
         try:
             cluster.open()
         except BaseException:

@@ -19,7 +19,7 @@ from orchestrator.admin.current import current_throwaway
 from orchestrator.admin.live_client import noted
 from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.backends.node_code import current_code, outdated_warning
-from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import Layout
 from orchestrator.live.bells import Bells
 from orchestrator.live.controller import ActiveRun, LiveController, Offer
@@ -134,10 +134,9 @@ class SharedRunSource:
         protocol = state.get("protocol", SINGLE.name)
         if self.spec:
             return replace(self.spec, protocol=protocol)
-        spec = ClusterSpec(state["world"], len(state["members"]), protocol=protocol)
-        if self.disks is None or not (unsafe := self.disks.unsafe):
-            return spec
-        return replace(spec, code=code_of(unsafe.variant, None), disks=DiskUse.THROWAWAY)
+        assert self.disks, "a run that has started must have disks"
+        assert self.disks.spec, "the disks of a live run must name their cluster"
+        return replace(self.disks.spec, protocol=protocol, port_base=None)
 
     def state(self) -> Answer:
         """Return the fields of ``live.json`` that describe this run."""
@@ -369,7 +368,7 @@ def _code_check(owner: LiveClient) -> Callable[[], str]:
     if owner.world == "docker" and owner.is_daemon:
         from orchestrator.backends.docker.images import container_code  # noqa: PLC0415 - slow to load
 
-        return partial(container_code.containers_warning, owner.node_count, owner.spec.unsafe)
+        return partial(container_code.containers_warning, owner.spec)
     hints = ClusterHints(owner.world, owner.node_count, owner.protocol)
     start = "repeat your `up` command" if owner.spec.is_throwaway else f"`{hints.up}`"
     remedy = f"run `{hints.make('down')}` and then {start}"

@@ -21,6 +21,7 @@ from rich.text import Text
 
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.harness.variants import implementation_of
 from orchestrator.scenarios.files import write_scenario
@@ -322,7 +323,7 @@ def _play_counterexample(
         return report | {"not_played": str(error), "moves": moves}
     session = Session(LabPaths.from_environment(), 2, silent=search.as_json, in_full=True, seed=1)
     with interruptible(), contextlib.closing(session):
-        session.run_and_print(replay_scenario, "sim", explored.model.nodes)
+        session.run_and_print(plan_run(replay_scenario, "sim", explored.model.nodes))
     result = session.results[-1]
     path = result.folder / f"{replay_scenario.name}.yaml"
     write_scenario(path, data)

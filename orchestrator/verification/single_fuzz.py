@@ -9,6 +9,7 @@ from rich.console import Console
 from orchestrator.console.layout import paragraph
 from orchestrator.harness.classes import running_parts
 from orchestrator.harness.classes_diagnosis import requests_without_nack
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import write_scenario
 from orchestrator.utils.paths import LabPaths
@@ -93,7 +94,7 @@ class _SingleFuzzer:
         name = f"fuzz-{self.implementation.name or 'default'}-seed-{minimal.plan.seed}"
         data = as_scenario(minimal, self.implementation)
         session = Session(self.paths, 0, silent=True, seed=minimal.plan.seed, classes=classes)
-        result = session.run_and_print(parse(name, data), "sim", minimal.plan.node_count)
+        result = session.run_and_print(plan_run(parse(name, data), "sim", minimal.plan.node_count))
         path = result.folder / f"{name}.yaml"
         write_scenario(path, data)
         found: dict[str, Any] = {

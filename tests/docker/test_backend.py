@@ -21,7 +21,9 @@ from orchestrator.backends.docker.provision import start_majority
 from orchestrator.backends.docker.volume_files import disk_folder
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.log_watcher import Watch
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.real_backend import RealBackend
 from orchestrator.harness.session import Session
 from orchestrator.results.journal import Journal
@@ -95,7 +97,7 @@ notice: nothing.
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
     """Five nodes in containers."""
     with lab_of(5, tmp_path_factory.mktemp("home")) as new_lab:
-        start_majority(LabPaths(new_lab.home), 5, print)
+        start_majority(LabPaths(new_lab.home), ClusterSpec("docker", 5), print)
         yield new_lab
 
 
@@ -468,7 +470,7 @@ def session(lab: Lab) -> Iterator[Session]:
 @pytest.mark.parametrize("name", SAMPLE + OTHER_FAULTS if THOROUGH else SAMPLE)
 def test_scenario_meets_its_expectations_on_containers(session: Session, name: str) -> None:
     scenario = read_scenario(FOLDER / f"{name}.yaml")
-    result = session.run_and_print(scenario, "docker", 5)
+    result = session.run_and_print(plan_run(scenario, "docker", 5))
     unmet = [f"{finding.expectation}: {finding.evidence}" for finding in result.unmet]
     assert result.verdict.verdict == OK, result.verdict.as_text()
     assert not unmet, "\n".join([*unmet, str(result.folder)])

@@ -15,6 +15,8 @@ from orchestrator.backends.docker.images.builder import NODE_IMAGE
 from orchestrator.backends.docker.provision import start_majority
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.writer import Result
 from orchestrator.scenarios.files import FOLDER, read_scenario
@@ -49,13 +51,13 @@ def up(lab: Lab) -> Lab:
     except LabError:
         is_complete = False
     if not is_complete:
-        start_majority(LabPaths(lab.home), 3, print)
+        start_majority(LabPaths(lab.home), ClusterSpec("docker", 3), print)
     return lab
 
 
 def play(lab: Lab, name: str) -> Result:
     with contextlib.closing(Session(LabPaths(lab.home), silent=True)) as session:
-        return session.run_and_print(read_scenario(FOLDER / f"{name}.yaml"), "docker", 3)
+        return session.run_and_print(plan_run(read_scenario(FOLDER / f"{name}.yaml"), "docker", 3))
 
 
 def test_up_returns_when_nodes_and_links_are_ready_and_can_be_repeated(lab: Lab) -> None:

@@ -11,9 +11,9 @@ import pytest
 from playwright.sync_api import Browser, expect
 
 from orchestrator.admin.live_client import run_owners
-from orchestrator.backends.base import Unsafe
-from orchestrator.backends.docker.engine import containers_of, unsafe_layout_of, volumes_of
+from orchestrator.backends.docker.engine import containers_of, layouts_of, volumes_of
 from orchestrator.backends.docker.provision import start_majority
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.paths import LabPaths
 from paxos.check import check_and_replay_path
 from paxos.checker import OK
@@ -175,7 +175,7 @@ def test_disk_fault_on_a_persistent_disk_is_refused(site: Page, run: str) -> Non
 
 
 def test_throwaway_containers_allow_disk_faults(lab: Lab) -> None:
-    layout = unsafe_layout_of(NODE_COUNT, Unsafe(manual=True))
+    layout = layouts_of(NODE_COUNT)[1]
     words = ("--nodes", str(NODE_COUNT), "--disk-faults")
     with lab_web(lab.home, *words) as (site, process):
         assert "removes them" in site.live()["why"]
@@ -247,7 +247,7 @@ def test_foreign_container_with_the_name_of_a_removed_node_is_left_alone(
         assert list(lab.api.inspect_container(foreign)["NetworkSettings"]["Networks"]) == ["bridge"]
     # What had come is kept, as a run that can be opened.
     assert (lab.home / "logs" / run / "events.jsonl").stat().st_size > 0
-    start_majority(LabPaths(lab.home), NODE_COUNT, print)
+    start_majority(LabPaths(lab.home), ClusterSpec("docker", NODE_COUNT), print)
 
 
 def test_local_nodes_are_offered_once_the_containers_are_gone(lab: Lab, site: Page) -> None:

@@ -11,6 +11,7 @@ from node.state.formatting import make_ready
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.provision import start_majority
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.state_directory import corrupt_directory
 from orchestrator.backends.topology import Layout
 from orchestrator.live.bells import Bells
@@ -97,7 +98,7 @@ def test_node_without_a_container_stays_out_and_the_others_serve(lab):
         live.command({"isolate": "n1"})
         ended = live.end()
     assert (ended["verdict"], ended["is_undone"]) == ("ok", True)
-    assert not start_majority(LabPaths(lab.home), 3, print).out
+    assert not start_majority(LabPaths(lab.home), ClusterSpec("docker", 3), print).out
 
 
 def test_node_with_a_foreign_disk_never_serves_until_its_own_is_restored(lab, tmp_path):
@@ -124,7 +125,7 @@ def _delete_the_image_of_the_running_nodes(lab):
     dockerfile = io.BytesIO(f"FROM {name}\nLABEL lab.paxos.test=1\n".encode())
     list(lab.api.build(fileobj=dockerfile, tag=name, rm=True))
     try:
-        start_majority(LabPaths(lab.home), 3, print)
+        start_majority(LabPaths(lab.home), ClusterSpec("docker", 3), print)
     finally:
         lab.api.tag(original, *name.split(":"))
     used = lab.inspect(1)["Image"]
@@ -154,7 +155,7 @@ def test_lost_disk_is_noticed_after_the_image_of_the_nodes_was_deleted(lab, tmp_
         membership = cluster.refresh_membership()
     assert (membership.voters, membership.out["n3"].cause) == (("n1", "n2"), "lost")
     _hurt(lab, "n3", lambda disk: shutil.copytree(tmp_path / "kept", disk, dirs_exist_ok=True))
-    assert start_majority(LabPaths(lab.home), 3, print).is_complete
+    assert start_majority(LabPaths(lab.home), ClusterSpec("docker", 3), print).is_complete
 
 
 def test_damaged_disk_is_set_aside_and_its_node_returns_as_non_voting(lab, tmp_path):
@@ -177,7 +178,7 @@ def test_node_with_a_removed_volume_is_recovered_with_a_higher_incarnation(lab):
     name = lab.layout.container_name(3)
     lab.api.kill(name)
     lab.api.wait(name)
-    start_majority(LabPaths(lab.home), 3, print)
+    start_majority(LabPaths(lab.home), ClusterSpec("docker", 3), print)
     before = lab.json("status")["nodes"][2]["incarnation"]
     lab.api.remove_container(name, force=True)
     lab.api.remove_container(f"{lab.layout.project}_format")

@@ -1,5 +1,7 @@
 """On containers, the rule ``linearizable`` catches a stale read by ``etcdctl``."""
 
+from dataclasses import replace
+
 import pytest
 
 from orchestrator.backends.docker.provision import start_temporary
@@ -17,5 +19,5 @@ def test_stale_read_is_caught_in_the_first_and_a_later_part(tmp_path, monkeypatc
     monkeypatch.setenv(PART_SIZE, "400")
     with lab_of(3, tmp_path):
         paths = LabPaths(tmp_path)
-        cluster = start_temporary(paths, 3, UNSAFE, print, is_tracked=True)
+        cluster = start_temporary(paths, replace(UNSAFE, world="docker"), print, is_tracked=True)
         assert_stale_reads_are_caught(paths, cluster, keeps_disks=keeps_disks)

@@ -15,9 +15,11 @@ import pytest
 from orchestrator.admin.live_client import run_owners
 from orchestrator.backends import node_code
 from orchestrator.backends.docker.engine import layouts_of
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands.current_code import need_current_code
 from orchestrator.harness.network_faults import NetworkFaults
 from orchestrator.harness.outside import changes
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
@@ -159,7 +161,7 @@ def run_disturbed(user, monkeypatch, *steps, **fields):
     file = user.home / "disturbed.yaml"
     file.write_text(json.dumps({"version": 1, "title": "T", "nodes": 3, "steps": steps, **fields}))
     with contextlib.closing(Session(LabPaths(user.home), rows=0)) as session:
-        result = session.run_and_print(read_scenario(file), "docker", 3)
+        result = session.run_and_print(plan_run(read_scenario(file), "docker", 3))
     return result, outside(user, result.folder.name)
 
 
@@ -229,12 +231,12 @@ class TestSingleDecree:
         try:
             status = user.lab("status")
             assert (status["out"], status["faults"], status.get("warning")) == ([], [], None)
-            need_current_code("docker", 3)
+            need_current_code(ClusterSpec("docker", 3))
             edited = {**node_code.current_code(), "paxos/protocol/acceptor.py": "edited"}
             monkeypatch.setattr(node_code, "current_code", lambda: edited)
             assert "acceptor.py" in user.lab("status")["warning"]
             with pytest.raises(LabError, match=r"acceptor\.py"):
-                need_current_code("docker", 3)
+                need_current_code(ClusterSpec("docker", 3))
         finally:
             user.docker("rename paxos-test-renamed n2")
 

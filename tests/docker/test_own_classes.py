@@ -7,9 +7,9 @@ import pytest
 
 from orchestrator.admin.current import current_cluster
 from orchestrator.admin.live_client import run_owners
-from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker.engine import containers_of, layouts_of, volumes_of
 from orchestrator.backends.docker.provision import start_temporary
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.utils.classes_file import read_snapshot
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -95,7 +95,9 @@ def test_containers_of_classes_are_found_repaired_and_removed_without_their_daem
 
             terminal.done("up --nodes 3 --disk-faults", 2)
             with pytest.raises(LabError, match="make down"):
-                start_temporary(paths, 3, Unsafe(manual=True), print)
+                start_temporary(
+                    paths, ClusterSpec("docker", 3, disks=DiskUse.TEMPORARY, manual=True), print
+                )
 
             terminal.done(f"up --nodes 3 --classes {file}")
             assert {containers_of(lab.api, own)[name]["State"] for name in names} == {"running"}

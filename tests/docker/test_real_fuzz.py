@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from orchestrator.backends.base import Unsafe
-from orchestrator.backends.docker.engine import containers_of, unsafe_layout_of, volumes_of
+from orchestrator.backends.docker.engine import containers_of, layout_for, layouts_of, volumes_of
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.utils.paths import LabPaths
 from orchestrator.verification.real_fuzz.command import run_real_fuzz
 from orchestrator.verification.real_fuzz.options import Options
@@ -24,7 +24,7 @@ def test_correct_containers_pass_and_only_their_own_volumes_are_removed(tmp_path
             assert lab.api.inspect_volume(users_volume)
         finally:
             lab.api.remove_volume(users_volume)
-        layout = unsafe_layout_of(3, Unsafe(faults=True))
+        layout = layouts_of(3)[1]
         assert [*containers_of(lab.api, layout), *volumes_of(lab.api, layout)] == []
     summary = json.loads((tmp_path / "logs/latest/summary.json").read_text())
     assert (code, summary["verdict"], summary["world"]) == (0, "ok", "docker")
@@ -37,7 +37,7 @@ def test_multi_paxos_containers_pass_with_every_rule_checked(tmp_path):
     with lab_of(3, tmp_path) as lab:
         options = Options("docker", seed=1, rate=2, seconds=2, node_count=3, protocol="multi")
         code = run_real_fuzz(options, LabPaths(lab.home), as_json=False)
-        layout = unsafe_layout_of(3, Unsafe(faults=True, protocol="multi"))
+        layout = layout_for(ClusterSpec("docker", 3, protocol="multi", disks=DiskUse.THROWAWAY))
         assert [*containers_of(lab.api, layout), *volumes_of(lab.api, layout)] == []
     summary = json.loads((tmp_path / "logs/latest/summary.json").read_text())
     assert (code, summary["verdict"], summary["not_checked"]) == (0, "ok", [])

@@ -5,14 +5,16 @@ from collections.abc import Iterator
 
 import pytest
 
-from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker.engine import (
     containers_of,
+    layout_for,
+    layouts_of,
     networks_of,
-    unsafe_layout_of,
     volumes_of,
 )
 from orchestrator.backends.docker.provision import start_temporary
+from orchestrator.backends.spec import ClusterSpec, DiskUse, VariantCode
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import BROKEN, read_scenario
 from orchestrator.utils.errors import LabError
@@ -26,6 +28,10 @@ from tests.support.thorough import THOROUGH
 pytestmark = pytest.mark.timeout(600)
 
 
+def spec_with(variant):
+    return ClusterSpec("docker", 3, code=VariantCode(variant), disks=DiskUse.TEMPORARY)
+
+
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
     """A lab for three nodes, without a cluster."""
@@ -34,7 +40,7 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
 
 
 def left_behind(lab: Lab) -> list[str]:
-    layout = unsafe_layout_of(3, Unsafe(manual=True))
+    layout = layouts_of(3)[1]
     return [
         *containers_of(lab.api, layout),
         *networks_of(lab.api, layout),
@@ -56,8 +62,8 @@ def test_manual_delivery_on_containers_reaches_the_violation(
 ) -> None:
     scenario = read_scenario(BROKEN / f"{name}.yaml")
     with contextlib.closing(Session(LabPaths(lab.home), silent=True)) as session:
-        result = session.run_and_print(scenario, "docker", 3)
-        assert len(containers_of(lab.api, unsafe_layout_of(3, Unsafe(manual=True)))) == 4
+        result = session.run_and_print(plan_run(scenario, "docker", 3))
+        assert len(containers_of(lab.api, layouts_of(3)[1])) == 4
     assert result.verdict.verdict == VIOLATED
     assert result.first_broken == scenario.breaks
     assert {violation.rule for violation in result.verdict.violations} == rules
@@ -67,20 +73,20 @@ def test_manual_delivery_on_containers_reaches_the_violation(
 
 def test_expected_state_on_containers_is_the_state_after_the_last_step(lab: Lab) -> None:
     with contextlib.closing(Session(LabPaths(lab.home), silent=True)) as session:
-        result = session.run_and_print(UNNOTICED_CHOICE.scenario, "docker", 3)
+        result = session.run_and_print(plan_run(UNNOTICED_CHOICE.scenario, "docker", 3))
     UNNOTICED_CHOICE.assert_results(result)
     assert left_behind(lab) == []
 
 
 def test_cluster_that_fails_to_start_is_removed(lab: Lab) -> None:
     with pytest.raises(LabError, match="unknown variant"):
-        start_temporary(LabPaths(lab.home), 3, Unsafe("no-such-variant"), print)
+        start_temporary(LabPaths(lab.home), spec_with("no-such-variant"), print)
     assert left_behind(lab) == []
 
 
 def test_unsafe_cluster_shares_no_name_address_or_port_with_the_normal_one(lab: Lab) -> None:
     """Both must be able to run at the same time."""
-    safe, unsafe = lab.layout, unsafe_layout_of(3, Unsafe("small-quorum"))
+    safe, unsafe = lab.layout, layout_for(spec_with("small-quorum"))
     assert safe.project != unsafe.project
     assert not unsafe.project.startswith(safe.project)
     networks = [safe.control_subnet, *(link.subnet for link in safe.link_networks)]

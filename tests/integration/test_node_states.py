@@ -8,6 +8,7 @@ from orchestrator.backends.base import Condition
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness import network_faults
 from orchestrator.harness.runner import Runner
 from orchestrator.utils.errors import LabError
@@ -36,7 +37,9 @@ def faults_of(record):
 @contextlib.contextmanager
 def local_nodes(home, protocol="single"):
     """Provide three nodes that the lab restarts after a run, as it does with containers."""
-    with contextlib.closing(LocalCluster(LabPaths(home), 3, protocol=protocol)) as nodes:
+    with contextlib.closing(
+        LocalCluster(LabPaths(home), ClusterSpec("local", 3, protocol=protocol))
+    ) as nodes:
         nodes.outlives_run = True
         nodes.open()
         with contextlib.closing(Clients(nodes)) as clients:

@@ -23,6 +23,7 @@ from orchestrator.backends.docker.compose.compose_cli import find_compose
 from orchestrator.backends.docker.engine import connect, layout_of
 from orchestrator.backends.docker.provision import start_majority
 from orchestrator.backends.docker.teardown import everything, remove, take_over
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import NODE_COUNTS, Layout
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 
@@ -115,7 +116,7 @@ def lab_of(node_count: int, home: Path) -> Iterator[Lab]:
 def lab_that_is_up(node_count: int, home: Path) -> Iterator[Lab]:
     """Provide a lab whose nodes are running."""
     with lab_of(node_count, home) as lab:
-        start_majority(LabPaths(lab.home), node_count, print)
+        start_majority(LabPaths(lab.home), ClusterSpec("docker", node_count), print)
         yield lab
 
 

@@ -10,9 +10,10 @@ from pathlib import Path
 from node.state.file_names import START_RECORD_PREFIX
 from node.state.files import LOCK
 from orchestrator.admin.discovery import FoundCluster, open_inspector
-from orchestrator.backends.base import SAFE, Cluster, Unsafe
+from orchestrator.backends.base import Cluster
 from orchestrator.backends.disk_owner import directory_problem
 from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
@@ -37,29 +38,29 @@ class Disks:
 
     Attributes:
         copy: takes a member's name, and may raise ``LabError``.
-        unsafe: the settings with which a live run created these disks, if they are throwaway disks.
+        spec: the cluster, if a live run has opened it.
     """
 
     members: tuple[str, ...]
     protocol: str
     copy: Callable[[str], DiskCopy]
-    unsafe: Unsafe = SAFE
+    spec: ClusterSpec | None = None
 
 
 def disks_of(paths: LabPaths, cluster: FoundCluster) -> Disks:
     """Return the disks of a cluster that was found."""
     if cluster.world == "docker":
-        return volumes(cluster.node_count, cluster.spec.unsafe, cluster.protocol)
+        return volumes(cluster.spec)
     return directories(cluster.local(paths))
 
 
-def disks_in_use(cluster: Cluster, unsafe: Unsafe) -> Disks:
+def disks_in_use(cluster: Cluster, spec: ClusterSpec) -> Disks:
     """Return the disks of an open cluster that was created with these settings."""
     if isinstance(cluster, LocalCluster):
         disks = directories(cluster)
     else:
-        disks = volumes(len(cluster.members), unsafe, cluster.membership.protocol)
-    return replace(disks, unsafe=unsafe)
+        disks = volumes(replace(spec, protocol=cluster.membership.protocol))
+    return replace(disks, spec=spec)
 
 
 def directories(cluster: LocalCluster) -> Disks:
@@ -73,7 +74,7 @@ def directories(cluster: LocalCluster) -> Disks:
     return Disks(cluster.members, cluster.membership.protocol, copy)
 
 
-def volumes(node_count: int, unsafe: Unsafe, protocol: str) -> Disks:
+def volumes(spec: ClusterSpec) -> Disks:
     """Return the disks of containers, which need not exist any more."""
 
     def copy(node: str) -> DiskCopy:
@@ -81,7 +82,7 @@ def volumes(node_count: int, unsafe: Unsafe, protocol: str) -> Disks:
         from orchestrator.backends.docker.disk_commands import copy_state  # noqa: PLC0415
 
         with (
-            open_inspector(node_count, unsafe, protocol=protocol) as cluster,
+            open_inspector(spec) as cluster,
             cluster.reader(node) as source,
             tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder,
         ):
@@ -89,7 +90,7 @@ def volumes(node_count: int, unsafe: Unsafe, protocol: str) -> Disks:
             place = f"volume {cluster.layout.volume_name(node_key(node))}"
             return DiskCopy(place, cluster.layout.project, files_in(Path(folder, node)), problem)
 
-    return Disks(tuple(f"n{number + 1}" for number in range(node_count)), protocol, copy)
+    return Disks(tuple(f"n{number + 1}" for number in range(spec.node_count)), spec.protocol, copy)
 
 
 def files_in(folder: Path) -> dict[str, bytes]:

@@ -16,7 +16,7 @@ from docker.errors import APIError, DockerException, NotFound
 from docker.tls import TLSConfig
 from docker.utils import kwargs_from_env
 
-from orchestrator.backends.base import Condition, Unsafe
+from orchestrator.backends.base import Condition
 from orchestrator.backends.docker.context import (
     DEFAULT,
     context_name,
@@ -26,6 +26,7 @@ from orchestrator.backends.docker.context import (
 )
 from orchestrator.backends.docker.names import disk_volume_names, is_container_name
 from orchestrator.backends.docker.probe import NO_PERMISSION
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.timeouts import LabTimeout
 from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
 from orchestrator.utils.errors import LabError
@@ -166,23 +167,25 @@ def layout_of(node_count: int) -> Layout:
     return Layout(node_count, ComposeSettings.from_environment())
 
 
-def unsafe_layout_of(node_count: int, unsafe: Unsafe) -> Layout:
-    """Return the layout of the separate cluster for unsafe nodes.
+def layout_for(spec: ClusterSpec) -> Layout:
+    """Return the layout of a cluster. With throwaway disks, it has its own names and addresses.
 
     Raises:
         LabError: a setting is invalid.
     """
-    environment = unsafe.environment
-    if unsafe.snapshot:
+    layout = replace(layout_of(spec.node_count), protocol=spec.protocol)
+    if not spec.is_throwaway:
+        return layout
+    environment = spec.environment
+    if spec.classes:
         # A container's environment needs no image build or shared folder, and survives a restart.
         environment |= {
-            "PAXOS_UNSAFE_CLASSES": unsafe.snapshot.name,
-            "PAXOS_UNSAFE_CLASSES_BASE64": base64.b64encode(unsafe.snapshot.source()).decode(),
+            "PAXOS_UNSAFE_CLASSES": spec.classes.name,
+            "PAXOS_UNSAFE_CLASSES_BASE64": base64.b64encode(spec.classes.source()).decode(),
             # The user's file may have other line endings than this copy, and so another hash.
-            "PAXOS_LAB_CLASSES_SHA256": unsafe.snapshot.sha256,
+            "PAXOS_LAB_CLASSES_SHA256": spec.classes.sha256,
         }
-    variables = tuple(sorted(environment.items()))
-    return replace(layout_of(node_count), unsafe=variables, protocol=unsafe.protocol)
+    return replace(layout, unsafe=tuple(sorted(environment.items())))
 
 
 def layouts_of(node_count: int) -> list[Layout]:
@@ -191,7 +194,8 @@ def layouts_of(node_count: int) -> list[Layout]:
     Raises:
         LabError: a setting is invalid.
     """
-    return [layout_of(node_count), unsafe_layout_of(node_count, Unsafe(manual=True))]
+    unsafe = ClusterSpec("docker", node_count, disks=DiskUse.TEMPORARY, manual=True)
+    return [layout_of(node_count), layout_for(unsafe)]
 
 
 def all_layouts() -> list[Layout]:

@@ -3,7 +3,7 @@
 Both kinds go through the same steps: ensure the image, take the lock, format the disks, run
 ``docker compose up``, and wait until the nodes are ready.
 
-A ``Layout`` holds the names and addresses of one cluster. A cluster with ``Unsafe`` settings, such
+A ``Layout`` holds the names and addresses of one cluster. A cluster with unsafe settings, such
 as a deliberately broken variant of Paxos, gets throwaway disks, which are deleted with it.
 """
 
@@ -15,7 +15,6 @@ import docker
 
 from node.state.failure_codes import FailureCode
 from node.state.inspection import Health, Survey
-from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.docker import engine, teardown
 from orchestrator.backends.docker.cluster import DockerCluster, need_answer, own
 from orchestrator.backends.docker.compose.compose_cli import (
@@ -37,10 +36,11 @@ from orchestrator.backends.docker.images.commands import Say
 from orchestrator.backends.docker.ownership import claim, other_owner, release
 from orchestrator.backends.docker.preflight import ensure_image
 from orchestrator.backends.docker.restore import remove_stranded, restore_containers
-from orchestrator.backends.docker.throwaway import layout_for, spec_of_up, temporary_layout
+from orchestrator.backends.docker.throwaway import spec_of_up, temporary_layout
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.readiness import await_links, await_serving, repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.timeouts import LabTimeout, NodesIsolated
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.cluster_hints import ClusterHints
@@ -51,7 +51,6 @@ from orchestrator.utils.paths import PROJECT, LabPaths
 from orchestrator.utils.protocol_errors import other_is_running
 from paxos.events.older_disk import older_disk_sentence
 from paxos.protocol import node_name
-from paxos.protocols import SINGLE
 
 _ANSWER_TIMEOUTS_S: Final = (2.0, 15.0, 160.0)
 """The lengths of successive waits for the nodes. Between waits, their ports are checked."""
@@ -61,18 +60,11 @@ _LINK_NOTICE_S: Final = 10.0
 
 
 def start_majority(
-    paths: LabPaths,
-    node_count: int,
-    say: Say,
-    *,
-    protocol: str = SINGLE.name,
-    unsafe: Unsafe = SAFE,
-    allows_older_disks: bool = False,
+    paths: LabPaths, spec: ClusterSpec, say: Say, *, allows_older_disks: bool = False
 ) -> Membership:
     """Start the nodes that have usable disks, and wait until they and their links are ready.
 
     Args:
-        unsafe: the settings of a separate cluster with throwaway disks, from ``ClusterSpec.unsafe``.
         allows_older_disks: start nodes on outdated disks too, which is unsafe.
 
     Raises:
@@ -80,14 +72,13 @@ def start_majority(
             start. A new cluster is then removed if it has throwaway disks, or if Compose failed
             to create it. Any other is kept for inspection.
     """
-    layout = layout_for(node_count, unsafe, protocol)
+    layout = engine.layout_for(spec)
     with engine.connect() as api:
         compose = ensure_image(api, paths, layout, say)
         with own(paths, layout):
-            existing = spec_of_up(api, node_count) if unsafe else None
-            is_new_throwaway = bool(unsafe) and (existing is None or existing.unsafe != unsafe)
+            is_new_throwaway = spec.is_throwaway and spec_of_up(api, spec.node_count) != spec
             if is_new_throwaway:
-                _need_no_cluster_of_up(api, node_count)
+                _need_no_cluster_of_up(api, spec.node_count)
                 _remove_earlier_cluster(api, layout, compose, say)
             _need_same_protocol(api, layout)
             if allows_older_disks:
@@ -104,7 +95,7 @@ def start_majority(
 
 
 def start_temporary(
-    paths: LabPaths, node_count: int, unsafe: Unsafe, say: Say, *, is_tracked: bool = False
+    paths: LabPaths, spec: ClusterSpec, say: Say, *, is_tracked: bool = False
 ) -> DockerCluster:
     """Create unsafe containers for one run. Closing the cluster removes them with their disks.
 
@@ -119,17 +110,17 @@ def start_temporary(
         "it needs Compose and an image build",
         f"add {option('world', 'local')} to use local processes",
     )
-    layout = temporary_layout(node_count, unsafe)
+    layout = temporary_layout(spec)
     with contextlib.ExitStack() as removal:
         api = removal.enter_context(engine.connect())
         compose = ensure_image(api, paths, layout, say)
         removal.enter_context(own(paths, layout))
-        _need_no_cluster_of_up(api, node_count)
+        _need_no_cluster_of_up(api, spec.node_count)
         removal.callback(_remove_if_own, api, paths, layout)
         _remove_earlier_cluster(api, layout, compose, say)
         _format_and_compose_up(api, paths, layout, compose, say)
         cluster = DockerCluster(
-            paths, node_count, layout=layout, is_tracked=is_tracked, removal=removal.pop_all()
+            paths, spec.node_count, layout=layout, is_tracked=is_tracked, removal=removal.pop_all()
         )
     try:
         with contextlib.closing(Clients(cluster)) as clients:

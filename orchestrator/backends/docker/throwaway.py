@@ -11,7 +11,6 @@ from typing import Final
 
 import docker
 
-from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.containers import protocol_of, with_current_names
 from orchestrator.backends.docker.engine import inspect_if_exists
@@ -23,16 +22,9 @@ from paxos.protocols import SINGLE
 _TEMPORARY: Final = "PAXOS_LAB_TEMPORARY"
 
 
-def layout_for(node_count: int, unsafe: Unsafe, protocol: str = SINGLE.name) -> Layout:
-    """Return the layout of a cluster of ``up``. Unsafe settings include their own protocol."""
-    if unsafe:
-        return engine.unsafe_layout_of(node_count, unsafe)
-    return replace(engine.layout_of(node_count), protocol=protocol)
-
-
-def temporary_layout(node_count: int, unsafe: Unsafe) -> Layout:
+def temporary_layout(spec: ClusterSpec) -> Layout:
     """Return the layout of containers that belong to one run."""
-    layout = engine.unsafe_layout_of(node_count, unsafe)
+    layout = engine.layout_for(spec)
     return replace(layout, unsafe=(*layout.unsafe, (_TEMPORARY, "yes")))
 
 

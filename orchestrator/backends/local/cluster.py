@@ -17,13 +17,14 @@ from node.state.files import OTHER_DISK, NoLock
 from node.state.formatting import DiskLost, make_ready
 from node.state.inspection import Survey, survey
 from orchestrator.backends import base, own_files
-from orchestrator.backends.base import DiskChecks, Unsafe
+from orchestrator.backends.base import DiskChecks
 from orchestrator.backends.disk_guard import DiskGuard
 from orchestrator.backends.disk_owner import directory_problem
 from orchestrator.backends.local.fork_server import FORK_SERVER, Process
 from orchestrator.backends.log_files import FileFollower
 from orchestrator.backends.membership import Membership, ThrowawayMembership
 from orchestrator.backends.multi.directory_swapper import DirectorySwapper
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.topology import PORT_BASE_VARIABLE
@@ -31,7 +32,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import own_folder
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from paxos.events import node_key
-from paxos.protocols import MULTI, SINGLE, protocol_info
+from paxos.protocols import MULTI, protocol_info
 from paxos.runner.outcomes import Exit
 from paxos.storage import StorageError
 
@@ -55,12 +56,10 @@ _PROCESSES: Final = Path("/proc")
 class LocalCluster:
     """Nodes as child processes that exit with the orchestrator. Implements ``Cluster``.
 
+    If the spec has a port base, each node's Control service is 100 ports above its client port.
+
     Args:
         keeps_disks: whether the disks are kept after :meth:`close`.
-        port_base: node *i* serves clients on ``port_base + i``, and its Control service 100
-            ports higher. ``None`` selects free ports.
-        protocol: the protocol of the nodes, unless ``unsafe`` is set. Then
-            ``unsafe.protocol`` applies.
     """
 
     world = "local"
@@ -68,35 +67,22 @@ class LocalCluster:
     link_networks: base.LinkNetworks | None = None
     process_mechanism = "signal"
 
-    def __init__(
-        self,
-        paths: LabPaths,
-        node_count: int,
-        unsafe: base.Unsafe = base.SAFE,
-        *,
-        keeps_disks: bool = True,
-        port_base: int | None = None,
-        protocol: str = SINGLE.name,
-    ) -> None:
-        self.members = tuple(f"n{number}" for number in range(1, node_count + 1))
-        self._protocol = unsafe.protocol if unsafe else protocol
+    def __init__(self, paths: LabPaths, spec: ClusterSpec, *, keeps_disks: bool = True) -> None:
+        self.members = tuple(f"n{number}" for number in range(1, spec.node_count + 1))
+        self._protocol = spec.protocol
         self.membership = Membership(self.world, self.members, protocol=self._protocol)
         self._log_starts: dict[str, int] = {}
         self._identity = ""
         self._classes_path: Path | None = None
         self._paths = paths
-        self._unsafe = unsafe
+        self._spec = spec
         self._keeps_disks = keeps_disks
-        # Unsafe nodes get separate disks: a correct node must never load what a variant wrote.
-        suffix = protocol_info(self._protocol).path_suffix
-        name = f"{node_count}{suffix}{f'-{unsafe.name}' if unsafe else ''}"
-        self._folder = paths.state / "local" / name
+        self._folder = paths.state / "local" / _folder_name(spec)
         self.state_place = paths.shown(self._folder)
         self._processes: dict[str, Process] = {}
         self._endpoints: dict[str, base.Endpoints] = {}
-        self._has_fixed_ports = port_base is not None
-        if port_base is not None:
-            for port, node in enumerate(self.members, start=port_base + 1):
+        if spec.port_base is not None:
+            for port, node in enumerate(self.members, start=spec.port_base + 1):
                 self._endpoints[node] = base.Endpoints(
                     f"127.0.0.1:{port}", f"127.0.0.1:{port + CONTROL_PORT_OFFSET}"
                 )
@@ -125,7 +111,7 @@ class LocalCluster:
         """
         self.own()
         self._choose_ports()
-        if self._unsafe and not self._unsafe.reuses_disks:
+        if self._spec.disks in {DiskUse.THROWAWAY, DiskUse.TEMPORARY}:
             for node in self.members:
                 shutil.rmtree(self._folder / node, ignore_errors=True)
             self._name_cluster()
@@ -279,12 +265,12 @@ class LocalCluster:
         """
         # The lock lasts while the file is open, so it ends with this process.
         self._lock = own_folder(self._paths, self._folder, self.state_place)
-        if self._unsafe.apart:
+        if self._spec.reserved_for:
             own_files.record_name(self._folder, self._lock)
 
     def _name_cluster(self) -> None:
         """Set the cluster's name, which depends on the disks that exist."""
-        self._cluster = _cluster_name(self._folder, self.members, self._unsafe)
+        self._cluster = _cluster_name(self._folder, self.members, self._spec)
         self.disk_swapper = DirectorySwapper(self._paths, *self.disks)
 
     def _format(self) -> None:
@@ -301,12 +287,12 @@ class LocalCluster:
         self._identity = disks.identity
 
     def _membership_of(self, disks: Survey) -> Membership:
-        kind = ThrowawayMembership if self._unsafe else Membership
+        kind = ThrowawayMembership if self._spec.is_throwaway else Membership
         return kind.of(self.world, disks, protocol=self._protocol)
 
     def _write_classes(self) -> None:
         """Store the user's classes beside the disks, so that a restart loads the same code."""
-        if snapshot := self._unsafe.snapshot:
+        if snapshot := self._spec.classes:
             folder = self._folder / "classes"
             shutil.rmtree(folder, ignore_errors=True)
             folder.mkdir()
@@ -314,7 +300,7 @@ class LocalCluster:
             self._classes_path.write_bytes(snapshot.source())
 
     def _choose_ports(self) -> None:
-        if self._has_fixed_ports:
+        if self._spec.port_base is not None:
             for endpoints in self._endpoints.values():
                 for address in (endpoints.paxos, endpoints.control):
                     if not _claim(int(address.partition(":")[2]), self._ports, is_reused=True):
@@ -343,11 +329,7 @@ class LocalCluster:
         }
         if self._classes_path:
             environment["PAXOS_UNSAFE_CLASSES"] = str(self._classes_path)
-        return {
-            **environment,
-            **protocol_info(self._protocol).environment,
-            **self._unsafe.environment,
-        }
+        return environment | self._spec.environment
 
     def _log_path(self, node: str) -> Path:
         return self._folder / f"{node}.log"
@@ -420,16 +402,28 @@ def _exit_of(code: int) -> Exit:
     return Exit(128 - code, signal.Signals(-code).name)
 
 
-def _cluster_name(folder: Path, members: Sequence[str], unsafe: Unsafe) -> str:
+def _folder_name(spec: ClusterSpec) -> str:
+    """Return the name of the directory in ``state/local/`` that holds a cluster's disks."""
+    ordinary = f"{spec.node_count}{protocol_info(spec.protocol).path_suffix}"
+    if not spec.is_throwaway:
+        return ordinary
+    # Unsafe nodes get separate disks: a correct node must never load what a variant wrote.
+    sizes = spec.quorums and f"quorums-{'-'.join(map(str, spec.quorums))}"
+    code = spec.variant or sizes or "correct"
+    parts = [ordinary, code, "manual" if spec.manual else "", spec.reserved_for]
+    return "-".join(part for part in parts if part)
+
+
+def _cluster_name(folder: Path, members: Sequence[str], spec: ClusterSpec) -> str:
     """Return the name of the cluster whose disks are, or will be, in ``folder``.
 
     It leaves out the name of a scenario, because a cluster name has a length limit.
     """
     ordinary = f"paxos-lab-local-{len(members)}"
-    if not unsafe:
+    if not spec.is_throwaway:
         return ordinary
     unsafe_name = f"{ordinary}-unsafe"
-    if unsafe.variant or unsafe.classes or unsafe.quorums:
+    if spec.variant or spec.quorums:
         return unsafe_name
     # Releases up to 1.0.0 gave that name to all throwaway disks, and those disks must still open.
     return unsafe_name if _stored_name(folder, members) == unsafe_name else f"{ordinary}-throwaway"

@@ -16,6 +16,7 @@ from node.multi.etcd_api import kv_names
 from node.wire import kv_pb2 as wire
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import CHANNEL_OPTIONS, Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.benchmarks import cpu, latency
 from orchestrator.benchmarks.etcd_cluster import etcd_cluster
 from orchestrator.benchmarks.load import Load
@@ -137,7 +138,8 @@ class Nodes:
 @contextlib.contextmanager
 def nodes(folder: Path) -> Iterator[Nodes]:
     """Start nodes on new disks in ``folder``, and make the first one the leader."""
-    cluster = LocalCluster(LabPaths(folder), NODE_COUNT, keeps_disks=False, protocol=MULTI.name)
+    spec = ClusterSpec("local", NODE_COUNT, protocol=MULTI.name)
+    cluster = LocalCluster(LabPaths(folder), spec, keeps_disks=False)
     with contextlib.ExitStack() as stack:
         stack.callback(_close, cluster)
         cluster.open()

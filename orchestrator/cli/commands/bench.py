@@ -12,6 +12,7 @@ import click
 from click.core import ParameterSource
 
 from orchestrator.admin.live_session import borrowed
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands.current_code import need_current_code
 from orchestrator.cli.options import JSON
 from orchestrator.utils.option_hints import option
@@ -113,7 +114,7 @@ def bench(
     size = int(nodes)
     sizes = [int(count) for count in _SIZES] if all_sizes else [size]
     plan = suite.BenchmarkPlan(world, sizes, decisions, burst_ms / 1000, size, rounds)
-    need_current_code(world, size)
+    need_current_code(ClusterSpec(world, size))
     with borrowed(paths, [(world, size)]):
         figures = suite.measure(paths, plan, partial(_progress, hidden=as_json))
     if as_json:

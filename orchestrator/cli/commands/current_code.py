@@ -1,11 +1,11 @@
 """Preflight check that a command's result will be about the code in the project directory."""
 
-from orchestrator.backends.base import SAFE, Unsafe
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
 
 
-def need_current_code(world: str, node_count: int, unsafe: Unsafe = SAFE) -> None:
+def need_current_code(spec: ClusterSpec) -> None:
     """Refuse the containers of ``up`` if the code has changed since their image was built.
 
     Local processes need no check, because each scenario or benchmark starts them again.
@@ -13,9 +13,9 @@ def need_current_code(world: str, node_count: int, unsafe: Unsafe = SAFE) -> Non
     Raises:
         LabError: the containers have older code.
     """
-    if world != "docker":
+    if spec.world != "docker":
         return
     from orchestrator.backends.docker.images import container_code  # noqa: PLC0415 - slow to load
 
-    if outdated := container_code.containers_warning(node_count, unsafe):
+    if outdated := container_code.containers_warning(spec):
         raise LabError(f"{outdated} Or use {local_processes()}")

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from contextlib import AbstractContextManager
+from dataclasses import replace
 from functools import cached_property
 
 from orchestrator.admin.current import (
@@ -13,8 +14,7 @@ from orchestrator.admin.current import (
 )
 from orchestrator.admin.live_session import borrowed
 from orchestrator.admin.unchecked import unchecked_newer_containers
-from orchestrator.backends.base import Unsafe
-from orchestrator.backends.spec import ClusterSpec
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli.commands import scenario_cluster_wording as wording
 from orchestrator.cli.commands.current_code import need_current_code
@@ -26,10 +26,10 @@ from orchestrator.harness.cluster_choice import (
     WorldReason,
     can_run_classes,
     choose_cluster,
-    needs_own_cluster,
     obstacle_to,
 )
-from orchestrator.harness.placement import DefaultPlacement
+from orchestrator.harness.planned_run import PlannedRun, plan_run
+from orchestrator.harness.session import default_state_hints
 from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.classes_warning import classes_warning
 from orchestrator.utils.cluster_hints import ClusterHints
@@ -97,54 +97,49 @@ class Placement:
         self.classes = classes
         self._options = ClusterOptions(world, counts, classes)
 
-    def throwaway_cluster(self, scenario: Scenario, node_count: int) -> ClusterSpec | None:
-        """Return the running cluster with throwaway disks that a run uses, if any."""
-        spec = self._clusters.current
-        if spec is None or obstacle_to(spec, self._options, scenario):
-            return None
-        return spec if spec.is_throwaway and spec.node_count == node_count else None
+    def plan(self, scenario: Scenario, world: str, node_count: int) -> PlannedRun:
+        """Plan a run, on the throwaway disks of the current cluster if the scenario fits it."""
+        current = self._clusters.current
+        if (
+            current
+            and current.is_throwaway
+            and current.node_count == node_count
+            and not obstacle_to(current, self._options, scenario)
+        ):
+            # The local nodes of a scenario always take free ports.
+            return PlannedRun(scenario, replace(current.borrowed(), port_base=None))
+        return plan_run(scenario, world, node_count, self.classes)
 
-    def unsafe_for(self, scenario: Scenario, node_count: int) -> Unsafe:
-        """Return the settings of a run's cluster, which may be one with throwaway disks."""
-        spec = self.throwaway_cluster(scenario, node_count)
-        if spec is None:
-            return DefaultPlacement(self.classes).unsafe_for(scenario, node_count)
-        return spec.borrowed().unsafe
-
-    def state_hints(self, world: str, node_count: int, unsafe: Unsafe) -> ClusterHints | None:
+    def state_hints(self, spec: ClusterSpec) -> ClusterHints | None:
         """Return the options with which ``state`` reads a run's disks, or ``None`` if it cannot."""
-        if unsafe and not unsafe.reuses_disks:
+        if spec.disks is DiskUse.TEMPORARY:
             return None
+        world = spec.world
+        node_count = spec.node_count
         selected = current_cluster(self._paths, world, node_count)
-        if selected and selected.spec.is_throwaway != bool(unsafe):
+        if selected and selected.spec.is_throwaway != spec.is_throwaway:
             # Even with options, `state` would show another cluster of this world and size.
             return None
         current = current_cluster(self._paths)
         if current is None:
-            return DefaultPlacement(self.classes).state_hints(world, node_count, unsafe)
+            return default_state_hints(spec)
         if current == selected:
             return ClusterHints()
         if node_count == DEFAULT_NODE_COUNT and current_cluster(self._paths, world) == selected:
             return ClusterHints(world)
         return ClusterHints(world, node_count)
 
-    def borrow(self, runs: Sequence[tuple[Scenario, str, int]]) -> AbstractContextManager[None]:
+    def borrow(self, runs: Sequence[PlannedRun]) -> AbstractContextManager[None]:
         """Free the running clusters that these runs use, as :func:`borrowed` does.
 
         Raises:
             LabError: the containers of one of them have older code.
         """
-        ordinary = []
-        throwaway = None
-        for scenario, world, count in runs:
-            if spec := self.throwaway_cluster(scenario, count):
-                throwaway = spec
-            elif not needs_own_cluster(scenario):
-                ordinary.append((world, count))
-        for world, count in dict.fromkeys(ordinary):
-            need_current_code(world, count)
-        if throwaway:
-            need_current_code(throwaway.world, throwaway.node_count, throwaway.unsafe)
+        specs = dict.fromkeys(run.spec for run in runs if run.spec.disks is not DiskUse.TEMPORARY)
+        for spec in specs:
+            need_current_code(spec)
+        ordinary = [(spec.world, spec.node_count) for spec in specs if not spec.is_throwaway]
+        throwaway = self._clusters.current if any(spec.is_throwaway for spec in specs) else None
         return borrowed(self._paths, ordinary, throwaway=throwaway)
 
     def choose(self, scenario: Scenario) -> ClusterChoice:

@@ -11,11 +11,12 @@ from typing import Any, Final
 from orchestrator.admin.live_session import print_paragraphs
 from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.cli.commands.scenario_cluster import current_with_other_code
-from orchestrator.cli.commands.scenario_plan import Plan, PlannedRun
+from orchestrator.cli.commands.scenario_plan import Plan
 from orchestrator.console.layout import paragraph
 from orchestrator.console.report import show_caught, show_next, show_places
 from orchestrator.console.reporters import BRIEF
 from orchestrator.harness.classes_preflight import advice, pass_caveat
+from orchestrator.harness.planned_run import PlannedRun
 from orchestrator.harness.session import Session
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.writer import Result
@@ -133,7 +134,7 @@ def print_broken_json(results: Sequence[Result]) -> None:
 
 def name_column_width(runs: Sequence[PlannedRun]) -> int:
     """Return the width that aligns the rows of results, which start with the name and the size."""
-    return max(len(f"{scenario.name}, {node_count} nodes") for scenario, _, node_count in runs)
+    return max(len(f"{run.scenario.name}, {run.spec.node_count} nodes") for run in runs)
 
 
 def repeat_command(

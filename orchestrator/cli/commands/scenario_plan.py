@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from orchestrator.cli.commands.scenario_cluster import Placement
 from orchestrator.cli.commands.scenario_cluster_wording import skipped_sentence
 from orchestrator.harness.classes_preflight import for_classes
+from orchestrator.harness.planned_run import PlannedRun, plan_run
 from orchestrator.harness.session import counts_for
 from orchestrator.harness.variants import implementation_of, new_seed
 from orchestrator.utils.errors import LabError
@@ -14,9 +15,6 @@ from paxos.events.rules import OWN_CLASSES
 from paxos.quorums import NOT_WITH_VARIANT
 from paxos.runner.script import is_recorded_wait
 from paxos.scenario import Scenario
-
-PlannedRun = tuple[Scenario, str, int]
-"""A scenario, its world (``docker``, ``local`` or ``sim``) and its number of nodes."""
 
 
 @dataclass
@@ -90,7 +88,7 @@ def plan_runs(
                 adapted = scenario
                 if classes and scenario.sandbox is None:
                     adapted = for_classes(scenario, classes, node_count, seed)
-                plan.runs.append((adapted, choice.world, node_count))
+                plan.runs.append(placement.plan(adapted, choice.world, node_count))
         except LabError as error:
             errors.append(error)
             plan.notices.append(str(error))
@@ -123,13 +121,13 @@ def plan_demo(scenarios: Sequence[Scenario], node_count: int) -> list[PlannedRun
             if has_multi_paxos(scenarios):
                 advice = "run `make demo PROTOCOL=multi`"
             raise LabError(f"{error}; {advice}") from error
-    return [(scenario, "local", node_count) for scenario in scenarios]
+    return [plan_run(scenario, "local", node_count) for scenario in scenarios]
 
 
 def plan_broken(scenarios: Sequence[Scenario]) -> list[PlannedRun]:
     """Plan one local run of each scenario, grouped by the rule that its variant violates."""
     by_rule = sorted(scenarios, key=lambda scenario: (scenario.breaks or "", scenario.name))
-    return [(scenario, "local", scenario.node_counts[0]) for scenario in by_rule]
+    return [plan_run(scenario, "local", scenario.node_counts[0]) for scenario in by_rule]
 
 
 def with_variant(scenario: Scenario, variant: str) -> Scenario:

@@ -91,13 +91,12 @@ def _up_docker(
 ) -> None:
     """Create or repair a cluster of containers, and print how to use it."""
     from orchestrator.backends.docker import provision, teardown
-    from orchestrator.backends.docker.throwaway import layout_for
+    from orchestrator.backends.docker.engine import layout_for
 
     count = spec.node_count
     protocol = spec.protocol
-    unsafe = spec.unsafe
     _need_same_nodes(paths, spec)
-    if unsafe:
+    if spec.is_throwaway:
         borrowed_cluster = live_session.borrowed(paths, [], throwaway=spec)
     else:
         borrowed_cluster = live_session.borrowed(paths, [("docker", count)], protocol=protocol)
@@ -105,12 +104,7 @@ def _up_docker(
         if take_over:
             teardown.take_over([count])
         membership = provision.start_majority(
-            paths,
-            count,
-            progress.say,
-            protocol=protocol,
-            unsafe=unsafe,
-            allows_older_disks=allows_older_disks,
+            paths, spec, progress.say, allows_older_disks=allows_older_disks
         )
         if protocol == MULTI.name:
             # Normally the first lab command starts the live run. An external client such as etcdctl
@@ -119,16 +113,15 @@ def _up_docker(
             live_client.ensure_daemon(paths, spec)
         elapsed_s = progress.elapsed_s
     make_current(paths, spec)
-    print_docker_summary(spec, layout_for(count, unsafe), membership, elapsed_s)
+    print_docker_summary(spec, layout_for(spec), membership, elapsed_s)
 
 
 def _erased_disks_notice(paths: LabPaths, spec: ClusterSpec) -> list[str]:
     """Return a sentence if starting these local processes will erase earlier throwaway disks."""
     from orchestrator.backends.local.cluster import LocalCluster
 
-    unsafe = spec.unsafe
-    folder, _, _ = LocalCluster(paths, spec.node_count, unsafe).disks
-    if not unsafe or not any(folder.glob("n?/segment-*")):
+    folder, _, _ = LocalCluster(paths, spec).disks
+    if not spec.is_throwaway or not any(folder.glob("n?/segment-*")):
         return []
     place = LabPaths.shown(folder)
     return [f"An earlier cluster's throwaway disks in {place} were erased, with its decisions."]
@@ -145,7 +138,7 @@ def _allow_older_local_disks(paths: LabPaths, spec: ClusterSpec) -> None:
     if spec.is_throwaway:
         # Throwaway disks are new at each start of the cluster.
         return
-    cluster = LocalCluster(paths, spec.node_count, protocol=spec.protocol)
+    cluster = LocalCluster(paths, ClusterSpec("local", spec.node_count, protocol=spec.protocol))
     borrowed_cluster = live_session.borrowed(
         paths, [("local", spec.node_count)], protocol=spec.protocol
     )

@@ -172,7 +172,7 @@ def _describe_ports(layout: Layout) -> str:
     if override_in(PROJECT) and layout == Layout(DEFAULT_NODE_COUNT):
         from orchestrator.admin.discovery import open_inspector
 
-        with open_inspector(count) as cluster:
+        with open_inspector(ClusterSpec("docker", count)) as cluster:
             endpoints = {
                 n: published_endpoints(layout, n, container)
                 for n, container in cluster.containers.items()

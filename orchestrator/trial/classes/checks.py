@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION
-from orchestrator.backends.base import Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClassesCode, ClusterSpec, DiskUse
 from orchestrator.console.summary import digest
 from orchestrator.harness import simulation
 from orchestrator.harness.runner import Runner
@@ -176,8 +176,9 @@ class ClassChecks:
             reason = "your class sends a reply without a request, which is impossible over gRPC"
             return PartResult(Outcome.NOT_CHECKED, reason)
         scenario = replace(parse(OWN_CLASSES, _ON_PROCESSES), variant=OWN_CLASSES)
-        unsafe = Unsafe(OWN_CLASSES, classes=str(self._guard.path))
-        with contextlib.closing(LocalCluster(LabPaths(self._folder), 3, unsafe)) as cluster:
+        code = ClassesCode(path=self._guard.path)
+        spec = ClusterSpec("local", 3, code=code, disks=DiskUse.TEMPORARY)
+        with contextlib.closing(LocalCluster(LabPaths(self._folder), spec)) as cluster:
             cluster.open()
             with contextlib.closing(Clients(cluster)) as clients:
                 repair_cluster(cluster, clients)

@@ -17,6 +17,7 @@ from rich.text import Text
 
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph, whole
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.harness.variants import implementation_of
 from orchestrator.results.writer import new_run_name
@@ -293,7 +294,7 @@ def _replay(console: Console, name: str, data: dict[str, Any]) -> dict[str, Any]
         data["steps"] = data.pop("steps")
     session = Session(paths, silent=True, seed=_SEED)
     with interruptible(), contextlib.closing(session):
-        result = session.run_and_print(parse(name, data), "sim", data["nodes"])
+        result = session.run_and_print(plan_run(parse(name, data), "sim", data["nodes"]))
     path = result.folder / f"{name}.yaml"
     write_scenario(path, data)
     if violations:

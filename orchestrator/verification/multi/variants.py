@@ -24,6 +24,7 @@ from rich.text import Text
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import new_table, paragraph, show_table
 from orchestrator.console.reporters import SCREEN
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.harness.variants import implementation_of
 from orchestrator.scenarios.files import find_scenario, read_scenario
@@ -206,7 +207,7 @@ def simulate(name: str) -> int:
     # A message flow longer than ``rows`` lines is shortened. ``alone`` marks this as the only run.
     session = Session(LabPaths.from_environment(), 0, rows=SCREEN, alone=True, seed=SCENARIO_SEED)
     with interruptible(), closing(session):
-        session.run_series([(scenario, "sim", scenario.node_counts[0])])
+        session.run_series([plan_run(scenario, "sim", scenario.node_counts[0])])
         options = {"world": "sim", "seed": SCENARIO_SEED}
         session.show_end(command_to_repeat(["scenario", name], options))
     return 0 if session.results and session.results[0].caught else 1

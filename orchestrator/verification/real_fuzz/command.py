@@ -8,10 +8,11 @@ from pathlib import Path
 
 import click
 
-from orchestrator.backends.base import Cluster, Unsafe
+from orchestrator.backends.base import Cluster
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients, NodeSilent
+from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph
 from orchestrator.console.spinner import showing_progress
@@ -103,17 +104,20 @@ def _record(
 
 def _start_cluster(options: Options, paths: LabPaths, stack: contextlib.ExitStack) -> Cluster:
     """Start nodes with new disks. Closing ``stack`` stops them and deletes the disks."""
-    # `faults=True` gives the run a cluster of its own. Without it, containers that run no variant
+    # `disk_faults` gives the run a cluster of its own. Without it, containers that run no variant
     # would reuse the names and volumes of the cluster that `make up` starts.
-    unsafe = Unsafe(
-        variant=options.variant or "",
-        faults=True,
-        apart="fuzz",
+    spec = ClusterSpec(
+        options.world,
+        options.node_count,
+        code=code_of(options.variant, options.classes),
+        disks=DiskUse.TEMPORARY,
+        disk_faults=True,
+        run_name="fuzz",
         protocol=options.protocol,
         limits=",".join(f"{name}={limit}" for name, limit in options.limits.items()),
-    ).with_classes(options.classes)
+    )
     if options.world == "local":
-        local = LocalCluster(paths, options.node_count, unsafe, keeps_disks=False)
+        local = LocalCluster(paths, spec, keeps_disks=False)
         stack.callback(local.close)
         local.open()
         return local
@@ -124,6 +128,6 @@ def _start_cluster(options: Options, paths: LabPaths, stack: contextlib.ExitStac
         if progress.startswith(NOT_APPLYING):
             print(progress, file=sys.stderr)
 
-    containers = start_temporary(paths, options.node_count, unsafe, say)
+    containers = start_temporary(paths, spec, say)
     stack.callback(containers.close)
     return containers

@@ -99,11 +99,12 @@ class Lab:
 
     def scenario(self, words):
         """Return a run's world, size, kind of disks and code."""
-        _, world, count, unsafe = self.run(f"scenario {words}")
-        assert unsafe.reuses_disks == (self.borrowed is not None)
-        disks = "of-up" if unsafe.reuses_disks else "new" if unsafe else "ordinary"
-        code = unsafe.snapshot.name if unsafe.snapshot else unsafe.variant or "ours"
-        return f"{world} {count} {disks} {code}"
+        _, spec = self.run(f"scenario {words}")
+        is_borrowed = spec.disks is DiskUse.BORROWED
+        assert is_borrowed == (self.borrowed is not None)
+        disks = "of-up" if is_borrowed else "new" if spec.is_throwaway else "ordinary"
+        code = spec.classes.name if spec.classes else spec.variant or "ours"
+        return f"{spec.world} {spec.node_count} {disks} {code}"
 
 
 @pytest.fixture
@@ -223,7 +224,7 @@ def test_cluster_stays_current_during_a_scenario_and_cannot_be_changed(lab, worl
     lab.stack.close()
     with mark_borrowed(lab.paths, SPECS[name]):
         assert lab.inspected_by("state") == name
-        assert lab.run("state")[1].spec.unsafe == SPECS[name].unsafe
+        assert lab.run("state")[1].spec == SPECS[name]
         for words in ("kill n1", "down", f"up --world {world}"):
             assert "another run uses" in str(CliRunner().invoke(app, words).exception)
 
@@ -265,8 +266,8 @@ def test_scenario_refuses_classes_that_were_edited_after_up(lab, world):
 def test_containers_with_older_code_are_refused_before_their_live_run_ends(
     lab, monkeypatch, up, words
 ):
-    def warning(node_count, unsafe):
-        return "older" if (node_count, unsafe) == (5, SPECS[up].unsafe) else ""
+    def warning(spec):
+        return "older" if spec in {SPECS[up], SPECS[up].borrowed()} else ""
 
     lab.up(up)
     monkeypatch.setattr(container_code, "containers_warning", warning)
@@ -280,7 +281,7 @@ def test_containers_with_older_code_are_refused_before_their_live_run_ends(
 
 def test_state_reads_the_disks_of_the_last_cluster_after_it_has_stopped(lab):
     for count in (3, 5):
-        make_ready(*LocalCluster(lab.paths, count).disks)
+        make_ready(*LocalCluster(lab.paths, ClusterSpec("local", count)).disks)
     lab.up("local:three")
     lab.stack.close()
     assert discovery.find(lab.paths, None, None).node_count == 3

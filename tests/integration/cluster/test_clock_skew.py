@@ -12,6 +12,7 @@ from rich.console import Console
 from orchestrator.admin.logs import Printer
 from orchestrator.console.narrator import Narrator
 from orchestrator.harness.log_watcher import Start, Watch
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.journal import Journal
@@ -176,7 +177,9 @@ def test_scenario_meets_its_expectations_despite_clock_skew(
     session = Session(LabPaths(tmp_path), silent=True)
     with nodes_shifted(ahead_s, step_s, after=40):
         try:
-            result = session.run_and_print(read_scenario(FOLDER / "partition.yaml"), "local", 5)
+            result = session.run_and_print(
+                plan_run(read_scenario(FOLDER / "partition.yaml"), "local", 5)
+            )
         finally:
             session.close()
     assert [finding.evidence for finding in result.unmet] == []

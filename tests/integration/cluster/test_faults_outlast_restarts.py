@@ -13,6 +13,7 @@ from orchestrator.admin.fault_log import FaultLog
 from orchestrator.admin.logs import Printer, follow
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.network_faults import NetworkFaults
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.paths import LabPaths
@@ -40,7 +41,7 @@ def play(home, steps, **fields):
     file = home / "test.yaml"
     file.write_text(json.dumps({"version": 1, "title": "T", "nodes": 3, "steps": steps, **fields}))
     with contextlib.closing(Session(LabPaths(home), silent=True)) as session:
-        result = session.run_and_print(read_scenario(file), "local", 3)
+        result = session.run_and_print(plan_run(read_scenario(file), "local", 3))
     assert result.failure is None
     rows = (result.folder / "events.jsonl").read_bytes().splitlines()
     return result, [decode(row) for row in rows]

@@ -35,7 +35,7 @@ FOUND = FoundCluster(ClusterSpec("local", 3), "")
 def paths(tmp_path_factory: pytest.TempPathFactory) -> LabPaths:
     """Create a home with the disks of three stopped nodes that have chosen a value."""
     home = LabPaths(tmp_path_factory.mktemp("home"))
-    cluster = LocalCluster(home, 3)
+    cluster = LocalCluster(home, ClusterSpec("local", 3))
     with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
         cluster.open()
         repair_cluster(cluster, clients)

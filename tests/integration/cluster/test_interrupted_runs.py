@@ -12,10 +12,12 @@ from typing import Any
 
 import pytest
 
-from orchestrator.backends.base import Condition, Unsafe
+from orchestrator.backends.base import Condition
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.recording import Recording
 from orchestrator.harness.runner import Runner
 from orchestrator.results.writer import Result, collect
@@ -27,9 +29,9 @@ from paxos.scenario import Step
 
 
 @contextlib.contextmanager
-def opened(home: Path, unsafe: Unsafe) -> Iterator[tuple[LocalCluster, Clients]]:
+def opened(home: Path, spec: ClusterSpec) -> Iterator[tuple[LocalCluster, Clients]]:
     """Five real nodes, and channels to them."""
-    cluster = LocalCluster(LabPaths(home), 5, unsafe)
+    cluster = LocalCluster(LabPaths(home), spec)
     with contextlib.closing(cluster):
         cluster.open()
         with contextlib.closing(Clients(cluster)) as clients:
@@ -89,17 +91,17 @@ def test_interrupted_run_keeps_its_log_and_leaves_no_fault(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, at: int, question: int
 ) -> None:
     scenario = read_scenario(FOLDER / f"{name}.yaml")
-    unsafe = Unsafe.of(scenario)
+    spec = plan_run(scenario, "local", 5).spec
     # Then the lab brings nodes back itself.
-    monkeypatch.setattr(LocalCluster, "outlives_run", not unsafe.apart)
-    with opened(tmp_path, unsafe) as (cluster, clients):
+    monkeypatch.setattr(LocalCluster, "outlives_run", not spec.reserved_for)
+    with opened(tmp_path, spec) as (cluster, clients):
         with monkeypatch.context() as patched:
             interrupt(patched, at, question)
             is_interrupted, result = play(cluster, clients, tmp_path, name)
         assert is_interrupted
         assert result.verdict.verdict == "ok", result.verdict.as_text()
         assert not result.verdict.departed
-        if unsafe.apart:
+        if spec.reserved_for:
             return
         for node in cluster.members:
             assert cluster.condition(node) is Condition.RUNNING
@@ -120,7 +122,7 @@ def test_interrupt_after_the_last_step_keeps_the_run(
         end(self, *given, **named)
 
     monkeypatch.setattr(Recording, "end", ended)
-    with opened(tmp_path, Unsafe()) as (cluster, clients):
+    with opened(tmp_path, ClusterSpec("local", 5)) as (cluster, clients):
         is_interrupted, result = play(cluster, clients, tmp_path, "basic")
     assert is_interrupted
     assert result.exit_code == 0

@@ -21,6 +21,7 @@ from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.log_files import FileFollower
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.message_filters import GateTable
 from orchestrator.harness.network_faults import NetworkFaults
@@ -84,7 +85,9 @@ class Boom(Exception):
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalCluster]:
     """Three real nodes."""
-    local = LocalCluster(LabPaths(tmp_path_factory.mktemp("a home with blanks")), 3)
+    local = LocalCluster(
+        LabPaths(tmp_path_factory.mktemp("a home with blanks")), ClusterSpec("local", 3)
+    )
     with contextlib.closing(local):
         local.open()
         yield local
@@ -354,7 +357,7 @@ def test_pause_is_logged_when_the_kernel_confirms_it(
 
 
 def test_node_that_fails_to_start_is_reported_with_its_error(tmp_path: Path) -> None:
-    local = LocalCluster(LabPaths(tmp_path), 3)
+    local = LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3))
     with contextlib.closing(local):
         local.open()
     segment = next((tmp_path / "state" / "local" / "3" / "n2").glob("*segment*"), None)
@@ -362,7 +365,7 @@ def test_node_that_fails_to_start_is_reported_with_its_error(tmp_path: Path) -> 
     data = bytearray(segment.read_bytes())
     data[5] ^= 1
     segment.write_bytes(data)
-    again = LocalCluster(LabPaths(tmp_path), 3)
+    again = LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3))
     with contextlib.closing(again):
         again.open()
         assert (
@@ -373,12 +376,12 @@ def test_node_that_fails_to_start_is_reported_with_its_error(tmp_path: Path) -> 
 
 def test_lost_disk_is_rejected_and_never_reformatted(tmp_path: Path) -> None:
     """An acceptor that forgot what it promised must not come back empty."""
-    first = LocalCluster(LabPaths(tmp_path), 3)
+    first = LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3))
     with contextlib.closing(first):
         first.open()
     folder = tmp_path / "state" / "local" / "3" / "n3"
     folder.rename(tmp_path / "taken away")
-    second = LocalCluster(LabPaths(tmp_path), 3)
+    second = LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3))
     with contextlib.closing(second):
         second.open()
         assert second.membership.present == ("n1", "n2")
@@ -402,7 +405,7 @@ def test_unwritable_directory_is_an_environment_error(
 
 def test_two_runs_cannot_share_the_disks_of_one_cluster(cluster: LocalCluster) -> None:
     home = cluster._folder.parents[2]
-    other = LocalCluster(LabPaths(home), 3)
+    other = LocalCluster(LabPaths(home), ClusterSpec("local", 3))
     with contextlib.closing(other), pytest.raises(LabError, match="another run uses"):
         other.open()
 

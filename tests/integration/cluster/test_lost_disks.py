@@ -13,6 +13,7 @@ from orchestrator.backends.incarnations import highest_in
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import Absence, Membership
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.main import run
 from orchestrator.harness.preflight import NodesUnavailable, cast
 from orchestrator.live.bells import Bells
@@ -31,7 +32,7 @@ LOST = Absence("lost", "its disk is lost")
 @pytest.fixture
 def disks(tmp_path):
     """The folder of three formatted disks."""
-    where = LocalCluster(LabPaths(tmp_path), 3).disks
+    where = LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3)).disks
     make_ready(*where)
     return where[0]
 
@@ -64,14 +65,18 @@ def test_records_that_the_web_ui_shows_as_synced_are_on_the_real_disks(lab, tmp_
     lab("scenario", "power-loss", "-q", nodes="5")
     log = (tmp_path / "logs" / "latest" / "events.jsonl").read_text()
     lines = [json.loads(row) for row in log.splitlines()]
-    seen = compare_with_disks(lines, directories(LocalCluster(LabPaths(tmp_path), 5)))
+    seen = compare_with_disks(
+        lines, directories(LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 5)))
+    )
     assert {"synced row", "survived row", "lost row", "power_lost", "read back"} <= set(+seen)
 
 
 @pytest.mark.parametrize(("power", "status"), [(False, "survived"), (True, "lost")])
 def test_the_web_ui_shows_whether_an_unsynced_slot_survived(tmp_path, power, status):
     paths = LabPaths(tmp_path)
-    with contextlib.closing(LocalCluster(paths, 3, protocol="multi")) as cluster:
+    with contextlib.closing(
+        LocalCluster(paths, ClusterSpec("local", 3, protocol="multi"))
+    ) as cluster:
         cluster.open()
         live = LiveRun(paths, cluster, Clients(cluster), Bells(), hurts_disks=False)
         with contextlib.closing(live.live.feed):
@@ -90,7 +95,7 @@ def test_the_web_ui_shows_whether_an_unsynced_slot_survived(tmp_path, power, sta
 
 
 def _swap(disk):
-    earlier = LocalCluster(LabPaths(disk.parent / "earlier"), 3).disks
+    earlier = LocalCluster(LabPaths(disk.parent / "earlier"), ClusterSpec("local", 3)).disks
     make_ready(*earlier)
     shutil.rmtree(disk)
     (earlier[0] / disk.name).rename(disk)
@@ -153,7 +158,7 @@ def test_recover_rejects_a_healthy_disk_an_unknown_node_and_disks_in_use(lab, di
     assert "is healthy" in lab("recover", "n3", code=2)
     assert "has n1 to n3" in lab("recover", "n4", code=2)
     _flip(disks / "n3")
-    with contextlib.closing(LocalCluster(LabPaths(tmp_path), 3)) as other:
+    with contextlib.closing(LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3))) as other:
         other.own()
         assert "another run uses" in lab("recover", "n3", code=2)
     assert not list(disks.glob("*/aside*"))
@@ -210,7 +215,7 @@ def test_preflight_names_the_nodes_that_a_scenario_needs(name, out, non_voting, 
 
 
 def test_series_skips_and_reports_scenarios_that_cannot_run(lab, tmp_path, monkeypatch):
-    where = LocalCluster(LabPaths(tmp_path), 5).disks
+    where = LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 5)).disks
     make_ready(*where)
     _flip(where[0] / "n3")
     monkeypatch.setattr(
@@ -224,7 +229,7 @@ def test_series_skips_and_reports_scenarios_that_cannot_run(lab, tmp_path, monke
 
 def test_a_live_run_goes_on_without_a_node_and_does_not_start_it(disks, tmp_path):
     _swap(disks / "n3")
-    with contextlib.closing(LocalCluster(LabPaths(tmp_path), 3)) as cluster:
+    with contextlib.closing(LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3))) as cluster:
         cluster.open()
         live = LiveRun(LabPaths(tmp_path), cluster, Clients(cluster), Bells(), hurts_disks=False)
         with contextlib.closing(live.live.feed):

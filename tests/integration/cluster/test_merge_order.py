@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.scenarios.files import FOLDER, read_scenario
@@ -22,7 +23,7 @@ def real_run(tmp_path_factory: pytest.TempPathFactory) -> list[Event]:
     with nodes_shifted(0, -10, after=40):
         try:
             folder = session.run_and_print(
-                read_scenario(FOLDER / "partition.yaml"), "local", 5
+                plan_run(read_scenario(FOLDER / "partition.yaml"), "local", 5)
             ).folder
         finally:
             session.close()

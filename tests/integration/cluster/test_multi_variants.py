@@ -4,6 +4,7 @@ import contextlib
 
 import pytest
 
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.paths import LabPaths
@@ -19,6 +20,6 @@ SAMPLE = ("leader-reads-alone", "commit-any-ballot", "checkpoint-drops-tail", "n
 def test_the_checker_catches_the_variant_on_local_processes(tmp_path, name):
     scenario = read_scenario(find_scenario(name))
     with contextlib.closing(Session(LabPaths(tmp_path), silent=True)) as session:
-        result = session.run_and_print(scenario, "local", scenario.node_counts[0])
+        result = session.run_and_print(plan_run(scenario, "local", scenario.node_counts[0]))
     assert result.caught, (result.verdict.as_text(), result.unmet)
     assert_views_are_true(result.folder)

@@ -26,6 +26,7 @@ from orchestrator.backends.local import fork_server
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import await_serving
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils import locks, system
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
@@ -107,7 +108,7 @@ class TestProcesses:
         other = fork_server.ForkServer(loads_ahead=False)
         monkeypatch.setattr(local, "FORK_SERVER", other)
         monkeypatch.setattr(local, "_PROCESSES", tmp_path / "none")
-        cluster = LocalCluster(LabPaths(tmp_path), 3)
+        cluster = LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3))
         with contextlib.closing(other), contextlib.closing(cluster):
             cluster.open()
             with contextlib.closing(Clients(cluster)) as clients:
@@ -182,7 +183,7 @@ class TestDirectories:
     @pytest.mark.usefixtures("_no_locks")
     def test_disk_that_cannot_be_locked_is_reported(self, tmp_path: Path) -> None:
         """Two nodes on one directory could let two values be chosen."""
-        cluster = LocalCluster(LabPaths(tmp_path), 3)
+        cluster = LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3))
         refused = rf"3/n1 cannot be locked \(No locks available\).*{HOME_VARIABLE}=FOLDER"
         with contextlib.closing(cluster), pytest.raises(LabError, match=refused):
             cluster.open()
@@ -197,7 +198,7 @@ class TestDirectories:
         with tempfile.TemporaryDirectory() as name:
             home = Path(name)
             os.chown(home, NOBODY, NOBODY)
-            cluster = LocalCluster(LabPaths(home), 3)
+            cluster = LocalCluster(LabPaths(home), ClusterSpec("local", 3))
             with contextlib.closing(cluster):
                 cluster.own()
             os.seteuid(NOBODY)

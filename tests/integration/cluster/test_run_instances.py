@@ -10,6 +10,7 @@ from node.wire.limits import NUMBER_LIMIT
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness import recording
 from orchestrator.harness.runner import Runner
 from orchestrator.results.writer import Result, collect
@@ -39,7 +40,7 @@ PLAIN = PATIENT.replace("settings: {patience_ms: 60000, own_ballots: false}\n", 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalCluster]:
     """Three real nodes."""
-    local = LocalCluster(LabPaths(tmp_path_factory.mktemp("home")), 3)
+    local = LocalCluster(LabPaths(tmp_path_factory.mktemp("home")), ClusterSpec("local", 3))
     with contextlib.closing(local):
         local.open()
         yield local

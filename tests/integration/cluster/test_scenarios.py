@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.writer import Result
 from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
@@ -90,7 +91,7 @@ def test_scenario_meets_its_expectations_on_local_processes(
         path = measures_less(path, tmp_path)
     scenario = read_scenario(path)
     for count in scenario.node_counts if THOROUGH else scenario.node_counts[-1:]:
-        result = session.run_and_print(scenario, "local", count)
+        result = session.run_and_print(plan_run(scenario, "local", count))
         assert result.verdict.verdict == OK, describe_failure(result)
         assert not result.unmet, describe_failure(result)
         # Message by message, it was the core that ran.
@@ -103,7 +104,7 @@ def test_scenario_meets_its_expectations_on_local_processes(
 @pytest.mark.parametrize("name", on_processes())
 def test_broken_variant_violates_its_expected_rule_first(session: Session, name: str) -> None:
     scenario = read_scenario(BROKEN / f"{name}.yaml")
-    result = session.run_and_print(scenario, "local", scenario.node_counts[0])
+    result = session.run_and_print(plan_run(scenario, "local", scenario.node_counts[0]))
     assert result.verdict.verdict == VIOLATED, describe_failure(result)
     assert result.first_broken == scenario.breaks, describe_failure(result)
     assert result.verdict.violations[0].lines, "a violation comes with the lines that prove it"
@@ -116,7 +117,9 @@ def test_broken_variant_violates_its_expected_rule_first(session: Session, name:
 
 
 def test_run_directory_can_be_checked_again(session: Session) -> None:
-    result = session.run_and_print(read_scenario(FOLDER / "crash-proposer.yaml"), "local", 5)
+    result = session.run_and_print(
+        plan_run(read_scenario(FOLDER / "crash-proposer.yaml"), "local", 5)
+    )
     folder = result.folder
     names = {path.name for path in folder.iterdir()}
     nodes = {f"n{number}.jsonl" for number in range(1, 6)}
@@ -152,7 +155,7 @@ def test_disk_completes_the_log_of_a_node_that_stays_down(session: Session, tmp_
     """The disk shows how its last batch ended, so the verdict is not `unknown`."""
     file = tmp_path / "stays-down.yaml"
     file.write_text(STAYS_DOWN, encoding="utf-8")
-    result = session.run_and_print(read_scenario(file), "local", 5)
+    result = session.run_and_print(plan_run(read_scenario(file), "local", 5))
     assert result.verdict.verdict == OK, describe_failure(result)
     events = [
         json.loads(row) for row in (result.folder / "orchestrator.jsonl").read_text().splitlines()
@@ -167,10 +170,10 @@ def test_wait_that_times_out_fails_the_run_and_names_the_condition(
     text = (FOLDER / "basic.yaml").read_text(encoding="utf-8")
     vain = "steps:\n  - pause: n3\n  - wait: {event: nack_sent, node: n2}\n    limit_s: 1\n"
     file.write_text(text.replace("steps:\n", vain), encoding="utf-8")
-    result = session.run_and_print(read_scenario(file), "local", 5)
+    result = session.run_and_print(plan_run(read_scenario(file), "local", 5))
     assert result.exit_code == 1
     assert result.failure is not None
     assert "step 2: waited 1 s, but the log still lacks nack_sent (node n2)" in result.failure
     # The cluster is whole again: the next run needs nothing.
-    again = session.run_and_print(read_scenario(FOLDER / "basic.yaml"), "local", 5)
+    again = session.run_and_print(plan_run(read_scenario(FOLDER / "basic.yaml"), "local", 5))
     assert again.exit_code == 0, describe_failure(again)

@@ -17,6 +17,7 @@ from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.harness import cluster_cache
 from orchestrator.harness.network_faults import NetworkFaults
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.real_backend import RealBackend
 from orchestrator.harness.recording import Recording
 from orchestrator.harness.session import Session
@@ -50,7 +51,7 @@ def series(tmp_path, capsys):
         session = Session(LabPaths(tmp_path), rows=0, alone=len(scenarios) == 1)
         session.name_width = 20
         with contextlib.closing(session):
-            session.run_series([(definition, "local", 3) for definition in scenarios])
+            session.run_series([plan_run(definition, "local", 3) for definition in scenarios])
             code = session.show_end()
         return code, session.results, " ".join(capsys.readouterr().out.split())
 

@@ -5,10 +5,10 @@ import re
 
 import pytest
 
-from orchestrator.backends.base import Unsafe
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.runner import Runner
 from orchestrator.utils.paths import LabPaths
 from paxos import simulator
@@ -70,7 +70,9 @@ def runs(tmp_path_factory):
     ends = {"fact": "it ends", "lines": {"event": "run_finished"}}
     words = {"title": "All", "predict": "how?", "notice": "words.", "must_happen": [ends]}
     scenario = parse("all", {"version": 1, "nodes": 3, "steps": steps, "expectations": [], **words})
-    cluster = LocalCluster(LabPaths(tmp_path_factory.mktemp("home")), 3, Unsafe.of(scenario))
+    cluster = LocalCluster(
+        LabPaths(tmp_path_factory.mktemp("home")), plan_run(scenario, "local", 3).spec
+    )
     with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
         cluster.open()
         repair_cluster(cluster, clients)

@@ -12,6 +12,7 @@ from orchestrator.backends.base import Condition
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.runner import Runner
 from orchestrator.results.writer import collect
 from orchestrator.scenarios.files import read_scenario
@@ -89,7 +90,7 @@ def test_node_still_lists_a_failpoint_that_was_disarmed_too_late(
 def local(tmp_path, monkeypatch):
     """Three nodes that the lab restarts after a run, as it does with containers."""
     monkeypatch.setattr(LocalCluster, "outlives_run", True)
-    with contextlib.closing(LocalCluster(LabPaths(tmp_path), 3)) as nodes:
+    with contextlib.closing(LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3))) as nodes:
         nodes.open()
         with contextlib.closing(Clients(nodes)) as clients:
             repair_cluster(nodes, clients)

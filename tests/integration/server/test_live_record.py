@@ -7,6 +7,7 @@ import shutil
 import pytest
 
 from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.recording import recorder
 from orchestrator.results.streaming.part_logs import events_in
 from orchestrator.utils.paths import LabPaths
@@ -20,7 +21,7 @@ pytestmark = pytest.mark.timeout(600)
 
 
 def opened(paths, protocol):
-    cluster = LocalCluster(paths, 3, protocol=protocol)
+    cluster = LocalCluster(paths, ClusterSpec("local", 3, protocol=protocol))
     cluster.open()
     return cluster
 

@@ -11,6 +11,7 @@ from orchestrator.admin.live_client import run_owners
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.multi.initial_state import initial_state
 from orchestrator.live.recording import recorder
 from orchestrator.utils.paths import LabPaths
@@ -35,8 +36,11 @@ __all__ = ["terminal"]
 pytestmark = [pytest.mark.timeout(600), needs_etcdctl]
 
 
-def opened(paths, *unsafe):
-    cluster = LocalCluster(paths, 3, *unsafe, protocol="multi")
+CORRECT = ClusterSpec("local", 3, protocol="multi")
+
+
+def opened(paths, spec=CORRECT):
+    cluster = LocalCluster(paths, spec)
     cluster.open()
     return cluster
 

@@ -10,6 +10,7 @@ from node.state.formatting import make_ready
 from node.state.outdated import allow_outdated
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.bells import Bells
 from orchestrator.live.refusal import Refusal
 from orchestrator.live.run import LiveRun
@@ -25,7 +26,9 @@ WRITES = {
 @contextlib.contextmanager
 def live_run(home, protocol="single"):
     """Yield a live run and the folder of its disks."""
-    with contextlib.closing(LocalCluster(LabPaths(home), 3, protocol=protocol)) as cluster:
+    with contextlib.closing(
+        LocalCluster(LabPaths(home), ClusterSpec("local", 3, protocol=protocol))
+    ) as cluster:
         cluster.open()
         live = LiveRun(LabPaths(home), cluster, Clients(cluster), Bells(), hurts_disks=False)
         with contextlib.closing(live.live.feed):
@@ -88,7 +91,7 @@ def test_run_warns_of_one_restored_disk_but_not_of_all(tmp_path):
 
 
 def test_disk_of_another_cluster_is_not_changed_or_called_older(tmp_path):
-    other = LocalCluster(LabPaths(tmp_path / "other"), 3).disks
+    other = LocalCluster(LabPaths(tmp_path / "other"), ClusterSpec("local", 3)).disks
     make_ready(*other)
     with live_run(tmp_path) as (live, disks):
         live.command({"stop": "n2"})

@@ -100,7 +100,7 @@ def test_broken_variant_of_the_web_ui_comes_before_the_current_cluster(terminal)
 )
 def test_throwaway_disks_of_1_0_0_keep_their_name_until_they_are_erased(tmp_path, disks, suffix):
     make_ready(tmp_path / "state/local/3-correct-live", "paxos-lab-local-3-unsafe", (1, 2, 3))
-    cluster = LocalCluster(LabPaths(tmp_path), 3, ClusterSpec("local", 3, disks=disks).unsafe)
+    cluster = LocalCluster(LabPaths(tmp_path), ClusterSpec("local", 3, disks=disks))
     with contextlib.closing(cluster):
         assert cluster.disks[1] == "paxos-lab-local-3-unsafe"
         cluster.open()

@@ -4,16 +4,19 @@ import contextlib
 import json
 from collections.abc import Iterator
 
-from orchestrator.backends.base import Cluster, Unsafe
+from orchestrator.backends.base import Cluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.spec import ClusterSpec, DiskUse, VariantCode
 from orchestrator.live.bells import Bells
 from orchestrator.live.run import LiveRun
 from orchestrator.utils.paths import LabPaths
 from tests.support.multi.etcdctl import etcdctl
 
 VARIANT = "leader-reads-alone"
-UNSAFE = Unsafe(VARIANT, faults=True, apart="live", protocol="multi")
+UNSAFE = ClusterSpec(
+    "local", 3, protocol="multi", code=VariantCode(VARIANT), disks=DiskUse.THROWAWAY
+)
 PART_SIZE = "PAXOS_LAB_PART_EVENTS"
 
 

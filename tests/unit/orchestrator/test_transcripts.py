@@ -18,6 +18,7 @@ from orchestrator.admin.live_client import noted
 from orchestrator.admin.status import show_status
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.spec import ClusterSpec, DiskUse
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.live.recording.outcomes import outcome_of, summary
 from orchestrator.scenarios.files import find_scenario, read_scenario
@@ -43,7 +44,7 @@ def simulate(name):
     """Save a simulated run of a scenario in the current directory."""
     scenario = read_scenario(find_scenario(name))
     with contextlib.closing(Session(LabPaths(Path.cwd()), silent=True, seed=1)) as session:
-        session.run_and_print(scenario, "sim", scenario.node_counts[0])
+        session.run_and_print(plan_run(scenario, "sim", scenario.node_counts[0]))
 
 
 def test_help_matches_its_transcript(shell):
@@ -121,10 +122,11 @@ def test_replace_does_not_suggest_recover_on_throwaway_disks(shell, tmp_path):
 
 @pytest.mark.parametrize("protocol", ["single", "multi"])
 def test_next_steps_after_up_match_their_transcript(shell, monkeypatch, protocol):
-    def start_majority(_places, count, _say, *, protocol, unsafe, allows_older_disks):
-        assert not unsafe
+    def start_majority(_places, spec, _say, *, allows_older_disks):
+        assert not spec.is_throwaway
         assert not allows_older_disks
-        return Membership("docker", tuple(f"n{n + 1}" for n in range(count)), protocol=protocol)
+        members = tuple(f"n{n + 1}" for n in range(spec.node_count))
+        return Membership("docker", members, protocol=spec.protocol)
 
     monkeypatch.setattr("orchestrator.backends.docker.provision.start_majority", start_majority)
     monkeypatch.setattr("orchestrator.admin.live_client.ensure_daemon", lambda *_: daemon(protocol))

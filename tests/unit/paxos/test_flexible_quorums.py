@@ -10,9 +10,11 @@ from click.testing import CliRunner
 import paxos
 from node import unsafe
 from node.config import BadConfiguration, Config
-from orchestrator.backends.base import Unsafe
+from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.cli.main import app
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.paths import LabPaths
 from orchestrator.web.assets.stories import story_files
 from paxos import check, sandbox
 from paxos.check import check_and_replay, check_and_replay_path
@@ -205,10 +207,13 @@ def test_fuzz_command_keeps_the_sizes_in_what_it_prints_and_saves(cli):
     assert (saved.quorums, saved.breaks, failure["reproduces"]) == ((1, 1), "agreement", True)
 
 
-def test_real_nodes_take_sizes_only_as_an_unsafe_setting(monkeypatch):
+def test_real_nodes_take_sizes_only_as_an_unsafe_setting(tmp_path, monkeypatch):
     scenario = read_scenario(find_scenario("flexible-quorums"))
-    assert Unsafe.of(scenario).environment == {"PAXOS_UNSAFE_QUORUMS": "4,2"}
-    assert Unsafe.of(scenario).name != Unsafe.of(replace(scenario, quorums=(3, 3))).name
+    spec = plan_run(scenario, "local", 5).spec
+    assert spec.environment == {"PAXOS_UNSAFE_QUORUMS": "4,2"}
+    other = plan_run(replace(scenario, quorums=(3, 3)), "local", 5).spec
+    paths = LabPaths(tmp_path)
+    assert LocalCluster(paths, spec).disks[0] != LocalCluster(paths, other).disks[0]
     required = {"cluster": "lab", "state_dir": "/none", "listen": (), "control_listen": None}
     config = Config(node=1, members=(1,), unsafe_quorums=(1, 1), **required)
     monkeypatch.setattr(unsafe.importlib.util, "find_spec", lambda _name: None)

@@ -8,13 +8,12 @@ from typing import Final
 import docker
 from docker.errors import NotFound
 
-from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.containers import protocol_of, with_current_names
 from orchestrator.backends.docker.images.sources import CHECKSUMS_FILE
 from orchestrator.backends.docker.streams import with_timeout
-from orchestrator.backends.docker.throwaway import layout_for
 from orchestrator.backends.node_code import Checksums, is_module, outdated_warning
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.container import IN_CONTAINER, START_MULTI_NODES, START_NODES
 from orchestrator.utils.errors import LabError
@@ -25,21 +24,22 @@ _KEPT_IMAGE_COUNT: Final = 16
 _by_image: dict[str, Checksums] = {}
 
 
-def containers_warning(node_count: int, unsafe: Unsafe = SAFE) -> str:
+def containers_warning(spec: ClusterSpec) -> str:
     """Return a warning if the containers of `make up` have outdated code, and otherwise ""."""
     # The caller's own work reports an engine that does not answer.
     with contextlib.suppress(LabError), engine.connect(_ENGINE_LIMIT_S) as api:
-        layout = layout_for(node_count, unsafe)
+        layout = engine.layout_for(spec)
         existing = engine.containers_of(api, layout)
         names = existing.keys() & map(
             with_current_names(layout, existing).container_name, layout.node_ids
         )
         code = [_code_of(api, name, existing[name]["ImageID"]) for name in names]
         protocol = protocol_of(layout, existing) or SINGLE.name
-        up = ClusterHints("docker", node_count, protocol).up
+        up = ClusterHints("docker", spec.node_count, protocol).up
         if IN_CONTAINER:
             up = f"{START_NODES if protocol == SINGLE.name else START_MULTI_NODES} --build"
-        return outdated_warning(code, "repeat your `up` command" if unsafe else f"run `{up}`")
+        remedy = "repeat your `up` command" if spec.is_throwaway else f"run `{up}`"
+        return outdated_warning(code, remedy)
     return ""
 
 

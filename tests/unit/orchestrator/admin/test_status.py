@@ -20,7 +20,7 @@ from orchestrator.utils.paths import LabPaths
 def test_status_reports_a_disk_of_the_other_protocol_as_foreign(tmp_path, protocol, other, field):
     paths, folders = LabPaths(tmp_path), {}
     for name in (protocol, other):
-        disks = LocalCluster(paths, 3, protocol=name).disks
+        disks = LocalCluster(paths, ClusterSpec("local", 3, protocol=name)).disks
         make_ready(*disks, protocol=name)
         folders[name] = disks[0]
     shutil.rmtree(folders[protocol] / "n3")
@@ -37,7 +37,7 @@ def test_status_reports_a_disk_of_the_other_protocol_as_foreign(tmp_path, protoc
 
 def test_status_calls_an_empty_disk_lost_only_if_another_has_state(tmp_path):
     paths, cluster = LabPaths(tmp_path), FoundCluster(ClusterSpec("local", 3), "")
-    disks = LocalCluster(paths, 3).disks
+    disks = LocalCluster(paths, ClusterSpec("local", 3)).disks
     for node in ("n1", "n2", "n3"):
         (disks[0] / node).mkdir(parents=True)
     (remark,) = read_status(paths, cluster)["remarks"]

@@ -10,7 +10,6 @@ import pytest
 
 from node.state.formatting import make_ready
 from orchestrator.admin.discovery import find
-from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import preflight, provision, teardown, trial_resources
 from orchestrator.backends.docker.compose import compose_cli
 from orchestrator.backends.docker.compose.compose_file import compose_file
@@ -72,6 +71,10 @@ OWN_FILES = [
     "live/docker-unsafe-3.stderr",
     "scenarios/1798979260130217805-9297/events.jsonl",
 ]
+
+
+def temporary(run_name):
+    return ClusterSpec("local", 3, disks=DiskUse.TEMPORARY, disk_faults=True, run_name=run_name)
 
 
 @pytest.fixture(autouse=True)
@@ -193,15 +196,11 @@ def test_clean_names_the_network_that_it_had_to_keep(engine, capsys):
     assert f"{NAME}_control" in capsys.readouterr().out.partition("except for")[2]
 
 
-@pytest.mark.parametrize(
-    "unsafe",
-    [Unsafe(), ClusterSpec("docker", 3, disks=DiskUse.THROWAWAY).unsafe],
-    ids=["plain", "faults"],
-)
-def test_failed_up_removes_no_copy(engine, paths, unsafe):
+@pytest.mark.parametrize("disks", [DiskUse.KEPT, DiskUse.THROWAWAY], ids=["plain", "faults"])
+def test_failed_up_removes_no_copy(engine, paths, disks):
     planted = plant_copies(engine)
     with pytest.raises(LabError, match="exited with code 1"):
-        provision.start_majority(paths, 3, print, unsafe=unsafe)
+        provision.start_majority(paths, ClusterSpec("docker", 3, disks=disks), print)
     assert engine.things == planted
 
 
@@ -209,7 +208,7 @@ def test_restored_volume_is_found_and_survives_a_failed_up(engine, paths):
     engine.add("volumes", f"{NAME}_n1", {})
     assert find(paths, None, 3).world == "docker"
     with pytest.raises(LabError, match="exited with code 1"):
-        provision.start_majority(paths, 3, print)
+        provision.start_majority(paths, ClusterSpec("docker", 3), print)
     assert f"{NAME}_n1" in engine.things["volumes"]
 
 
@@ -229,7 +228,7 @@ def test_up_does_not_let_compose_replace_a_copy(engine, paths, programs):
     service = {"com.docker.compose.service": "n1", "com.docker.compose.oneoff": "False"}
     engine.add("containers", "mine", labels() | service)
     with pytest.raises(LabError, match="would delete your container mine"):
-        provision.start_majority(paths, 3, print)
+        provision.start_majority(paths, ClusterSpec("docker", 3), print)
     assert not any(" up " in call for call in programs.calls)
     assert list(engine.things["containers"]) == ["mine"]
 
@@ -239,10 +238,7 @@ def test_up_names_the_throwaway_volumes_that_it_erases(engine, paths):
     progress = []
     with pytest.raises(LabError, match="exited with code 1"):
         provision.start_majority(
-            paths,
-            3,
-            progress.append,
-            unsafe=ClusterSpec("docker", 3, disks=DiskUse.THROWAWAY).unsafe,
+            paths, ClusterSpec("docker", 3, disks=DiskUse.THROWAWAY), progress.append
         )
     assert any(f"{THROWAWAY}_n1" in step for step in progress)
 
@@ -251,7 +247,7 @@ def test_up_names_the_throwaway_volumes_that_it_erases(engine, paths):
 def test_up_names_the_local_throwaway_disks_that_it_erases(paths, disks, is_erased):
     spec = ClusterSpec("local", 3, disks=disks)
     assert _erased_disks_notice(paths, spec) == []
-    make_ready(*LocalCluster(paths, 3, spec.unsafe).disks)
+    make_ready(*LocalCluster(paths, spec).disks)
     assert bool(_erased_disks_notice(paths, spec)) == is_erased
 
 
@@ -267,7 +263,7 @@ def test_clean_removes_our_files_and_no_others(paths):
 
 def test_folder_of_every_bundled_scenario_is_recognised(paths):
     names = {name_of(path) for path in (ROOT / "scenarios").rglob("*.yaml")}
-    folders = sorted(LocalCluster(paths, 3, Unsafe(apart=name)).disks[0] for name in names)
+    folders = sorted(LocalCluster(paths, temporary(name)).disks[0] for name in names)
     for folder in folders:
         folder.mkdir(parents=True)
     assert local_folders(paths, 3) == folders
@@ -285,7 +281,9 @@ def test_clean_keeps_a_linked_cluster_folder_and_the_target_of_a_linked_disk(pat
 
 
 def test_cluster_that_discards_its_disks_keeps_other_files(paths):
-    with contextlib.closing(LocalCluster(paths, 3, keeps_disks=False)) as cluster:
+    with contextlib.closing(
+        LocalCluster(paths, ClusterSpec("local", 3), keeps_disks=False)
+    ) as cluster:
         cluster.own()
         write(cluster.disks[0], ["n1/segment-1", "n1.log", "n1.bak/segment-1"])
     assert files_in(paths.state).keys() == {"local/3/n1.bak/segment-1"}
@@ -353,7 +351,7 @@ def test_down_says_whose_volumes_are_kept(stopped, sentence):
 
 @pytest.mark.usefixtures("engine")
 def test_clean_removes_the_disks_of_a_users_scenario_that_has_no_run(paths):
-    cluster = LocalCluster(paths, 3, Unsafe(faults=True, apart="my disks"))
+    cluster = LocalCluster(paths, temporary("my disks"))
     for _ in range(2):
         with contextlib.closing(cluster):
             cluster.own()

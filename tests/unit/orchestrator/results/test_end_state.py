@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.end_state import end_state
 from orchestrator.scenarios.files import BROKEN, read_scenario, read_with_data
@@ -101,7 +102,7 @@ CASES = IN_EVERY_WORLD | {
 @pytest.mark.parametrize("name", CASES)
 def test_true_expectations_are_met_and_false_ones_are_not(tmp_path, name):
     with contextlib.closing(Session(LabPaths(tmp_path), silent=True)) as session:
-        CASES[name].assert_results(session.run_and_print(CASES[name].scenario, "sim", 3))
+        CASES[name].assert_results(session.run_and_print(plan_run(CASES[name].scenario, "sim", 3)))
 
 
 def test_both_values_of_a_broken_variant_are_chosen():

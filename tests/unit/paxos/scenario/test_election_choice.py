@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from orchestrator.backends.base import Unsafe
 from orchestrator.cli.commands.scenario import run_scenarios
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.scenarios.files import read_scenario, read_with_data
 from orchestrator.utils.paths import PROJECT
 from paxos import sandbox
@@ -81,7 +81,7 @@ def assert_same_node_events(run, events):
 def test_fields_select_the_election_in_the_simulator_and_on_real_nodes(fields, expected):
     scenario = parse("crash", leader_crash(**fields))
     assert has_pre_vote(play(scenario, 3, 1).events) is expected
-    assert (NO_PRE_VOTE not in Unsafe.of(scenario).environment) is expected
+    assert (NO_PRE_VOTE not in plan_run(scenario, "local", 3).spec.environment) is expected
 
 
 @pytest.mark.parametrize(
@@ -104,7 +104,7 @@ def test_old_file_fails_until_it_has_the_line_that_the_note_names(path, run_file
     text = path.read_text(encoding="utf-8")
     failed = run_file(text)
     assert (failed["exit_code"], failed.get("election")) == (1, None)
-    assert NO_PRE_VOTE not in Unsafe.of(read_scenario(path)).environment
+    assert NO_PRE_VOTE not in plan_run(read_scenario(path), "local", 3).spec.environment
     line = failed["warnings"][-1]["text"].split("`")[1]
     assert run_file(f"{text}{line}\n")["exit_code"] == 0
 

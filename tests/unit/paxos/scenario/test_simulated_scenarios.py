@@ -14,6 +14,7 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.writer import Result
 from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
@@ -59,7 +60,7 @@ def test_scenario_passes_in_the_simulator(home: Path, name: str) -> None:
     scenario = read_scenario(FOLDER / f"{name}.yaml")
     for seed, count in product(SEEDS, scenario.node_counts):
         with session(home, seed) as simulated:
-            result = simulated.run_and_print(scenario, "sim", count)
+            result = simulated.run_and_print(plan_run(scenario, "sim", count))
         assert result.verdict.verdict == OK, describe_failure(result)
         assert not result.unmet, describe_failure(result)
         assert result.exit_code == 0, describe_failure(result)
@@ -72,7 +73,9 @@ def test_scenario_passes_in_the_simulator(home: Path, name: str) -> None:
 def test_duplicate_waits_for_the_last_copy_of_the_held_accept(home, seed):
     """With these seeds, every node has learned the value before that copy arrives."""
     with session(home, seed) as simulated:
-        result = simulated.run_and_print(read_scenario(FOLDER / "duplicate.yaml"), "sim", 5)
+        result = simulated.run_and_print(
+            plan_run(read_scenario(FOLDER / "duplicate.yaml"), "sim", 5)
+        )
     assert result.exit_code == 0, describe_failure(result)
 
 
@@ -82,7 +85,7 @@ def test_broken_variant_violates_its_rule_first_in_the_simulator(home: Path, nam
     scenario = read_scenario(BROKEN / f"{name}.yaml")
     for seed in SEEDS:
         with session(home, seed) as simulated:
-            result = simulated.run_and_print(scenario, "sim", scenario.node_counts[0])
+            result = simulated.run_and_print(plan_run(scenario, "sim", scenario.node_counts[0]))
         assert result.failure is None, describe_failure(result)
         assert result.caught, describe_failure(result)
         # There it is expected; it is counted, and no finding.
@@ -93,7 +96,9 @@ def test_broken_variant_violates_its_rule_first_in_the_simulator(home: Path, nam
 
 def test_simulated_run_writes_the_usual_run_directory(home: Path) -> None:
     with session(home, 7) as simulated:
-        result = simulated.run_and_print(read_scenario(FOLDER / "crash-minority.yaml"), "sim", 5)
+        result = simulated.run_and_print(
+            plan_run(read_scenario(FOLDER / "crash-minority.yaml"), "sim", 5)
+        )
     names = {path.name for path in result.folder.iterdir()}
     assert names == {
         *(f"n{number}.jsonl" for number in range(1, 6)),
@@ -136,7 +141,9 @@ def test_equal_seeds_give_equal_bytes_whatever_the_clock_and_the_hash_seed(home:
     bytes_of = []
     for _ in range(2):
         with session(home, 5) as simulated:
-            result = simulated.run_and_print(read_scenario(FOLDER / "lossy.yaml"), "sim", 5)
+            result = simulated.run_and_print(
+                plan_run(read_scenario(FOLDER / "lossy.yaml"), "sim", 5)
+            )
         bytes_of.append((result.folder / "events.jsonl").read_bytes())
         bytes_of.append((result.folder / "history.jsonl").read_bytes())
     assert bytes_of[:2] == bytes_of[2:]

@@ -7,6 +7,7 @@ import pytest
 
 from orchestrator.console.console import make_console
 from orchestrator.console.stops import Stop, wait_at_stop
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.scenarios.multi_catalog import MULTI_DEMO
@@ -37,7 +38,9 @@ def output_of(tmp_path, capsys, keyboard):
 
     def run(scenario, **options):
         session = Session(LabPaths(tmp_path), **options)
-        assert session.run_and_print(scenario, "sim", scenario.node_counts[0]).exit_code == 0
+        assert (
+            session.run_and_print(plan_run(scenario, "sim", scenario.node_counts[0])).exit_code == 0
+        )
         return " ".join(capsys.readouterr().out.split())
 
     return run

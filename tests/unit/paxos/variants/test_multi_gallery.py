@@ -8,6 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
+from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.scenarios.multi_catalog import broken_multi_names
@@ -22,7 +23,7 @@ from paxos.variants.multi import VARIANTS
 def simulate(home, scenario, seed=1):
     """Run a scenario in the simulator."""
     with contextlib.closing(Session(LabPaths(home), silent=True, seed=seed)) as session:
-        return session.run_and_print(scenario, "sim", scenario.node_counts[0])
+        return session.run_and_print(plan_run(scenario, "sim", scenario.node_counts[0]))
 
 
 @pytest.fixture

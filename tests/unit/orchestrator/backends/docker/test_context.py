@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.engine import _address, connect
 from orchestrator.backends.docker.provision import start_majority, start_temporary
 from orchestrator.backends.docker.teardown import take_down
 from orchestrator.backends.selection import clusters_up, engine_answers
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from tests.support.fakes import pretended_engine
@@ -139,10 +139,12 @@ def test_nothing_starts_on_a_remote_engine(
     paths = LabPaths(tmp_path)
     refusal = r"another machine, nas, .*`docker context ls` .*--world local"
     with pytest.raises(LabError, match=refusal):
-        start_majority(paths, 3, print)
+        start_majority(paths, ClusterSpec("docker", 3), print)
     with pytest.raises(LabError, match=refusal):
         DockerCluster(paths, 3)
     with pytest.raises(LabError, match=refusal):
-        start_temporary(paths, 3, Unsafe(manual=True), print)
+        start_temporary(
+            paths, ClusterSpec("docker", 3, disks=DiskUse.TEMPORARY, manual=True), print
+        )
     assert clusters_up() == []
     assert not take_down(paths, [3], print)

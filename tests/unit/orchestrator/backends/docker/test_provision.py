@@ -15,18 +15,16 @@ import pytest
 from node.state.formatting import make_ready
 from node.state.inspection import Finding, Health, Survey
 from orchestrator.admin.discovery import open_inspector
-from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import preflight, provision, teardown
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.compose import compose_cli
 from orchestrator.backends.docker.compose import override as override_module
 from orchestrator.backends.docker.containers import published_endpoints
 from orchestrator.backends.docker.disk_commands import survey_copies, survey_volumes
-from orchestrator.backends.docker.engine import connect, layout_of
+from orchestrator.backends.docker.engine import connect, layout_for, layout_of
 from orchestrator.backends.docker.ownership import claim
 from orchestrator.backends.docker.provision import start_majority
 from orchestrator.backends.docker.teardown import everything, remove, take_down
-from orchestrator.backends.docker.throwaway import layout_for
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.spec import ClusterSpec, DiskUse
@@ -105,7 +103,7 @@ def removed(engine: Engine) -> list[str]:
 
 def refusal(tmp_path: Path) -> str:
     with pytest.raises(LabError) as caught:
-        start_majority(LabPaths(tmp_path), 3, print)
+        start_majority(LabPaths(tmp_path), ClusterSpec("docker", 3), print)
     return str(caught.value)
 
 
@@ -175,7 +173,9 @@ def test_override_file_is_applied_or_reported_as_not_applied(
     engine.info, progress = info, []
     (override := tmp_path / "docker-compose.override.yml").touch()
     with pytest.raises(LabError, match="exited with code 1"):
-        provision.start_majority(LabPaths(tmp_path), count, progress.append, protocol=protocol)
+        provision.start_majority(
+            LabPaths(tmp_path), ClusterSpec("docker", count, protocol=protocol), progress.append
+        )
     assert (f"-f {override} up" in programs.calls[-1]) == (reason is None)
     (notice,) = (text for text in progress if f"applying {override.name}" in text)
     assert notice.startswith("not applying" if reason else "applying")
@@ -216,7 +216,7 @@ def test_ports_come_from_the_merged_configuration(tmp_path, programs, monkeypatc
         cases = f"*version*) echo 2.40.0;; *config) echo '{config}';; *) exit 1;;"
         programs.add("docker-compose", f'case "$*" in {cases} esac')
         with pytest.raises(LabError, match=error.format(**ports)):
-            start_majority(LabPaths(tmp_path), 5, print)
+            start_majority(LabPaths(tmp_path), ClusterSpec("docker", 5), print)
 
 
 @pytest.mark.usefixtures("engine", "sound_disks")
@@ -273,7 +273,7 @@ def test_renamed_node_is_found_and_up_restores_its_name(tmp_path, engine, progra
     own = {"lab.paxos.node": "n2", "com.docker.compose.oneoff": str(is_one_off)}
     engine.add("containers", "mine", labels() | own)
     engine.things["containers"]["mine"]["Mounts"] = [{"Name": f"{NAME}_n2"}]
-    with open_inspector(3) as cluster:
+    with open_inspector(ClusterSpec("docker", 3)) as cluster:
         assert cluster.condition("n2") == ("no container" if is_one_off else "running")
     refusal(tmp_path)
     assert ("POST containers/mine/rename" in engine.changes) != is_one_off
@@ -471,7 +471,7 @@ def test_start_waits_for_answers_and_not_for_health_checks(
     assert "n1 did not start answering requests" in refusal(tmp_path)
     for call in ("info", "connect"):
         monkeypatch.setattr(Clients, call, lambda *_: None)
-    start_majority(LabPaths(tmp_path), 3, print)
+    start_majority(LabPaths(tmp_path), ClusterSpec("docker", 3), print)
     assert layout_of(3).project == NAME
 
 
@@ -508,11 +508,12 @@ def test_rootless_podman_is_refused_before_an_image_is_built(
     monkeypatch.setattr(preflight, "build_images", lambda *call: builds.append(call))
     engine.version["Components"] = [{"Name": "Podman Engine"}]
     engine.info = {"SecurityOptions": ["name=rootless"]}
-    start = provision.start_majority
+    start = partial(provision.start_majority, spec=ClusterSpec("docker", 3))
     if is_throwaway:
-        start = partial(provision.start_temporary, unsafe=Unsafe(manual=True))
+        spec = ClusterSpec("docker", 3, disks=DiskUse.TEMPORARY, manual=True)
+        start = partial(provision.start_temporary, spec=spec)
     with pytest.raises(LabError, match="rootless Podman"):
-        start(LabPaths(tmp_path), 3, say=print)
+        start(LabPaths(tmp_path), say=print)
     assert builds == []
 
 
@@ -568,7 +569,7 @@ def test_cluster_of_another_lab_directory_is_left_alone(
     ours = LabPaths(tmp_path / "ours")
     ways = rf"lab in {strangers.home}.* --take-over .*--world local.* docs/reference/clusters.md"
     with pytest.raises(LabError, match=ways):
-        start_majority(ours, 3, print)
+        start_majority(ours, ClusterSpec("docker", 3), print)
     with pytest.raises(LabError, match=ways):
         DockerCluster(ours, 3)
     (other,) = take_down(ours, [3], print).others
@@ -610,8 +611,7 @@ def test_failed_wait_removes_only_a_new_throwaway_cluster(
     tmp_path, engine, programs, monkeypatch, kind, wait, failure
 ):
     spec = ClusterSpec("docker", 3, disks=DiskUse.KEPT if kind == "ordinary" else DiskUse.THROWAWAY)
-    unsafe = spec.unsafe
-    layout = layout_for(3, unsafe)
+    layout = layout_for(spec)
 
     def create(*_):
         own = labels() | {"com.docker.compose.project": layout.project}
@@ -631,7 +631,7 @@ def test_failed_wait_removes_only_a_new_throwaway_cluster(
     monkeypatch.setattr(provision, "_await_answers", lambda *_: None)
     monkeypatch.setattr(provision, wait, fail)
     with pytest.raises(type(failure)) as caught:
-        provision.start_majority(LabPaths(tmp_path), 3, print, unsafe=unsafe)
+        provision.start_majority(LabPaths(tmp_path), spec, print)
     assert caught.value is failure
     containers, volumes = set(engine.things["containers"]), set(engine.things["volumes"])
     if kind == "new throwaway":
