@@ -5,13 +5,12 @@ A reporter from :mod:`orchestrator.console.reporters` is informed of each step, 
 A world is where the nodes run: ``sim`` (the simulator), ``local`` or ``docker``.
 """
 
-import contextlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import KW_ONLY, dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from orchestrator.backends.base import Cluster, Sink
+from orchestrator.backends.base import Cluster
 from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
@@ -22,8 +21,7 @@ from orchestrator.harness.cluster_cache import ClusterCache
 from orchestrator.harness.planned_run import PlannedRun
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
 from orchestrator.harness.runner import RunAborted, Runner
-from orchestrator.results.announcements import Announcement, announcing
-from orchestrator.results.scenario_faults import sharing_faults
+from orchestrator.results.announcements import announcing
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.writer import Place, Result, collect, new_run_name
 from orchestrator.utils.classes_file import ClassesFile
@@ -198,11 +196,13 @@ class Session:
         reporter = self._reporter
         with (
             braked() as brake,
-            announcing(
-                self.paths, scenario, run, spec.world, cluster.members, self.classes
-            ) as announcement,
-            self._event_sink(spec, announcement) as sink,
+            announcing(self.paths, scenario, run, spec, self.classes) as announcement,
         ):
+
+            def sink(events: list[Event]) -> None:
+                announcement.add_events(events)
+                reporter.on_events(events)
+
             on_stop = reporter.on_stop if self._has_stops(scenario) else None
             runner = Runner(
                 cluster,
@@ -269,28 +269,6 @@ class Session:
         result = self._save(place, record)
         self._reporter.on_simulated(record)
         return result, record
-
-    @contextlib.contextmanager
-    def _event_sink(self, spec: ClusterSpec, announcement: Announcement) -> Iterator[Sink]:
-        """Yield the receiver of a run's events, which also informs the web UI and ``logs``."""
-
-        def show(events: list[Event]) -> None:
-            announcement.add_events(events)
-            self._reporter.on_events(events)
-
-        if spec.disks is DiskUse.TEMPORARY:
-            # The run has a cluster of its own, which `logs` does not follow.
-            yield show
-            return
-        with sharing_faults(
-            self.paths, spec.world, spec.node_count, is_unsafe=spec.is_throwaway
-        ) as share:
-
-            def receive(events: list[Event]) -> None:
-                share(events)
-                show(events)
-
-            yield receive
 
     def _open(self, spec: ClusterSpec) -> tuple[Cluster, Clients]:
         """Return a cluster without faults: that of the previous run if it fits, or a new one."""

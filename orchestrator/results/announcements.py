@@ -1,7 +1,7 @@
-"""The files through which the web UI watches a scenario that runs on real nodes.
+"""The announcements through which the web UI and ``logs`` watch a scenario on real nodes.
 
-Each run has a directory in ``state/scenarios/`` with its description and its events so far. Readers
-take no lock, and the run never learns of them. The directory outlasts the run, because a short
+Each run has a directory in ``state/scenarios/`` with its description and its feed. The run never
+waits for a reader, and never learns of one. The directory outlasts the run, because a short
 scenario can be over before a reader has looked.
 """
 
@@ -12,25 +12,30 @@ import re
 import threading
 import time
 from collections import deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.backends.spec import ClusterSpec, DiskUse
+from orchestrator.results.feed import FEED_FILE, Feed
 from orchestrator.results.writer import Result
 from orchestrator.utils.classes_file import ClassesFile, classes_field
-from orchestrator.utils.json_io import compact
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.json_io import compact, object_in
+from orchestrator.utils.locks import LAB_LOCK, in_use, own_folder
 from orchestrator.utils.own_files import delete_files
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.system import is_running
 from paxos.events import Event, encode
 from paxos.scenario import Scenario
 
-EVENTS_FILE: Final = "events.jsonl"
+FAULT_EVENTS: Final = ("fault_applied", "fault_undone", "faults_restored", "log_lost")
+"""The events that ``logs`` takes from a feed, because they are in no node's log."""
 KEPT_COUNT: Final = 8
 EVENT_LIMIT_COUNT: Final = 50_000
-"""Later events are only in the saved run."""
+"""The web UI gets no later events. Of those, the feed has only the faults, for ``logs``."""
 SILENT_AFTER_S: Final = 8.0
-"""A run touches its events file all the time. If it stops, it was killed or suspended."""
+"""A run touches its feed all the time. If it stops, it was killed or suspended."""
 
 _DESCRIPTION_FILE: Final = "scenario.json"
 _SILENT_AFTER_EXIT_S: Final = 2.0
@@ -38,7 +43,7 @@ _WRITE_EVERY_S: Final = 0.1
 _ID: Final = re.compile(r"[0-9]{1,20}-[0-9]{1,9}")
 """The start time in nanoseconds, and the process ID."""
 _TIME_DIGIT_COUNT: Final = 19
-_FILES: Final = (EVENTS_FILE, _DESCRIPTION_FILE, f".{_DESCRIPTION_FILE}")
+_FILES: Final = (FEED_FILE, LAB_LOCK, _DESCRIPTION_FILE, f".{_DESCRIPTION_FILE}")
 
 
 def announcements_folder(paths: LabPaths) -> Path:
@@ -53,13 +58,25 @@ class Announcement:
         self._folder = folder
         self._description = description
         self._outcome: dict[str, Any] | None = None
+        self._feed: Feed | None = None
+        self._writer: threading.Thread | None = None
+        self._ended = threading.Event()
         self._pending: deque[Event] = deque()
+        self._flush_lock = threading.Lock()
         self._event_count = 0
 
     def add_events(self, events: list[Event]) -> None:
-        """Queue events for the writing thread, so that the run does not wait for the disk."""
-        self._pending.extend(events[: max(EVENT_LIMIT_COUNT - self._event_count, 0)])
-        self._event_count += len(events)
+        """Queue events for the writing thread, so that the run waits for the disk only at a fault.
+
+        A fault is written at once, because ``logs`` must print it before its effects on the nodes.
+        """
+        for event in events:
+            self._event_count += 1
+            if event["event"] in FAULT_EVENTS:
+                self._pending.append(event)
+                self._flush()
+            elif self._event_count <= EVENT_LIMIT_COUNT:
+                self._pending.append(event)
 
     def set_result(self, result: Result, *, is_interrupted: bool) -> None:
         """Note the result of the saved run."""
@@ -71,23 +88,44 @@ class Announcement:
             "is_interrupted": is_interrupted,
         }
 
-    def write_until(self, ended: threading.Event) -> None:
-        """Write the description, then the events as they arrive, and finally the result."""
-        with contextlib.suppress(OSError):
-            self._folder.mkdir(parents=True)
-            with (self._folder / EVENTS_FILE).open("wb") as file:
-                self._describe(state="running")
-                _remove_old(self._folder.parent)
-                is_last = False
-                while not is_last:
-                    is_last = ended.wait(_WRITE_EVERY_S)
-                    while self._pending:
-                        file.write(encode(self._pending.popleft()))
-                    file.flush()
-                    os.utime(file.fileno())
-                    if self._event_count > EVENT_LIMIT_COUNT:
-                        self._describe(is_truncated=True)
+    def start(self, paths: LabPaths) -> None:
+        """Create and lock the directory, and start the thread that writes the events."""
+        with contextlib.suppress(OSError, LabError), contextlib.ExitStack() as files:
+            files.enter_context(own_folder(paths, self._folder, "this announcement"))
+            self._feed = files.enter_context(contextlib.closing(Feed(self._folder / FEED_FILE)))
+            self._describe(state="running")
+            self._writer = threading.Thread(
+                target=self._write, args=(files.pop_all(),), name="announcement", daemon=True
+            )
+            self._writer.start()
+
+    def end(self) -> None:
+        """Write the remaining events and the result, but do not wait long for a disk that hangs."""
+        self._ended.set()
+        if self._writer is not None:
+            self._writer.join(SILENT_AFTER_S)
+
+    def _write(self, files: contextlib.ExitStack) -> None:
+        with contextlib.suppress(OSError), files:
+            _remove_old(self._folder.parent)
+            is_last = False
+            while not is_last:
+                is_last = self._ended.wait(_WRITE_EVERY_S)
+                if not self._flush():
+                    # Readers must see a silent run, and not one that ended after too few events.
+                    return
+                os.utime(self._folder / FEED_FILE)
+                if self._event_count > EVENT_LIMIT_COUNT:
+                    self._describe(is_truncated=True)
             self._describe(state="ended", result=self._outcome)
+
+    def _flush(self) -> bool:
+        """Append the queued events to the feed; return whether it can still be written."""
+        if self._feed is None:
+            return False
+        with self._flush_lock:
+            self._feed.append([encode(self._pending.popleft()) for _ in range(len(self._pending))])
+        return not self._feed.failure
 
     def _describe(self, **changes: object) -> None:
         changed = self._description | changes
@@ -103,8 +141,7 @@ def announcing(
     paths: LabPaths,
     scenario: Scenario,
     run: str,
-    world: str,
-    members: Sequence[str],
+    spec: ClusterSpec,
     classes: ClassesFile | None = None,
 ) -> Iterator[Announcement]:
     """Announce a run as running during the block, and as ended afterwards."""
@@ -112,22 +149,18 @@ def announcing(
         "run": run,
         "scenario": scenario.name,
         "title": scenario.title,
-        "world": world,
-        "members": list(members),
+        "world": spec.world,
+        "members": [f"n{number}" for number in range(1, spec.node_count + 1)],
+        "cluster": _cluster_key(spec),
         **classes_field(classes),
     }
     folder = announcements_folder(paths) / f"{time.time_ns()}-{os.getpid()}"
     announcement = Announcement(folder, description)
-    ended = threading.Event()
-    writer = threading.Thread(
-        target=announcement.write_until, args=(ended,), name="announcement", daemon=True
-    )
-    writer.start()
+    announcement.start(paths)
     try:
         yield announcement
     finally:
-        ended.set()
-        writer.join(SILENT_AFTER_S)
+        announcement.end()
 
 
 def list_announcements(folder: Path) -> list[dict[str, Any]]:
@@ -142,13 +175,35 @@ def read_announcement(folder: Path, name: str) -> dict[str, Any] | None:
     try:
         description = json.loads((folder / name / _DESCRIPTION_FILE).read_bytes())
         state = description["state"]
-        idle_s = time.time() - (folder / name / EVENTS_FILE).stat().st_mtime
+        idle_s = time.time() - (folder / name / FEED_FILE).stat().st_mtime
     except OSError, ValueError, TypeError, KeyError:
         return None
+    # Only ``logs`` needs this field, and it is no part of the HTTP API.
+    description.pop("cluster", None)
     has_exited = not is_running(int(name.partition("-")[2]))
     if state == "running" and idle_s > (_SILENT_AFTER_EXIT_S if has_exited else SILENT_AFTER_S):
         state = "silent"
     return {**description, "id": name, "state": state, "has_exited": has_exited}
+
+
+def running_feeds(folder: Path, spec: ClusterSpec) -> list[Path]:
+    """Return the feeds of the scenarios that use a cluster now.
+
+    The directory's lock decides, because it also tells a suspended scenario from a killed one.
+    """
+    feeds = []
+    for name in _ids(folder):
+        description = object_in(folder / name / _DESCRIPTION_FILE)
+        with contextlib.suppress(OSError):
+            if description.get("cluster") == _cluster_key(spec) and in_use(folder / name):
+                feeds.append(folder / name / FEED_FILE)
+    return feeds
+
+
+def _cluster_key(spec: ClusterSpec) -> str:
+    """Return a name that is the same for the scenario's and for ``logs``' view of a cluster."""
+    disks = DiskUse.THROWAWAY if spec.disks is DiskUse.BORROWED else spec.disks
+    return f"{spec.world}-{spec.node_count}-{disks.name.lower()}"
 
 
 def _ids(folder: Path) -> list[str]:

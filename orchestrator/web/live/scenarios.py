@@ -4,15 +4,19 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator
 from pathlib import Path
-from typing import IO, Final
+from typing import Final
 
 from starlette.requests import Request
 from starlette.responses import JSONResponse, PlainTextResponse, Response, StreamingResponse
 from starlette.routing import Route
 
 from orchestrator.live.controller import MAX_EVENT_STREAMS, LiveController
-from orchestrator.results.announcements import EVENTS_FILE, list_announcements, read_announcement
-from orchestrator.results.feed import BATCH_BYTES
+from orchestrator.results.announcements import (
+    EVENT_LIMIT_COUNT,
+    list_announcements,
+    read_announcement,
+)
+from orchestrator.results.feed import FEED_FILE, follow_file
 from orchestrator.utils.json_io import compact
 from orchestrator.web.live.sse import BATCH_S, message
 from orchestrator.web.security import has_token
@@ -62,20 +66,19 @@ class ScenarioRoutes:
 
     async def _stream(self, name: str, after: int) -> AsyncIterator[bytes]:
         self._stream_count += 1
-        read_count = 0
         try:
             with (
                 contextlib.suppress(OSError),
-                (self._folder / name / EVENTS_FILE).open("rb") as file,
+                (self._folder / name / FEED_FILE).open("rb") as file,
             ):
+                reader = follow_file(file, after)
                 while not self._controller.is_stopping:
                     # Read the state first, so that "ended" is sent only after the last event.
                     description = read_announcement(self._folder, name)
-                    rows = _complete_rows(file)
-                    unsent = rows[max(after - read_count, 0) :]
-                    read_count += len(rows)
-                    if unsent:
-                        yield message("lines", b"".join(unsent).removesuffix(b"\n"), read_count)
+                    rows = reader.read().splitlines()
+                    start = reader.cursor - len(rows)
+                    if sent := rows[: max(EVENT_LIMIT_COUNT - start, 0)]:
+                        yield message("lines", b"\n".join(sent), start + len(sent))
                     if description is None:
                         return
                     if not rows and description["state"] == "ended":
@@ -84,11 +87,3 @@ class ScenarioRoutes:
                     await asyncio.sleep(BATCH_S if rows else _POLL_EVERY_S)
         finally:
             self._stream_count -= 1
-
-
-def _complete_rows(file: IO[bytes]) -> list[bytes]:
-    """Read a batch of lines, and stop before one that is still being written."""
-    rows = file.readlines(BATCH_BYTES)
-    if rows and not rows[-1].endswith(b"\n"):
-        file.seek(file.tell() - len(rows.pop()))
-    return rows

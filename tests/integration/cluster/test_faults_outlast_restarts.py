@@ -1,6 +1,7 @@
 """A node that the lab starts or resumes has the active message faults from its first message."""
 
 import contextlib
+import errno
 import io
 import json
 
@@ -132,6 +133,22 @@ def test_logs_prints_the_faults_of_a_running_scenario(tmp_path, monkeypatch):
     assert "partitioned" in out.getvalue()
     assert [e["event"] for e in seen + follower.read()] == ["fault_applied", "fault_undone"]
     assert FaultLog(paths, cluster).read() == []
+    follower.close()
+
+
+@pytest.mark.parametrize("failure", ["no directory", "full disk"])
+def test_scenario_gets_its_verdict_without_a_feed(tmp_path, monkeypatch, failure):
+    def fail(*_):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    if failure == "full disk":
+        monkeypatch.setattr("orchestrator.results.feed._write_all", fail)
+    else:
+        (tmp_path / "state").mkdir()
+        (tmp_path / "state" / "scenarios").touch()
+    result, events = play(tmp_path, [ISOLATE, {"propose": {"at": "n1", "value": "fig"}}])
+    assert (result.verdict.verdict, result.exit_code) == ("ok", 0)
+    assert {"fault_applied", "value_learned", "fault_undone"} <= {e["event"] for e in events}
 
 
 def test_live_run_does_not_say_that_a_node_which_it_started_lacked_its_faults(tmp_path):
