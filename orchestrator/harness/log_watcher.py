@@ -7,7 +7,7 @@ orchestrator's own events.
 
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final
 
@@ -67,17 +67,37 @@ class Watch:
         instances: maps each instance's name in the scenario to its number. The numbers may be
             placeholders until the run starts.
         sink: also receives every event of the run, for printing.
+        index: the empty index for the events, if the default one does not fit.
+        keeps_all: if false, :meth:`of_node` has only a node's last event, until :meth:`keep_all`.
+        on_early_events: also receives the events that arrive before :meth:`begin`.
+        admit: is asked about each later event, and drops it by returning false.
+
+    Attributes:
+        lock: held while events are added, and so during all of these callbacks. It is reentrant.
     """
 
-    def __init__(self, instances: Mapping[str, int], sink: Sink | None = None) -> None:
-        self.events = IndexedEvents(instances)
+    def __init__(
+        self,
+        instances: Mapping[str, int],
+        sink: Sink | None = None,
+        *,
+        index: IndexedEvents | None = None,
+        keeps_all: bool = True,
+        on_early_events: Sink = lambda _events: None,
+        admit: Callable[[Event], bool] | None = None,
+    ) -> None:
+        self.events = IndexedEvents(instances) if index is None else index
+        self.lock = threading.RLock()
         self.class_errors = ClassErrors()
         self._by_node: dict[str, list[Event]] = {}
         self._starts: dict[str, Start] = {}
         self._events_before_begin: list[Event] = []
         self._begun = False
         self._sink = sink
-        self._changed = threading.Condition()
+        self._keeps_all = keeps_all
+        self._on_early_events = on_early_events
+        self._admit = admit
+        self._changed = threading.Condition(self.lock)
 
     def put(self, events: list[Event]) -> None:
         """Add events. Each node's events must arrive in order; duplicates are dropped."""
@@ -91,7 +111,7 @@ class Watch:
     def begin(self, starts: Mapping[str, Start]) -> None:
         """Set where the run starts in each node's log. Earlier events are dropped."""
         with self._changed:
-            self.events = IndexedEvents(self.events.instances)
+            self.events.update_instances()
             self._starts = dict(starts)
             self._begun = True
             self._add(self._events_before_begin)
@@ -159,7 +179,27 @@ class Watch:
         with self._changed:
             return sorted(self._by_node)
 
+    def positions(self) -> dict[str, tuple[int, int]]:
+        """Return the position of each node's last event that has arrived."""
+        with self._changed:
+            before = {node: (pos.incarnation, pos.seq - 1) for node, pos in self._starts.items()}
+            return before | {
+                node: (node_events[-1]["incarnation"], node_events[-1]["seq"])
+                for node, node_events in self._by_node.items()
+                if node != LAB
+            }
+
+    def keep_all(self, read: Callable[[], Iterable[Event]]) -> None:
+        """Load the events so far with ``read``, and keep all later ones in memory too."""
+        with self._changed:
+            loaded: dict[str, list[Event]] = {}
+            for event in read():
+                loaded.setdefault(event["node"], []).append(event)
+            self._by_node |= loaded
+            self._keeps_all = True
+
     def _add_before_begin(self, events: list[Event]) -> None:
+        self._on_early_events(events)
         for event in events:
             if event["event"] == "node_started":
                 # A node on a restored disk repeats incarnations. Its earlier events with those
@@ -172,6 +212,8 @@ class Watch:
     def _add(self, events: list[Event]) -> None:
         new_events = []
         for event in events:
+            if self._admit is not None and not self._admit(event):
+                continue
             node = event["node"]
             position = (event["incarnation"], event["seq"])
             start = self._starts.get(node)
@@ -191,6 +233,9 @@ class Watch:
             self.events.extend(new_events)
             if self._sink is not None:
                 self._sink(new_events)
+        if not self._keeps_all:
+            for node_events in self._by_node.values():
+                del node_events[:-1]
 
     def _last_of_nodes(self) -> list[str]:
         nodes = sorted((node for node in self._by_node if node != LAB), key=node_key)

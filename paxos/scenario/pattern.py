@@ -85,22 +85,27 @@ class IndexedEvents:
 
     Attributes:
         instances: the instance number for each of the scenario's instance names.
+        numbers: the numbers that ``instances`` had at the last :meth:`update_instances`.
     """
 
     instances: Mapping[str, int]
     all: list[Event] = field(default_factory=list)
     _by_event: dict[str, list[int]] = field(default_factory=dict)
-    _numbers: frozenset[int] = frozenset()
+    numbers: frozenset[int] = frozenset()
     _keeps_all: bool = field(default=False, init=False)
 
     def __post_init__(self) -> None:
-        self._numbers = frozenset(self.instances.values())
+        self.update_instances()
+
+    def update_instances(self) -> None:
+        """From now on, keep the events of the instances that ``instances`` now lists."""
+        self.numbers = frozenset(self.instances.values())
 
     def extend(self, events: Iterable[Event]) -> None:
         """Append events."""
         for event in events:
             instance = event.get("instance")
-            if instance is None or instance in self._numbers or self._keeps_all:
+            if instance is None or instance in self.numbers or self._keeps_all:
                 if event["event"] == "run_started":
                     self._keeps_all = event.get("protocol") == "multi"
                 self._by_event.setdefault(event["event"], []).append(len(self.all))

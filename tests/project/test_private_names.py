@@ -1,9 +1,13 @@
 """A name with a leading underscore is used only in its own file. See CONTRIBUTING.md."""
 
 import ast
+import importlib
+import inspect
+from pathlib import Path
 
 import pytest
 
+from orchestrator.harness.real_backend import RealBackend
 from tests.support.paths import ROOT
 
 PACKAGES = ("paxos", "node", "orchestrator")
@@ -94,3 +98,66 @@ def test_no_source_file_uses_a_private_name_of_another():
 )
 def test_only_private_names_of_other_files_are_found(source, expected):
     assert list(foreign_names(source)) == expected
+
+
+def imported_subclasses(path):
+    """Yield the classes of a file that have a base which the file imports from our packages."""
+    tree = ast.parse(path.read_text(encoding="utf-8"))
+    imported = {
+        alias.asname or alias.name
+        for node in tree.body
+        if isinstance(node, ast.ImportFrom) and str(node.module).partition(".")[0] in PACKAGES
+        for alias in node.names
+    }
+    for node in tree.body:
+        if isinstance(node, ast.ClassDef) and any(
+            isinstance(part, ast.Name) and part.id in imported
+            for base in node.bases
+            for part in ast.walk(base)
+        ):
+            module = ".".join(path.relative_to(ROOT).with_suffix("").parts)
+            yield getattr(importlib.import_module(module), node.name)
+
+
+def private_members(cls):
+    """Return the private members that the body of a class defines or uses."""
+    tree = ast.parse(inspect.getsource(cls))
+    through_super = (
+        node.attr
+        for node in ast.walk(tree)
+        if isinstance(node, ast.Attribute) and ast.unparse(node.value) == "super()"
+    )
+    return set(filter(is_private, [*own_names(tree), *through_super])) - {cls.__name__}
+
+
+def members_from_other_packages(cls):
+    """Return the private members that a class shares with a base whose package it is not in."""
+    return {
+        f"{base.__name__}.{name}"
+        for base in cls.__mro__[1:]
+        if base.__module__.partition(".")[0] in PACKAGES
+        and not Path(inspect.getfile(cls)).is_relative_to(Path(inspect.getfile(base)).parent)
+        for name in private_members(cls) & private_members(base)
+    }
+
+
+def test_no_orchestrator_class_uses_a_private_member_of_a_base_in_another_package():
+    """Pass the behaviour to the base class instead, so that its file shows the code that runs."""
+    classes = [
+        cls for path in (ROOT / "orchestrator").rglob("*.py") for cls in imported_subclasses(path)
+    ]
+    assert "WatchedBackend" in {cls.__name__ for cls in classes}
+    uses = {cls.__name__: members_from_other_packages(cls) for cls in classes}
+    assert {name: members for name, members in uses.items() if members} == {}
+
+
+class IntrusiveBackend(RealBackend):
+    def _launch(self, nodes):
+        self._own_member = self._cluster, nodes
+
+
+def test_overridden_and_used_private_members_are_found():
+    assert members_from_other_packages(IntrusiveBackend) == {
+        "RealBackend._launch",
+        "RealBackend._cluster",
+    }

@@ -82,11 +82,6 @@ class PackedEvents(IndexedEvents):
         self._column_numbers: dict[str, int] = {}
         self._places: dict[str, array[int]] = {}
         super().__init__(instances, self._all, self._places)  # type: ignore[arg-type]
-        self.update_instances()
-
-    def update_instances(self) -> None:
-        """From now on, keep the events of the instances that ``self.instances`` now lists."""
-        self._kept_instances = frozenset(self.instances.values())
 
     def keeps(self, event: Event) -> bool:
         """Return whether an event belongs to a named instance, or to none.
@@ -94,7 +89,7 @@ class PackedEvents(IndexedEvents):
         A Multi-Paxos run has no named instances, and keeps all events.
         """
         instance = event.get("instance")
-        return instance is None or instance in self._kept_instances or not self.instances
+        return instance is None or instance in self.numbers or not self.instances
 
     def extend(self, events: Iterable[Event]) -> None:
         """Append events."""

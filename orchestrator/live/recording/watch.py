@@ -1,6 +1,6 @@
 """The receiver of a live run's events, which keeps in memory only what commands need."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from operator import itemgetter
 from sys import intern
 from typing import Final
@@ -19,8 +19,6 @@ _NEEDED_FOR_CUT: Final = ("incarnation", "seq", "cause")
 
 class LiveWatch(Watch):
     """A ``Watch`` that passes events on to the current part of the run.
-
-    ``of_node`` returns only a node's last event, until :meth:`keep_all` is called.
 
     Args:
         on_orchestrator_event: receives each event of the orchestrator.
@@ -42,17 +40,23 @@ class LiveWatch(Watch):
         part: Sink,
         on_orchestrator_event: Callable[[Event], None],
     ) -> None:
-        super().__init__(instances, self._pass_on)
+        self._packed = PackedEvents(instances)
+        self.before_run: list[Event] = []
+        super().__init__(
+            instances,
+            self._pass_on,
+            index=self._packed,
+            keeps_all=False,
+            on_early_events=self.before_run.extend,
+            admit=self._belongs_to_run,
+        )
         self._part = part
         self._on_orchestrator_event = on_orchestrator_event
-        self._packed = PackedEvents(instances)
         self._part_began = 0
-        self._keeps_all = False
         self._old_part: Sink | None = None
         self._late: dict[str, list[Event]] = {}
         self._stopping: dict[str, int] = {}
         self.shut_down: dict[str, At] = {}
-        self.before_run: list[Event] = []
         self.repeated_starts: list[tuple[Event, Event]] = []
         self.part_count = 0
         self.highest_instance = 0
@@ -60,33 +64,15 @@ class LiveWatch(Watch):
         self.latest_slot: Event | None = None
         self.learned: dict[int, dict[str, str]] = {}
 
-    def begin(self, starts: Mapping[str, Start]) -> None:
-        """Set where the run starts in each node's log. Earlier events are dropped."""
-        with self._changed:
-            early, self._events_before_begin = self._events_before_begin, []
-            super().begin(starts)
-            self.events = self._packed
-            self.update_instances()
-            self._add(early)
-
     def update_instances(self) -> None:
         """Start watching the instances that were added to the mapping."""
-        with self._changed:
+        with self.lock:
             self._packed.update_instances()
 
     def add_learned(self, number: int, values: Mapping[str, str]) -> None:
         """Note what the nodes had learned in an instance before it was watched."""
-        with self._changed:
+        with self.lock:
             self.learned[number] = {**values, **self.learned.get(number, {})}
-
-    def keep_all(self, read: Callable[[], Iterable[Event]]) -> None:
-        """Load the events so far with ``read``, and keep all later ones in memory too."""
-        with self._changed:
-            loaded: dict[str, list[Event]] = {}
-            for event in read():
-                loaded.setdefault(event["node"], []).append(event)
-            self._by_node |= loaded
-            self._keeps_all = True
 
     def end_at_shutdown(self, node: str, incarnation: int) -> None:
         """End a node's log just before this incarnation's last event, ``node_stopped``.
@@ -96,21 +82,11 @@ class LiveWatch(Watch):
         """
         self._stopping[node] = incarnation
 
-    def positions(self) -> dict[str, At]:
-        """Return the position of each node's last event that has arrived."""
-        with self._changed:
-            before = {node: (pos.incarnation, pos.seq - 1) for node, pos in self._starts.items()}
-            return before | {
-                node: (node_events[-1]["incarnation"], node_events[-1]["seq"])
-                for node, node_events in self._by_node.items()
-                if node != LAB
-            }
-
     def events_of(self, instances: set[int]) -> list[Event]:
         """Return the type and instance of each event in these instances."""
         # Equal events share one dict, which keeps the list small.
         shared: dict[tuple[str, int], Event] = {}
-        with self._changed:
+        with self.lock:
             return [
                 shared.setdefault(
                     (event["event"], number), {"event": event["event"], "instance": number}
@@ -155,7 +131,7 @@ class LiveWatch(Watch):
         Returns:
             Each node's last position and the highest instance, both before the new part.
         """
-        with self._changed:
+        with self.lock:
             self._old_part = self._part
             self._part = part
             self._late = {}
@@ -165,19 +141,19 @@ class LiveWatch(Watch):
     def end_part(self, ends: dict[str, At], timeout_s: float) -> dict[str, At]:
         """Wait for node events up to a consistent cut at or after ``ends``; return the cut."""
         while all(self._await(node, end, timeout_s) for node, end in ends.items()):
-            with self._changed:
+            with self.lock:
                 later = ends_together(self._late, ends)
             if later == ends:
                 break
             ends = later
-        with self._changed:
+        with self.lock:
             self._old_part = None
             self._late = {}
         return ends
 
     def forget_old_events(self) -> None:
         """Forget the events that precede the part that just ended, and instances with no name."""
-        with self._changed:
+        with self.lock:
             self._packed.drop_before(self._part_began)
             self._part_began = len(self.events.all)
             self.update_instances()
@@ -198,41 +174,19 @@ class LiveWatch(Watch):
 
     # --- called with the lock held ------------------------------------------------------
 
-    def _add_before_begin(self, events: list[Event]) -> None:
-        self.before_run += events
-        super()._add_before_begin(events)
-
-    def _add(self, events: list[Event]) -> None:
-        if self._stopping:
-            events = self._before_shutdown(events)
-        begin = 0
-        for index, event in enumerate(events):
-            if event["event"] == "node_started":
-                super()._add(events[begin:index])
-                begin = index
-                self._note_start(event)
-        super()._add(events[begin:])
-        if not self._keeps_all:
-            for node_events in self._by_node.values():
-                del node_events[:-1]
-
-    def _note_start(self, event: Event) -> None:
-        node_events = self._by_node.get(event["node"])
-        if node_events and repeats_incarnation(event, node_events[-1]):
-            self.repeated_starts.append((node_events[-1], event))
-            self._starts[event["node"]] = Start(node_events[-1]["incarnation"] + 1, 1)
-
-    def _before_shutdown(self, events: list[Event]) -> list[Event]:
-        kept = []
-        for event in events:
-            node = event["node"]
-            if event["event"] == "node_stopped" and event["incarnation"] == self._stopping.get(
-                node
-            ):
-                self.shut_down[node] = event["incarnation"], event["seq"] - 1
-            if node not in self.shut_down:
-                kept.append(event)
-        return kept
+    def _belongs_to_run(self, event: Event) -> bool:
+        """Note a node's shutdown or repeated incarnation; return whether its log continues."""
+        node = event["node"]
+        if event["event"] == "node_stopped" and event["incarnation"] == self._stopping.get(node):
+            self.shut_down[node] = event["incarnation"], event["seq"] - 1
+        if node in self.shut_down:
+            return False
+        if event["event"] == "node_started" and (node_events := self.of_node(node)):
+            last = node_events[-1]
+            if repeats_incarnation(event, last):
+                self.repeated_starts.append((last, event))
+                self.add_node(node, Start(last["incarnation"] + 1, 1))
+        return True
 
     def _pass_on(self, events: list[Event]) -> None:
         self._part(events)
