@@ -3,23 +3,22 @@
 import atexit
 import codecs
 import contextlib
-import functools
 import io
 import signal
 import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Any, Final, NoReturn
+from typing import Final, NoReturn
 
 import click
 
-from orchestrator.cli.classes_option import CLASSES, read_classes
 from orchestrator.cli.commands.explore import explore_command
 from orchestrator.cli.commands.fuzz import fuzz_command
+from orchestrator.cli.commands.scenario import scenario_command, scenarios_command
 from orchestrator.cli.commands.site import site_command
 from orchestrator.cli.commands.variants import variant_command, variants_command
-from orchestrator.cli.lazy import LazyCommand
-from orchestrator.cli.options import JSON, NODES, protocol_option
+from orchestrator.cli.lazy import lazy_commands
+from orchestrator.cli.options import JSON, NODES, protocol_option, with_detail
 from orchestrator.cli.root_group import RootGroup, print_complete_help
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import flag_of
@@ -36,42 +35,6 @@ _SINGLE_ONLY: Final = (
     *("whatif", "reach", "try", "recover"),
     *("propose", "learned", "measure", "bench-explorer"),
 )
-
-_WORLD = click.option(
-    "--world",
-    type=click.Choice(["docker", "local", "sim"]),
-    envvar="WORLD",
-    help="Run on containers, on local processes or in the simulator. Default: the file's "
-    "world, or the current cluster, which `up` started last, or local if none is up.",
-)
-_SEED = click.option("--seed", type=int, help="Random seed for --world sim.")
-
-
-def _detail(command: Callable[..., None]) -> Callable[..., None]:
-    """Add the ``--verbose`` and ``--quiet`` options, combined into one ``detail`` argument."""
-
-    @functools.wraps(command)
-    def with_detail(*, detail: int, quiet: bool, **others: Any) -> None:
-        command(detail=-1 if quiet else detail, **others)
-
-    verbose_option = click.option(
-        "-v",
-        "--verbose",
-        "detail",
-        count=True,
-        help="Print every log event as it arrives; -vv adds internal events.",
-    )
-    quiet_option = click.option("-q", "--quiet", is_flag=True, help="Print only the verdict.")
-    return verbose_option(quiet_option(with_detail))
-
-
-def _complete_scenario(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
-    from orchestrator.scenarios.catalog import broken_names, scenario_names
-    from orchestrator.scenarios.multi_catalog import broken_multi_names
-
-    names = [*scenario_names(), *broken_names(), *broken_multi_names()]
-    return [name for name in names if name.startswith(incomplete)]
-
 
 _HELP: Final = "Run Paxos consensus on a real cluster, inject faults, and check safety."
 
@@ -108,114 +71,17 @@ def app() -> None:
 @app.command()
 @NODES
 @protocol_option("Show single-decree Paxos or Multi-Paxos.")
-@_detail
+@with_detail
 def demo(nodes: str | None, detail: int, protocol: str = "single") -> None:
     """Show Paxos at work in a few short scenarios, on local processes."""
     with Loading():
-        from orchestrator.cli.commands.scenario import run_demo
+        from orchestrator.cli.commands.demo import run_demo
         from orchestrator.scenarios.catalog import DEMO
         from orchestrator.scenarios.multi_catalog import MULTI_DEMO
 
     if protocol == "multi":
         sys.exit(run_demo(MULTI_DEMO, int(nodes or 3), detail))
     sys.exit(run_demo(DEMO, int(nodes or 5), detail))
-
-
-@app.command()
-@click.argument("name", shell_complete=_complete_scenario)
-@_WORLD
-@NODES
-@_SEED
-@click.option("--variant", help="UNSAFE: run this broken variant of Paxos.")
-@CLASSES
-@click.option(
-    "--protocol",
-    type=click.Choice(PROTOCOL_NAMES),
-    help="Refuse a scenario that is written for another protocol.",
-)
-@click.option(
-    "--step",
-    is_flag=True,
-    help="Show the disks and wait for Enter at the places that the scenario marks.",
-)
-@_detail
-@JSON
-def scenario(
-    name: str,
-    world: str | None,
-    nodes: str | None,
-    seed: int | None,
-    variant: str | None,
-    detail: int,
-    *,
-    as_json: bool,
-    protocol: str | None = None,
-    step: bool = False,
-    classes: str | None = None,
-) -> None:
-    """Run one scenario and check its log.
-
-    NAME is a scenario that `paxos-lab list` shows, or the path of a .yaml file.
-    """
-    with Loading():
-        from orchestrator.scenarios.files import find_scenario, read_scenario
-
-    # Read the file before the slow imports below, so that an error in the file is reported at once.
-    counts = _counts(nodes)
-    selected = [read_scenario(find_scenario(name))]
-    snapshot = read_classes(classes, protocol=protocol, variant=variant)
-    if protocol not in {None, selected[0].protocol}:
-        from orchestrator.scenarios.counterparts import wrong_protocol
-
-        raise wrong_protocol(selected[0], world)
-    with Loading():
-        from orchestrator.cli.commands.scenario import run_scenarios
-
-    sys.exit(
-        run_scenarios(
-            [name],
-            world,
-            counts,
-            variant,
-            detail,
-            seed,
-            as_json=as_json,
-            scenarios=selected,
-            step=step,
-            classes=snapshot,
-        )
-    )
-
-
-@app.command()
-@_WORLD
-@NODES
-@_SEED
-@_detail
-@JSON
-@click.option(
-    "--protocol",
-    type=click.Choice(PROTOCOL_NAMES),
-    default="single",
-    help="Run the scenarios of single-decree Paxos (the default) or of Multi-Paxos.",
-)
-def scenarios(
-    world: str | None,
-    nodes: str | None,
-    seed: int | None,
-    detail: int,
-    *,
-    as_json: bool,
-    protocol: str = "single",
-) -> None:
-    """Run all built-in scenarios of correct Paxos, one after another."""
-    with Loading():
-        from orchestrator.cli.commands.scenario import run_scenarios
-        from orchestrator.scenarios.catalog import scenario_names
-        from orchestrator.scenarios.multi_catalog import multi_paths
-
-    names = list(multi_paths()) if protocol == "multi" else scenario_names()
-    sys.exit(run_scenarios(names, world, _counts(nodes), None, detail, seed, as_json=as_json))
 
 
 @app.command("list")
@@ -235,7 +101,7 @@ def list_scenarios(*, as_json: bool, with_broken: bool = False) -> None:
 
 
 @app.command()
-@_detail
+@with_detail
 @JSON
 @protocol_option("Run the variants of single-decree Paxos (the default) or of Multi-Paxos.")
 def broken(detail: int, *, as_json: bool, protocol: str = "single") -> None:
@@ -244,7 +110,7 @@ def broken(detail: int, *, as_json: bool, protocol: str = "single") -> None:
     Exits with 0 if, in every scenario, the first violated rule is the expected one.
     """
     with Loading():
-        from orchestrator.cli.commands.scenario import run_broken
+        from orchestrator.cli.commands.demo import run_broken
 
     sys.exit(run_broken(detail, as_json=as_json, protocol=protocol))
 
@@ -425,46 +291,17 @@ def completion(shell: str) -> None:
     print(completion_class(app, {}, "paxos-lab", "_PAXOS_LAB_COMPLETE").source())
 
 
-_LAZY_COMMANDS: Final = {
-    "cli.commands.up": {"up": "Start a live cluster, on containers or local processes."},
-    "cli.commands.cluster": {
-        "down": "Stop the cluster and check its logs. Disks are kept.",
-        "clean": "Delete containers, networks, volumes, images and local disks.",
-        "recover": "Bring back a node that lost its disk, as a non-voting node.",
-        "status": "Show nodes, links and active faults.",
-        "state": "Show each acceptor's state, on disk and in memory.",
-        "logs": "Follow the merged log of all nodes, as readable sentences.",
-        "base_image": "Build a base image with this Python, without a registry.",
-        "compose": "Regenerate the Docker Compose file.",
-    },
-    "cli.commands.runs": {"runs_command": "List recorded runs, newest first, or delete old ones."},
-    "cli.commands.diagram": {
-        "diagram_command": "Print a run as a Mermaid sequence diagram, in Markdown."
-    },
-    "cli.commands.trial": {"try_command": "Test your own Paxos node or key-value store."},
-    "cli.commands.new": {"new_command": "Create a scenario file from a template."},
-    "web.assets.pyodide": {"pyodide_command": "Download Pyodide for the web sandbox (needs npm)."},
-    "cli.commands.whatif": {
-        "whatif_command": "Model-check the possible continuations of a recorded run."
-    },
-    "cli.commands.reach": {
-        "reach_command": "Decide whether Paxos can reach given acceptor states."
-    },
-    "cli.commands.bench": {"bench": "Benchmark latency, throughput and fault injection."},
-    "cli.commands.bench_explorer": {"bench_explorer": "Benchmark the model checker against TLC."},
-}
-"""The summary of each lazily loaded command, by module and function."""
-
-for _module, _sentences in _LAZY_COMMANDS.items():
-    for _function, _sentence in _sentences.items():
-        _name = _function.removesuffix("_command").replace("_", "-")
-        app.add_command(LazyCommand(_name, f"orchestrator.{_module}:{_function}", _sentence))
-for _command in (explore_command, fuzz_command, site_command, variant_command, variants_command):
+for _command in (
+    scenario_command,
+    scenarios_command,
+    explore_command,
+    fuzz_command,
+    site_command,
+    variant_command,
+    variants_command,
+    *lazy_commands(),
+):
     app.add_command(_command)
-
-
-def _counts(nodes: str | None) -> Sequence[int]:
-    return [] if nodes is None else [int(nodes)]
 
 
 def run(arguments: Sequence[str] | None = None) -> None:

@@ -1,8 +1,9 @@
 """Options shared by several commands."""
 
+import functools
 import re
 from collections.abc import Callable
-from typing import Final
+from typing import Any, Final
 
 import click
 
@@ -103,3 +104,21 @@ QUORUMS: Final = click.option(
     callback=_quorum_sizes,
     help="Quorum sizes of phase 1 and phase 2, instead of majorities. Single-decree Paxos only.",
 )
+
+
+def with_detail(command: Callable[..., None]) -> Callable[..., None]:
+    """Add the ``--verbose`` and ``--quiet`` options, combined into one ``detail`` argument."""
+
+    @functools.wraps(command)
+    def combined(*, detail: int, quiet: bool, **others: Any) -> None:
+        command(detail=-1 if quiet else detail, **others)
+
+    verbose_option = click.option(
+        "-v",
+        "--verbose",
+        "detail",
+        count=True,
+        help="Print every log event as it arrives; -vv adds internal events.",
+    )
+    quiet_option = click.option("-q", "--quiet", is_flag=True, help="Print only the verdict.")
+    return verbose_option(quiet_option(combined))

@@ -72,9 +72,16 @@ def step_commands() -> dict[str, click.Command]:
     commands: dict[str, click.Command] = {}
     for verb in schema["definitions"]["command"]["oneOf"]:
         name = verb["const"].replace("_", "-")
-        place = f"orchestrator.cli.commands.steps:{verb['const']}"
-        commands[name] = LazyCommand(name, place, verb["description"])
+        commands[name] = LazyCommand(name, verb["description"], _import_step_command)
     return commands
+
+
+def _import_step_command(name: str) -> click.Command:
+    from orchestrator.cli.commands.steps import command_of
+    from paxos.scenario.multi.verbs import MULTI_VERBS
+    from paxos.scenario.verbs import VERBS
+
+    return command_of({**MULTI_VERBS, **VERBS}[name.replace("-", "_")])
 
 
 class RootGroup(click.Group):

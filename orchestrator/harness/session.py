@@ -102,6 +102,11 @@ class Session:
         """Print a sentence, unless the output is JSON or only the verdict was requested."""
         self._reporter.say(text, style)
 
+    def align_rows(self, runs: Sequence[PlannedRun]) -> None:
+        """Align the rows of results of these runs, which start with the name and the size."""
+        names = (f"{run.scenario.name}, {run.spec.node_count} nodes" for run in runs)
+        self.name_width = max(map(len, names))
+
     def run_series(self, runs: Sequence[PlannedRun]) -> None:
         """Run scenarios in order. If there are several, skip those that need an unavailable node.
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from orchestrator.cli.commands.scenario_cluster import Placement
 from orchestrator.cli.commands.scenario_cluster_wording import skipped_sentence
 from orchestrator.harness.classes_preflight import for_classes
-from orchestrator.harness.planned_run import PlannedRun, plan_run
+from orchestrator.harness.planned_run import PlannedRun
 from orchestrator.harness.session import counts_for
 from orchestrator.harness.variants import implementation_of, new_seed
 from orchestrator.utils.errors import LabError
@@ -107,29 +107,6 @@ def plan_runs(
     return plan
 
 
-def plan_demo(scenarios: Sequence[Scenario], node_count: int) -> list[PlannedRun]:
-    """Plan one run of each scenario on local processes.
-
-    Raises:
-        LabError: a scenario does not support ``node_count`` nodes.
-    """
-    for scenario in scenarios:
-        try:
-            counts_for(scenario, [node_count])
-        except LabError as error:
-            advice = "`make scenario-sizes` compares clusters of 3, 5, 7 and 9"
-            if has_multi_paxos(scenarios):
-                advice = "run `make demo PROTOCOL=multi`"
-            raise LabError(f"{error}; {advice}") from error
-    return [plan_run(scenario, "local", node_count) for scenario in scenarios]
-
-
-def plan_broken(scenarios: Sequence[Scenario]) -> list[PlannedRun]:
-    """Plan one local run of each scenario, grouped by the rule that its variant violates."""
-    by_rule = sorted(scenarios, key=lambda scenario: (scenario.breaks or "", scenario.name))
-    return [plan_run(scenario, "local", scenario.node_counts[0]) for scenario in by_rule]
-
-
 def with_variant(scenario: Scenario, variant: str) -> Scenario:
     """Return the scenario with a broken variant of Paxos, which is expected to violate a rule.
 
@@ -144,8 +121,3 @@ def with_variant(scenario: Scenario, variant: str) -> Scenario:
     if scenario.quorums:
         raise LabError(f"{scenario.name} has quorum sizes, but {NOT_WITH_VARIANT}")
     return changed
-
-
-def has_multi_paxos(scenarios: Sequence[Scenario]) -> bool:
-    """Return whether any of the scenarios runs Multi-Paxos."""
-    return any(scenario.protocol == "multi" for scenario in scenarios)

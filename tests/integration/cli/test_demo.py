@@ -14,7 +14,7 @@ from typing import Any, Final
 import pytest
 
 from orchestrator.__main__ import main
-from orchestrator.cli.commands import scenario
+from orchestrator.cli.commands import demo
 from orchestrator.cli.main import app
 from orchestrator.scenarios import catalog
 from orchestrator.scenarios.catalog import DEMO
@@ -251,7 +251,7 @@ def test_broken_keeps_its_logs_but_not_its_disks(
     tmp_path: Path, call: Called, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(
-        scenario, "broken_names", lambda: ["one-promise-shortest", "sync-lies-shortest"]
+        demo, "broken_names", lambda: ["one-promise-shortest", "sync-lies-shortest"]
     )
     code, output, _ = call("broken")
     assert code == 0
