@@ -1,12 +1,17 @@
 """The two call paths on the architecture page match the code."""
 
 import inspect
+import json
+import os
 import pkgutil
 import re
+import subprocess
+import sys
 from pathlib import Path
 from unittest import mock
 
 import pytest
+from click import Command
 from click.testing import CliRunner
 
 from orchestrator.backends.docker.engine import layout_of
@@ -35,7 +40,8 @@ def test_every_function_of_a_path_is_defined_in_its_file(subject):
     assert steps
     for file, name in steps:
         module = file.removesuffix(".py").replace("/", ".")
-        function = inspect.unwrap(pkgutil.resolve_name(f"{module}:{name}"))
+        defined = pkgutil.resolve_name(f"{module}:{name}")
+        function = inspect.unwrap(defined.callback if isinstance(defined, Command) else defined)
         assert location(function.__code__) == (file, name)
 
 
@@ -68,7 +74,8 @@ def test_the_path_of_a_partition_is_the_stack_at_the_docker_call(tmp_path, monke
     assert stack, result.output
 
     first_step = stack.index(("paxos/runner/faults.py", "Faults.cut"))
-    assert stack[first_step:] == documented_steps("partition")
+    steps = documented_steps("partition")
+    assert stack[first_step:] == steps[steps.index(stack[first_step]) : steps.index(stack[-1]) + 1]
     callers = {(file, name.split(".")[0]) for file, name in stack[:first_step]}
     assert callers >= {
         ("orchestrator/harness/session.py", "Session"),
@@ -76,3 +83,46 @@ def test_the_path_of_a_partition_is_the_stack_at_the_docker_call(tmp_path, monke
         ("paxos/runner/run.py", "Player"),
         ("paxos/runner/step_executor.py", "StepExecutor"),
     }
+
+
+_TRACED_RUN = """
+import json, sys
+
+names = set(sys.argv[2:])
+calls = []
+
+def note_first_call(code, _offset):
+    if code.co_qualname in names:
+        calls.append((code.co_filename, code.co_qualname))
+    return sys.monitoring.DISABLE
+
+sys.monitoring.use_tool_id(sys.monitoring.PROFILER_ID, "path")
+sys.monitoring.register_callback(
+    sys.monitoring.PROFILER_ID, sys.monitoring.events.PY_START, note_first_call
+)
+sys.monitoring.set_events(sys.monitoring.PROFILER_ID, sys.monitoring.events.PY_START)
+from orchestrator.__main__ import main
+try:
+    main(["scenario", "partition", "--world", "local"])
+finally:
+    with open(sys.argv[1], "w") as file:
+        json.dump(calls, file)
+"""
+
+
+def test_a_run_on_local_processes_takes_the_path_of_a_partition_in_order(tmp_path):
+    """It skips the steps that only containers take. ``at_once`` also has earlier callers."""
+    steps = [
+        (file, name)
+        for file, name in documented_steps("partition")
+        if not file.startswith("orchestrator/backends/")
+    ]
+    trace = tmp_path / "calls.json"
+    subprocess.run(
+        [sys.executable, "-c", _TRACED_RUN, trace, *(name for _, name in steps)],
+        cwd=ROOT,
+        env={**os.environ, "PAXOS_LAB_HOME": str(tmp_path)},
+        check=True,
+    )
+    calls = [(os.path.relpath(file, ROOT), name) for file, name in json.loads(trace.read_bytes())]
+    assert [call for call in calls if call in steps] == steps
