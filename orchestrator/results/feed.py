@@ -90,12 +90,13 @@ class FeedReader:
 
     Attributes:
         cursor: the number of lines that were returned or skipped.
+        offset: the size of those lines, in bytes.
     """
 
     def __init__(self, read_at: Callable[[int, int], bytes], after: int) -> None:
         self._read_at = read_at
         self._after = after
-        self._offset = 0
+        self.offset = 0
         self.cursor = 0
 
     def read(self, limit_bytes: int = BATCH_BYTES) -> bytes:
@@ -106,7 +107,7 @@ class FeedReader:
         """
         while lines := self._complete_lines(limit_bytes):
             skipped_count = max(self._after - self.cursor, 0)
-            self._offset += len(lines)
+            self.offset += len(lines)
             self.cursor += lines.count(b"\n")
             if self.cursor > self._after:
                 return lines.split(b"\n", skipped_count)[-1]
@@ -114,10 +115,10 @@ class FeedReader:
 
     def _complete_lines(self, limit_bytes: int) -> bytes:
         """Read a batch, and stop before a line that is still being written."""
-        data = self._read_at(limit_bytes, self._offset)
+        data = self._read_at(limit_bytes, self.offset)
         if b"\n" in data:
             return data[: data.rindex(b"\n") + 1]
-        while more := self._read_at(BATCH_BYTES, self._offset + len(data)):
+        while more := self._read_at(BATCH_BYTES, self.offset + len(data)):
             data += more
             if b"\n" in more:
                 return data[: data.index(b"\n") + 1]

@@ -15,6 +15,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, BinaryIO, Final
 
+from orchestrator.results.feed import follow_file
 from orchestrator.results.gc import collect_rarely
 from orchestrator.results.streaming.feed_index import FeedIndex, outline
 from orchestrator.results.streaming.moving_cut import LAB_LATE_NS, At, MovingCut
@@ -54,14 +55,12 @@ class IncrementalChecker:
     """
 
     def __init__(self, feed: BinaryIO, members: tuple[str, ...]) -> None:
-        self._feed = feed
+        self._reader = follow_file(feed)
         self._cut = MovingCut(members)
         self._index = FeedIndex(feed)
         # Each entry is a size up to which the feed must still be read, and the time at which the
         # feed reached that size.
         self._unread: deque[tuple[int, int]] = deque()
-        self._offset = 0
-        self._line_count = 0
         self._recent: list[int] = []
         self._suspects: set[int] = set()
 
@@ -70,7 +69,7 @@ class IncrementalChecker:
 
         See :meth:`check` for ``now_ns``.
         """
-        if size > (self._unread[-1][0] if self._unread else self._offset):
+        if size > (self._unread[-1][0] if self._unread else self._reader.offset):
             self._unread.append((size, now_ns))
 
     def check(self, run_description: Mapping[str, Any], now_ns: int) -> dict[str, Any]:
@@ -85,7 +84,7 @@ class IncrementalChecker:
         count = self._index.count
         progress: dict[str, Any] = {
             "judged_count": count,
-            "has_more": count < self._line_count or bool(self._unread),
+            "has_more": count < self._reader.cursor or bool(self._unread),
         }
         if count == before:
             return progress
@@ -93,7 +92,7 @@ class IncrementalChecker:
             log = self._index.load(run_description, self._move_window(run_description, changed))
         except LogFormatError:
             return progress
-        counts = {"line_count": count, "feed_count": self._line_count}
+        counts = {"line_count": count, "feed_count": self._reader.cursor}
         verdict, explanations = check_and_explain_log(log)
         return progress | {"verdict": verdict.as_json() | counts, "why": explanations | counts}
 
@@ -107,23 +106,19 @@ class IncrementalChecker:
             if not self._unread:
                 return changed
             is_delayed = self._unread[0][1] > now_ns - LAB_LATE_NS
-            if is_delayed and self._line_count - self._index.count > _MAX_WAITING_EVENTS:
+            if is_delayed and self._reader.cursor - self._index.count > _MAX_WAITING_EVENTS:
                 return changed
             self._read_some()
 
     def _read_some(self) -> None:
         size, arrival_ns = self._unread[0]
-        data = os.pread(self._feed.fileno(), min(_READ_BYTES, size - self._offset), self._offset)
-        if b"\n" not in data:
-            # The line is longer than one read, or the file was truncated.
-            data = os.pread(self._feed.fileno(), size - self._offset, self._offset)
-        lines = data.split(b"\n")[:-1]
+        offset = self._reader.offset
+        lines = self._reader.read(min(_READ_BYTES, size - offset)).split(b"\n")[:-1]
         for line in lines:
-            event = json.loads(line)
-            self._cut.add([outline(event, self._offset)], arrival_ns)
-            self._offset += len(line) + 1
-        self._line_count += len(lines)
-        if not lines or self._offset >= size:
+            self._cut.add([outline(json.loads(line), offset)], arrival_ns)
+            offset += len(line) + 1
+        # There are no lines if the file was truncated.
+        if not lines or self._reader.offset >= size:
             self._unread.popleft()
 
     def _move_window(

@@ -2,6 +2,7 @@
 
 import io
 import json
+import os
 import random
 
 import pytest
@@ -292,11 +293,9 @@ class TestLiveChecker:
         events, read, pread = (
             stale_read(*[(2, "put", "other", "x")] * 9).events,
             io.BytesIO(),
-            multi_check.os.pread,
+            os.pread,
         )
-        monkeypatch.setattr(
-            multi_check.os, "pread", lambda *args: (data := pread(*args), read.write(data))[0]
-        )
+        monkeypatch.setattr(os, "pread", lambda *args: (data := pread(*args), read.write(data))[0])
         *earlier, final = self.follow(
             tmp_path / "feed", events, table_of(events, MEMBERS, run="live")
         )
