@@ -13,7 +13,6 @@ from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Final
 
-from node import unsafe
 from node.config import (
     BadConfiguration,
     SentenceParser,
@@ -24,8 +23,7 @@ from node.config import (
     parse_protocol,
     read_config,
 )
-from node.runtime.event_loop import run_event_loop
-from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
+from node.runtime.exit_codes import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
 from node.runtime.signals import stop_signals_deferred
 from node.state.failure_codes import DisksInaccessible, FailureCode
 from node.state.formatting import DiskLost, format_all, format_one, make_ready, read_directory
@@ -110,12 +108,18 @@ def _command(arguments: list[str]) -> int:
 
 
 def _serve(arguments: list[str]) -> int:
-    from node.serve import serve  # noqa: PLC0415 - slow gRPC import; only serve needs it
+    # Set this first, because collections would take a tenth of the time of the imports.
+    gc.set_threshold(COLLECTION_THRESHOLD_COUNT)
+    # These load gRPC, asyncio and structlog. The disk commands need none of them, and every start
+    # of containers waits for a disk command.
+    from node.runtime.event_loop import run_event_loop  # noqa: PLC0415
+    from node.serve import serve  # noqa: PLC0415
+    from node.unsafe import select_implementation  # noqa: PLC0415
 
     config = read_config(arguments, os.environ)
     if config.identity_file and not config.identity:
         config = replace(config, identity=read_identity(Path(config.identity_file)))
-    implementation = unsafe.select_implementation(config)
+    implementation = select_implementation(config)
     config = config.with_core(implementation.settings)
     # Libraries log to standard error, because standard output carries the event log.
     logging.basicConfig(level=logging.WARNING, stream=sys.stderr)
@@ -123,7 +127,6 @@ def _serve(arguments: list[str]) -> int:
     # The default switch interval, 5 ms, is as long as it takes to choose a value.
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     gc.freeze()
-    gc.set_threshold(COLLECTION_THRESHOLD_COUNT)
     try:
         if config.identity_file:
             check_not_outdated(Path(config.identity_file), config.node, Path(config.state_dir))

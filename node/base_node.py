@@ -18,8 +18,8 @@ from node.rpc.links import Links, Peer
 from node.rpc.pending_rules import PollingGate
 from node.rpc.rejections import Refusals
 from node.runtime.failpoints import Failpoints
-from node.runtime.shutdown import Tasks
 from node.runtime.signals import STOP_SIGNALS, allow_stop_signals
+from node.runtime.tasks import Tasks
 from node.state.files import RealFiles
 from node.state.formatting import names_of
 from node.state.io_thread import DiskThread

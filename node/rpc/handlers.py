@@ -12,7 +12,7 @@ from google.protobuf.message_factory import GetMessageClass
 
 from node.rpc.logged_reason import REASON_KEY, REASON_LIMIT_CHARS
 from node.rpc.rejections import Refusals, Refused
-from node.runtime.shutdown import Tasks
+from node.runtime.tasks import Tasks
 from node.wire import paxos_pb2, peers_pb2
 from node.wire.errors import WireError
 from paxos.events.wording import display_text

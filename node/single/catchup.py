@@ -14,7 +14,7 @@ from bisect import bisect_right
 from typing import Final
 
 from node.log import Log
-from node.runtime.shutdown import Tasks
+from node.runtime.tasks import Tasks
 from node.single.codec import SKIP_LIMIT_COUNT
 from node.single.driver import Driver
 from node.single.peer_client import GrpcTransport

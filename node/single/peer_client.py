@@ -27,7 +27,7 @@ from node.rpc.links import (
 from node.rpc.message_filter import Gate
 from node.rpc.stream import CallFailed, End
 from node.runtime.event_loop import mark_done
-from node.runtime.shutdown import Tasks
+from node.runtime.tasks import Tasks
 from node.single.codec import Answered, Codec
 from node.single.driver import Driver
 from node.single.inputs import Arrival, Reply

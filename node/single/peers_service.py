@@ -20,7 +20,7 @@ from node.rpc.outbox import STREAM_ENDED, Outbox
 from node.rpc.rejections import Refusals, Refused
 from node.rpc.stream import REPLY_FIELDS
 from node.runtime.event_loop import mark_done
-from node.runtime.shutdown import Tasks
+from node.runtime.tasks import Tasks
 from node.single.codec import Codec
 from node.single.driver import Driver
 from node.single.inputs import Arrival, Reply

@@ -10,7 +10,7 @@ import zipfile
 import grpc
 import pytest
 
-from node.runtime.shutdown import EXIT_STATE_REFUSED
+from node.runtime.exit_codes import EXIT_STATE_REFUSED
 from node.state.formatting import make_ready
 from node.wire import paxos_pb2, paxos_pb2_grpc
 from orchestrator.backends.docker.cluster import DockerCluster

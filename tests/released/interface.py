@@ -37,7 +37,7 @@ from node.__main__ import main as node_main
 from node.config import BadConfiguration, Config, setting_docs
 from node.multi import codec as multi_codec
 from node.multi.etcd_api import kv_names
-from node.runtime import shutdown
+from node.runtime import exit_codes
 from node.wire import control_pb2, kv_pb2, paxos_pb2, peers_pb2
 from orchestrator.backends.docker.images.builder import IMAGE_OF_TARGET
 from orchestrator.backends.docker.images.fallback_base import BASE_IMAGE
@@ -188,7 +188,7 @@ def _names() -> Found:
 
 
 def _exit_codes() -> Found:
-    for name, code in vars(shutdown).items():
+    for name, code in vars(exit_codes).items():
         if name.startswith("EXIT_"):
             yield f"python -m node: {name.removeprefix('EXIT_')}", code
     for code in re.findall(r"^(?:Exit codes:)? +(\d) \w", app.epilog or "", re.MULTILINE):

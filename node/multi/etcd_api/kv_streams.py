@@ -26,7 +26,7 @@ from node.multi.etcd_api.kv_calls import (
 from node.multi.etcd_api.pulse import Pulse
 from node.multi.inputs import OutcomeUnknown
 from node.rpc.outbox import STREAM_ENDED
-from node.runtime.shutdown import Tasks
+from node.runtime.tasks import Tasks
 from paxos.multi_protocol.calls import CallRefused
 
 MAX_STREAM_COUNT: Final = 128

@@ -23,7 +23,7 @@ from node.multi.etcd_api.kv_streams import Streams
 from node.multi.etcd_api.pulse import Pulse
 from node.multi.etcd_api.reply_budget import ReplyBudget
 from node.multi.inputs import OutcomeUnknown
-from node.runtime.shutdown import Tasks
+from node.runtime.tasks import Tasks
 from node.wire import kv_streams_pb2 as wire
 from paxos.multi_protocol.commands import MAX_TTL_S, MIN_TTL_S, Command, Result, Status
 from paxos.multi_protocol.data import InvalidCommand, bytes_of

@@ -20,7 +20,7 @@ from node.multi.etcd_api.kv_responses import key_value
 from node.multi.etcd_api.kv_streams import Send, Streams
 from node.multi.etcd_api.pulse import PULSE, Pulse
 from node.multi.inputs import OutcomeUnknown
-from node.runtime.shutdown import Tasks
+from node.runtime.tasks import Tasks
 from node.wire import kv_pb2 as kv_wire
 from node.wire import kv_streams_pb2 as wire
 from paxos.multi_protocol.calls import CallRefused

@@ -11,7 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
-from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION
+from node.runtime.exit_codes import EXIT_BUG, EXIT_CONFIGURATION
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients

@@ -10,7 +10,7 @@ import pytest
 from node.rpc.base_control import CONTROL
 from node.rpc.deny_list import closed_to
 from node.rpc.rejections import Refused
-from node.runtime.shutdown import EXIT_CONFIGURATION
+from node.runtime.exit_codes import EXIT_CONFIGURATION
 from node.wire import control_pb2
 from tests.support.node_cluster import PATIENCE_S, cluster, prepare
 

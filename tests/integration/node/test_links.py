@@ -12,7 +12,7 @@ from node.__main__ import main
 from node.config import read_config
 from node.rpc.identity import IDENTITY_KEY
 from node.rpc.links import channel_options
-from node.runtime.shutdown import EXIT_STATE_REFUSED
+from node.runtime.exit_codes import EXIT_STATE_REFUSED
 from node.state.formatting import format_all, read_directory
 from node.wire import control_pb2, paxos_pb2
 from tests.support.node_cluster import PATIENCE_S, cluster, prepare

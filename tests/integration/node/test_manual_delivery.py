@@ -11,7 +11,7 @@ import grpc
 import pytest
 
 from node.log import EventId
-from node.runtime.shutdown import EXIT_DISK_FAILED
+from node.runtime.exit_codes import EXIT_DISK_FAILED
 from node.single.driver import Driver
 from node.single.inputs import Arrival, Reply
 from node.single.manual_codec import message_in, message_out

@@ -15,7 +15,7 @@ from pathlib import Path
 import grpc
 import pytest
 
-from node.runtime.shutdown import (
+from node.runtime.exit_codes import (
     EXIT_CONFIGURATION,
     EXIT_DISK_FAILED,
     EXIT_STATE_REFUSED,

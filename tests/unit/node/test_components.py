@@ -15,7 +15,7 @@ import pytest
 from node.log import EventId, Log, LogBroken, Output
 from node.rpc.message_filter import Gate
 from node.rpc.rejections import Refusals, Refused
-from node.runtime.shutdown import EXIT_DISK_FAILED
+from node.runtime.exit_codes import EXIT_DISK_FAILED
 from node.single.catchup import ranges
 from node.state.files import InUse, RealFiles
 from node.state.formatting import DiskLost, format_all, format_one, read_directory
@@ -74,7 +74,7 @@ class TestLog:
 
 ENDING = """
 import asyncio
-from node.runtime.shutdown import Tasks
+from node.runtime.tasks import Tasks
 from node.log import Log, Output
 from paxos.storage import StorageFailed
 

@@ -175,7 +175,7 @@ def test_logged_settings_omit_addresses_and_paths() -> None:
 
 
 def test_documented_exit_codes_match_the_code() -> None:
-    source = (ROOT / "node" / "runtime" / "shutdown.py").read_text(encoding="utf-8")
+    source = (ROOT / "node" / "runtime" / "exit_codes.py").read_text(encoding="utf-8")
     codes = re.findall(r"^EXIT_[A-Z_]+: Final = ([0-9]+)", source, flags=re.MULTILINE)
     text = (ROOT / "docs/reference/settings.md").read_text(encoding="utf-8")
     assert re.findall(r"^\| ([0-9]+) \|", text, flags=re.MULTILINE) == [*codes, "137"]

@@ -1,4 +1,4 @@
-"""Exit codes of a node, and supervision of its background tasks."""
+"""Supervision of a node's background tasks."""
 
 import asyncio
 import contextlib
@@ -6,27 +6,13 @@ import os
 import sys
 import traceback
 from collections.abc import Coroutine
-from typing import Any, Final, NoReturn
+from typing import Any, NoReturn
 
 from node.custom_roles import BadClass
 from node.log import Log, LogBroken
+from node.runtime.exit_codes import EXIT_BUG, EXIT_DISK_FAILED
 from paxos.events.class_errors import REASON_PREFIX
 from paxos.storage import StorageError
-
-EXIT_STOPPED: Final = 0
-"""Stopped by SIGTERM, SIGINT or Shutdown."""
-EXIT_CONFIGURATION: Final = 2
-"""Invalid setting or command line. Nothing was changed."""
-EXIT_STATE_REFUSED: Final = 3
-"""The state directory is damaged, missing, in use, unlockable or from another cluster.
-
-Nothing was changed, unless the node had already started when its peers revealed that the directory
-is from another cluster.
-"""
-EXIT_DISK_FAILED: Final = 4
-"""A write or sync of the state or the log failed. It is never retried."""
-EXIT_BUG: Final = 5
-"""A bug, such as a failed assertion. The node's promises are on disk; report the traceback."""
 
 
 class Tasks:
