@@ -14,13 +14,13 @@ from node.state.files import RealFiles
 from node.state.inspection import Survey, survey
 from node.state.recovery import need_replacement, replace_disk
 from orchestrator.admin.discovery import FoundCluster
-from orchestrator.backends.docker.cluster import DockerCluster, own
+from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.containers import with_current_names
 from orchestrator.backends.docker.disk_commands import replace_volume, survey_volumes, survey_with
 from orchestrator.backends.docker.engine import connect, containers_of, doing, layout_of
 from orchestrator.backends.docker.images.commands import Say
-from orchestrator.backends.docker.preflight import ensure_image
-from orchestrator.backends.docker.provision import make_disks_ready, start_cluster
+from orchestrator.backends.docker.lock import own
+from orchestrator.backends.docker.provision import ensure_image, make_disks_ready, start_cluster
 from orchestrator.backends.docker.streams import with_timeout
 from orchestrator.backends.docker.teardown import stop_nodes
 from orchestrator.backends.docker.volume_files import disk_folder

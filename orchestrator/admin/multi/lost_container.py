@@ -7,10 +7,10 @@ from orchestrator.admin import live_session
 from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.live_client import ensure_daemon
 from orchestrator.backends.docker import engine
-from orchestrator.backends.docker.cluster import own
 from orchestrator.backends.docker.compose.compose_cli import compose_up, find_compose
 from orchestrator.backends.docker.containers import with_current_names
 from orchestrator.backends.docker.disk_commands import survey_volumes
+from orchestrator.backends.docker.lock import own
 from orchestrator.backends.docker.provision import make_disks_ready
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import Layout

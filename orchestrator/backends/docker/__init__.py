@@ -3,7 +3,7 @@
 ``cluster``        kills, starts and pauses containers. Start reading here.
 ``partitions``     cuts and heals links by disconnecting containers from networks.
 ``provision``      creates a cluster, from the files of ``compose`` and the images of ``images``.
-``preflight``      checks the engine and the ports, and builds the image, before a start.
+``lock``           keeps two runs from using one cluster at the same time.
 ``teardown``       stops and removes a cluster.
 ``disk_commands``  inspects, formats and recovers the nodes' volumes.
 ``logs``           follows the nodes' events.

@@ -43,11 +43,10 @@ from orchestrator.backends.docker.disk_commands import (
 from orchestrator.backends.docker.engine import inspect_if_exists
 from orchestrator.backends.docker.lab import lab_service
 from orchestrator.backends.docker.logs import ContainerFollower
-from orchestrator.backends.docker.ownership import need_own
 from orchestrator.backends.docker.partitions import DockerLinkNetworks
 from orchestrator.backends.docker.throwaway import is_temporary
 from orchestrator.backends.docker.tracker import Tracker
-from orchestrator.backends.docker.volume_files import copy_steadily, disk_folder, write_state
+from orchestrator.backends.docker.volume_files import copy_steadily, write_state
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.multi.volume_swapper import VolumeSwapper
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
@@ -56,7 +55,6 @@ from orchestrator.backends.topology import CONTROL_PORT, PAXOS_PORT, Layout
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.locks import own_folder
 from orchestrator.utils.option_hints import local_processes
 from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
@@ -138,7 +136,7 @@ class DockerCluster:
             if removal is not None:
                 held.push(removal)
             if takes_lock:
-                held.enter_context(own(paths, self._layout))
+                held.enter_context(lock.own(paths, self._layout))
             self._api = held.enter_context(engine.connect())
             containers = engine.containers_of(self._api, self._layout)
             self._layout = with_current_names(self._layout, containers)
@@ -464,23 +462,3 @@ def need_answer(node: str, address: str) -> None:
             "the engine publishes its ports on another machine, which happens when paxos-lab runs "
             f"in a container. Run it on the engine's host, or use {local_processes()}"
         ) from error
-
-
-def own(paths: LabPaths, layout: Layout) -> contextlib.ExitStack:
-    """Lock a cluster until the returned object is closed.
-
-    Raises:
-        LabError: another run is using the cluster, another lab directory owns the cluster, or
-            the Docker engine is on another machine.
-    """
-    engine.need_near_engine()
-    with engine.connect() as api:
-        need_own(api, paths, layout)
-    with contextlib.ExitStack() as locks:
-        locks.enter_context(lock.locked(paths, layout))
-        # Take a file lock too, because older releases do not check the container lock. The file
-        # lock also protects the copies of the disks.
-        what = f"the cluster {layout.project}"
-        folder = disk_folder(paths, replace(layout, protocol=SINGLE.name))
-        locks.enter_context(own_folder(paths, folder, what))
-        return locks.pop_all()

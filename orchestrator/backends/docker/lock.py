@@ -12,6 +12,7 @@ import socket
 import sys
 import time
 from collections.abc import Iterator
+from dataclasses import replace
 from http import HTTPStatus
 from pathlib import Path
 from typing import Any, Final
@@ -24,10 +25,13 @@ from docker.types import LogConfig
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.images.builder import IMAGE_OF_TARGET, OFFICIAL_IMAGE
 from orchestrator.backends.docker.images.fallback_base import BASE_IMAGE
+from orchestrator.backends.docker.ownership import need_own
+from orchestrator.backends.docker.volume_files import disk_folder
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.locks import WAIT_FOR_IT
+from orchestrator.utils.locks import WAIT_FOR_IT, own_folder
 from orchestrator.utils.paths import LabPaths
+from paxos.protocols import SINGLE
 
 _HOLDER_LABEL: Final = "lab.paxos.holder"
 _ATTEMPT_COUNT: Final = 5
@@ -42,9 +46,29 @@ _EXIT_TIMEOUT_S: Final = 3
 GONE_OR_BUSY: Final = (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT)
 
 
+def own(paths: LabPaths, layout: Layout) -> contextlib.ExitStack:
+    """Lock a cluster until the returned object is closed.
+
+    Raises:
+        LabError: another run is using the cluster, another lab directory owns the cluster, or
+            the Docker engine is on another machine.
+    """
+    engine.need_near_engine()
+    with engine.connect() as api:
+        need_own(api, paths, layout)
+    with contextlib.ExitStack() as locks:
+        locks.enter_context(locked(paths, layout))
+        # Take a file lock too, because older releases do not check the container lock. The file
+        # lock also protects the copies of the disks.
+        what = f"the cluster {layout.project}"
+        folder = disk_folder(paths, replace(layout, protocol=SINGLE.name))
+        locks.enter_context(own_folder(paths, folder, what))
+        return locks.pop_all()
+
+
 @contextlib.contextmanager
 def locked(paths: LabPaths, layout: Layout) -> Iterator[None]:
-    """Hold a cluster's lock for the duration of the block.
+    """Hold a cluster's lock container for the duration of the block.
 
     Raises:
         LabError: another run holds the lock, or the engine refused.

@@ -16,25 +16,25 @@ import docker
 from node.state.failure_codes import FailureCode
 from node.state.inspection import Health, Survey
 from orchestrator.backends.docker import engine, teardown
-from orchestrator.backends.docker.cluster import DockerCluster, need_answer, own
+from orchestrator.backends.docker.cluster import DockerCluster, need_answer
 from orchestrator.backends.docker.compose.compose_cli import (
     Compose,
     compose_up,
+    find_compose,
     need_ports,
 )
 from orchestrator.backends.docker.compose.override import override_notices
-from orchestrator.backends.docker.containers import (
-    protocol_of,
-)
+from orchestrator.backends.docker.containers import protocol_of
 from orchestrator.backends.docker.disk_commands import (
     CommandFailed,
     answer_of,
     parse_survey,
     run_disk_command,
 )
+from orchestrator.backends.docker.images.builder import build_images
 from orchestrator.backends.docker.images.commands import Say
-from orchestrator.backends.docker.ownership import claim, other_owner, release
-from orchestrator.backends.docker.preflight import ensure_image
+from orchestrator.backends.docker.lock import need_unlocked, own
+from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
 from orchestrator.backends.docker.restore import remove_stranded, restore_containers
 from orchestrator.backends.docker.throwaway import spec_of_up, temporary_layout
 from orchestrator.backends.membership import Membership
@@ -132,11 +132,34 @@ def start_temporary(
     return cluster
 
 
+def ensure_image(api: docker.APIClient, paths: LabPaths, layout: Layout, say: Say) -> Compose:
+    """Build a cluster's image unless it is up to date, and return the Compose that will start it.
+
+    Call this before taking the cluster's lock, which is a container and needs an image itself.
+    A build can take minutes, so the quick checks that could refuse the start come first.
+
+    Raises:
+        LabError: the engine cannot run the nodes, another run or lab directory has the cluster,
+            Compose is missing, a port is in use, or the build failed.
+    """
+    _need_supported_engine(api)
+    engine.need_near_engine()
+    need_own(api, paths, layout)
+    need_unlocked(api, layout)
+    compose = find_compose()
+    need_ports(api, layout, compose)
+    if build_images(PROJECT, say, [layout.target]):
+        # Another program may have taken a port during the build.
+        need_ports(api, layout, compose)
+    return compose
+
+
 def start_cluster(
     api: docker.APIClient, paths: LabPaths, layout: Layout, compose: Compose, say: Say
 ) -> Membership:
     """Do the work of :func:`start_majority`, once the image is built and the lock is held."""
-    restore_containers(api, layout, say)
+    if engine.containers_of(api, layout):
+        restore_containers(api, layout, say)
     disks = _format_and_compose_up(api, paths, layout, compose, say)
     cluster = DockerCluster(paths, layout.node_count, only_look=True, layout=layout)
     with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
@@ -235,6 +258,27 @@ def _await_links(cluster: DockerCluster, clients: Clients, say: Say) -> None:
         say("still waiting for some links")
     for repair in repair_cluster(cluster, clients):
         say(repair)
+
+
+def _need_supported_engine(api: docker.APIClient) -> None:
+    """Reject rootless Podman, whose port forwarding does not work for the nodes.
+
+    Rootless Podman forwards a published port to an arbitrary one of a container's addresses. Only
+    the address on the control network would work: the Control service listens nowhere else, and a
+    partition can remove any of the other addresses.
+
+    Raises:
+        LabError: the engine is rootless Podman.
+    """
+    with engine.doing("querying the kind of engine"):
+        is_rootless = "name=rootless" in (api.info().get("SecurityOptions") or ())
+        if is_rootless and "Podman" in str(api.version().get("Components")):
+            raise LabError(
+                "rootless Podman is not supported, because it may forward a node's ports to the "
+                "wrong network: use rootful Podman (`podman machine set --rootful`, "
+                "or on Linux DOCKER_HOST=unix:///run/podman/podman.sock as root), Docker, "
+                f"or {local_processes()}"
+            )
 
 
 def _allow_older_disks(api: docker.APIClient, layout: Layout, say: Say) -> None:

@@ -27,7 +27,7 @@ def restore_containers(api: docker.APIClient, layout: Layout, say: Say) -> None:
         containers = engine.containers_of(api, layout)
         removed = [f"n{n}" for n in layout.node_ids if layout.container_name(n) not in containers]
         link_networks = DockerLinkNetworks(api, layout, removed)
-        for node in link_networks.restore_addresses() if containers else ():
+        for node in link_networks.restore_addresses():
             say(f"{node} was reconnected to the control network")
         for low, high in link_networks.replug():
             say(f"the link {low}-{high} was reconnected")

@@ -10,7 +10,7 @@ import pytest
 
 from node.state.formatting import make_ready
 from orchestrator.admin.discovery import find
-from orchestrator.backends.docker import preflight, provision, teardown, trial_resources
+from orchestrator.backends.docker import provision, teardown, trial_resources
 from orchestrator.backends.docker.compose import compose_cli
 from orchestrator.backends.docker.compose.compose_file import compose_file
 from orchestrator.backends.docker.engine import connect, layout_of
@@ -96,7 +96,7 @@ def programs(tmp_path, monkeypatch):
 
 @pytest.fixture
 def engine(monkeypatch):
-    monkeypatch.setattr(preflight, "build_images", lambda *_: None)
+    monkeypatch.setattr(provision, "build_images", lambda *_: None)
     monkeypatch.setattr(trial_resources, "is_running", lambda _process: False)
     with pretended_engine() as engine:
         monkeypatch.setenv("DOCKER_HOST", engine.address)

@@ -15,7 +15,7 @@ import pytest
 from node.state.formatting import make_ready
 from node.state.inspection import Finding, Health, Survey
 from orchestrator.admin.discovery import open_inspector
-from orchestrator.backends.docker import preflight, provision, teardown
+from orchestrator.backends.docker import provision, teardown
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.compose import compose_cli
 from orchestrator.backends.docker.compose import override as override_module
@@ -58,7 +58,7 @@ def engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
     monkeypatch.setenv("PAXOS_LAB_PORT_BASE", "17500")
     for module in (provision, compose_cli, teardown):
         monkeypatch.setattr(module, "PROJECT", tmp_path)
-    monkeypatch.setattr(preflight, "build_images", lambda *_: None)
+    monkeypatch.setattr(provision, "build_images", lambda *_: None)
     with pretended_engine() as engine:
         monkeypatch.setenv("DOCKER_HOST", engine.address)
         yield engine
@@ -168,7 +168,7 @@ def test_override_file_is_applied_or_reported_as_not_applied(
 ):
     monkeypatch.delenv("PAXOS_LAB_PROJECT")
     monkeypatch.setenv("PAXOS_LAB_PORT_BASE", base)
-    monkeypatch.setattr(preflight, "need_ports", lambda *_: None)
+    monkeypatch.setattr(provision, "need_ports", lambda *_: None)
     add_compose(programs, "exit 1")
     engine.info, progress = info, []
     (override := tmp_path / "docker-compose.override.yml").touch()
@@ -231,7 +231,7 @@ def test_start_asks_compose_for_its_version_once(tmp_path, programs):
 @pytest.mark.usefixtures("engine")
 def test_busy_port_is_reported_before_the_image_is_built(tmp_path, programs, monkeypatch):
     builds = []
-    monkeypatch.setattr(preflight, "build_images", lambda *arguments: builds.append(arguments))
+    monkeypatch.setattr(provision, "build_images", lambda *arguments: builds.append(arguments))
     add_compose(programs, "exit 1")
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
@@ -246,9 +246,8 @@ def test_ports_are_checked_again_only_after_a_build(
     tmp_path, programs, monkeypatch, is_built, check_count
 ):
     checks = []
-    monkeypatch.setattr(preflight, "build_images", lambda *_: is_built)
-    for module in (preflight, provision):
-        monkeypatch.setattr(module, "need_ports", lambda *call: checks.append(call))
+    monkeypatch.setattr(provision, "build_images", lambda *_: is_built)
+    monkeypatch.setattr(provision, "need_ports", lambda *call: checks.append(call))
     add_compose(programs, "exit 1")
     assert "exited with code 1" in refusal(tmp_path)
     assert len(checks) == check_count
@@ -505,7 +504,7 @@ def test_rootless_podman_is_refused_before_an_image_is_built(
     tmp_path, engine, monkeypatch, is_throwaway
 ):
     builds = []
-    monkeypatch.setattr(preflight, "build_images", lambda *call: builds.append(call))
+    monkeypatch.setattr(provision, "build_images", lambda *call: builds.append(call))
     engine.version["Components"] = [{"Name": "Podman Engine"}]
     engine.info = {"SecurityOptions": ["name=rootless"]}
     start = partial(provision.start_majority, spec=ClusterSpec("docker", 3))
