@@ -100,7 +100,7 @@ def test_image_has_bytecode_for_every_module_that_a_node_imports() -> None:
         check=True,
     )
     loaded = re.findall(r"^# code object from '?(.*?)'?$", done.stderr, re.MULTILINE)
-    assert any(path.endswith("serve.cpython-311.pyc") for path in loaded)
+    assert any(re.search(r"/serve\.cpython-\d+\.pyc$", path) for path in loaded)
     assert [path for path in loaded if path.endswith(".py")] == []
 
 
