@@ -25,6 +25,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from paxos.checker import check_lines
 from paxos.events.subject import BUILT_IN
+from paxos.scenario.multi.verbs import MULTI_VERBS
 from tests.support.multi.logs import steady_run
 
 CLIENT = LiveClient("run", ClusterSpec("local", 3), True, 1, 1, "")
@@ -109,7 +110,7 @@ def test_command_for_the_other_protocol_starts_no_run(tmp_path, monkeypatch):
     monkeypatch.setattr(containers, "containers_protocol", lambda _: "single")
     monkeypatch.setattr(steps, "ensure_daemon", lambda *_: pytest.fail("a run was started"))
     with pytest.raises(LabError, match="put needs Multi-Paxos"):
-        steps.put.main(["k", "v"], standalone_mode=False)
+        steps.command_of(MULTI_VERBS["put"]).main(["k", "v"], standalone_mode=False)
 
 
 def test_piped_progress_starts_at_once_and_outlasts_a_missed_poll(monkeypatch, capsys):
