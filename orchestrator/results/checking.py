@@ -77,7 +77,10 @@ def replaying(folder: Path) -> Iterator[Replay]:
 
 
 class LiveChecker:
-    """A background checker for a live run, with a limit on its CPU use.
+    """A background checker for the viewers of a live run, with a limit on its CPU use.
+
+    It checks the log in pieces, so its verdict cannot replace the check of the saved run. While the
+    run has no viewer, it therefore checks nothing. It catches up when a viewer connects.
 
     After each check it pauses for as long as the check took. It therefore uses at most half a
     processor however long the run is, and its verdict is at most two checks old. Each verdict
@@ -89,6 +92,7 @@ class LiveChecker:
         table: returns the content of ``run.json``, whose ``pieces`` say where each node's log
             begins.
         publish: receives the JSON of ``verdict`` and ``why``, under those keys.
+        has_viewers: returns whether any client would receive the results.
     """
 
     def __init__(
@@ -97,10 +101,12 @@ class LiveChecker:
         size: Callable[[], int],
         table: Callable[[], dict[str, Any]],
         publish: Callable[[dict[str, bytes]], None],
+        has_viewers: Callable[[], bool],
     ) -> None:
         self._size = size
         self._table = table
         self._publish = publish
+        self._has_viewers = has_viewers
         self._new = threading.Event()
         self._closed = threading.Event()
         self._process = _start_worker(worker.FOLLOW, feed)
@@ -152,7 +158,12 @@ class LiveChecker:
         answers = self._process.stdout
         assert requests is not None, "the worker's stdin must be a pipe"
         assert answers is not None, "the worker's stdout must be a pipe"
-        request = {"size": self._size(), "now_ns": time.monotonic_ns(), "table": self._table()}
+        request = {
+            "size": self._size(),
+            "now_ns": time.monotonic_ns(),
+            "table": self._table(),
+            "has_viewers": self._has_viewers(),
+        }
         requests.write(json.dumps(request).encode() + b"\n")
         requests.flush()
         head = answers.readline()

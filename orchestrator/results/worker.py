@@ -160,9 +160,9 @@ def _starts(pieces: Mapping[str, Any]) -> dict[str, At]:
 def serve(feed: BinaryIO, requests: BinaryIO, answers: BinaryIO) -> None:
     """Answer requests until end-of-file. Each request reads only the new part of the feed.
 
-    A request is one line of JSON: ``{"size", "now_ns", "table"}``. The reply starts with one
-    line of JSON, ``{"judged_count", "has_more", "verdict", "why"}``, where the last two give
-    the sizes in bytes of the documents that follow.
+    A request is one line of JSON: ``{"size", "now_ns", "table", "has_viewers"}``. The reply starts
+    with one line of JSON, ``{"has_more", "verdict", "why"}``, where the last two give the sizes in
+    bytes of the documents that follow.
     """
     checker: IncrementalChecker | MultiIncrementalChecker | None = None
     for line in requests:
@@ -175,7 +175,10 @@ def serve(feed: BinaryIO, requests: BinaryIO, answers: BinaryIO) -> None:
         )
         checker = checker or checker_class(feed, tuple(run_description["members"]))
         checker.read(request["size"], request["now_ns"])
-        reply = checker.check(run_description, request["now_ns"])
+        # Without viewers, nothing is checked. A later check still needs the events' arrival times.
+        reply: dict[str, Any] = {"has_more": True}
+        if request["has_viewers"]:
+            reply = checker.check(run_description, request["now_ns"])
         parts = [compact(reply[name]) if name in reply else b"" for name in ("verdict", "why")]
         reply |= {"verdict": len(parts[0]), "why": len(parts[1])}
         answers.write(compact(reply) + b"\n" + b"".join(parts))

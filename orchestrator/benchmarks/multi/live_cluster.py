@@ -35,7 +35,7 @@ class LiveCluster:
         self._has_ended = False
 
     def idle_cpu_s(self) -> float:
-        """Wait until all events are checked; return the CPU time of daemon, workers and nodes."""
+        """Wait until the daemon, its workers and the nodes are idle; return their CPU time."""
         return cpu.at_rest(lambda: cpu.of_tree(self._daemon.process), _QUIET_S)
 
     def end(self) -> float:

@@ -14,7 +14,7 @@ _WIDTH: Final = 80
 _MIB: Final = 1024 * 1024
 _TITLES: Final = {CLUSTER: "cluster", NODES: "nodes alone", NO_PAXOS: "no Paxos", ETCD: "etcd"}
 _LEGEND: Final = (
-    '"cluster" is what `up` starts: the nodes, the daemon and the live checker. "no Paxos" is one '
+    '"cluster" is what `up` starts: the nodes and the daemon. "no Paxos" is one '
     "Python gRPC server that answers at once: the limit for a node."
 )
 

@@ -154,7 +154,7 @@ def nodes(folder: Path) -> Iterator[Nodes]:
 
 @contextlib.contextmanager
 def recorded_nodes(home: Path) -> Iterator[System]:
-    """Start nodes as ``up`` does, with the daemon and the live checker, in a new lab directory."""
+    """Start nodes as ``up`` does, with the daemon, in a new lab directory."""
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(live_cluster(home, NODE_COUNT))
         clients = [_client(stack, "the live cluster", address) for address in cluster.addresses]

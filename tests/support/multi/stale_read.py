@@ -3,6 +3,7 @@
 import contextlib
 import json
 from collections.abc import Iterator
+from types import SimpleNamespace
 
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.readiness import repair_cluster
@@ -44,13 +45,16 @@ def recording(paths: LabPaths, cluster: Cluster, variant: str = "") -> Iterator[
 
 
 def live_verdict(run: LiveRun, is_wanted) -> dict:
-    """Wait until the verdict that the server streams for the current part meets a condition."""
+    """Connect as a viewer, and wait until the current part's live verdict meets a condition."""
 
     def look(_lines):
         latest = json.loads(run.live.check_results.get("verdict", b"null"))
         return latest if latest and is_wanted(latest) else None
 
+    viewer = SimpleNamespace(ring=lambda: None)
+    run._bells.add(viewer)
     verdict = run._watch.wait_for(look, 120)
+    run._bells.remove(viewer)
     assert verdict, run.live.check_results.get("verdict")
     return verdict
 

@@ -158,7 +158,7 @@ class TestProcess:
         events = recorded("local-partition")
         path = tmp_path / "feed.jsonl"
         path.write_bytes(b"".join(map(encode, events)))
-        asked = {"size": path.stat().st_size, "table": table_of(events)}
+        asked = {"size": path.stat().st_size, "table": table_of(events), "has_viewers": True}
         rows = [
             json.dumps({**asked, "now_ns": now_ns}).encode() + b"\n"
             for now_ns in (0, LATE_NS, LATE_NS)
@@ -179,6 +179,23 @@ class TestProcess:
         assert (again["judged_count"], again["verdict"], again["why"]) == (len(events), 0, 0)
         assert answers.read() == b""
 
+    def test_worker_checks_nothing_until_the_run_has_a_viewer(self, tmp_path):
+        events = log(LOGS[0])
+        path = tmp_path / "feed.jsonl"
+        path.write_bytes(b"".join(map(encode, events)))
+        request = {"size": path.stat().st_size, "table": table_of(events)}
+        requests = "".join(
+            json.dumps({**request, "now_ns": now_ns, "has_viewers": has_viewers}) + "\n"
+            for now_ns, has_viewers in [(0, False), (LATE_NS, True)]
+        )
+        answers = io.BytesIO()
+        with path.open("rb") as feed:
+            serve(feed, io.BytesIO(requests.encode()), answers)
+        answers.seek(0)
+        assert json.loads(answers.readline()) == {"has_more": True, "verdict": 0, "why": 0}
+        verdict = json.loads(answers.read(json.loads(answers.readline())["verdict"]))
+        assert (verdict["verdict"], verdict["line_count"]) == ("violated", len(events))
+
 
 class TestLiveChecker:
     @pytest.fixture
@@ -197,7 +214,9 @@ class TestLiveChecker:
             heard.release()
 
         table = table_of(events)
-        checker = LiveChecker(tmp_path / "events.jsonl", lambda: feed.size, lambda: table, publish)
+        checker = LiveChecker(
+            tmp_path / "events.jsonl", lambda: feed.size, lambda: table, publish, lambda: True
+        )
         with contextlib.closing(checker):
             for part in (events[:200], events[200:]):
                 feed.append([encode(event) for event in part])
@@ -214,7 +233,7 @@ class TestLiveChecker:
         self, feed: Feed, tmp_path: Path, capsys: pytest.CaptureFixture[str]
     ) -> None:
         checker = LiveChecker(
-            tmp_path / "events.jsonl", lambda: feed.size, dict, lambda _found: None
+            tmp_path / "events.jsonl", lambda: feed.size, dict, lambda _found: None, lambda: True
         )
         with contextlib.closing(checker):
             os.kill(checker._process.pid, signal.SIGKILL)
@@ -240,7 +259,9 @@ class TestLiveChecker:
 
         monkeypatch.setattr("orchestrator.results.checking._start_worker", begin)
         said: list[dict[str, bytes]] = []
-        checker = LiveChecker(tmp_path / "events.jsonl", lambda: feed.size, dict, said.append)
+        checker = LiveChecker(
+            tmp_path / "events.jsonl", lambda: feed.size, dict, said.append, lambda: True
+        )
         with contextlib.closing(checker):
             checker.notice()
             checker._thread.join(60)

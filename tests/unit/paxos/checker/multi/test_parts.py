@@ -305,6 +305,32 @@ class TestLiveChecker:
         for key in ("verdict", "headline", "operation_count", "chosen", "coverage", "conflicts"):
             assert final[key] == whole[key]
 
+    def test_checker_that_catches_up_reads_an_answer_before_it_checks_the_reply(
+        self, tmp_path, monkeypatch
+    ):
+        """A client's reply is logged at once, and the node's answer arrives a little later."""
+        events = run_seed(1).events
+        last_reply = max(i for i, e in enumerate(events) if e["event"] == "command_completed")
+        early = [
+            e for i, e in enumerate(events) if i < last_reply // 2 or e["node"] == "orchestrator"
+        ]
+        late = [e for e in events[last_reply // 2 :] if e["node"] != "orchestrator"]
+        early_bytes = b"".join(map(encode, early))
+        monkeypatch.setattr(multi_check, "_MAX_READ_BYTES", len(early_bytes))
+        path = tmp_path / "feed"
+        path.write_bytes(early_bytes + b"".join(map(encode, late)))
+        members = events[0]["members"]
+        table = table_of([e for e in events if e["node"] in members], members, run="live")
+        with path.open("rb") as feed:
+            checker = multi_check.MultiIncrementalChecker(feed, tuple(members))
+            checker.read(len(early_bytes), 0)
+            checker.read(path.stat().st_size, 10**8)
+            while (report := checker.check(table, 60 * 10**9))["has_more"]:
+                pass
+        whole = check_lines(events).as_json()
+        for key in ("verdict", "not_checked", "operation_count"):
+            assert report["verdict"][key] == whole[key]
+
     def test_a_violation_stays_in_the_verdict(self, tmp_path):
         lines = edited(long_steady_run(40), "checkpoint_persisted", {}, digest="0" * 64)
         final = self.follow(tmp_path / "feed", lines, table_of(lines, MEMBERS, run="live"))[-1]
