@@ -7,14 +7,15 @@ orchestrator's own events.
 
 import threading
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.backends.base import Sink
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.journal import Journal
-from paxos.events import Event, event_id_of, node_key
+from orchestrator.results.streaming.moving_cut import At
+from paxos.events import Event, ends_together, event_id_of, node_key
 from paxos.events.class_errors import is_class_error
 from paxos.scenario import IndexedEvents
 
@@ -147,6 +148,42 @@ class Watch:
 
         return self.wait_for(has_reached, limit_s) is not None
 
+    def await_ends(self, ends: Mapping[str, At], timeout_s: float) -> bool:
+        """Wait for each node's events up to its end. Give up if none arrives for ``timeout_s``."""
+
+        def await_end(node: str, end: At) -> bool:
+            while (before := self.positions()[node]) < end:
+                self.wait_until_at(node, *end, timeout_s)
+                if self.positions()[node] == before:
+                    return False
+            return True
+
+        return all(await_end(node, end) for node, end in ends.items())
+
+    def await_consistent_cut(
+        self,
+        ends: Mapping[str, At],
+        events: Callable[[], Mapping[str, Sequence[Event]]],
+        timeout_s: float,
+    ) -> dict[str, At]:
+        """Move the nodes' ends forward until they include the cause of every event up to them.
+
+        The cluster may still be busy, with another client's request or a proposer's retry. One
+        node's events may then include the receipt of a message that was sent after the sender's
+        end. That send has already been logged, so wait for it. If it does not arrive, the returned
+        ends still include it, so that the checker sees the gap.
+
+        Args:
+            events: returns each node's events that may have a cause after the ends.
+        """
+        while True:
+            with self._changed:
+                later = ends_together(events(), ends)
+            moved = {node: end for node, end in later.items() if end != ends[node]}
+            if not moved or not self.await_ends(moved, timeout_s):
+                return later
+            ends = later
+
     def events_up_to(self, node: str, start: Start, limit_s: float) -> list[Event]:
         """Wait for a node's event at ``start``, and return that incarnation's events up to there.
 
@@ -179,7 +216,7 @@ class Watch:
         with self._changed:
             return sorted(self._by_node)
 
-    def positions(self) -> dict[str, tuple[int, int]]:
+    def positions(self) -> dict[str, At]:
         """Return the position of each node's last event that has arrived."""
         with self._changed:
             before = {node: (pos.incarnation, pos.seq - 1) for node, pos in self._starts.items()}

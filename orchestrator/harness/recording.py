@@ -24,7 +24,7 @@ from orchestrator.harness.multi.initial_state import initial_state
 from orchestrator.harness.real_backend import RealBackend, write_disk_read
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.utils.errors import LabError
-from paxos.events import Event, closing_fields, ends_together
+from paxos.events import Event, closing_fields
 from paxos.protocols import MULTI, protocol_info
 from paxos.runner.run import Player, RunRecord, Starts
 from paxos.runner.script import number_instances, rows_of
@@ -214,31 +214,19 @@ class Recording:
             return None
 
     def _extend_to_consistent_cut(self) -> None:
-        """Extend each node's part of the log to include every event that another part refers to.
-
-        The cluster may still be busy, with another client's request or a proposer's retry. One
-        node's part may then include the receipt of a message that was sent after the end of the
-        sender's part.
-        """
+        """Extend each node's part of the log to include every event that another part refers to."""
         record = self._record
         ends: dict[str, tuple[int, int]] = {}
         for node, pieces in record.pieces.items():
             if pieces and (last := pieces[-1]["last"]) is not None:
                 ends[node] = int(pieces[-1]["incarnation"] or 0), last
-        while True:
-            events = {node: record.watch.of_node(node) for node in self._cluster.members}
-            consistent_ends = ends_together(events, ends)
-            moved = {node: end for node, end in consistent_ends.items() if end != ends[node]}
-            # An event that another event refers to has already been written, so wait for it. If it
-            # does not arrive, the verdict is unknown.
-            if not moved or not all(
-                record.watch.wait_until_at(node, *end, _DRAIN_TIMEOUT_S)
-                for node, end in moved.items()
-            ):
-                break
-            ends |= moved
-            for node, (_, last) in moved.items():
-                record.pieces[node][-1]["last"] = last
+
+        def events() -> dict[str, list[Event]]:
+            return {node: record.watch.of_node(node) for node in self._cluster.members}
+
+        cut = record.watch.await_consistent_cut(ends, events, _DRAIN_TIMEOUT_S)
+        for node, (_, last) in cut.items():
+            record.pieces[node][-1]["last"] = last
 
     def _close_log(self) -> None:
         """Log what ``run.json`` says, so that the log can be checked without that file."""

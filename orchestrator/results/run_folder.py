@@ -5,20 +5,25 @@ import gc
 import os
 import shutil
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.results.staging import made, part_of
-from orchestrator.utils.json_io import compact
+from orchestrator.utils.json_io import compact, indented
 from orchestrator.utils.locks import writing
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import Verdict
+from paxos.checker.input.sources import MERGED
+from paxos.events import Event
 
 ALL_UNDONE: Final = "every fault was undone in the end"
 """The only expectation of a live run."""
 LONG_COUNT: Final = 20_000
 """Below this many events, checking is faster without a worker."""
+
+type EventWithLine = tuple[Event, bytes]
+"""An event and its line in a log file."""
 
 
 @contextlib.contextmanager
@@ -49,6 +54,34 @@ def _gc_disabled() -> Iterator[None]:
     finally:
         if was_enabled:
             gc.enable()
+
+
+def write_logs(folder: Path, writers: Iterable[str], merged: Iterable[EventWithLine]) -> None:
+    """Write ``events.jsonl`` and each writer's own file, with one event in memory at a time.
+
+    Args:
+        writers: the nodes and the orchestrator. A writer without events gets an empty file.
+        merged: all events, in the order of ``events.jsonl``.
+    """
+    with contextlib.ExitStack() as opened:
+        merged_file = opened.enter_context((folder / MERGED).open("wb"))
+        own_files = {
+            name: opened.enter_context((folder / f"{name}.jsonl").open("wb")) for name in writers
+        }
+        for event, line in merged:
+            merged_file.write(line)
+            own_files[event["node"]].write(line)
+
+
+def write_history(folder: Path, entries: Iterable[Mapping[str, Any]]) -> None:
+    """Write ``history.jsonl``, the start and the end of each client request."""
+    with (folder / "history.jsonl").open("wb") as file:
+        file.writelines(compact(entry) + b"\n" for entry in entries)
+
+
+def write_json(path: Path, data: Any) -> None:
+    """Write a JSON file that people also read, such as ``run.json``."""
+    path.write_text(indented(data) + "\n", encoding="utf-8")
 
 
 def write_verdict(folder: Path, verdict: Verdict, explanations: dict[str, Any]) -> None:

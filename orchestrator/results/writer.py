@@ -1,7 +1,7 @@
 """The end of a run: checking its events and writing its directory."""
 
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, Final, Protocol
@@ -11,10 +11,17 @@ from orchestrator.results.end_state import end_state
 from orchestrator.results.flow_options import FlowOptions
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
-from orchestrator.results.run_folder import ALL_UNDONE, LONG_COUNT, new_folder, write_verdict
+from orchestrator.results.run_folder import (
+    ALL_UNDONE,
+    LONG_COUNT,
+    new_folder,
+    write_history,
+    write_json,
+    write_logs,
+    write_verdict,
+)
 from orchestrator.results.staging import clear_leftovers
 from orchestrator.utils.classes_file import ClassesFile, classes_field
-from orchestrator.utils.json_io import compact, indented
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import OK, RULES, VIOLATED, Verdict, merge
 from paxos.checker.multi.start import Start
@@ -25,8 +32,6 @@ from paxos.runner.run import RunRecord
 from paxos.scenario import Finding, IndexedEvents, Run, check_expectations
 
 _ALL_STEPS: Final = "every step came to its end"
-_HUGE_COUNT: Final = 500_000
-"""To save memory, a run with this many events is encoded separately for each of its files."""
 
 
 class Place(Protocol):
@@ -143,7 +148,7 @@ def collect(
         _write_events(staging, {node: [] for node in record.pieces} | record.backend.logs())
         description = _run_description(place, record) | classes_field(classes)
         description["flow"] = asdict(FlowOptions.of(record, log_events))
-        _write_json(staging / "run.json", description)
+        write_json(staging / "run.json", description)
         report_progress(f"Checking {events}.")
         verdict = _write_folder(staging, record, findings, rows, len(log_events))
     return Result(
@@ -172,10 +177,10 @@ def keep_log(
     run_description = run_table.table_from_event(first, last["pieces"])
     with new_folder(paths, first["run"]) as staging:
         _write_events(staging, logs)
-        _write_json(staging / "run.json", run_description)
+        write_json(staging / "run.json", run_description)
         for name, text in (texts or {}).items():
-            _write_bytes(staging / name, [text.encode()])
-        (staging / "history.jsonl").touch()
+            (staging / name).write_bytes(text.encode())
+        write_history(staging, [])
         write_verdict(staging, *check_and_explain(staging, is_long=False))
     return paths.logs / str(first["run"])
 
@@ -189,10 +194,9 @@ def _write_folder(
 ) -> Verdict:
     if record.initial_stores or record.kept_disks:
         Start(record.initial_stores, **record.kept_disks).write(folder, record.run)
-    history = record.operations.history()
-    _write_bytes(folder / "history.jsonl", (compact(entry) + b"\n" for entry in history))
+    write_history(folder, record.operations.history())
     if rows:
-        _write_json(folder / "figures.json", rows)
+        write_json(folder / "figures.json", rows)
     safety, explanations = check_and_explain(folder, is_long=event_count >= LONG_COUNT)
     must_happen = {must.fact for must in record.scenario.must_happen}
     verdict = safety.with_expectations(
@@ -231,13 +235,8 @@ def _check_expectations(
 
 
 def _write_events(folder: Path, logs: dict[str, list[Event]]) -> None:
-    everything = [event for events in logs.values() for event in events]
-    # Encoding each event only once is faster, but holds a second copy of the log in memory.
-    lines = (
-        {id(event): encode(event) for event in everything} if len(everything) < _HUGE_COUNT else {}
-    )
-    for name, events in {**logs, "events": merge(everything)}.items():
-        _write_bytes(folder / f"{name}.jsonl", (lines.get(id(e)) or encode(e) for e in events))
+    merged = merge(event for events in logs.values() for event in events)
+    write_logs(folder, logs, ((event, encode(event)) for event in merged))
 
 
 def _run_description(place: Place, record: RunRecord) -> dict[str, Any]:
@@ -256,12 +255,3 @@ def _run_description(place: Place, record: RunRecord) -> dict[str, Any]:
         election=record.election,
         protocol=record.scenario.protocol,
     )
-
-
-def _write_bytes(path: Path, chunks: Iterable[bytes]) -> None:
-    with path.open("wb") as file:
-        file.writelines(chunks)
-
-
-def _write_json(path: Path, data: Any) -> None:
-    path.write_text(indented(data) + "\n", encoding="utf-8")

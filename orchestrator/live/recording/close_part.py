@@ -26,19 +26,19 @@ from orchestrator.live.scenario_export import write_scenario
 from orchestrator.results.checking import check_and_explain
 from orchestrator.results.gc import collect_rarely
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.results.run_folder import write_verdict
-from orchestrator.results.streaming.moving_cut import At
-from orchestrator.results.streaming.part_logs import (
-    MERGED,
-    EventWindow,
+from orchestrator.results.run_folder import (
     EventWithLine,
-    Pieces,
-    events_in,
+    write_history,
+    write_json,
     write_logs,
+    write_verdict,
 )
+from orchestrator.results.streaming.moving_cut import At
+from orchestrator.results.streaming.part_logs import EventWindow, Pieces, events_in, in_causal_order
 from orchestrator.utils import json_io
 from paxos.check import check_part
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
+from paxos.checker.input.sources import MERGED
 from paxos.checker.multi.start import START_FILE
 from paxos.events import Event, encode
 from paxos.protocols import MULTI
@@ -70,8 +70,7 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
         return events_in(folder / MERGED)
 
     _write_run(staging, description, events, window, lambda number: number > highest_before, job)
-    history = (json_io.compact(entry) + b"\n" for entry in job["history"])
-    (staging / "history.jsonl").write_bytes(b"".join(history))
+    write_history(staging, job["history"])
     is_multi = description.get("protocol") == MULTI.name
     verdict, explanations = (
         _check_multi(folder, staging, job) if is_multi else check_and_explain(staging, is_long=True)
@@ -228,8 +227,8 @@ def _write_run(
     admitted = (event for event, is_kept in zip(events(), is_admitted, strict=False) if is_kept)
     ended = window.pieces(with_all_ends=True)
     framed = _with_boundary_events(admitted, description, ended, job["expectations"] if job else [])
-    write_logs(folder, framed, window.starts)
-    (folder / "run.json").write_text(json_io.indented(description) + "\n", encoding="utf-8")
+    write_logs(folder, [*window.starts, LAB], in_causal_order(framed, window.starts))
+    write_json(folder / "run.json", description)
 
 
 def _with_boundary_events(

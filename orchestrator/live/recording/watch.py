@@ -10,7 +10,7 @@ from orchestrator.harness.log_watcher import Start, Watch, repeats_incarnation
 from orchestrator.live.recording.packed_lines import PackedEvents
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.streaming.moving_cut import At
-from paxos.events import Event, ends_together, node_key
+from paxos.events import Event, node_key
 from paxos.scenario import IndexedEvents
 from paxos.scenario.model import Learned
 
@@ -140,12 +140,8 @@ class LiveWatch(Watch):
 
     def end_part(self, ends: dict[str, At], timeout_s: float) -> dict[str, At]:
         """Wait for node events up to a consistent cut at or after ``ends``; return the cut."""
-        while all(self._await(node, end, timeout_s) for node, end in ends.items()):
-            with self.lock:
-                later = ends_together(self._late, ends)
-            if later == ends:
-                break
-            ends = later
+        if self.await_ends(ends, timeout_s):
+            ends = self.await_consistent_cut(ends, lambda: self._late, timeout_s)
         with self.lock:
             self._old_part = None
             self._late = {}
@@ -163,14 +159,6 @@ class LiveWatch(Watch):
                 for key, learned_values in self.learned.items()
                 if key in named_instances
             }
-
-    def _await(self, node: str, end: At, timeout_s: float) -> bool:
-        """Wait for a node's events up to ``end``. Give up if none arrives for ``timeout_s``."""
-        while (before := self.positions()[node]) < end:
-            self.wait_for(lambda _: self.positions()[node] >= end or None, timeout_s)
-            if self.positions()[node] == before:
-                return False
-        return True
 
     # --- called with the lock held ------------------------------------------------------
 

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from orchestrator.results.checking import check_and_explain
-from orchestrator.results.run_folder import new_folder, write_verdict
+from orchestrator.results.run_folder import new_folder, write_json, write_verdict
 from orchestrator.results.writer import new_run_name
 from orchestrator.scenarios.catalog import BROKEN, broken_names
 from orchestrator.scenarios.files import read_with_data
@@ -13,7 +13,6 @@ from orchestrator.trial.classes.user_errors import check_result
 from orchestrator.trial.proposer.failures import sentence_of
 from orchestrator.trial.report import PartResult
 from orchestrator.utils.classes_file import ClassesFile, classes_field
-from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import merge
 from paxos.events import closing_fields, encode
@@ -60,7 +59,7 @@ def _saved(run: Run, classes: ClassesFile | None) -> Path:
     with new_folder(paths, name) as folder:
         (folder / "events.jsonl").write_bytes(b"".join(map(encode, merge(events))))
         table = {**(run.table or _table_of(run)), "run": name, **classes_field(classes)}
-        (folder / "run.json").write_text(indented(table) + "\n", encoding="utf-8")
+        write_json(folder / "run.json", table)
         write_verdict(folder, *check_and_explain(folder, is_long=False))
     return paths.logs / name
 

@@ -19,7 +19,6 @@ from orchestrator.harness.log_watcher import ClassErrors, Watch
 from orchestrator.harness.real_backend import RealBackend, write_disk_read
 from orchestrator.results.journal import Journal
 from orchestrator.results.latency.chart import write_latency
-from orchestrator.results.streaming.streamed_log import StreamedLog
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import interruptible_once, undisturbed
 from orchestrator.verification.real_fuzz.clients import ClientPool
@@ -32,6 +31,7 @@ from orchestrator.verification.real_fuzz.lock_progress import GOAL, LockProgress
 from orchestrator.verification.real_fuzz.options import Options
 from orchestrator.verification.real_fuzz.plan import plan_faults, steps_of
 from orchestrator.verification.real_fuzz.rare_events import rare_events_in
+from orchestrator.verification.real_fuzz.streamed_log import StreamedLog
 from orchestrator.verification.real_fuzz.workload import Proposals, Workload
 from paxos.events import Event
 from paxos.multi_protocol.limits import MAX_MESSAGE_BYTES

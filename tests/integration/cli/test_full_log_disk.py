@@ -73,7 +73,7 @@ def test_disk_without_room_for_the_last_part_is_reported(terminal, small_logs, m
 
 
 @pytest.mark.parametrize(
-    ("module", "name"), [(feed, "_write_all"), (writer, "_write_bytes")], ids=["during", "at end"]
+    ("module", "name"), [(feed, "_write_all"), (writer, "write_logs")], ids=["during", "at end"]
 )
 def test_failed_write_makes_the_verdict_unknown(tmp_path, monkeypatch, module, name):
     def fail(*_):

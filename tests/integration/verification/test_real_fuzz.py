@@ -12,13 +12,13 @@ from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.timeouts import LabTimeout
 from orchestrator.cli.main import app
 from orchestrator.results.store import kept_runs
-from orchestrator.results.streaming.streamed_log import StreamedLog
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from orchestrator.verification.real_fuzz.command import run_real_fuzz
 from orchestrator.verification.real_fuzz.injector import Injector
 from orchestrator.verification.real_fuzz.kv_workload import KvRequests
 from orchestrator.verification.real_fuzz.options import Options
 from orchestrator.verification.real_fuzz.plan import KINDS, Fault
+from orchestrator.verification.real_fuzz.streamed_log import StreamedLog
 from orchestrator.verification.real_fuzz.wire_audit import WireAudit
 from orchestrator.web.files import list_runs
 from paxos.check import check_and_replay_path

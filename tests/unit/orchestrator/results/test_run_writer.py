@@ -78,7 +78,6 @@ class TestLongRun:
         """The index is built in memory, so it waits until the web UI opens the run."""
         short = collected(tmp_path / "short").folder
         monkeypatch.setattr(collecting, "LONG_COUNT", 1)
-        monkeypatch.setattr(collecting, "_HUGE_COUNT", 1)
         monkeypatch.setattr("paxos.check._LONG_BYTES", 1)
         huge = collected(tmp_path / "huge").folder
         assert {path.name: path.read_bytes() for path in huge.iterdir()} == {

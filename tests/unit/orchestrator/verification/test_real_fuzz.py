@@ -12,7 +12,6 @@ from click.testing import CliRunner
 from node.wire.paxos_pb2 import InstanceStatus, LearnedValue
 from orchestrator.cli.main import app
 from orchestrator.results.journal import Journal
-from orchestrator.results.streaming.streamed_log import StreamedLog, merged
 from orchestrator.utils.errors import LabError
 from orchestrator.verification.real_fuzz.plan import (
     CRASHES,
@@ -22,6 +21,7 @@ from orchestrator.verification.real_fuzz.plan import (
     plan_faults,
     steps_of,
 )
+from orchestrator.verification.real_fuzz.streamed_log import StreamedLog, merged
 from orchestrator.verification.real_fuzz.workload import Proposals
 from paxos.rng import Rng
 from paxos.runner.outcomes import ClientAnswer

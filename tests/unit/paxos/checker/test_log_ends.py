@@ -120,6 +120,17 @@ def closed_by_runner(events: list[Event], last: Mapping[str, int]) -> dict[str, 
     return {node: own[0]["last"] or 0 for node, own in pieces.items()}
 
 
+def test_cut_includes_a_cause_that_never_arrives():
+    """The checker then sees a gap, instead of a receipt without its send."""
+    watch = Watch({})
+    watch.begin({"n1": Start(1, 1), "n2": Start(1, 1)})
+    first = {"incarnation": 1, "seq": 1, "event": "link_up"}
+    events = {"n1": [first | {"node": "n1"}], "n2": [first | {"node": "n2", "cause": "n1/1/3"}]}
+    watch.put([*events["n1"], *events["n2"]])
+    cut = watch.await_consistent_cut({"n1": (1, 1), "n2": (1, 1)}, lambda: events, 0)
+    assert cut == {"n1": (1, 3), "n2": (1, 1)}
+
+
 @pytest.mark.parametrize("seed", range(12))
 def test_running_cluster_closes_its_log_at_a_consistent_cut(seed: int) -> None:
     """The ends are moved until no event within them refers to a later one.

@@ -1,4 +1,8 @@
-"""The log files of a run that is too long to keep in memory."""
+"""The log files of a fuzzer's run, which are written while it runs.
+
+Such a run can last for hours and is not split into parts. So each event goes straight to its
+writer's file, and the files are merged at the end.
+"""
 
 import contextlib
 import json
@@ -9,8 +13,9 @@ from pathlib import Path
 from typing import IO, Any, Final
 
 from orchestrator.results.journal import NODE as LAB
+from orchestrator.results.run_folder import write_json
 from orchestrator.utils.classes_file import ClassesFile, classes_field
-from orchestrator.utils.json_io import compact, indented
+from orchestrator.utils.json_io import compact
 from paxos.events import Event, closing_fields, encode, event_id_of
 from paxos.runner.run_table import table_from_event
 
@@ -105,7 +110,7 @@ class StreamedLog:
         }
         run_description = table_from_event(self._started | {"instances": instances}, pieces)
         run_description |= classes_field(classes)
-        (self._folder / "run.json").write_text(indented(run_description) + "\n", encoding="utf-8")
+        write_json(self._folder / "run.json", run_description)
         return closed
 
     def close(self) -> None:
