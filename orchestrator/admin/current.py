@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import IO
 
 from orchestrator.admin.clients.http_client import LiveClient
-from orchestrator.admin.live_client import run_owners
+from orchestrator.admin.live_client import cluster_daemons
 from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.admin.stored_spec import read_spec, spec_record
 from orchestrator.backends.spec import ClusterSpec, DiskUse
@@ -90,9 +90,7 @@ def running_clusters(
     Args:
         tidies: as for :func:`run_owners`.
     """
-    daemons = {
-        _key(owner.spec): owner for owner in run_owners(paths, tidies=tidies) if owner.is_daemon
-    }
+    daemons = {_key(owner.spec): owner for owner in cluster_daemons(paths, tidies=tidies)}
     specs = {_key(spec): spec for spec in started_clusters(paths)}
     for key, daemon in daemons.items():
         recorded = specs.get(key)

@@ -84,7 +84,7 @@ class FoundCluster:
 
     def local(self, paths: LabPaths) -> LocalCluster:
         """Return the local cluster, for inspection."""
-        if self.daemon and not self.daemon.is_daemon:
+        if self.daemon and self.daemon.is_of_web_ui:
             return _WebUiCluster(paths, self.daemon)
         base = self.daemon.spec.port_base if self.daemon else None
         return LocalCluster(paths, replace(self.spec, port_base=base))

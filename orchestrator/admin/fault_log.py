@@ -61,7 +61,7 @@ class FaultLog:
         cluster = self._cluster
         for owner in run_owners(self._paths, cluster.world, cluster.node_count, tidies=False):
             is_throwaway = owner.spec.is_throwaway
-            is_of_web_ui = is_throwaway and not owner.is_daemon
+            is_of_web_ui = owner.is_of_web_ui
             if is_throwaway == cluster.spec.is_throwaway and is_of_web_ui == _is_of_web_ui(cluster):
                 yield _newest_part(self._paths.logs, owner.run) / FEED_FILE
 
@@ -82,7 +82,7 @@ def _newest_part(logs: Path, run: str) -> Path:
 
 def _is_of_web_ui(cluster: FoundCluster) -> bool:
     """Return whether the web UI has started the cluster's nodes itself."""
-    return cluster.daemon is not None and not cluster.daemon.is_daemon
+    return cluster.daemon is not None and cluster.daemon.is_of_web_ui
 
 
 def _fault_events(reader: FeedReader) -> Iterator[Event]:

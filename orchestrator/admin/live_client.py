@@ -1,11 +1,9 @@
-"""Discovery of the process that controls a live run, which is a daemon or a web UI server.
+"""Discovery of the daemons that control live runs.
 
-That process writes its port and token to a discovery file in ``state/live/`` that only its user
+A daemon writes its port and token to a discovery file in ``state/live/`` that only its user
 can read. The process holds a lock on the file until it exits, and readers ignore an unlocked
 file. So the file of a killed process is never trusted, even if another process has reused the port
 or the process ID.
-
-Either kind of process is called a *run owner*.
 """
 
 import contextlib
@@ -73,7 +71,7 @@ def noted(paths: LabPaths, run_owner: LiveClient) -> Iterator[Path]:
 def run_owners(
     paths: LabPaths, world: str | None = None, node_count: int | None = None, *, tidies: bool = True
 ) -> list[LiveClient]:
-    """List the running processes that control a live run, optionally by world and size.
+    """List the daemons that have a live run, optionally by world and size.
 
     Args:
         tidies: whether to remove and report the discovery files of dead processes.
@@ -146,18 +144,27 @@ def _is_discovery_file(path: Path, text: bytes, kind: type[LiveClient]) -> bool:
     return True
 
 
-def daemon_of(paths: LabPaths, world: str | None, node_count: int | None) -> LiveClient | None:
-    """Return the client for the daemon of a matching cluster, if there is one."""
-    return next((owner for owner in run_owners(paths, world, node_count) if owner.is_daemon), None)
+def cluster_daemons(
+    paths: LabPaths, world: str | None = None, node_count: int | None = None, *, tidies: bool = True
+) -> list[LiveClient]:
+    """Do the same as :func:`run_owners`, but leave out the nodes that the web UI has started."""
+    owners = run_owners(paths, world, node_count, tidies=tidies)
+    return [owner for owner in owners if not owner.is_of_web_ui]
+
+
+def forget_container_daemon(paths: LabPaths, token: str) -> None:
+    """Remove the discovery file of a dead daemon, which is trusted while its container runs."""
+    for path in _folder(paths).glob(f"*{_CONTAINER_SUFFIX}"):
+        with contextlib.suppress(OSError):
+            if token.encode() in path.read_bytes():
+                path.unlink()
 
 
 def _daemon_for(paths: LabPaths, spec: ClusterSpec) -> LiveClient | None:
     """Return the daemon whose nodes have the ports that a spec needs, if there is one."""
-    for owner in run_owners(paths, spec.world, spec.node_count):
+    for owner in cluster_daemons(paths, spec.world, spec.node_count):
         # Throwaway containers have ports of their own, so they can run beside the ordinary ones.
-        if owner.is_daemon and (
-            spec.world == "local" or owner.spec.is_throwaway == spec.is_throwaway
-        ):
+        if spec.world == "local" or owner.spec.is_throwaway == spec.is_throwaway:
             return owner
     return None
 

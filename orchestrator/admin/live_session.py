@@ -14,7 +14,7 @@ from orchestrator.admin.current import (
     borrowed_error,
     mark_borrowed,
 )
-from orchestrator.admin.live_client import ensure_daemon, run_owners
+from orchestrator.admin.live_client import cluster_daemons, ensure_daemon
 from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.console.spinner import showing_progress
@@ -140,14 +140,12 @@ def borrowed(
     daemons = {
         owner: owner.spec
         for cluster in real
-        for owner in run_owners(paths, *cluster)
-        if owner.is_daemon and not owner.spec.is_throwaway and owner.protocol == protocol
+        for owner in cluster_daemons(paths, *cluster)
+        if not owner.spec.is_throwaway and owner.protocol == protocol
     }
     if throwaway is not None:
-        owners = run_owners(paths, throwaway.world, throwaway.node_count)
-        if owner := next(
-            (client for client in owners if client.is_daemon and client.spec.is_throwaway), None
-        ):
+        owners = cluster_daemons(paths, throwaway.world, throwaway.node_count)
+        if owner := next((client for client in owners if client.spec.is_throwaway), None):
             daemons[owner] = throwaway
         elif throwaway.needs_daemon:
             raise borrowed_error(throwaway)

@@ -15,7 +15,7 @@ def find_shown(
 ) -> FoundCluster:
     """Do the same as :func:`find`, but prefer nodes that the web UI has started itself."""
     for owner in run_owners(paths, world, node_count):
-        if owner.is_daemon or protocol not in {None, owner.protocol}:
+        if not owner.is_of_web_ui or protocol not in {None, owner.protocol}:
             continue
         if owner.spec.is_throwaway:
             if current := current_cluster(paths, world, node_count):

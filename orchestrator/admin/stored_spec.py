@@ -52,7 +52,7 @@ def discovery_record(client: LiveClient) -> dict[str, Any]:
         "world": client.world,
         "node_count": client.node_count,
         "port_base": client.spec.port_base,
-        "is_keeper": fields.pop("is_daemon"),
+        "is_keeper": not fields.pop("is_of_web_ui"),
         "process": fields.pop("process"),
         "port": fields.pop("port"),
         "token": fields.pop("token"),
@@ -68,7 +68,7 @@ def read_client[Client: LiveClient](kind: type[Client], record: dict[str, Any]) 
     spec_keys = fields.keys() & {"world", "node_count", "port_base", "unsafe", "protocol"}
     spec = _spec(**{key: fields.pop(key) for key in spec_keys})
     if "is_keeper" in fields:
-        fields["is_daemon"] = fields.pop("is_keeper")
+        fields["is_of_web_ui"] = not fields.pop("is_keeper")
     return kind(spec=spec, **fields)
 
 

@@ -1,7 +1,7 @@
 """The protocol and the broken variant that a request to start a live run may choose."""
 
 from collections.abc import Mapping
-from typing import Any, NamedTuple, Protocol, runtime_checkable
+from typing import Any, NamedTuple
 
 from orchestrator.admin.spec_wording import describe_options
 from orchestrator.backends.docker.containers import containers_protocol
@@ -17,14 +17,6 @@ class Choice(NamedTuple):
 
     protocol: str
     variant: str = ""
-
-
-@runtime_checkable
-class Chooser(Protocol):
-    """A source of live runs that takes a choice."""
-
-    def choose_implementation(self, protocol: str = "", variant: str = "") -> None:
-        """Set the implementation for the next run; no protocol selects the server's default."""
 
 
 def read_choice(data: Mapping[str, Any]) -> Choice | None:

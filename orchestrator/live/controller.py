@@ -1,8 +1,8 @@
-"""The controller, which owns at most one live run and serialises the commands to it.
+"""A daemon's controller, which owns at most one live run and serialises the commands to it.
 
 Requests arrive on server threads. Everything that touches a cluster is queued and runs in order
 on the controller thread (:meth:`LiveController.work`). That must be the main thread (see
-``serve``), because local processes live only as long as the thread that started them, and
+``serve_during``), because local processes live only as long as the thread that started them, and
 because the thread that receives Ctrl-C undoes the faults.
 
 A bell wakes an event stream when there is something new to send; see ``bells``.
@@ -10,32 +10,29 @@ A bell wakes an event stream when there is something new to send; see ``bells``.
 
 import queue
 import sys
-import threading
 import time
 import traceback
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
+from typing import Any, Final, Protocol
 
-from orchestrator.live.bells import Bell, Bells
-from orchestrator.live.choice import Choice, Chooser, read_choice
+from orchestrator.live.bells import Bells
+from orchestrator.live.choice import Choice, read_choice
+from orchestrator.live.offer import Offer
 from orchestrator.live.refusal import Refusal, sentence
 from orchestrator.results.feed import Feed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
-from paxos.protocols import SINGLE, protocol_info
-
-if TYPE_CHECKING:
-    from orchestrator.admin.records.disks import Disks
 
 MAX_EVENT_STREAMS: Final = 12
 """The maximum number of open event streams. A browser opens one per tab."""
 
+NO_RUN: Final = "No live run is active: start one first."
+
 _MAX_QUEUED_JOBS: Final = 16
 _POLL_EVERY_S: Final = 1.0
-_OFFER_CACHE_S: Final = 2.0
 _CLOSING: Final = "The server is shutting down."
 
 
@@ -57,27 +54,6 @@ class Live:
     ended: dict[str, Any] | None = None
 
 
-@dataclass(frozen=True, slots=True)
-class Offer:
-    """The cluster that is available for a live run.
-
-    Attributes:
-        available: whether a live run can be started.
-        why: a message that describes the cluster, or says what is missing and what to do.
-        world: ``docker`` or ``local``; ``None`` if neither is available.
-        protocol: the protocol of the nodes, unless the request to start the run names another.
-        has_choice: whether that request may choose the protocol and a broken variant. It may if
-            the run creates its own nodes.
-    """
-
-    available: bool
-    why: str
-    world: str | None = None
-    members: tuple[str, ...] = ()
-    protocol: str = field(default=SINGLE.name, kw_only=True)
-    has_choice: bool = field(default=False, kw_only=True)
-
-
 class ActiveRun(Protocol):
     """An active live run. Only the controller thread uses it."""
 
@@ -96,6 +72,9 @@ class ActiveRun(Protocol):
     def look(self) -> bool:
         """Poll for changes that no command caused; return whether there were any."""
 
+    def stop_nodes_at_end(self) -> None:
+        """Make :meth:`end` stop the nodes, even containers that would outlive the run."""
+
     def end(self) -> dict[str, Any]:
         """Undo every fault, and write the run directory.
 
@@ -105,42 +84,6 @@ class ActiveRun(Protocol):
         """
 
 
-@runtime_checkable
-class _Stoppable(Protocol):
-    """An ``ActiveRun`` that can stop its nodes before it closes its log."""
-
-    def stop_nodes_at_end(self) -> None: ...
-
-
-class RunSource(Protocol):
-    """A source of live runs."""
-
-    def offer(self) -> Offer:
-        """Describe the available cluster. May block briefly. Thread-safe."""
-
-    def begin(self, bells: Bells) -> ActiveRun:
-        """Start a live run.
-
-        Raises:
-            LabError: the cluster is not usable.
-        """
-
-
-class NoRunSource:
-    """A ``RunSource`` in which live runs are unavailable."""
-
-    def __init__(self, why: str) -> None:
-        self._why = why
-
-    def offer(self) -> Offer:
-        """Report that no cluster is available."""
-        return Offer(available=False, why=self._why)
-
-    def begin(self, _bells: Bells) -> ActiveRun:
-        """Raise ``LabError``, because there is no cluster."""
-        raise LabError(self._why)
-
-
 @dataclass(slots=True)
 class _Job:
     do: Callable[[], dict[str, Any]]
@@ -148,20 +91,20 @@ class _Job:
 
 
 class LiveController:
-    """The owner of at most one live run, its event streams and its command queue."""
+    """The owner of at most one live run, its event streams and its command queue.
 
-    def __init__(self, source: RunSource) -> None:
-        self._source = source
+    Args:
+        begin: starts a live run, or raises ``LabError`` if the cluster is not usable.
+    """
+
+    def __init__(self, begin: Callable[[Bells, Choice | None], ActiveRun]) -> None:
+        self._begin_run = begin
         self._jobs: queue.Queue[_Job | None] = queue.Queue(_MAX_QUEUED_JOBS)
-        self._lock = threading.Lock()
-        self._offer: tuple[float, Offer] | None = None
         self._active: ActiveRun | None = None
         self._state: dict[str, Any] = {}
         self._phase = "none"
         self._closing = False
         self._is_poll_queued = False
-        self._stop_bells = Bells()
-        self._stopped = False
         self.bells = Bells()
         self.live: Live | None = None
         """The active run, or the one that ended last."""
@@ -169,29 +112,10 @@ class LiveController:
     # --- called on server threads -------------------------------------------
 
     def state(self) -> dict[str, Any]:
-        """Return the content of ``live.json``. May query Docker, and so block briefly."""
+        """Return the content of ``live.json``."""
         if self._phase != "none" and self.live is not None and self.live.ended is None:
             return self.state_of(self.live)
-        offer = self._cached_offer()
-        return {
-            "v": 1,
-            "available": offer.available,
-            "why": offer.why,
-            "world": offer.world,
-            "members": list(offer.members),
-            "run": None,
-            "state": self._phase,
-            "line_count": 0,
-            "epoch": None,
-            "instances": {},
-            "instance": None,
-            "down": [],
-            "paused": [],
-            "faults": [],
-            "commands": [],
-            **protocol_info(offer.protocol).json_fields,
-            **({"has_choice": True} if offer.has_choice else {}),
-        }
+        return Offer(available=False, why=NO_RUN).as_state(self._phase)
 
     def state_of(self, live: Live) -> dict[str, Any]:
         """Return the content of ``live.json`` for an active run, without blocking."""
@@ -203,11 +127,6 @@ class LiveController:
             "line_count": live.feed.count,
             "epoch": live.feed.epoch,
         }
-
-    @property
-    def disks(self) -> Disks | None:
-        """The disks of the active run, if there is one and its ``RunSource`` has them."""
-        return getattr(self._source, "disks", None) if self._phase == "running" else None
 
     def ask(self, verb: str, data: Mapping[str, Any]) -> Future[dict[str, Any]]:
         """Queue ``begin``, ``commands`` or ``end`` for the controller thread.
@@ -257,33 +176,6 @@ class LiveController:
         except queue.Full:
             raise Refusal(429, "Too many commands are queued: wait for them to finish.") from None
         return job.answer
-
-    async def stopping(self) -> None:
-        """Wait until the server shuts down and event streams must end."""
-        bell = Bell()
-        self._stop_bells.add(bell)
-        try:
-            while not self._stopped:
-                await bell.wait(60.0)
-        finally:
-            self._stop_bells.remove(bell)
-
-    @property
-    def is_stopping(self) -> bool:
-        """Whether the server is shutting down."""
-        return self._stopped
-
-    def end_streams(self) -> None:
-        """End every event stream, because the server is shutting down."""
-        self._stopped = True
-        self._stop_bells.ring()
-
-    def _cached_offer(self) -> Offer:
-        with self._lock:
-            now = time.monotonic()
-            if self._offer is None or now > self._offer[0]:
-                self._offer = (now + _OFFER_CACHE_S, self._source.offer())
-            return self._offer[1]
 
     # --- called on the controller thread ------------------------------------
 
@@ -354,13 +246,10 @@ class LiveController:
             )
         self._set_phase("beginning")
         try:
-            if isinstance(self._source, Chooser):
-                self._source.choose_implementation(*(choice or ()))
-            self._active = self._source.begin(self.bells)
+            self._active = self._begin_run(self.bells, choice)
         except LabError as error:
             raise Refusal(503, sentence(f"Cannot start a live run: {error}")) from error
         finally:
-            self._offer = None
             if self._active is None:
                 self._set_phase("none")
         if self.live is not None:
@@ -392,12 +281,12 @@ class LiveController:
 
     def _require_run(self) -> ActiveRun:
         if self._active is None:
-            raise Refusal(409, "No live run is active: start one first.")
+            raise Refusal(409, NO_RUN)
         return self._active
 
     def _end(self, *, stop_nodes: bool = False) -> dict[str, Any]:
         active = self._require_run()
-        if stop_nodes and isinstance(active, _Stoppable):
+        if stop_nodes:
             active.stop_nodes_at_end()
         # Defer interrupts: the run would be lost if one came after the run is detached from the
         # controller and before it has ended.
@@ -419,7 +308,6 @@ class LiveController:
             raise Refusal(500, result["sentence"]) from error
         finally:
             active.live.ended = result
-            self._offer = None
             self._set_phase("none")
         return result
 

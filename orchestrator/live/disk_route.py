@@ -2,11 +2,13 @@
 
 import threading
 from collections.abc import Mapping
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
-from orchestrator.live.controller import LiveController
 from orchestrator.live.refusal import Refusal, sentence
 from orchestrator.utils.errors import LabError
+
+if TYPE_CHECKING:
+    from orchestrator.admin.records.disks import Disks
 
 _RECORDS_PER_PAGE: Final = 50
 _RAW_BYTES: Final = 2000
@@ -15,17 +17,15 @@ _LOCK_TIMEOUT_S: Final = 10
 _READ_LOCK: Final = threading.Lock()
 
 
-def read_live_disk(controller: LiveController, data: Mapping[str, Any]) -> dict[str, Any]:
+def read_live_disk(disks: Disks, data: Mapping[str, Any]) -> dict[str, Any]:
     """Return one page of records. Page 0 has the newest.
 
     Raises:
-        Refusal: no live run is active, the request is invalid, or the disk cannot be read.
+        Refusal: the request is invalid, or the disk cannot be read.
     """
-    # The server starts faster without the storage and gRPC modules.
+    # The daemon starts faster without the storage and gRPC modules.
     from orchestrator.admin.records.listing import list_records  # noqa: PLC0415
 
-    if (disks := controller.disks) is None:
-        raise Refusal(409, "No live run is active: start one first.")
     node = data.get("node")
     page = data.get("page", 0)
     if not isinstance(node, str) or node not in disks.members:

@@ -1,4 +1,4 @@
-"""The server side of the ``terminal/`` routes, through which the CLI controls a live run.
+"""A daemon's live run, and the ``terminal/`` routes, through which the CLI controls it.
 
 Commands that change something go through the controller's queue, like those of the web UI. Steps
 that wait run on their own server thread. Otherwise a proposal without a majority would block the
@@ -15,19 +15,18 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin.clients.http_client import LiveClient
-from orchestrator.admin.current import current_throwaway
 from orchestrator.admin.live_client import noted
-from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.backends.node_code import current_code, outdated_warning
-from orchestrator.backends.spec import ClusterSpec
-from orchestrator.backends.topology import Layout
+from orchestrator.backends.spec import ClusterSpec, code_of
 from orchestrator.live.bells import Bells
-from orchestrator.live.controller import ActiveRun, LiveController, Offer
+from orchestrator.live.choice import Choice
+from orchestrator.live.controller import NO_RUN, ActiveRun, LiveController
+from orchestrator.live.disk_route import read_live_disk
 from orchestrator.live.kv_commands import CLIENT_VERBS
 from orchestrator.live.leader import retry_until_leader
 from orchestrator.live.not_sent import was_not_sent
 from orchestrator.live.refusal import Refusal, sentence
-from orchestrator.live.run_source import ClusterRunSource
+from orchestrator.live.run_source import start_run
 from orchestrator.utils.classes_warning import classes_warning, is_edited
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
@@ -41,6 +40,7 @@ from paxos.scenario import verbs
 from paxos.scenario.multi.actions import Applied
 
 if TYPE_CHECKING:
+    from orchestrator.admin.records.disks import Disks
     from orchestrator.live.run import LiveRun
 
 Answer = dict[str, Any]
@@ -56,29 +56,26 @@ _CHECK_CODE_EVERY_S: Final = 3.0
 _local_code = cache(current_code)
 
 
-class SharedRunSource:
-    """A source of live runs that lets the CLI find its run. Implements ``RunSource`` and ``ActiveRun``.
+class Daemon:
+    """The owner of a cluster's live run, which lets the CLI find it. Implements ``ActiveRun``.
 
     Args:
-        spec: the daemon's cluster, or ``None`` in the web UI's server. A daemon's controller
-            stops when its run ends.
         owner_pid: the process with which the daemon exits, or 0.
+        is_of_web_ui: whether the web UI starts the nodes. Then the daemon waits for the next run
+            when one has ended. Any other daemon exits.
     """
 
     _run: LiveRun
+    _disks: Disks
     _discovery_file: Path
 
     def __init__(
-        self,
-        paths: LabPaths,
-        source: ClusterRunSource,
-        spec: ClusterSpec | None = None,
-        owner_pid: int = 0,
+        self, paths: LabPaths, spec: ClusterSpec, *, owner_pid: int = 0, is_of_web_ui: bool = False
     ) -> None:
         self.paths = paths
-        self.source = source
         self.spec = spec
-        self.controller = LiveController(self)
+        self._is_of_web_ui = is_of_web_ui
+        self.controller = LiveController(self._begin)
         self.address = (0, "")
         """The server's port and token."""
         self._discovery_stack = contextlib.ExitStack()
@@ -91,24 +88,12 @@ class SharedRunSource:
 
     # --- called by the controller ---------------------------------------------
 
-    def offer(self) -> Offer:
-        """Describe the available cluster."""
-        # The source's own offer reports an engine that fails.
-        with contextlib.suppress(LabError):
-            if not self.spec and (spec := current_throwaway(self.paths, self.source.means)):
-                why = f"A cluster of {describe_cluster(spec)} is up."
-                members = Layout(spec.node_count).members
-                return Offer(True, why, spec.world, members, protocol=spec.protocol)
-        return self.source.offer()
-
-    def choose_implementation(self, protocol: str = "", variant: str = "") -> None:
-        """Set the next run's protocol and broken variant."""
-        self.source.choose_implementation(protocol, variant)
-
-    def begin(self, bells: Bells) -> ActiveRun:
+    def _begin(self, bells: Bells, choice: Choice | None) -> ActiveRun:
         """Start a live run, and write the file by which the CLI finds it."""
-        self._run = self.source.begin(bells)
-        self.disks = self.source.disks
+        spec = self.spec
+        if choice is not None:
+            spec = replace(spec, protocol=choice.protocol, code=code_of(choice.variant, None))
+        self._run, self._disks = start_run(self.paths, spec, bells, is_new=self._is_of_web_ui)
         self._run.notify_changes(self.controller.poll_soon)
         self.live = self._run.live
         self._code_warning = {}
@@ -117,10 +102,11 @@ class SharedRunSource:
             self._earlier_instance = state.get("before", {}).get("instance", 0)
             run_owner = LiveClient(
                 self.live.run,
-                self._running_spec(state),
-                self.spec is not None,
+                # Containers that were already up keep their protocol.
+                replace(spec, protocol=state.get("protocol", SINGLE.name)),
                 os.getpid(),
                 *self.address,
+                is_of_web_ui=self._is_of_web_ui,
             )
             self._check_code = _code_check(run_owner)
             self._discovery_file = self._discovery_stack.enter_context(noted(self.paths, run_owner))
@@ -128,15 +114,6 @@ class SharedRunSource:
             self._run.end()
             raise
         return self
-
-    def _running_spec(self, state: Answer) -> ClusterSpec:
-        """Describe the cluster of a run that has started, so that the CLI can find its disks."""
-        protocol = state.get("protocol", SINGLE.name)
-        if self.spec:
-            return replace(self.spec, protocol=protocol)
-        assert self.disks, "a run that has started must have disks"
-        assert self.disks.spec, "the disks of a live run must name their cluster"
-        return replace(self.disks.spec, protocol=protocol, port_base=None)
 
     def state(self) -> Answer:
         """Return the fields of ``live.json`` that describe this run."""
@@ -151,17 +128,15 @@ class SharedRunSource:
 
     def look(self) -> bool:
         """Poll for changes. Stop a daemon whose discovery file, server or cluster is gone."""
-        if self.spec and (
-            not self._discovery_file.exists() or self._owner_pid not in {0, os.getppid()}
-        ):
-            self.controller.stop()
+        if not self._discovery_file.exists() or self._owner_pid not in {0, os.getppid()}:
+            self._exit_with_run()
         is_changed = self._run.look()
         if time.monotonic() >= self._next_code_check_s:
             self._next_code_check_s = time.monotonic() + _CHECK_CODE_EVERY_S
             before, self._code_warning = self._code_warning, self._warning()
             is_changed |= before != self._code_warning
-        if self.spec and self._run.has_lost_cluster:
-            self.controller.stop()
+        if self._run.has_lost_cluster:
+            self._exit_with_run()
         self.live = self._run.live
         return is_changed
 
@@ -171,12 +146,11 @@ class SharedRunSource:
 
     def end(self) -> Answer:
         """Undo every fault, and write the run directory."""
-        if self.spec:
-            self.controller.stop()
+        self._exit_with_run()
         self._run._is_cluster_stopped = self._is_cluster_stopped
         with self._discovery_stack:
             ended = self._run.end()
-        classes = self.spec.classes if self.spec else None
+        classes = self.spec.classes
         is_empty = all(part.get("is_empty") for part in ended.get("parts", ()))
         if classes and not is_empty and is_edited(classes):
             ended["sentence"] += f" The nodes ran an earlier version of {classes.name}."
@@ -184,16 +158,30 @@ class SharedRunSource:
             return ended | {"warning": f"During this run, {errors}.", "exit_code": 1}
         return ended | (self._warning_about_code() if ended["exit_code"] == 1 else {})
 
+    def _exit_with_run(self) -> None:
+        if not self._is_of_web_ui:
+            self.controller.stop()
+
     # --- called on server threads ---------------------------------------------
 
-    def answers(self) -> dict[str, Callable[[Mapping[str, Any]], Answer]]:
-        """Return the handlers for POSTs under ``terminal/``. Each may raise :class:`Refusal`."""
-        return {"order": self._order_in_part, "look": self._look_inside, "let-go": self._let_go}
+    def handlers(self) -> dict[str, Callable[[Mapping[str, Any]], Answer]]:
+        """Return the handlers of the POSTs that run on server threads, by path."""
+        return {
+            "/live/disk": self._read_disk,
+            "/terminal/order": self._order_in_part,
+            "/terminal/look": self._look_inside,
+            "/terminal/let-go": self._let_go,
+        }
 
     def end_with_cluster(self) -> None:
         """End the run without starting any node, because the user has stopped the cluster."""
         self._is_cluster_stopped = True
         self.controller.stop()
+
+    def _read_disk(self, data: Mapping[str, Any]) -> Answer:
+        if self.controller.state()["state"] != "running":
+            raise Refusal(409, NO_RUN)
+        return read_live_disk(self._disks, data)
 
     def _look_inside(self, _data: Mapping[str, Any]) -> Answer:
         def look() -> Answer:
@@ -230,7 +218,7 @@ class SharedRunSource:
 
     def _warning_about_code(self) -> Answer:
         text = self._check_code()
-        if self.spec and self.spec.classes:
+        if self.spec.classes:
             text = classes_warning(self.spec.classes, self._run.class_errors.describe()) or text
         return {"warning": text} if text else {}
 
@@ -365,7 +353,7 @@ def _describe(answer: Answer, details: Mapping[str, Any]) -> str:
 
 def _code_check(owner: LiveClient) -> Callable[[], str]:
     """Return a function that gives the warning, or "", for a run that has just started."""
-    if owner.world == "docker" and owner.is_daemon:
+    if owner.world == "docker" and not owner.is_of_web_ui:
         from orchestrator.backends.docker.images import container_code  # noqa: PLC0415 - slow to load
 
         return partial(container_code.containers_warning, owner.spec)
@@ -373,4 +361,4 @@ def _code_check(owner: LiveClient) -> Callable[[], str]:
     start = "repeat your `up` command" if owner.spec.is_throwaway else f"`{hints.up}`"
     remedy = f"run `{hints.make('down')}` and then {start}"
     code = _local_code() if owner.world == "local" else current_code()
-    return partial(outdated_warning, [code], remedy if owner.is_daemon else "restart `make web`")
+    return partial(outdated_warning, [code], "restart `make web`" if owner.is_of_web_ui else remedy)

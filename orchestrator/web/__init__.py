@@ -8,9 +8,9 @@ In reading order:
 ``derived``      ``why.json``, which is computed from a run's log on demand;
 ``generated``    stories, variants and the sandbox's files, built by ``assets``;
 ``sandbox``      the sandbox on the server, for a machine without Pyodide;
-``live``         the event stream of a live run (``orchestrator.live``), and the proxy to a daemon;
-``serve``        the server process: HTTP on a thread, the live run on the main thread;
-``daemon``       the same server in the background, for a cluster started by ``up``;
+``live``         the proxy to the daemon of a live run (``orchestrator.live``), and its answers;
+``serve``        the server process: HTTP on a thread, and Ctrl-C on the main thread;
+``daemon``       the same server in the background, which holds the live run of a cluster;
 ``static_site``  the web UI as a directory that any web server can publish;
 ``manual``       the manual that is published with it.
 """

@@ -21,7 +21,7 @@ from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.lab import exec_socket, lab_service
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import Layout
-from orchestrator.live.terminal_api import SharedRunSource
+from orchestrator.live.terminal_api import Daemon
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.web.daemon_server import run_daemon
@@ -42,8 +42,8 @@ def main(spec: ClusterSpec, owner_pid: int) -> None:
     api = engine.connect()
     events = api.events(decode=True, filters={"type": "container", "label": engine.COUNT_LABEL})
 
-    def watch(shared: SharedRunSource) -> None:
-        threading.Thread(target=_watch, args=(api, layout, events, shared), daemon=True).start()
+    def watch(daemon: Daemon) -> None:
+        threading.Thread(target=_watch, args=(api, layout, events, daemon), daemon=True).start()
 
     try:
         run_daemon(spec, owner_pid, watch)
@@ -56,7 +56,7 @@ def main(spec: ClusterSpec, owner_pid: int) -> None:
 
 
 def _watch(
-    api: docker.APIClient, layout: Layout, events: Iterable[dict[str, Any]], shared: SharedRunSource
+    api: docker.APIClient, layout: Layout, events: Iterable[dict[str, Any]], daemon: Daemon
 ) -> None:
     """Stay on the control network only while a node runs, and end the run with the cluster.
 
@@ -92,7 +92,7 @@ def _watch(
                 serving.discard(name)
         is_stopped |= action in _FROM_OUTSIDE and not serving
         if is_stopped and not alive and ending is None:
-            ending = threading.Timer(_RESTART_LIMIT_S, shared.end_with_cluster)
+            ending = threading.Timer(_RESTART_LIMIT_S, daemon.end_with_cluster)
             ending.start()
 
 

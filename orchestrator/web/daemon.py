@@ -18,7 +18,7 @@ def main() -> None:
     spec, owner_pid = read_spec(record)
     if isinstance(spec.code, ClassesCode):
         spec, _ = read_spec(record | {"classes": json.load(sys.stdin)})
-    run_daemon(spec, owner_pid, lambda _shared: None)
+    run_daemon(spec, owner_pid, lambda _daemon: None)
 
 
 if __name__ == "__main__":

@@ -3,6 +3,8 @@
 import contextlib
 import io
 import os
+import secrets
+import socket
 import sys
 from collections.abc import Callable
 from concurrent.futures import Future
@@ -10,14 +12,14 @@ from typing import Any
 
 from orchestrator.admin.live_client import READY, daemon_stderr_path, drop_empty
 from orchestrator.backends.spec import ClusterSpec
-from orchestrator.live.controller import LiveController
 from orchestrator.live.refusal import Refusal
-from orchestrator.live.run_source import ClusterRunSource
-from orchestrator.live.terminal_api import SharedRunSource
+from orchestrator.live.terminal_api import Daemon
 from orchestrator.results.staging import clear_leftovers
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
-from orchestrator.web.serve import serve
+from orchestrator.web.app import create_app
+from orchestrator.web.live.daemon_routes import DaemonRoutes
+from orchestrator.web.serve import listening, serve_during
 
 
 class _LossyFile(io.FileIO):
@@ -30,10 +32,8 @@ class _LossyFile(io.FileIO):
             return len(data)
 
 
-def run_daemon(
-    spec: ClusterSpec, owner_pid: int, prepare: Callable[[SharedRunSource], None]
-) -> None:
-    """Serve one live run until it ends. ``prepare`` is called before the run starts."""
+def prepare_process() -> tuple[LabPaths, Callable[[str], None]]:
+    """Set up a daemon's process. Return its paths, and a function that reports to its parent once."""
     # PYTHONPATH was set for this process only. Child processes must not inherit it, because Compose
     # version 1 is also a Python program, and fails if it imports our libraries.
     os.environ.pop("PYTHONPATH", None)
@@ -44,9 +44,40 @@ def run_daemon(
     stderr = _LossyFile(2, "w", closefd=False)
     sys.stderr = io.TextIOWrapper(stderr, "utf-8", "backslashreplace", line_buffering=True)
     clear_leftovers(paths.logs)
-    source = ClusterRunSource(paths, spec.world, spec.node_count, protocol=spec.protocol, spec=spec)
-    shared = SharedRunSource(paths, source, spec, owner_pid)
-    prepare(shared)
+
+    def report(message: str) -> None:
+        with contextlib.suppress(BrokenPipeError), os.fdopen(starter, "wb") as pipe:
+            pipe.write(message.encode(errors="replace"))
+
+    return paths, report
+
+
+def serve_runs(
+    daemon: Daemon, listener: socket.socket, token: str, first: Callable[[], None]
+) -> None:
+    """Call ``first``, and carry out commands until the controller stops or a signal arrives.
+
+    An active live run is then ended: its faults are undone and its run directory is written.
+
+    Raises:
+        LabError: that run could not be ended cleanly.
+    """
+
+    def work() -> None:
+        first()
+        daemon.controller.work()
+
+    daemon.address = listener.getsockname()[1], token
+    routes = DaemonRoutes(daemon.controller, daemon.handlers())
+    app = create_app(daemon.paths.logs, routes.answer, token)
+    serve_during(app, listener, work, daemon.controller.close)
+
+
+def run_daemon(spec: ClusterSpec, owner_pid: int, prepare: Callable[[Daemon], None]) -> None:
+    """Serve one live run until it ends. ``prepare`` is called before the run starts."""
+    paths, report = prepare_process()
+    daemon = Daemon(paths, spec, owner_pid=owner_pid)
+    prepare(daemon)
 
     def begun(answer: Future[dict[str, Any]]) -> None:
         refusal = answer.exception()
@@ -54,13 +85,12 @@ def run_daemon(
         if isinstance(refusal, Refusal):
             cause = refusal.__cause__
             message = str(cause) if isinstance(cause, LabError) else refusal.sentence
-            shared.controller.stop()
-        with contextlib.suppress(BrokenPipeError):
-            os.write(starter, message.encode(errors="replace"))
-        os.close(starter)
+            daemon.controller.stop()
+        report(message)
 
-    def begin(_address: str, controller: LiveController) -> None:
-        controller.ask("begin", {}).add_done_callback(begun)
+    def begin() -> None:
+        daemon.controller.ask("begin", {}).add_done_callback(begun)
 
-    serve(paths.logs, 0, shared.controller, begin, shared=shared)
+    with listening(0) as (listener, _):
+        serve_runs(daemon, listener, secrets.token_urlsafe(), begin)
     drop_empty(daemon_stderr_path(paths, spec))

@@ -1,9 +1,10 @@
-"""The server process: HTTP on a background thread, the live run on the main thread."""
+"""The server process: HTTP on a background thread, while the main thread receives the signals."""
 
 import contextlib
 import secrets
 import socket
 import threading
+import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
@@ -11,81 +12,84 @@ from typing import Final
 import uvicorn
 from starlette.applications import Starlette
 
-from orchestrator.live.controller import LiveController
-from orchestrator.live.terminal_api import SharedRunSource
 from orchestrator.utils.signals import interruptible_once, undisturbed
-from orchestrator.web.app import create_app
+from orchestrator.web.app import LiveHandler, create_app, without_cluster
 from orchestrator.web.files import PageError
-from orchestrator.web.live.proxy import Relay
 
 _END_LIMIT_S: Final = 10.0
+_WAKE_EVERY_S: Final = 1.0
 _TOKEN_BYTES: Final = 24
 """Long enough to be unguessable, and short enough that the URL fits on one terminal line."""
+
+
+def _print_url(address: str) -> None:
+    print(f"The web UI is at {address} (Ctrl-C stops it).", flush=True)
 
 
 def serve(
     logs: Path,
     port: int,
-    controller: LiveController | None = None,
-    on_ready: Callable[[str, LiveController], None] | None = None,
+    live: LiveHandler = without_cluster,
+    on_ready: Callable[[str], None] = _print_url,
     host_names: Sequence[str] = (),
     *,
-    shared: SharedRunSource | None = None,
-    relay: Relay | None = None,
+    on_stop: Callable[[], None] = lambda: None,
     _published: tuple[str, int] | None = None,
 ) -> None:
     """Print the URL, and serve the web UI on 127.0.0.1 until Ctrl-C.
 
-    On Ctrl-C, an active live run is ended: its faults are undone and its run directory is
-    written. The other arguments are those of :func:`create_app`.
+    The other arguments are those of :func:`create_app`.
 
     Args:
         port: the port to listen on; 0 lets the system choose.
         on_ready: prints the URL, which contains the token.
+        on_stop: called after Ctrl-C, while the server still answers.
         _published: set only in the ``lab`` container. It holds the address to listen on, and the
             port on the host's 127.0.0.1 that the Docker engine forwards to that address.
 
     Raises:
         PageError: the port is unavailable, or the web UI's files are missing.
-        LabError: a live run could not be ended cleanly.
     """
     token = secrets.token_urlsafe(_TOKEN_BYTES)
-    app = create_app(logs, controller, token, host_names, shared=shared, relay=relay)
-    controller = app.state.controller
-    # Ctrl-C is the normal way to stop the server, so it is not an error.
-    ctrl_c = contextlib.suppress(KeyboardInterrupt)
+    app = create_app(logs, live, token, host_names)
+
+    def wait_for_ctrl_c() -> None:
+        # The socket is already listening, so the URL can be printed.
+        on_ready(f"{address}#token={token}")
+        app.state.made.warm()
+        while True:
+            # Python handles a signal that reached another thread only when this one wakes.
+            time.sleep(_WAKE_EVERY_S)
+
     listen = listening(port) if _published is None else _listening(port, *_published)
-    with listen as (listener, address), ctrl_c, undisturbed():
-        if shared is not None:
-            shared.address = listener.getsockname()[1], token
+    with listen as (listener, address):
+        app.state.sandbox.warm()
+        serve_during(app, listener, wait_for_ctrl_c, on_stop)
+
+
+def serve_during(
+    app: Starlette, listener: socket.socket, work: Callable[[], None], close: Callable[[], None]
+) -> None:
+    """Serve while this thread calls ``work`` and then ``close``.
+
+    The first Ctrl-C or SIGTERM interrupts ``work``. No signal interrupts ``close``.
+    """
+    # Ctrl-C is the normal way to stop the server, so it is not an error.
+    with contextlib.suppress(KeyboardInterrupt), undisturbed():
         server = Server(configuration(app))
         # The server and its workers are daemon threads, so that a slow response does not delay the
         # exit.
         thread = threading.Thread(target=server.run, args=([listener],), name="server", daemon=True)
-        # The daemon is never asked for stories or sandbox runs.
-        serves_page = shared is None or shared.spec is None
-        if serves_page:
-            app.state.sandbox.warm()
         thread.start()
         try:
             with contextlib.suppress(KeyboardInterrupt), interruptible_once():
-                # The socket is already listening, so the URL can be printed.
-                (on_ready or _print_url)(f"{address}#token={token}", controller)
-                if serves_page:
-                    app.state.made.warm()
-                controller.work()
+                work()
         finally:
             try:
-                controller.close()
-                if relay is not None:
-                    relay.let_go()
+                close()
             finally:
                 server.should_exit = True
                 thread.join(_END_LIMIT_S)
-
-
-def _print_url(address: str, _controller: LiveController) -> None:
-    print(f"The web UI is at {address} (Ctrl-C stops it).", flush=True)
 
 
 @contextlib.contextmanager
@@ -124,7 +128,7 @@ class Server(uvicorn.Server):
         """End every event stream and sandbox process, then shut down."""
         app = self.config.app
         assert isinstance(app, Starlette), "config.app must be the Starlette application"
-        app.state.controller.end_streams()
+        app.state.stopping.set()
         if sandbox := getattr(app.state, "sandbox", None):
             sandbox.close()
         await super().shutdown(sockets)

@@ -20,9 +20,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.live.bells import Bells
-from orchestrator.live.controller import ActiveRun, Live, LiveController, Offer
+from orchestrator.live.controller import ActiveRun, Live, LiveController
 from orchestrator.live.refusal import Refusal
 from orchestrator.results.feed import Feed
+from orchestrator.web.live.daemon_routes import DaemonRoutes
 from tests.support.core.big_log import write_log
 from tests.support.web.server import Listener, Page, serving
 
@@ -100,7 +101,7 @@ class Simulated:
 
 
 class SimulatedRunSource:
-    """A source of simulated live runs. Implements ``RunSource``."""
+    """A source of simulated live runs."""
 
     def __init__(self, folder: Path, lines: list[bytes], rate: float) -> None:
         self._folder = folder
@@ -108,11 +109,7 @@ class SimulatedRunSource:
         self._rate = rate
         self.runs: list[Simulated] = []
 
-    def offer(self) -> Offer:
-        """Report that a cluster is available."""
-        return Offer(available=True, why="A simulated cluster.", world="local", members=MEMBERS)
-
-    def begin(self, bells: Bells) -> ActiveRun:
+    def begin(self, bells: Bells, _choice: object) -> ActiveRun:
         """Start a simulated live run."""
         folder = Path(tempfile.mkdtemp(dir=self._folder))
         self.runs.append(Simulated(folder, self._lines, self._rate, bells))
@@ -121,11 +118,11 @@ class SimulatedRunSource:
 
 @contextlib.contextmanager
 def serving_controller(logs: Path, controller: LiveController) -> Iterator[Page]:
-    """Run a server whose controller works in its own thread."""
+    """Run a daemon's server, whose controller works in its own thread."""
     thread = threading.Thread(target=controller.work, daemon=True)
     thread.start()
     try:
-        with serving(logs, controller) as url:
+        with serving(logs, DaemonRoutes(controller, {}).answer) as url:
             yield Page(url)
     finally:
         controller.stop()
@@ -148,7 +145,7 @@ def serving_feed(
     path = write_log(folder / f"simulated-{count}.jsonl", count)
     lines = path.read_bytes().splitlines(keepends=True)
     source = SimulatedRunSource(folder, lines, rate)
-    with serving_controller(logs or folder / "logs", LiveController(source)) as page:
+    with serving_controller(logs or folder / "logs", LiveController(source.begin)) as page:
         status, answer = page.post("live/begin", {})
         assert status == 200, answer
         yield page, source.runs[0]

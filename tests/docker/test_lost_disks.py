@@ -15,7 +15,7 @@ from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.state_directory import corrupt_directory
 from orchestrator.backends.topology import Layout
 from orchestrator.live.bells import Bells
-from orchestrator.live.run_source import ClusterRunSource
+from orchestrator.live.run_source import start_run
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from paxos.storage.segment_names import segment_name
 from tests.support.docker_lab import lab_that_is_up
@@ -91,7 +91,7 @@ def test_node_without_a_container_stays_out_and_the_others_serve(lab):
     assert [(out["node"], out["next"]) for out in status["out"]] == [("n3", "make up NODES=3")]
     assert lab.json("state")["instances"][-1]["nodes"]["n1"]["memory"]
     assert "n1" in lab.done("logs", *HERE, "--no-follow")
-    live = ClusterRunSource(LabPaths(lab.home), "docker", 3).begin(Bells())
+    live, _ = start_run(LabPaths(lab.home), ClusterSpec("docker", 3), Bells())
     with contextlib.closing(live.live.feed):
         live.command({"propose": {"at": "n1", "value": "apple"}})
         assert not live._record.operations.await_all(("apple",), 60)

@@ -18,7 +18,7 @@ from orchestrator.admin.current import make_current
 from orchestrator.admin.unchecked import unchecked_newer_containers
 from orchestrator.backends.docker import disk_commands, probe
 from orchestrator.backends.spec import ClusterSpec
-from orchestrator.live.run_source import ClusterRunSource
+from orchestrator.live.offer import WantedCluster
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 
@@ -133,7 +133,7 @@ class TestSilentEngine:
         monkeypatch.setattr(probe, "ANSWER_LIMIT_S", 0.01)
 
     def test_live_view_says_that_containers_were_not_checked(self, tmp_path):
-        offer = ClusterRunSource(LabPaths(tmp_path), None, None).offer()
+        offer = WantedCluster(LabPaths(tmp_path), None, None).offer()
         assert offer.world == "local"
         assert "Containers were not checked" in offer.why
 

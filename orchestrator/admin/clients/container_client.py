@@ -58,8 +58,7 @@ class ContainerClient(LiveClient):
         container = lab_service.own_id()
         with engine.connect() as api:
             started = engine.inspect(api, container, "the lab container")["State"]["StartedAt"]
-        host = "127.0.0.1" if run_owner.is_daemon else lab_service.web_address(run_owner.port)[0]
-        location = {"container": container, "started": started, "host": host}
+        location = {"container": container, "started": started}
         return read_client(cls, discovery_record(run_owner) | location)
 
     def is_alive(self) -> bool:

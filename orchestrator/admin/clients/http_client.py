@@ -1,4 +1,4 @@
-"""HTTP client for the process that controls a live run. ``live_client`` finds that process."""
+"""HTTP client for the daemon of a live run. ``live_client`` finds that daemon."""
 
 import json
 import socket
@@ -26,16 +26,16 @@ class LiveClient:
     """The contents of a discovery file, and a client for the process that wrote it.
 
     Attributes:
-        is_daemon: whether the process is a daemon, not a web UI server.
         port: the port of the process itself.
+        is_of_web_ui: whether the web UI has started the nodes, so that they end with its server.
     """
 
     run: str
     spec: ClusterSpec
-    is_daemon: bool
     process: int
     port: int
     token: str = field(repr=False)
+    is_of_web_ui: bool = field(default=False, kw_only=True)
 
     @property
     def world(self) -> str:

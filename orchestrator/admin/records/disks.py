@@ -38,13 +38,11 @@ class Disks:
 
     Attributes:
         copy: takes a member's name, and may raise ``LabError``.
-        spec: the cluster, if a live run has opened it.
     """
 
     members: tuple[str, ...]
     protocol: str
     copy: Callable[[str], DiskCopy]
-    spec: ClusterSpec | None = None
 
 
 def disks_of(paths: LabPaths, cluster: FoundCluster) -> Disks:
@@ -57,10 +55,8 @@ def disks_of(paths: LabPaths, cluster: FoundCluster) -> Disks:
 def disks_in_use(cluster: Cluster, spec: ClusterSpec) -> Disks:
     """Return the disks of an open cluster that was created with these settings."""
     if isinstance(cluster, LocalCluster):
-        disks = directories(cluster)
-    else:
-        disks = volumes(replace(spec, protocol=cluster.membership.protocol))
-    return replace(disks, spec=spec)
+        return directories(cluster)
+    return volumes(replace(spec, protocol=cluster.membership.protocol))
 
 
 def directories(cluster: LocalCluster) -> Disks:

@@ -157,7 +157,7 @@ def _up_local(paths: LabPaths, spec: ClusterSpec) -> None:
     from orchestrator.backends.local.cluster import PORT_BASE
 
     count = spec.node_count
-    was_up = live_client.daemon_of(paths, "local", count) is not None
+    was_up = bool(live_client.cluster_daemons(paths, "local", count))
     spec = replace(spec, port_base=ComposeSettings.from_environment().port_base or PORT_BASE)
     erased = [] if was_up else _erased_disks_notice(paths, spec)
     with showing_progress(f"Starting {count} processes ..."):
@@ -189,9 +189,9 @@ def _need_same_nodes(paths: LabPaths, spec: ClusterSpec) -> None:
     Raises:
         LabError: they have other settings or other classes.
     """
-    for owner in live_client.run_owners(paths, spec.world, spec.node_count):
+    for owner in live_client.cluster_daemons(paths, spec.world, spec.node_count):
         has_same_names = owner.spec.is_throwaway == spec.is_throwaway
-        if owner.is_daemon and has_same_names and owner.protocol != spec.protocol:
+        if has_same_names and owner.protocol != spec.protocol:
             raise other_is_running(owner.cluster, owner.protocol, spec.protocol)
     if (
         spec.is_throwaway

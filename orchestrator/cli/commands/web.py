@@ -7,9 +7,7 @@ from typing import Final
 import click
 
 from orchestrator.admin.clients.http_client import LiveClient
-from orchestrator.live.controller import LiveController
-from orchestrator.live.run_source import ClusterRunSource
-from orchestrator.live.terminal_api import SharedRunSource
+from orchestrator.live.offer import WantedCluster
 from orchestrator.results.staging import clear_leftovers
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.container import IN_CONTAINER
@@ -38,7 +36,7 @@ def run_web(
     host_names: Sequence[str] = (),
     protocol: str | None = None,
 ) -> None:
-    """Serve the web UI until Ctrl-C. :class:`ClusterRunSource` selects the live cluster.
+    """Serve the web UI until Ctrl-C. :class:`WantedCluster` selects the live cluster.
 
     Raises:
         PageError: the port is not available, the web UI's files are missing, or a host name
@@ -55,7 +53,7 @@ def run_web(
         lab_service.await_nodes()
     clear_leftovers(paths.logs)
     download = BackgroundDownload(lambda outcome: click.echo(_labelled_text("Sandbox", outcome)))
-    source = ClusterRunSource(
+    wanted = WantedCluster(
         paths,
         world,
         node_count,
@@ -63,11 +61,9 @@ def run_web(
         protocol=protocol or SINGLE.name,
         is_strict=protocol is not None,
     )
-    shared = SharedRunSource(paths, source)
-    controller = shared.controller
-    relay = Relay(shared)
+    relay = Relay(paths, wanted)
 
-    def print_status(address: str, _controller: LiveController) -> None:
+    def print_status(address: str) -> None:
         # Print the URL first, unwrapped and on its own line, because users copy it.
         click.echo(f"The web UI is at {address}")
         daemon = relay.daemon()
@@ -78,7 +74,7 @@ def run_web(
             stops = "`docker compose --profile lab stop` stops the server and the nodes."
         for label, sentence in (
             ("Runs", _runs(paths)),
-            ("Live", _live(daemon or controller)),
+            ("Live", _live(daemon) if daemon else wanted.offer().why),
             ("Sandbox", ANNOUNCEMENT if download.is_needed else str(sandbox_state()["why"])),
             ("", stops),
         ):
@@ -89,25 +85,19 @@ def run_web(
         serve(
             paths.logs,
             port,
-            controller,
+            relay.answer,
             print_status,
             names,
-            shared=shared,
-            relay=relay,
+            on_stop=relay.let_go,
             _published=published,
         )
-    if relay.last_words:
-        click.echo(_labelled_text("", relay.last_words))
-    ended = controller.live
-    if ended is not None and ended.ended is not None:
-        if "verdict" not in ended.ended or not ended.ended.get("is_undone", True):
-            raise LabError(str(ended.ended["sentence"]))
-        click.echo(_labelled_text("", str(ended.ended["sentence"])))
+    for result in relay.last_words:
+        click.echo(_labelled_text("", result))
 
 
-def _live(source: LiveClient | LiveController) -> str:
+def _live(daemon: LiveClient) -> str:
     try:
-        return str(source.state()["why"])
+        return str(daemon.state()["why"])
     except LabError as error:
         # Recorded runs and the sandbox work without the live run.
         return typed(f"Not available: {error}.")

@@ -10,7 +10,7 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, PlainTextResponse, Response, StreamingResponse
 from starlette.routing import Route
 
-from orchestrator.live.controller import MAX_EVENT_STREAMS, LiveController
+from orchestrator.live.controller import MAX_EVENT_STREAMS
 from orchestrator.results.announcements import (
     EVENT_LIMIT_COUNT,
     list_announcements,
@@ -29,9 +29,9 @@ _CURSOR_DIGITS: Final = 15
 class ScenarioRoutes:
     """Serves the list of the scenarios that are announced in a directory, and their events."""
 
-    def __init__(self, folder: Path, controller: LiveController, token: str) -> None:
+    def __init__(self, folder: Path, stopping: asyncio.Event, token: str) -> None:
         self._folder = folder
-        self._controller = controller
+        self._stopping = stopping
         self._token = token
         self._stream_count = 0
 
@@ -72,7 +72,7 @@ class ScenarioRoutes:
                 (self._folder / name / FEED_FILE).open("rb") as file,
             ):
                 reader = follow_file(file, after)
-                while not self._controller.is_stopping:
+                while not self._stopping.is_set():
                     # Read the state first, so that "ended" is sent only after the last event.
                     description = read_announcement(self._folder, name)
                     rows = reader.read().splitlines()

@@ -29,12 +29,16 @@ class EventStream(Response):
     Args:
         live: the run that was active when the client connected. Later runs are not streamed.
         after: the number of log events that the client has received.
+        stopping: set when the server shuts down.
     """
 
-    def __init__(self, controller: LiveController, live: Live, after: int) -> None:
+    def __init__(
+        self, controller: LiveController, live: Live, after: int, stopping: asyncio.Event
+    ) -> None:
         super().__init__()
         self._controller = controller
         self._live = live
+        self._stopping = stopping
         self._reader = live.feed.follow(after)
         self._sent: dict[str, bytes] = {}
 
@@ -47,7 +51,7 @@ class EventStream(Response):
         # detects a disconnect.
         writer = asyncio.create_task(self._write(send, bell))
         disconnected = asyncio.create_task(_wait_for_disconnect(receive))
-        others = [disconnected, asyncio.create_task(self._controller.stopping())]
+        others = [disconnected, asyncio.create_task(self._stopping.wait())]
         try:
             await asyncio.wait({writer, *others}, return_when=asyncio.FIRST_COMPLETED)
             if self._live.ended is not None:

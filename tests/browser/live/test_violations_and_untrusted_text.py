@@ -10,7 +10,7 @@ from playwright.sync_api import Browser, expect
 from playwright.sync_api import Page as Tab
 
 from orchestrator.live.bells import Bells
-from orchestrator.live.controller import LiveController, Offer
+from orchestrator.live.controller import LiveController
 from paxos.checker import VIOLATED, check_lines
 from paxos.events import Event, encode, event_id_of, narrate
 from tests.benchmarks.feed_load import Simulated, serving_controller
@@ -30,7 +30,7 @@ class FakeRun(Simulated):
 
 
 class FakeRunSource:
-    """A fake ``orchestrator.live.controller.RunSource`` that starts such runs."""
+    """Starts such runs for a controller."""
 
     def __init__(self, folder: Path, events: list[Event], said: Mapping[str, Any]) -> None:
         self._folder = folder
@@ -38,10 +38,7 @@ class FakeRunSource:
         self._said = said
         self.runs: list[FakeRun] = []
 
-    def offer(self) -> Offer:
-        return Offer(available=True, why="A cluster that is told.", world="local")
-
-    def begin(self, bells: Bells) -> FakeRun:
+    def begin(self, bells: Bells, _choice: object) -> FakeRun:
         run = FakeRun(self._folder, self._lines, 0, bells)
         run.said = self._said
         self.runs.append(run)
@@ -52,7 +49,7 @@ class FakeRunSource:
 def going(folder: Path, events: list[Event], **said: Any) -> Iterator[tuple[Page, FakeRun]]:
     """Serve a live run with this status, whose events the test releases with ``bring``."""
     source = FakeRunSource(folder, events, said)
-    with serving_controller(folder / "logs", LiveController(source)) as site:
+    with serving_controller(folder / "logs", LiveController(source.begin)) as site:
         status, answer = site.post("live/begin", {})
         assert status == 200, answer
         yield site, source.runs[0]

@@ -21,8 +21,7 @@ from orchestrator.backends.spec import ClassesCode, ClusterSpec, DiskUse, Varian
 from orchestrator.cli.commands import bench, scenario_cluster, steps
 from orchestrator.cli.main import app
 from orchestrator.harness.session import Session
-from orchestrator.live import run_source
-from orchestrator.live.terminal_api import SharedRunSource
+from orchestrator.live import offer
 from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -59,7 +58,7 @@ def reach(*facts):
 
 
 def client_of(name):
-    return LiveClient(name, SPECS[name], True, os.getpid(), 0, "")
+    return LiveClient(name, SPECS[name], os.getpid(), 0, "")
 
 
 class Lab:
@@ -93,8 +92,8 @@ class Lab:
         return self.run(words)[0].run
 
     def shown_on_page(self, world=None):
-        source = run_source.ClusterRunSource(self.paths, world, None)
-        daemon = Relay(SharedRunSource(self.paths, source)).daemon()
+        source = offer.WantedCluster(self.paths, world, None)
+        daemon = Relay(self.paths, source).daemon()
         return daemon.run if daemon else self.containers[source.containers_up()]
 
     def scenario(self, words):
@@ -122,10 +121,10 @@ def lab(tmp_path, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/none")
     monkeypatch.delenv("WORLD", raising=False)
-    monkeypatch.setattr(run_source, "engine_answers", lambda: True)
-    for module in (selection, run_source):
+    monkeypatch.setattr(offer, "engine_answers", lambda: True)
+    for module in (selection, offer):
         monkeypatch.setattr(module, "clusters_up", lambda: sorted(made.containers))
-    for module in (run_source, containers):
+    for module in (offer, containers):
         monkeypatch.setattr(module, "containers_protocol", protocol)
     monkeypatch.setattr(scenario_cluster, "borrowed", borrowed)
     monkeypatch.setattr(container_code, "containers_warning", lambda *_: "")
@@ -305,8 +304,8 @@ def test_engine_says_whose_code_containers_run_without_their_daemon(lab, monkeyp
     assert lab.inspected_by("state") == "docker:classes"
     assert lab.scenario("partition") == "docker 5 of-up mine.py"
     assert lab.run("kill n1")[1] == spec
-    shared = SharedRunSource(lab.paths, run_source.ClusterRunSource(lab.paths, None, None))
-    assert "mine.py" in shared.offer().why
+    wanted = offer.WantedCluster(lab.paths, None, None)
+    assert "mine.py" in wanted.offer().why
     with pytest.raises(Reached) as reached:
-        Relay(shared)._begin({})
+        Relay(lab.paths, wanted)._begin_on_cluster({})
     assert reached.value.args[1].classes == MINE

@@ -8,11 +8,9 @@ import subprocess
 
 import pytest
 
-from orchestrator.live.bells import Bells
-from orchestrator.live.run_source import ClusterRunSource
 from orchestrator.results import feed, writer
-from orchestrator.utils.paths import LabPaths
 from tests.support.terminal import UP, terminal
+from tests.support.web.server import local_run
 
 __all__ = ["terminal"]
 
@@ -55,7 +53,7 @@ def test_full_disk_is_reported_by_status_down_check_and_up(terminal, small_logs)
 def test_disk_without_room_for_the_last_part_is_reported(terminal, small_logs, monkeypatch):
     """The events fit, but the process that writes the part's other files fails."""
     monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "300")
-    run = ClusterRunSource(LabPaths(terminal.home), "local", 3, protocol="multi").begin(Bells())
+    run = local_run(terminal.home, protocol="multi")
     try:
         while not run.live.run.endswith("-part-2"):
             run.command({"put": {"key": "k", "value": "v"}})
@@ -79,7 +77,7 @@ def test_failed_write_makes_the_verdict_unknown(tmp_path, monkeypatch, module, n
     def fail(*_):
         raise OSError(errno.ENOSPC, NO_SPACE)
 
-    run = ClusterRunSource(LabPaths(tmp_path), "local", 3).begin(Bells())
+    run = local_run(tmp_path)
     try:
         monkeypatch.setattr(module, name, fail)
         run.command({"propose": {"at": "n1", "value": "v"}})

@@ -284,7 +284,7 @@ def test_live_run_of_another_user_is_reported(tmp_path, monkeypatch):
     def forbidden(*_):
         raise PermissionError
 
-    with noted(LabPaths(tmp_path), LiveClient("run", ClusterSpec("local", 3), True, 1, 1, "")):
+    with noted(LabPaths(tmp_path), LiveClient("run", ClusterSpec("local", 3), 1, 1, "")):
         monkeypatch.setattr(Path, "open", forbidden)
         with pytest.raises(LabError, match=f"belongs to another user.*{HOME_VARIABLE}"):
             run_owners(LabPaths(tmp_path))
@@ -296,7 +296,7 @@ def test_down_fails_if_the_daemon_refuses_to_end_the_run(tmp_path, monkeypatch):
     monkeypatch.setattr(
         LiveClient, "ask", lambda *_: {"ok": False, "sentence": "No.", "run": "run"}
     )
-    note = noted(LabPaths(tmp_path), LiveClient("run", ClusterSpec("local", 3), True, 1, 1, ""))
+    note = noted(LabPaths(tmp_path), LiveClient("run", ClusterSpec("local", 3), 1, 1, ""))
     with note, pytest.raises(LabError, match="another command is ending"):
         app.main(["down", "--world", "local"], standalone_mode=False)
 

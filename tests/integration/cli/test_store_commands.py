@@ -131,7 +131,7 @@ def test_down_of_a_local_cluster_mentions_docker_only_if_it_removed_containers(
     monkeypatch.setattr(selection, "engine_answers", lambda: True)
     owned = teardown.LabResources(containers, volumes=("v",), others=("another directory owns it",))
     monkeypatch.setattr(teardown, "take_down", lambda *_: owned)
-    with noted(LabPaths(tmp_path), LiveClient("run", ClusterSpec("local", 3), True, 1, 1, "")):
+    with noted(LabPaths(tmp_path), LiveClient("run", ClusterSpec("local", 3), 1, 1, "")):
         app.main(["down"], standalone_mode=False)
     printed = capsys.readouterr().out
     assert "have stopped" in printed

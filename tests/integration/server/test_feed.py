@@ -253,7 +253,7 @@ class TestStream:
 
     def test_idle_stream_ends_when_its_client_disconnects(self, tmp_path: Path) -> None:
         """A generator that waited only for events would wait forever."""
-        controller = LiveController(SimulatedRunSource(tmp_path, [], 0))
+        controller = LiveController(SimulatedRunSource(tmp_path, [], 0).begin)
 
         async def listen() -> list[str]:
             received: list[str] = []
@@ -270,7 +270,7 @@ class TestStream:
                     gone.set()
 
             assert controller.live is not None
-            stream = EventStream(controller, controller.live, 0)
+            stream = EventStream(controller, controller.live, 0, asyncio.Event())
             await asyncio.wait_for(stream({"type": "http"}, receive, send), 60)
             return received
 
@@ -310,7 +310,7 @@ class TestStream:
             return real(run)
 
         monkeypatch.setattr(Simulated, "end", end)
-        controller = LiveController(SimulatedRunSource(tmp_path, [], 0))
+        controller = LiveController(SimulatedRunSource(tmp_path, [], 0).begin)
         for verb in ("begin", "end"):
             controller.ask(verb, {})
         with pytest.raises(KeyboardInterrupt):
@@ -330,7 +330,7 @@ class TestStream:
             raise RuntimeError("unforeseen")
 
         monkeypatch.setattr(Simulated, "end", end)
-        controller = LiveController(SimulatedRunSource(tmp_path, [], 0))
+        controller = LiveController(SimulatedRunSource(tmp_path, [], 0).begin)
         controller.ask("begin", {})
         controller.stop()
         controller.work()

@@ -11,7 +11,6 @@ from click.testing import CliRunner
 from starlette.types import ASGIApp, Message, Scope
 
 from orchestrator.cli.main import app as command_line
-from orchestrator.live.controller import LiveController, NoRunSource
 from orchestrator.utils.errors import LabError
 from orchestrator.verification.whatif import run_whatif
 from orchestrator.web.app import create_app
@@ -399,17 +398,12 @@ class TestServer:
         assert "content-security-policy" in safe
         assert {name: headers[name] for name in safe} == {name: right[name] for name in safe}
 
-    def test_shutdown_response_has_the_security_headers(
-        self, logs: Path, monkeypatch: pytest.MonkeyPatch
-    ) -> None:
-        controller = LiveController(NoRunSource("This server has no cluster to show."))
-        app = create_app(logs, controller)
-
-        def cancelled() -> dict[str, Any]:
+    def test_shutdown_response_has_the_security_headers(self, logs: Path) -> None:
+        async def cancelled(*_: object) -> Any:
             raise asyncio.CancelledError
 
-        monkeypatch.setattr(controller, "state", cancelled)
-        controller.end_streams()
+        app = create_app(logs, cancelled)
+        app.state.stopping.set()
         status, headers, body = answered(app, "/live.json")
         assert (status, body) == (503, b"The server is shutting down.\n")
         assert headers["x-content-type-options"] == "nosniff"

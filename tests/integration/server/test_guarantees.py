@@ -9,18 +9,15 @@ from typing import Any, Final
 
 import pytest
 
-from orchestrator.live.controller import Live, LiveController, NoRunSource
-from orchestrator.live.run_source import ClusterRunSource
+from orchestrator.live.controller import Live, LiveController
 from orchestrator.results.feed import Feed
-from orchestrator.utils.paths import LabPaths
 from orchestrator.web import serve
 from orchestrator.web.generated import GeneratedContent
 from orchestrator.web.live.sse import BATCH_S, EventStream
 from paxos.scenario.steps import VERBS
 from paxos.scenario.verbs import WAITS
-from tests.benchmarks.feed_load import serving_controller
 from tests.support.virtual_loop import VirtualLoop
-from tests.support.web.server import Page, live_run, recorded, serving, write_run
+from tests.support.web.server import Page, lab_web, live_run, recorded, serving, write_run
 
 RUN: Final = "20260101-a-run"
 MADE: Final = ("why.json",)
@@ -73,10 +70,13 @@ class TestToken:
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         printed: list[str] = []
-        monkeypatch.setattr(LiveController, "work", lambda _: None)
-        monkeypatch.setattr(GeneratedContent, "warm", lambda _: None)
+
+        def interrupt(_content: GeneratedContent) -> None:
+            raise KeyboardInterrupt
+
+        monkeypatch.setattr(GeneratedContent, "warm", interrupt)
         for _ in range(2):
-            serve(tmp_path, 0, None, lambda address, _: printed.append(address))
+            serve(tmp_path, 0, on_ready=printed.append)
         first, second = (address.partition("#token=")[2] for address in printed)
         assert first != second
         # Base 64 holds six bits in a letter.
@@ -115,7 +115,7 @@ class TestBatching:
 
 def stream(folder: Path, lines: list[bytes], every_s: float) -> list[tuple[float, bytes]]:
     """Stream events at a rate in virtual time. Return each message's time in s and its events."""
-    controller = LiveController(NoRunSource("Nothing is up."))
+    controller = LiveController(lambda *_: pytest.fail("a run was started"))
     live = Live("a run", Feed(folder / "feed.jsonl", controller.bells.ring))
     sent: list[tuple[float, bytes]] = []
 
@@ -141,7 +141,8 @@ def stream(folder: Path, lines: list[bytes], every_s: float) -> list[tuple[float
 
     async def both() -> None:
         await asyncio.gather(
-            EventStream(controller, live, 0)({"type": "http"}, receive, send), bring()
+            EventStream(controller, live, 0, asyncio.Event())({"type": "http"}, receive, send),
+            bring(),
         )
 
     def run() -> None:
@@ -167,9 +168,7 @@ def test_live_run_rejects_steps_that_wait(tmp_path: Path) -> None:
     }
     assert set(waits) == set(WAITS)
     assert set(waits) <= set(VERBS)
-    paths = LabPaths(tmp_path)
-    controller = LiveController(ClusterRunSource(paths, "local", 3))
-    with serving_controller(paths.logs, controller) as site, live_run(site):
+    with lab_web(tmp_path, "--world", "local", "--nodes", "3") as (site, _), live_run(site):
         before = site.live()
         for verb, fields in waits.items():
             status, answer = site.post("live/commands", {verb: fields})

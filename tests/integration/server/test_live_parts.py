@@ -7,15 +7,14 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from node.wire import paxos_pb2
-from orchestrator.live.bells import Bells
 from orchestrator.live.recording import recorder
 from orchestrator.live.refusal import Refusal
-from orchestrator.live.run_source import ClusterRunSource
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.check import check_and_replay_path
 from tests.support.terminal import terminal_in
+from tests.support.web.server import local_run
 
 pytestmark = pytest.mark.timeout(600)
 SIZE = "PAXOS_LAB_PART_EVENTS"
@@ -25,7 +24,7 @@ SIZE = "PAXOS_LAB_PART_EVENTS"
 def run(tmp_path, monkeypatch):
     """A live run of three local nodes, with parts of 400 events."""
     monkeypatch.setenv(SIZE, "400")
-    live = ClusterRunSource(LabPaths(tmp_path), "local", 3).begin(Bells())
+    live = local_run(tmp_path)
     yield live
     if not live.live.progress:
         live.end()
@@ -172,7 +171,7 @@ def test_old_automatic_names_are_forgotten_and_not_reused(run, monkeypatch):
 def test_invalid_part_size_is_refused(tmp_path, monkeypatch, size):
     monkeypatch.setenv(SIZE, size)
     with pytest.raises(LabError, match=f"{SIZE} is '{size}'"):
-        ClusterRunSource(LabPaths(tmp_path), "local", 3).begin(Bells())
+        local_run(tmp_path)
 
 
 def test_down_lists_the_parts_and_then_finds_nothing_running(tmp_path, monkeypatch):

@@ -5,7 +5,7 @@ import pytest
 from orchestrator.backends.base import Condition
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.spec import ClusterSpec
-from orchestrator.live import choice, run_source
+from orchestrator.live import choice, offer
 from orchestrator.live.choice import Choice
 from orchestrator.live.commands import Situation, read_orders
 from orchestrator.live.refusal import Refusal
@@ -31,18 +31,18 @@ def test_flag_selects_multi_paxos_and_the_request_a_variant(tmp_path):
 
 @pytest.mark.parametrize(("is_strict", "attaches"), [(False, True), (True, False)])
 def test_server_attaches_to_the_other_protocol_only_without_the_flag(tmp_path, is_strict, attaches):
-    source = run_source.ClusterRunSource(LabPaths(tmp_path), None, None, is_strict=is_strict)
+    source = offer.WantedCluster(LabPaths(tmp_path), None, None, is_strict=is_strict)
     assert source.means(ClusterSpec("local", 3, protocol="multi")) is attaches
 
 
 def test_containers_that_are_up_keep_their_protocol(tmp_path, monkeypatch):
-    monkeypatch.setattr(run_source, "engine_answers", lambda: True)
-    monkeypatch.setattr(run_source, "clusters_up", lambda: [3])
-    for module in (run_source, choice):
+    monkeypatch.setattr(offer, "engine_answers", lambda: True)
+    monkeypatch.setattr(offer, "clusters_up", lambda: [3])
+    for module in (offer, choice):
         monkeypatch.setattr(module, "containers_protocol", lambda _count: "multi")
-    offer = run_source.ClusterRunSource(LabPaths(tmp_path), None, None).offer()
-    assert (offer.world, offer.protocol, offer.has_choice) == ("docker", "multi", False)
-    strict = run_source.ClusterRunSource(LabPaths(tmp_path), None, None, is_strict=True).offer()
+    default = offer.WantedCluster(LabPaths(tmp_path), None, None).offer()
+    assert (default.world, default.protocol, default.has_choice) == ("docker", "multi", False)
+    strict = offer.WantedCluster(LabPaths(tmp_path), None, None, is_strict=True).offer()
     assert (strict.world, strict.protocol, strict.has_choice) == ("local", "single", True)
     choice.check_containers_run(3, Choice("multi"))
     with pytest.raises(LabError, match="run correct Multi-Paxos"):

@@ -1,8 +1,10 @@
 """A live run on local processes through the HTTP API, with real gRPC, signals and disks."""
 
+import contextlib
 import json
 import os
 import signal
+import sys
 from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -13,22 +15,24 @@ import pytest
 from ruamel.yaml import YAML
 
 from orchestrator.__main__ import main
+from orchestrator.admin.live_client import run_owners
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands.web import run_web
 from orchestrator.harness.network_faults import NetworkFaults
-from orchestrator.live import run_source
+from orchestrator.live import offer
 from orchestrator.live.bells import Bells
-from orchestrator.live.controller import ActiveRun, Live, LiveController
-from orchestrator.live.run_source import ClusterRunSource
-from orchestrator.results.feed import Feed
+from orchestrator.live.controller import ActiveRun
+from orchestrator.live.run_source import start_run
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
+from orchestrator.web.live import child_daemon
+from orchestrator.web.live.proxy import Relay
 from paxos.check import check_and_replay_path
 from paxos.checker import OK
 from paxos.events import Event
 from paxos.runner.undo_log import UndoLog
-from tests.benchmarks.feed_load import serving_controller
-from tests.support.web.server import Listener, Page, lab_web, live_run
+from tests.support.web.server import Listener, Page, lab_web, live_run, local_run, serving
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -40,11 +44,8 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def site(home: Path) -> Iterator[Page]:
-    """A web server in this process, whose live runs use five local processes."""
-    paths = LabPaths(home)
-    with serving_controller(
-        paths.logs, LiveController(ClusterRunSource(paths, "local", None))
-    ) as page:
+    """A web server whose live runs use five local processes."""
+    with lab_web(home, "--world", "local") as (page, _):
         yield page
 
 
@@ -53,6 +54,39 @@ def run(site: Page) -> Iterator[str]:
     """A live run, which is ended after the test unless the test did."""
     with live_run(site) as name:
         yield name
+
+
+@contextlib.contextmanager
+def relaying(home: Path, world: str | None, node_count: int | None) -> Iterator[Page]:
+    """Run the web UI's server in this process, so that a test can change how it finds clusters."""
+    paths = LabPaths(home)
+    relay = Relay(paths, offer.WantedCluster(paths, world, node_count))
+    with serving(paths.logs, relay.answer) as url:
+        try:
+            yield Page(url)
+        finally:
+            relay.let_go()
+
+
+def run_web_with_bug(home: Path, monkeypatch: pytest.MonkeyPatch, broken: str, error: str) -> None:
+    """Pause a node and stop ``web``, with a daemon in which the method ``broken`` fails."""
+    code = (
+        "from unittest.mock import patch; from orchestrator.utils.errors import LabError;"
+        f" patch({broken!r}, side_effect=LabError({error!r})).start();"
+        f" import {child_daemon.__name__} as daemon; daemon.main()"
+    )
+
+    def serve(logs: Path, _port: int, live: Any, *_: object, on_stop: Any, **__: object) -> None:
+        with serving(logs, live) as url:
+            assert Page(url).post("live/begin", {})[0] == 200
+            Page(url).command(pause="n1")
+            on_stop()
+
+    monkeypatch.setattr(
+        child_daemon.interpreter, "command", lambda _, *words: [sys.executable, "-c", code, *words]
+    )
+    monkeypatch.setattr("orchestrator.cli.commands.web.serve", serve)
+    run_web(LabPaths(home), 0, "local", 3)
 
 
 def ended(site: Page, home: Path) -> tuple[dict[str, Any], Path]:
@@ -411,7 +445,7 @@ class TestInternalErrors:
     @pytest.fixture
     def at_work(self, tmp_path: Path) -> ActiveRun:
         """A live run of three nodes in this process; each test ends it."""
-        return ClusterRunSource(LabPaths(tmp_path), "local", 3).begin(Bells())
+        return local_run(tmp_path)
 
     def test_partly_applied_fault_is_undone(
         self, at_work: ActiveRun, monkeypatch: pytest.MonkeyPatch
@@ -464,34 +498,16 @@ class TestInternalErrors:
     def test_aborted_run_fails_the_web_command(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        def broke_off(
-            _logs: Path, _port: int, controller: LiveController, *_: object, **__: object
-        ) -> None:
-            controller.live = Live("run", Feed(tmp_path / "feed.jsonl"))
-            controller.live.ended = {"run": "run", "sentence": "The run broke off."}
-            controller.live.feed.close()
-
-        monkeypatch.setattr("orchestrator.cli.commands.web.serve", broke_off)
+        broken = "orchestrator.live.ending.Ending.save"
         with pytest.raises(LabError, match="The run broke off"):
-            run_web(LabPaths(tmp_path), 0, "local", 3)
+            run_web_with_bug(tmp_path, monkeypatch, broken, "The run broke off")
 
     def test_fault_that_cannot_be_undone_fails_the_web_command(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        def served(
-            _logs: Path, _port: int, controller: LiveController, *_: object, **__: object
-        ) -> None:
-            controller._begin(None)
-            controller.command({"pause": "n1"})
-            monkeypatch.setattr(UndoLog, "undo_all", not_undone)
-            controller.close()
-
-        def not_undone(_undo_log: UndoLog, _notice: object) -> None:
-            raise LabError("n1 is still paused")
-
-        monkeypatch.setattr("orchestrator.cli.commands.web.serve", served)
+        broken = "paxos.runner.undo_log.UndoLog.undo_all"
         with pytest.raises(LabError, match="Some faults could not be undone: n1 is still paused"):
-            run_web(LabPaths(tmp_path), 0, "local", 3)
+            run_web_with_bug(tmp_path, monkeypatch, broken, "n1 is still paused")
         (run,) = (path for path in (tmp_path / "logs").glob("*-live"))
         assert json.loads((run / "verdict.json").read_bytes())["verdict"] == "unknown"
 
@@ -504,6 +520,8 @@ class TestInternalErrors:
             with Listener(site) as listener:
                 site.command(propose={"at": "n2", "value": "pear"})
                 listener.until("propose_completed")
+            (daemon,) = run_owners(LabPaths(place))
+            os.kill(daemon.process, signal.SIGKILL)
             process.kill()
             process.wait()
             # As it stands while its folder is written.
@@ -552,11 +570,8 @@ class TestCommand:
     ) -> None:
         monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/no-engine.sock")
         if engine_answers:
-            monkeypatch.setattr(run_source, "engine_answers", lambda: True)
-        paths = LabPaths(tmp_path)
-        with serving_controller(
-            paths.logs, LiveController(ClusterRunSource(paths, None, 3))
-        ) as site:
+            monkeypatch.setattr(offer, "engine_answers", lambda: True)
+        with relaying(tmp_path, None, 3) as site:
             live = site.live()
             assert (live["available"], live["world"]) == (True, "local")
             assert live["why"].startswith("A live run starts 3 local processes")
@@ -568,16 +583,16 @@ class TestCommand:
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         """The disks of these containers outlive the run."""
-        monkeypatch.setattr(run_source, "engine_answers", lambda: True)
-        monkeypatch.setattr(run_source, "clusters_up", lambda: [3])
-        source = ClusterRunSource(LabPaths(tmp_path), None, None)
+        monkeypatch.setattr(offer, "engine_answers", lambda: True)
+        monkeypatch.setattr(offer, "clusters_up", lambda: [3])
+        source = offer.WantedCluster(LabPaths(tmp_path), None, None)
         assert (source.offer().world, len(source.offer().members)) == ("docker", 3)
         with (
             patch("orchestrator.backends.docker.cluster.DockerCluster") as containers,
             patch("orchestrator.backends.rpc.Clients"),
             patch("orchestrator.live.run.LiveRun") as started,
         ):
-            source.begin(Bells())
+            start_run(LabPaths(tmp_path), ClusterSpec("docker", 3), Bells())
         assert started.call_args.args[1] is containers.return_value
         assert started.call_args.kwargs["hurts_disks"] is False
 
@@ -585,10 +600,7 @@ class TestCommand:
         self, home: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         monkeypatch.setenv("DOCKER_HOST", f"unix://{home}/no-engine.sock")
-        paths = LabPaths(home / "engine")
-        with serving_controller(
-            paths.logs, LiveController(ClusterRunSource(paths, "docker", None))
-        ) as site:
+        with relaying(home / "engine", "docker", None) as site:
             live = site.live()
             assert live["available"] is False
             assert live["why"].startswith("Docker is not responding")

@@ -7,15 +7,11 @@ from typing import Any
 
 import pytest
 
-from orchestrator.live.controller import LiveController
-from orchestrator.live.run_source import ClusterRunSource
 from orchestrator.scenarios.files import read_scenario
-from orchestrator.utils.paths import LabPaths
 from paxos.check import check_and_replay_path
 from paxos.checker import OK
 from paxos.events import Event
-from tests.benchmarks.feed_load import serving_controller
-from tests.support.web.server import Listener, Page, live_run
+from tests.support.web.server import Listener, Page, lab_web, live_run
 
 pytestmark = pytest.mark.timeout(600)
 UNDONE = "every fault was undone in the end"
@@ -28,11 +24,8 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def site(home: Path) -> Iterator[Page]:
-    """A web server in this process, whose live runs use three local processes."""
-    paths = LabPaths(home)
-    with serving_controller(
-        paths.logs, LiveController(ClusterRunSource(paths, "local", 3))
-    ) as page:
+    """A web server whose live runs use three local processes."""
+    with lab_web(home, "--world", "local", "--nodes", "3") as (page, _):
         yield page
 
 

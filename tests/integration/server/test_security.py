@@ -9,12 +9,11 @@ from typing import Any
 
 import pytest
 
-from orchestrator.live.controller import LiveController
 from orchestrator.utils.command_hints import typed
 from orchestrator.web.files import PageError
 from orchestrator.web.security import BODY_LIMIT_BYTES, host_name, json_reply, policy_of
 from tests.support.web.recorded_commands import commands, served, site
-from tests.support.web.server import Listener, Page, lab_web
+from tests.support.web.server import Listener, Page, lab_web, serving
 
 __all__ = ["commands", "served", "site"]
 
@@ -239,15 +238,14 @@ def _has_place(site: Page) -> bool:
 
 
 def test_live_run_cannot_start_without_a_cluster(tmp_path: Path) -> None:
-    from orchestrator.live.controller import NoRunSource  # noqa: PLC0415
-    from tests.benchmarks.feed_load import serving_controller  # noqa: PLC0415
-
-    with serving_controller(tmp_path, LiveController(NoRunSource("No cluster is up"))) as site:
+    with serving(tmp_path) as url:
+        site = Page(url)
+        why = "This server has no cluster to show."
         live = site.live()
-        assert (live["available"], live["why"], live["run"]) == (False, "No cluster is up", None)
+        assert (live["available"], live["why"], live["run"]) == (False, why, None)
         status, answer = site.post("live/begin", {})
         assert (status, answer["ok"]) == (503, False)
-        assert "No cluster is up." in answer["sentence"]
+        assert why in answer["sentence"]
         assert site.post("live/commands", KILL)[0] == 409
         assert site.post("live/end", {})[0] == 409
         assert site.get("live/events")[0] == 409

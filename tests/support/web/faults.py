@@ -7,12 +7,9 @@ from typing import Any, Final
 import pytest
 from playwright.sync_api import Page, expect
 
-from orchestrator.live.controller import LiveController
-from orchestrator.live.run_source import ClusterRunSource
-from orchestrator.utils.paths import LabPaths
 from paxos.events import Event
-from tests.benchmarks.feed_load import serving_controller
 from tests.support.web.server import Page as Site
+from tests.support.web.server import lab_web
 
 Step = dict[str, Any]
 Press = str | tuple[str, str]
@@ -269,9 +266,7 @@ def missing(wanted: Iterable[Step], events: Iterable[Event]) -> list[Step]:
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     """A live run of three local processes."""
-    paths = LabPaths(tmp_path_factory.mktemp("home"))
-    with serving_controller(
-        paths.logs, LiveController(ClusterRunSource(paths, "local", 3))
-    ) as server:
+    home = tmp_path_factory.mktemp("home")
+    with lab_web(home, "--world", "local", "--nodes", "3") as (server, _):
         assert server.post("live/begin", {})[0] == 200
         yield server

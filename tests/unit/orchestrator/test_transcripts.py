@@ -37,7 +37,7 @@ RUN = "20260101-120000-live"
 
 def daemon(protocol):
     """Return the description of a live run on three local processes. No process is started."""
-    return LiveClient(RUN, ClusterSpec("local", 3, protocol=protocol), True, 1, 1, "")
+    return LiveClient(RUN, ClusterSpec("local", 3, protocol=protocol), 1, 1, "")
 
 
 def simulate(name):

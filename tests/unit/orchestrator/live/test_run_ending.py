@@ -28,7 +28,7 @@ from paxos.events.subject import BUILT_IN
 from paxos.scenario.multi.verbs import MULTI_VERBS
 from tests.support.multi.logs import steady_run
 
-CLIENT = LiveClient("run", ClusterSpec("local", 3), True, 1, 1, "")
+CLIENT = LiveClient("run", ClusterSpec("local", 3), 1, 1, "")
 
 
 def down(outcomes, monkeypatch, capsys):

@@ -121,7 +121,7 @@ def test_run_whose_containers_were_removed_ends_with_the_reason_and_not_as_a_bug
 
     live = Live("run", SimpleNamespace(close=lambda: None, count=0, epoch="e"))
     run = SimpleNamespace(live=live, state=dict, end=end)
-    controller = LiveController(SimpleNamespace(begin=lambda _bells: run))
+    controller = LiveController(lambda *_: run)
     controller.ask("begin", {})
     controller.stop()
     controller.work()
@@ -195,4 +195,4 @@ def test_container_says_that_it_cannot_reach_a_daemon_on_the_host(monkeypatch):
     """The host's loopback interface is not the container's."""
     monkeypatch.setattr("orchestrator.admin.clients.http_client.IN_CONTAINER", True)
     with pytest.raises(LabError, match="run this command on the host"):
-        LiveClient("run", ClusterSpec("docker", 5), True, 1, 0, "token").state()
+        LiveClient("run", ClusterSpec("docker", 5), 1, 0, "token").state()
