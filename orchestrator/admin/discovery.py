@@ -7,19 +7,20 @@ there, because the Docker engine did not answer or a directory could not be read
 """
 
 import contextlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.current import (
     RunningCluster,
+    current_cluster,
     record_path,
     running_clusters,
     started_clusters,
 )
+from orchestrator.admin.live_client import run_owners
 from orchestrator.admin.live_session import print_paragraphs
 from orchestrator.admin.spec_wording import describe_cluster, describe_options, world_sentence
 from orchestrator.admin.unchecked import (
@@ -59,8 +60,7 @@ class FoundCluster:
 
     Attributes:
         why: the text that tells the user which cluster was selected.
-        daemon: the client for the daemon or the web UI's server that controls a live run on it,
-            if there is one.
+        daemon: the client for the daemon of its live run, if there is one.
     """
 
     spec: ClusterSpec
@@ -82,27 +82,35 @@ class FoundCluster:
         """The cluster's protocol."""
         return self.spec.protocol
 
-    def local(self, paths: LabPaths) -> LocalCluster:
-        """Return the local cluster, for inspection."""
-        if self.daemon and self.daemon.is_of_web_ui:
-            return _WebUiCluster(paths, self.daemon)
-        base = self.daemon.spec.port_base if self.daemon else None
-        return LocalCluster(paths, replace(self.spec, port_base=base))
+    def local(self, paths: LabPaths, inside: Mapping[str, Any] | None = None) -> LocalCluster:
+        """Return the local cluster, for inspection.
+
+        Args:
+            inside: the daemon's reply to ``look``, which has the addresses of running nodes.
+        """
+        addresses = (inside or {}).get("endpoints", {})
+        endpoints = {node: Endpoints(**ports) for node, ports in addresses.items()}
+        return LocalCluster(paths, self.spec, endpoints=endpoints)
 
 
-class _WebUiCluster(LocalCluster):
-    """The local nodes of the web UI. They took any free ports, so only its server knows those."""
-
-    def __init__(self, paths: LabPaths, server: LiveClient) -> None:
-        super().__init__(paths, server.spec)
-        self._server = server
-
-    @cached_property
-    def _addresses(self) -> dict[str, dict[str, str]]:
-        return dict(self._server.look()["endpoints"])
-
-    def endpoints(self, node: str) -> Endpoints:
-        return Endpoints(**self._addresses[node])
+def find_shown(
+    paths: LabPaths, world: str | None, node_count: int | None, *, protocol: str | None = None
+) -> FoundCluster:
+    """Do the same as :func:`find`, but prefer nodes that the web UI has started itself."""
+    for owner in run_owners(paths, world, node_count):
+        if owner.is_of_web_ui and protocol in {None, owner.protocol}:
+            if current := current_cluster(paths, world, node_count):
+                print_paragraphs(
+                    f"Not showing the current cluster ({describe_cluster(current.spec)}), because "
+                    "the web UI has started nodes of its own.",
+                    aside=True,
+                )
+            origin = "The web UI started these nodes, on throwaway disks."
+            if variant := owner.spec.variant:
+                origin += f" They run the broken variant {variant}."
+            lines = [world_sentence(owner.spec), *wrapped(origin, text_width())]
+            return FoundCluster(owner.spec, "\n".join(lines), owner)
+    return find(paths, world, node_count, protocol=protocol)
 
 
 def find(

@@ -73,7 +73,7 @@ def read_status(paths: LabPaths, found_cluster: FoundCluster) -> dict[str, Any]:
     live |= {key: reply[key] for key in ("log_failure", "warning") if key in reply}
     if found_cluster.world == "docker":
         return {**_docker_status(paths, found_cluster), **live}
-    cluster = found_cluster.local(paths)
+    cluster = found_cluster.local(paths, reply)
     nodes = [
         {
             "node": node,

@@ -60,6 +60,7 @@ class LocalCluster:
 
     Args:
         keeps_disks: whether the disks are kept after :meth:`close`.
+        endpoints: the addresses of nodes that another process has started, to inspect them.
     """
 
     world = "local"
@@ -67,7 +68,14 @@ class LocalCluster:
     link_networks: base.LinkNetworks | None = None
     process_mechanism = "signal"
 
-    def __init__(self, paths: LabPaths, spec: ClusterSpec, *, keeps_disks: bool = True) -> None:
+    def __init__(
+        self,
+        paths: LabPaths,
+        spec: ClusterSpec,
+        *,
+        keeps_disks: bool = True,
+        endpoints: Mapping[str, base.Endpoints] | None = None,
+    ) -> None:
         self.members = tuple(f"n{number}" for number in range(1, spec.node_count + 1))
         self._protocol = spec.protocol
         self.membership = Membership(self.world, self.members, protocol=self._protocol)
@@ -86,6 +94,7 @@ class LocalCluster:
                 self._endpoints[node] = base.Endpoints(
                     f"127.0.0.1:{port}", f"127.0.0.1:{port + CONTROL_PORT_OFFSET}"
                 )
+        self._endpoints.update(endpoints or {})
         self._ports = contextlib.ExitStack()
         self._lock: IO[bytes] | None = None
         self.disk_guard: DiskChecks = DiskGuard(self)

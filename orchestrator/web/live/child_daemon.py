@@ -7,6 +7,7 @@ It inherits its listening socket, and reads its token from standard input. When 
 even because the server was killed, it ends its run and writes the result to standard output.
 """
 
+import contextlib
 import importlib
 import json
 import os
@@ -16,7 +17,7 @@ import socket
 import subprocess
 import sys
 import threading
-from typing import Any
+from typing import Any, Final
 
 from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.live_client import forget_container_daemon
@@ -27,6 +28,8 @@ from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from orchestrator.web.serve import listening
+
+_EXIT_LIMIT_S: Final = 2.0
 
 
 class _ChildClient(LiveClient):
@@ -81,7 +84,9 @@ class ChildDaemon:
             return self.client.state() if self.is_used and self.is_alive() else None
         except LabError as error:
             if isinstance(error.__cause__, OSError | ValueError):
-                # The process has died just now.
+                # The process is dying. Wait for it, so that the next start replaces it.
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    self._process.wait(_EXIT_LIMIT_S)
                 return None
             raise Refusal(503, sentence(f"Not available: {error}")) from error
 

@@ -1,17 +1,20 @@
-"""``status``, ``state`` and ``logs`` show the nodes that the web UI has started."""
+"""The nodes that the web UI has started: their daemon, and how the CLI shows them."""
 
 import contextlib
 import json
+import os
+import signal
 
 import pytest
 
 from node.state.formatting import make_ready
+from orchestrator.admin.live_client import run_owners
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.utils.paths import LabPaths
 from paxos.variants.multi import VARIANTS
 from tests.support.terminal import UP, terminal
-from tests.support.web.server import lab_web, live_run
+from tests.support.web.server import Listener, lab_web, live_run
 
 __all__ = ["terminal"]
 
@@ -24,6 +27,37 @@ def outputs(terminal, words):
     out, err = process.communicate(timeout=240)
     assert process.returncode == 0, err
     return out, " ".join(err.split())
+
+
+def test_killed_daemon_ends_the_stream_and_a_new_run_can_start(tmp_path):
+    with lab_web(tmp_path, *WEB) as (site, server):
+        assert site.post("live/begin", {})[0] == 200
+        (daemon,) = run_owners(LabPaths(tmp_path))
+        assert daemon.process != server.pid
+        with Listener(site) as stream:
+            os.kill(daemon.process, signal.SIGKILL)
+            assert "ended" not in [message.event for message in stream]
+        state = site.live()
+        assert (state["run"], state["state"], state["available"]) == (None, "none", True)
+        assert site.get("live/events")[0] == 409
+        assert site.post("live/commands", {"kill": "n1"})[0] == 409
+        with live_run(site) as run:
+            site.command(kill="n1")
+        # A tab that was hidden still gets the whole run.
+        with Listener(site) as stream:
+            first, *_, last = (message for message in stream if message.event != "live")
+        assert (first.cursor, last.content["run"]) == (len(first.lines), run)
+
+
+def test_killed_server_leaves_a_saved_run_and_no_daemon(tmp_path):
+    with lab_web(tmp_path, *WEB) as (site, server):
+        run = site.post("live/begin", {})[1]["run"]
+        site.command(pause="n1")
+        server.kill()
+        # The daemon shares the server's standard error, so this also waits for the daemon.
+        assert server.communicate(timeout=240)[1] == ""
+    assert run_owners(LabPaths(tmp_path)) == []
+    assert (tmp_path / "logs" / run / "verdict.json").exists()
 
 
 def test_commands_show_the_nodes_of_the_web_ui_and_not_older_disks(terminal):
