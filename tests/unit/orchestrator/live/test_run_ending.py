@@ -96,7 +96,7 @@ def test_borrowing_a_cluster_prints_one_line_unless_its_run_had_a_problem(
     ended = {"ok": True, **summary(Path("run"), outcomes, BUILT_IN), **extras}
     monkeypatch.setattr(LiveClient, "ask", lambda *_: ended)
     monkeypatch.setattr(
-        live_session, "run_owners", lambda *_: [replace(CLIENT, spec=ClusterSpec("docker", 3))]
+        live_session, "cluster_daemons", lambda *_: [replace(CLIENT, spec=ClusterSpec("docker", 3))]
     )
     with live_session.borrowed(LabPaths(tmp_path), [("docker", 3)]):
         first, *rest = capsys.readouterr().err.splitlines()
