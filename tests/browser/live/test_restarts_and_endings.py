@@ -114,6 +114,30 @@ def test_tab_offers_no_saved_run_after_the_daemon_was_killed(terminal, open_live
         expect(action(page, "open-run")).to_have_count(0)
 
 
+def test_tab_starts_its_own_nodes_again_after_an_end_and_after_a_killed_daemon(tmp_path, open_live):
+    with lab_web(tmp_path, "--world", "local", "--nodes", "3") as (site, _):
+        page = open_live(site.opened)
+        action(page, "begin-run").click()
+        expect_commands(page)
+        page.reload()
+        expect_commands(page)
+        first = site.live()["run"]
+        assert site.post("live/end", {})[0] == 200
+        expect_end(page, first)
+        expect(action(page, "open-run")).to_be_visible()
+
+        action(page, "begin-run").click()
+        expect_commands(page)
+        (daemon,) = run_owners(LabPaths(tmp_path))
+        os.kill(daemon.process, signal.SIGKILL)
+        expect_end(page, daemon.run)
+        expect(action(page, "open-run")).to_have_count(0)
+
+        action(page, "begin-run").click()
+        expect_commands(page)
+        assert site.live()["run"] not in {None, first, daemon.run}
+
+
 def test_tab_finds_a_new_cluster_and_takes_the_new_token_after_a_restart(terminal, open_live):
     with lab_web(terminal.home, "--nodes", "3") as (first, _):
         page = open_live(first.opened)
