@@ -9,8 +9,9 @@ from typing import Final
 from rich.console import Console
 from rich.text import Text
 
-from orchestrator.admin.discovery import FoundCluster, open_inspector
+from orchestrator.admin.discovery import FoundCluster
 from orchestrator.admin.fault_log import FaultLog
+from orchestrator.admin.inspector import local_nodes, open_inspector
 from orchestrator.backends.base import Follower, Sink
 from orchestrator.backends.docker.engine import connect
 from orchestrator.backends.docker.logs import ContainerFollower
@@ -157,7 +158,7 @@ def _follow_containers(
 def _follow_files(
     lab_paths: LabPaths, cluster: FoundCluster, sink: Sink, last_count: int
 ) -> Iterator[Follower]:
-    folder = cluster.local(lab_paths).disks[0]
+    folder = local_nodes(lab_paths, cluster).disks[0]
     paths = {path.stem: path for path in sorted(folder.glob("n*.log"))}
     if not paths:
         raise LabError(

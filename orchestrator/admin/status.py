@@ -11,11 +11,12 @@ from rich.text import Text
 from node.state.inspection import Survey, survey
 from node.wire import control_pb2
 from orchestrator.admin.clients.http_client import LiveClient
-from orchestrator.admin.discovery import (
+from orchestrator.admin.discovery import FoundCluster
+from orchestrator.admin.inspector import (
     IN_A_RUN,
     NO_PROCESS,
     ClusterInspector,
-    FoundCluster,
+    local_nodes,
     open_inspector,
 )
 from orchestrator.admin.multi import replicas
@@ -73,7 +74,7 @@ def read_status(paths: LabPaths, found_cluster: FoundCluster) -> dict[str, Any]:
     live |= {key: reply[key] for key in ("log_failure", "warning") if key in reply}
     if found_cluster.world == "docker":
         return {**_docker_status(paths, found_cluster), **live}
-    cluster = found_cluster.local(paths, reply)
+    cluster = local_nodes(paths, found_cluster, reply)
     nodes = [
         {
             "node": node,
@@ -104,7 +105,7 @@ def _query_live_run(daemon: LiveClient) -> dict[str, Any]:
 
 def _local_status(paths: LabPaths, cluster: FoundCluster) -> dict[str, Any]:
     """Read the status from the disks. Without a daemon, local nodes live only during a run."""
-    folder = cluster.local(paths).disks[0]
+    folder = local_nodes(paths, cluster).disks[0]
     condition = IN_A_RUN if in_use(folder) else NO_PROCESS
     nodes = []
     for number in range(1, cluster.node_count + 1):
@@ -125,7 +126,7 @@ def _local_status(paths: LabPaths, cluster: FoundCluster) -> dict[str, Any]:
 
 
 def _local_membership(paths: LabPaths, cluster: FoundCluster) -> Membership:
-    disks = survey(*cluster.local(paths).disks, protocol=cluster.protocol)
+    disks = survey(*local_nodes(paths, cluster).disks, protocol=cluster.protocol)
     return _membership_of(cluster, disks)
 
 

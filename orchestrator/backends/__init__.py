@@ -8,5 +8,4 @@
 ``rpc``         the gRPC clients, through which the orchestrator calls the nodes of either backend.
 ``readiness``   the waits until nodes serve and their links work.
 ``membership``  the nodes that take part and vote.
-``selection``   whether Docker can be used: its engine answers, and which clusters are up.
 """

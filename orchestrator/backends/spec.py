@@ -148,6 +148,16 @@ class ClusterSpec:
             "PAXOS_UNSAFE_QUORUMS": ",".join(map(str, self.quorums or ())),
         }
 
+    def matches(
+        self, world: str | None, node_count: int | None, protocol: str | None = None
+    ) -> bool:
+        """Return whether the cluster fits a user's options. ``None`` stands for any value."""
+        return (
+            world in {None, self.world}
+            and node_count in {None, self.node_count}
+            and protocol in {None, self.protocol}
+        )
+
     def has_options_of(self, other: ClusterSpec) -> bool:
         """Compare the kind of disks, the delivery and the code, but not the files of classes."""
         return (

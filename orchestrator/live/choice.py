@@ -4,12 +4,11 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from orchestrator.admin.spec_wording import describe_options
-from orchestrator.backends.docker.containers import containers_protocol
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.refusal import Refusal
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
-from paxos.protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
+from paxos.protocols import MULTI, PROTOCOL_NAMES, protocol_info
 
 
 class Choice(NamedTuple):
@@ -42,26 +41,18 @@ def read_choice(data: Mapping[str, Any]) -> Choice | None:
     return Choice(protocol, variant)
 
 
-def check_containers_run(node_count: int, choice: Choice | None) -> None:
-    """Check a choice against the containers of ``make up``, which a live run cannot change.
+def check_containers_run(spec: ClusterSpec, choice: Choice | None) -> None:
+    """Check a choice against the containers of ``up``, which a live run cannot change.
 
     Raises:
         LabError: the containers run something else.
     """
-    if choice is not None and choice != Choice(
-        running := containers_protocol(node_count) or SINGLE.name
-    ):
-        raise _cannot_choose(f"run correct {protocol_info(running).title}")
-
-
-def check_throwaway_runs(spec: ClusterSpec, choice: Choice | None) -> None:
-    """Do the same as :func:`check_containers_run` for the throwaway containers of ``up``."""
-    if choice not in {None, Choice(spec.protocol, spec.variant)}:
-        raise _cannot_choose(f"were started with {describe_options(spec)}")
-
-
-def _cannot_choose(reason: str) -> LabError:
-    return LabError(
+    if choice in {None, Choice(spec.protocol, spec.variant)}:
+        return
+    reason = f"run correct {protocol_info(spec.protocol).title}"
+    if spec.is_throwaway:
+        reason = f"were started with {describe_options(spec)}"
+    raise LabError(
         typed(
             f"the containers that are up {reason}; "
             "to choose another protocol or a variant, use `make web WORLD=local`"

@@ -10,11 +10,9 @@ import contextlib
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from orchestrator.admin.current import container_sizes, current_throwaway
+from orchestrator.admin.discovery import FoundCluster, list_clusters, usable_containers
 from orchestrator.admin.spec_wording import describe_cluster
-from orchestrator.backends.docker.containers import containers_protocol
-from orchestrator.backends.docker.probe import engine_problem
-from orchestrator.backends.selection import clusters_up, engine_answers
+from orchestrator.backends.docker.probe import engine_answers, engine_problem
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.utils.cluster_hints import ClusterHints
@@ -118,12 +116,23 @@ class WantedCluster:
 
     def means(self, spec: ClusterSpec) -> bool:
         """Return whether a cluster that is up is of the kind requested."""
-        fits = self._world in {None, spec.world} and self._count in {None, spec.node_count}
-        is_wanted = not self._is_strict or spec.protocol == self._protocol
-        return fits and is_wanted and not self._disk_faults
+        protocol = self._protocol if self._is_strict else None
+        return spec.matches(self._world, self._count, protocol) and not self._disk_faults
 
-    def containers_up(self) -> int | None:
-        """Return the size of the ``make up`` cluster, or ``None`` if a run creates its own nodes.
+    def current(self) -> FoundCluster | None:
+        """Return the first running cluster of the kind requested."""
+        clusters = list_clusters(self._paths, tidies=False)
+        return next((cluster for cluster in clusters if self.means(cluster.spec)), None)
+
+    def throwaway_up(self) -> ClusterSpec | None:
+        """Return the current cluster if it consists of throwaway containers."""
+        cluster = self.current()
+        if cluster and cluster.world == "docker" and cluster.spec.is_throwaway:
+            return cluster.spec
+        return None
+
+    def containers_up(self) -> ClusterSpec | None:
+        """Return the ordinary containers, or ``None`` if a run creates its own nodes.
 
         Raises:
             LabError: Docker was requested, and no cluster is up.
@@ -141,7 +150,7 @@ class WantedCluster:
         """Describe the cluster that a live run would use."""
         # An engine that fails is reported below.
         with contextlib.suppress(LabError):
-            if spec := current_throwaway(self._paths, self.means):
+            if spec := self.throwaway_up():
                 why = f"A cluster of {describe_cluster(spec)} is up."
                 members = Layout(spec.node_count).members
                 return Offer(True, why, spec.world, members, protocol=spec.protocol)
@@ -175,9 +184,9 @@ class WantedCluster:
                 world = "local"
                 why = f"{local} {typed(instead)}"
             else:
-                count = up
-                why = f"A cluster of {up} containers is up."
-                protocol = containers_protocol(up) or SINGLE.name
+                count = up.node_count
+                why = f"A cluster of {count} containers is up."
+                protocol = up.protocol
         if protocol == MULTI.name:
             why += " The nodes run Multi-Paxos." if up else " The default protocol is Multi-Paxos."
         members = Layout(count).members
@@ -188,21 +197,16 @@ class WantedCluster:
         problem = engine_problem() or "Docker is not responding: start it"
         return f"{problem[0].upper()}{problem[1:]} ({self._start_hint})"
 
-    def _up(self) -> int:
-        """Return the size of the cluster that is up.
+    def _up(self) -> ClusterSpec:
+        """Return the preferred ordinary containers of the kind requested.
 
         Raises:
             LabError: no cluster of the requested size is up.
         """
         if not engine_answers():
             raise LabError(self._no_engine())
-        matching_sizes = [count for count in clusters_up() if self._count in {None, count}]
-        if self._is_strict:
-            matching_sizes = [
-                size for size in matching_sizes if containers_protocol(size) == self._protocol
-            ]
-        if not matching_sizes:
-            qualifier = "" if self._count is None else f"{self._count} "
-            qualifier += f"{protocol_info(self._protocol).title} " if self._is_strict else ""
-            raise LabError(f"No cluster of {qualifier}containers is up: {self._start_hint}")
-        return min(matching_sizes, key=container_sizes(self._paths).index)
+        if spec := next(filter(self.means, usable_containers(self._paths)), None):
+            return spec
+        qualifier = "" if self._count is None else f"{self._count} "
+        qualifier += f"{protocol_info(self._protocol).title} " if self._is_strict else ""
+        raise LabError(f"No cluster of {qualifier}containers is up: {self._start_hint}")

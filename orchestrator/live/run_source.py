@@ -2,8 +2,9 @@
 
 from typing import TYPE_CHECKING
 
-from orchestrator.admin.current import is_borrowed, throwaway_containers
+from orchestrator.admin.current import is_borrowed
 from orchestrator.backends.base import Cluster
+from orchestrator.backends.docker import inventory
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.bells import Bells
 from orchestrator.live.offer import WantedCluster
@@ -64,7 +65,7 @@ def _containers(paths: LabPaths, spec: ClusterSpec, *, is_new: bool) -> Cluster:
         # This raises an error with the next command if they are not up.
         WantedCluster(paths, "docker", count, protocol=spec.protocol).containers_up()
         return DockerCluster(paths, count, is_tracked=True)
-    if is_new or spec not in throwaway_containers(paths).values():
+    if is_new or spec not in inventory.throwaway_containers(paths).values():
         return start_temporary(paths, spec, lambda _step: None, is_tracked=True)
     need_host(
         "a live run on throwaway containers",

@@ -15,7 +15,8 @@ from docker.errors import NotFound
 
 from node.wire import paxos_pb2, paxos_pb2_grpc
 from orchestrator.backends.base import Condition
-from orchestrator.backends.docker.cluster import DockerCluster, clusters_up
+from orchestrator.backends.docker.cluster import DockerCluster
+from orchestrator.backends.docker.inventory import running_containers
 from orchestrator.backends.docker.lock import locked, need_unlocked
 from orchestrator.backends.docker.provision import start_majority
 from orchestrator.backends.docker.volume_files import disk_folder
@@ -455,7 +456,7 @@ def test_faults_of_a_killed_run_are_undone_before_the_next_run(lab: Lab) -> None
 
 
 def test_scenario_without_a_world_uses_the_running_containers(lab: Lab) -> None:
-    assert clusters_up() == [5]
+    assert [spec.node_count for spec in running_containers()] == [5]
     said = lab.done("scenario", "basic")
     assert "World: docker (a cluster of 5 is up)" in said
 

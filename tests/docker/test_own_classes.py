@@ -5,7 +5,7 @@ import signal
 
 import pytest
 
-from orchestrator.admin.current import current_cluster
+from orchestrator.admin.discovery import current_cluster
 from orchestrator.admin.live_client import run_owners
 from orchestrator.backends.docker.engine import containers_of, layouts_of, volumes_of
 from orchestrator.backends.docker.provision import start_temporary

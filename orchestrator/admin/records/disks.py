@@ -9,7 +9,8 @@ from pathlib import Path
 
 from node.state.file_names import START_RECORD_PREFIX
 from node.state.files import LOCK
-from orchestrator.admin.discovery import FoundCluster, open_inspector
+from orchestrator.admin.discovery import FoundCluster
+from orchestrator.admin.inspector import local_nodes, open_inspector
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.disk_owner import directory_problem
 from orchestrator.backends.local.cluster import LocalCluster
@@ -49,7 +50,7 @@ def disks_of(paths: LabPaths, cluster: FoundCluster) -> Disks:
     """Return the disks of a cluster that was found."""
     if cluster.world == "docker":
         return volumes(cluster.spec)
-    return directories(cluster.local(paths))
+    return directories(local_nodes(paths, cluster))
 
 
 def disks_in_use(cluster: Cluster, spec: ClusterSpec) -> Disks:

@@ -8,5 +8,6 @@
 ``disk_commands``  inspects, formats and recovers the nodes' volumes.
 ``logs``           follows the nodes' events.
 ``engine``         connects to the Docker engine, and finds the lab's objects on it.
+``inventory``      lists the clusters that have containers or volumes.
 ``tracker``        identifies each node's container, which a user may replace during a run.
 """

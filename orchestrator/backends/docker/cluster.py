@@ -11,7 +11,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
-import docker
 import requests
 from docker.errors import APIError
 
@@ -32,7 +31,6 @@ from orchestrator.backends.docker.containers import (
     published_endpoints,
     with_current_names,
 )
-from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.disk_commands import (
     STATE_FOLDER,
     copy_state,
@@ -68,32 +66,6 @@ _CONFIRM_TIMEOUT_S: Final = 5.0
 _HTTP_CONFLICT: Final = 409
 _MAX_EARLIER_EVENTS: Final = 2_000
 """A run's log includes up to this many events that a Multi-Paxos node logged before the run."""
-
-
-def clusters_up() -> list[int]:
-    """Return the sizes of the clusters in which at least one node is running or paused."""
-    if other_machine(engine_address()) is not None:
-        # The nodes of a remote engine cannot be reached from here.
-        return []
-    with engine.connect() as api:
-        return [layout.node_count for layout in engine.all_layouts() if _is_up(api, layout)]
-
-
-def clusters_there() -> list[int]:
-    """Return the sizes of the clusters that have containers, even if all have exited."""
-    with engine.connect() as api:
-        return [layout.node_count for layout in engine.all_layouts() if _states(api, layout)]
-
-
-def _is_up(api: docker.APIClient, layout: Layout) -> bool:
-    return not _states(api, layout).isdisjoint({"running", "paused"})
-
-
-def _states(api: docker.APIClient, layout: Layout) -> set[str]:
-    """Return the set of states of the nodes' containers."""
-    containers = engine.containers_of(api, layout)
-    names = map(with_current_names(layout, containers).container_name, layout.node_ids)
-    return {containers[name]["State"] for name in names if name in containers}
 
 
 class DockerCluster:

@@ -1,9 +1,10 @@
-"""A quick test of the Docker engine's Unix socket, without the SDK, which is slow to import."""
+"""Quick tests of whether the Docker engine answers. For a Unix socket they avoid the slow SDK."""
 
 import socket
 from typing import Final
 
 from orchestrator.backends.docker.context import engine_address
+from orchestrator.utils.errors import LabError
 
 ANSWER_LIMIT_S: Final = 2.0
 NO_PERMISSION: Final = "no permission to use the Docker engine: run as a user in the group docker"
@@ -20,6 +21,19 @@ def ping_socket(address: str) -> bool:
         probe.connect(address.removeprefix("unix://"))
         probe.sendall(b"GET /_ping HTTP/1.0\r\n\r\n")
         return b"200" in probe.recv(64)
+
+
+def engine_answers() -> bool:
+    """Return whether a Docker engine answers. This is fast if there is none."""
+    host = engine_address()
+    if host is None:
+        return False
+    if not host.startswith("unix://"):
+        return _ping_with_sdk()
+    try:
+        return ping_socket(host)
+    except OSError:
+        return False
 
 
 def engine_problem() -> str:
@@ -39,3 +53,15 @@ def engine_problem() -> str:
     except OSError:
         return ""
     return ""
+
+
+def _ping_with_sdk() -> bool:
+    from docker.errors import DockerException  # noqa: PLC0415 - slow to load, and seldom needed
+
+    from orchestrator.backends.docker.engine import connect  # noqa: PLC0415
+
+    try:
+        with connect(ANSWER_LIMIT_S) as api:
+            return bool(api.ping())
+    except DockerException, LabError:
+        return False

@@ -5,15 +5,11 @@ from contextlib import AbstractContextManager
 from dataclasses import replace
 from functools import cached_property
 
-from orchestrator.admin.current import (
-    RunningCluster,
-    current_cluster,
-    running_clusters,
-    running_containers,
-    started_clusters,
-)
+from orchestrator.admin.current import started_clusters
+from orchestrator.admin.discovery import FoundCluster, current_cluster, list_clusters
 from orchestrator.admin.live_session import borrowed
 from orchestrator.admin.unchecked import unchecked_newer_containers
+from orchestrator.backends.docker import inventory
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli.commands import scenario_cluster_wording as wording
@@ -49,18 +45,16 @@ class _LabClusters:
 
     @cached_property
     def ordinary_containers(self) -> list[ClusterSpec]:
-        return list(running_containers().values())
+        return inventory.running_containers()
 
     @cached_property
     def throwaway_containers(self) -> list[ClusterSpec]:
-        specs = (cluster.spec for cluster in running_clusters(self._paths, "docker"))
+        specs = (cluster.spec for cluster in list_clusters(self._paths, "docker"))
         return [spec for spec in specs if spec.is_throwaway]
 
     @cached_property
     def existing_sizes(self) -> list[int]:
-        from orchestrator.backends.docker.cluster import clusters_there  # noqa: PLC0415 - slow to load
-
-        return clusters_there()
+        return inventory.sizes_with_containers()
 
 
 class Placement:
@@ -173,7 +167,7 @@ class Placement:
         return wording.unused_cluster_notice(unused, obstacle, self._options, scenario, world)
 
 
-def current_with_other_code(paths: LabPaths) -> RunningCluster | None:
+def current_with_other_code(paths: LabPaths) -> FoundCluster | None:
     """Return the current cluster if it runs a user's classes or a broken variant."""
     # Read the record first, so that a simulated run does not usually wait for the Docker engine.
     specs = [spec for spec in started_clusters(paths) if spec.variant]

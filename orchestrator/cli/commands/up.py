@@ -7,8 +7,9 @@ from pathlib import Path
 import click
 
 from orchestrator.admin import live_client, live_session
-from orchestrator.admin.current import make_current, need_not_borrowed, throwaway_containers
+from orchestrator.admin.current import make_current, need_not_borrowed
 from orchestrator.admin.spec_wording import describe_cluster
+from orchestrator.backends.docker.inventory import throwaway_containers
 from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, ComposeSettings
 from orchestrator.cli.classes_option import CLASSES, read_classes

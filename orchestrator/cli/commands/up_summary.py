@@ -170,7 +170,7 @@ def _describe_ports(layout: Layout) -> str:
 
     count = layout.node_count
     if override_in(PROJECT) and layout == Layout(DEFAULT_NODE_COUNT):
-        from orchestrator.admin.discovery import open_inspector
+        from orchestrator.admin.inspector import open_inspector
 
         with open_inspector(ClusterSpec("docker", count)) as cluster:
             endpoints = {

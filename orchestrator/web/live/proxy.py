@@ -17,11 +17,9 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response, StreamingResponse
 
 from orchestrator.admin.clients.http_client import LiveClient
-from orchestrator.admin.current import current_throwaway, running_clusters
 from orchestrator.admin.live_client import cluster_daemons, ensure_daemon
 from orchestrator.admin.live_session import as_seen_here
-from orchestrator.backends.spec import ClusterSpec
-from orchestrator.live.choice import check_containers_run, check_throwaway_runs, read_choice
+from orchestrator.live.choice import check_containers_run, read_choice
 from orchestrator.live.controller import NO_RUN
 from orchestrator.live.offer import Offer, WantedCluster
 from orchestrator.live.refusal import Refusal, sentence
@@ -68,9 +66,8 @@ class Relay:
         if not any(self._wanted.means(daemon.spec) for daemon in self._daemons()):
             return None
         with contextlib.suppress(LabError):
-            for cluster in running_clusters(self._paths, tidies=False):
-                if self._wanted.means(cluster.spec):
-                    return cluster.daemon
+            if cluster := self._wanted.current():
+                return cluster.daemon
         return None
 
     async def answer(self, request: Request, data: Mapping[str, Any] | None) -> Response:
@@ -180,13 +177,10 @@ class Relay:
         """Start a daemon for the containers of ``up``, if any. Their faults may outlive this server."""
         choice = read_choice(data)
         try:
-            if spec := current_throwaway(self._paths, self._wanted.means):
-                check_throwaway_runs(spec, choice)
-            elif count := self._wanted.containers_up():
-                check_containers_run(count, choice)
-                spec = ClusterSpec("docker", count)
-            else:
+            spec = self._wanted.throwaway_up() or self._wanted.containers_up()
+            if spec is None:
                 return None
+            check_containers_run(spec, choice)
             self._started_daemon = ensure_daemon(self._paths, spec, owner_pid=os.getpid())
             state = self._started_daemon.state()
             run = self._started_daemon.run

@@ -3,8 +3,8 @@
 import pytest
 from click.testing import CliRunner
 
-from orchestrator.backends import selection
-from orchestrator.backends.docker import containers
+from orchestrator.backends.docker import inventory
+from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands.scenario_cluster import Placement
 from orchestrator.cli.commands.steps import command_of, step_of
 from orchestrator.cli.main import app
@@ -31,8 +31,7 @@ def test_only_a_call_without_a_connection_counts_as_not_sent():
 
 def test_cluster_of_another_size_is_named(monkeypatch, tmp_path):
     monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/none")
-    monkeypatch.setattr(selection, "clusters_up", lambda: [3])
-    monkeypatch.setattr(containers, "containers_protocol", lambda _: "single")
+    monkeypatch.setattr(inventory, "running_containers", lambda: [ClusterSpec("docker", 3)])
     scenario = read_scenario(find_scenario("basic"))
     placement = Placement(LabPaths(tmp_path), [scenario], None, [5], None)
     choice = placement.choose(scenario)

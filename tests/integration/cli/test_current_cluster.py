@@ -9,12 +9,11 @@ import pytest
 from click.testing import CliRunner
 
 from node.state.formatting import make_ready
-from orchestrator.admin import current, discovery
 from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.current import make_current, mark_borrowed
+from orchestrator.admin.inspected_cluster import find, running_heading
 from orchestrator.admin.live_client import noted
-from orchestrator.backends import selection
-from orchestrator.backends.docker import containers
+from orchestrator.backends.docker import inventory
 from orchestrator.backends.docker.images import container_code
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.spec import ClassesCode, ClusterSpec, DiskUse, VariantCode
@@ -85,7 +84,7 @@ class Lab:
 
     def inspected_by(self, words):
         cluster = self.run(words)[1]
-        assert ("mine.py" in cluster.why) == bool(cluster.spec.classes)
+        assert ("mine.py" in running_heading(cluster.spec)) == bool(cluster.spec.classes)
         return next(name for name, spec in SPECS.items() if spec == cluster.spec)
 
     def commanded_by(self, words):
@@ -94,7 +93,7 @@ class Lab:
     def shown_on_page(self, world=None):
         source = offer.WantedCluster(self.paths, world, None)
         daemon = Relay(self.paths, source).daemon()
-        return daemon.run if daemon else self.containers[source.containers_up()]
+        return daemon.run if daemon else self.containers[source.containers_up().node_count]
 
     def scenario(self, words):
         """Return a run's world, size, kind of disks and code."""
@@ -108,8 +107,8 @@ class Lab:
 
 @pytest.fixture
 def lab(tmp_path, monkeypatch):
-    def protocol(count):
-        return SPECS[made.containers[count]].protocol
+    def running_containers():
+        return [SPECS[made.containers[count]] for count in sorted(made.containers)]
 
     def borrowed(_places, _clusters, throwaway):
         made.borrowed = throwaway
@@ -122,10 +121,7 @@ def lab(tmp_path, monkeypatch):
     monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/none")
     monkeypatch.delenv("WORLD", raising=False)
     monkeypatch.setattr(offer, "engine_answers", lambda: True)
-    for module in (selection, offer):
-        monkeypatch.setattr(module, "clusters_up", lambda: sorted(made.containers))
-    for module in (offer, containers):
-        monkeypatch.setattr(module, "containers_protocol", protocol)
+    monkeypatch.setattr(inventory, "running_containers", running_containers)
     monkeypatch.setattr(scenario_cluster, "borrowed", borrowed)
     monkeypatch.setattr(container_code, "containers_warning", lambda *_: "")
     monkeypatch.setattr(
@@ -283,10 +279,10 @@ def test_state_reads_the_disks_of_the_last_cluster_after_it_has_stopped(lab):
         make_ready(*LocalCluster(lab.paths, ClusterSpec("local", count)).disks)
     lab.up("local:three")
     lab.stack.close()
-    assert discovery.find(lab.paths, None, None).node_count == 3
+    assert find(lab.paths, None, None)[0].node_count == 3
     lab.up("local:classes")
     lab.stack.close()
-    assert "mine.py have stopped" in discovery.find(lab.paths, None, None).why
+    assert "mine.py have stopped" in find(lab.paths, None, None)[1]
 
 
 @pytest.mark.parametrize("recorded", [[], ["docker:classes"], ["docker:disk-faults"]])
@@ -296,7 +292,7 @@ def test_engine_says_whose_code_containers_run_without_their_daemon(lab, monkeyp
     if not recorded:
         (lab.paths.state / "current.json").unlink()
     spec = SPECS["docker:classes"]
-    monkeypatch.setattr(current, "throwaway_containers", lambda _: {5: spec})
+    monkeypatch.setattr(inventory, "throwaway_containers", lambda _: {5: spec})
     monkeypatch.setattr(steps, "ensure_daemon", reach)
     monkeypatch.setattr(
         "orchestrator.web.live.proxy.ensure_daemon", lambda *facts, **_: reach(*facts)

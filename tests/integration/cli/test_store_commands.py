@@ -12,8 +12,7 @@ from node.wire.control_pb2 import ReplicaStateReply
 from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.live_client import noted
 from orchestrator.admin.multi import replicas, state_report
-from orchestrator.backends import selection
-from orchestrator.backends.docker import teardown
+from orchestrator.backends.docker import probe, teardown
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands.kept_volumes import describe_kept_volumes
 from orchestrator.cli.commands.steps import command_of, step_of
@@ -128,7 +127,7 @@ def test_down_of_a_local_cluster_mentions_docker_only_if_it_removed_containers(
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
     ended = {"ok": True, "sentence": "Safety held.", "exit_code": 0}
     monkeypatch.setattr(LiveClient, "ask", lambda *_: ended)
-    monkeypatch.setattr(selection, "engine_answers", lambda: True)
+    monkeypatch.setattr(probe, "engine_answers", lambda: True)
     owned = teardown.LabResources(containers, volumes=("v",), others=("another directory owns it",))
     monkeypatch.setattr(teardown, "take_down", lambda *_: owned)
     with noted(LabPaths(tmp_path), LiveClient("run", ClusterSpec("local", 3), 1, 1, "")):

@@ -118,7 +118,7 @@ def test_refused_start_leaves_no_rules_behind(tmp_path):
 def test_logs_prints_the_faults_of_a_running_scenario(tmp_path, monkeypatch):
     paths, cluster, out = (
         LabPaths(tmp_path),
-        FoundCluster(ClusterSpec("local", 3), ""),
+        FoundCluster(ClusterSpec("local", 3)),
         io.StringIO(),
     )
     follower, remove_cut, seen = FaultLog(paths, cluster), NetworkFaults.remove_cut, []

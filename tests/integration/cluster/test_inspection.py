@@ -28,7 +28,7 @@ from paxos import storage
 from paxos.events import Event, decode, encode
 from tests.support.web.server import recorded
 
-FOUND = FoundCluster(ClusterSpec("local", 3), "")
+FOUND = FoundCluster(ClusterSpec("local", 3))
 
 
 @pytest.fixture(scope="module")

@@ -3,6 +3,7 @@
 import pytest
 
 from orchestrator.backends.base import Condition
+from orchestrator.backends.docker import inventory
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live import choice, offer
@@ -37,16 +38,15 @@ def test_server_attaches_to_the_other_protocol_only_without_the_flag(tmp_path, i
 
 def test_containers_that_are_up_keep_their_protocol(tmp_path, monkeypatch):
     monkeypatch.setattr(offer, "engine_answers", lambda: True)
-    monkeypatch.setattr(offer, "clusters_up", lambda: [3])
-    for module in (offer, choice):
-        monkeypatch.setattr(module, "containers_protocol", lambda _count: "multi")
+    running = ClusterSpec("docker", 3, protocol="multi")
+    monkeypatch.setattr(inventory, "running_containers", lambda: [running])
     default = offer.WantedCluster(LabPaths(tmp_path), None, None).offer()
     assert (default.world, default.protocol, default.has_choice) == ("docker", "multi", False)
     strict = offer.WantedCluster(LabPaths(tmp_path), None, None, is_strict=True).offer()
     assert (strict.world, strict.protocol, strict.has_choice) == ("local", "single", True)
-    choice.check_containers_run(3, Choice("multi"))
+    choice.check_containers_run(running, Choice("multi"))
     with pytest.raises(LabError, match="run correct Multi-Paxos"):
-        choice.check_containers_run(3, Choice("multi", "no-sessions"))
+        choice.check_containers_run(running, Choice("multi", "no-sessions"))
 
 
 @pytest.mark.parametrize(

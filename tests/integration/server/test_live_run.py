@@ -16,6 +16,7 @@ from ruamel.yaml import YAML
 
 from orchestrator.__main__ import main
 from orchestrator.admin.live_client import run_owners
+from orchestrator.backends.docker import inventory
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands.web import run_web
 from orchestrator.harness.network_faults import NetworkFaults
@@ -584,7 +585,7 @@ class TestCommand:
     ) -> None:
         """The disks of these containers outlive the run."""
         monkeypatch.setattr(offer, "engine_answers", lambda: True)
-        monkeypatch.setattr(offer, "clusters_up", lambda: [3])
+        monkeypatch.setattr(inventory, "running_containers", lambda: [ClusterSpec("docker", 3)])
         source = offer.WantedCluster(LabPaths(tmp_path), None, None)
         assert (source.offer().world, len(source.offer().members)) == ("docker", 3)
         with (

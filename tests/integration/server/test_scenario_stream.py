@@ -42,7 +42,7 @@ def announce(home, run="run"):
 
 
 def fault_log(home, spec=CLUSTER):
-    return contextlib.closing(FaultLog(LabPaths(home), FoundCluster(spec, "")))
+    return contextlib.closing(FaultLog(LabPaths(home), FoundCluster(spec)))
 
 
 def get(url, path):

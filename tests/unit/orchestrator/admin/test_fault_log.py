@@ -35,7 +35,7 @@ def feed(tmp_path):
 
 @pytest.fixture
 def faults(tmp_path):
-    with contextlib.closing(fault_log.FaultLog(LabPaths(tmp_path), FoundCluster(SPEC, ""))) as log:
+    with contextlib.closing(fault_log.FaultLog(LabPaths(tmp_path), FoundCluster(SPEC))) as log:
         assert log.read() == FAULTS[:1]
         yield log
 

@@ -26,7 +26,7 @@ def test_status_reports_a_disk_of_the_other_protocol_as_foreign(tmp_path, protoc
     shutil.rmtree(folders[protocol] / "n3")
     shutil.copytree(folders[other] / "n3", folders[protocol] / "n3")
 
-    status = read_status(paths, FoundCluster(ClusterSpec("local", 3, protocol=protocol), ""))
+    status = read_status(paths, FoundCluster(ClusterSpec("local", 3, protocol=protocol)))
     console = Console(record=True)
     show_status(console, status)
 
@@ -36,7 +36,7 @@ def test_status_reports_a_disk_of_the_other_protocol_as_foreign(tmp_path, protoc
 
 
 def test_status_calls_an_empty_disk_lost_only_if_another_has_state(tmp_path):
-    paths, cluster = LabPaths(tmp_path), FoundCluster(ClusterSpec("local", 3), "")
+    paths, cluster = LabPaths(tmp_path), FoundCluster(ClusterSpec("local", 3))
     disks = LocalCluster(paths, ClusterSpec("local", 3)).disks
     for node in ("n1", "n2", "n3"):
         (disks[0] / node).mkdir(parents=True)

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from node.state.formatting import make_ready
-from orchestrator.admin.discovery import find
+from orchestrator.admin.inspected_cluster import find
 from orchestrator.backends.docker import provision, teardown, trial_resources
 from orchestrator.backends.docker.compose import compose_cli
 from orchestrator.backends.docker.compose.compose_file import compose_file
@@ -206,7 +206,7 @@ def test_failed_up_removes_no_copy(engine, paths, disks):
 
 def test_restored_volume_is_found_and_survives_a_failed_up(engine, paths):
     engine.add("volumes", f"{NAME}_n1", {})
-    assert find(paths, None, 3).world == "docker"
+    assert find(paths, None, 3)[0].world == "docker"
     with pytest.raises(LabError, match="exited with code 1"):
         provision.start_majority(paths, ClusterSpec("docker", 3), print)
     assert f"{NAME}_n1" in engine.things["volumes"]

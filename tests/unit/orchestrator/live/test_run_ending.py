@@ -11,8 +11,7 @@ import pytest
 
 from orchestrator.admin import live_session
 from orchestrator.admin.clients.http_client import LiveClient
-from orchestrator.backends import selection
-from orchestrator.backends.docker import containers
+from orchestrator.backends.docker import inventory
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands import steps
 from orchestrator.console import spinner
@@ -106,8 +105,7 @@ def test_borrowing_a_cluster_prints_one_line_unless_its_run_had_a_problem(
 
 def test_command_for_the_other_protocol_starts_no_run(tmp_path, monkeypatch):
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
-    monkeypatch.setattr(selection, "clusters_up", lambda: [3])
-    monkeypatch.setattr(containers, "containers_protocol", lambda _: "single")
+    monkeypatch.setattr(inventory, "running_containers", lambda: [ClusterSpec("docker", 3)])
     monkeypatch.setattr(steps, "ensure_daemon", lambda *_: pytest.fail("a run was started"))
     with pytest.raises(LabError, match="put needs Multi-Paxos"):
         steps.command_of(MULTI_VERBS["put"]).main(["k", "v"], standalone_mode=False)

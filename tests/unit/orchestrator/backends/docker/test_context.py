@@ -12,9 +12,10 @@ import pytest
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.engine import _address, connect
+from orchestrator.backends.docker.inventory import running_containers
+from orchestrator.backends.docker.probe import engine_answers
 from orchestrator.backends.docker.provision import start_majority, start_temporary
 from orchestrator.backends.docker.teardown import take_down
-from orchestrator.backends.selection import clusters_up, engine_answers
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -134,7 +135,7 @@ def test_nothing_starts_on_a_remote_engine(
 ) -> None:
     """Its nodes would be unreachable, but existing clusters can be taken down."""
     monkeypatch.setenv("DOCKER_HOST", engine)
-    for module in ("backends.docker.engine", "backends.docker.cluster"):
+    for module in ("backends.docker.engine", "backends.docker.inventory"):
         monkeypatch.setattr(f"orchestrator.{module}.other_machine", lambda _address: "nas")
     paths = LabPaths(tmp_path)
     refusal = r"another machine, nas, .*`docker context ls` .*--world local"
@@ -146,5 +147,5 @@ def test_nothing_starts_on_a_remote_engine(
         start_temporary(
             paths, ClusterSpec("docker", 3, disks=DiskUse.TEMPORARY, manual=True), print
         )
-    assert clusters_up() == []
+    assert running_containers() == []
     assert not take_down(paths, [3], print)

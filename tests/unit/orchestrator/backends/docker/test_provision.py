@@ -14,7 +14,7 @@ import pytest
 
 from node.state.formatting import make_ready
 from node.state.inspection import Finding, Health, Survey
-from orchestrator.admin.discovery import open_inspector
+from orchestrator.admin.inspector import open_inspector
 from orchestrator.backends.docker import provision, teardown
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.compose import compose_cli
