@@ -1,4 +1,4 @@
-"""The two call paths on the architecture page match the code."""
+"""The call paths on the architecture page match the code."""
 
 import inspect
 import json
@@ -25,7 +25,7 @@ from tests.support.paths import ROOT
 def documented_steps(subject):
     """Return the file and the function of each row in the table of a path."""
     page = (ROOT / "docs/internals/architecture.md").read_text(encoding="utf-8")
-    section = page.split(f"\n## The path of a {subject}\n")[1].split("\n## ")[0]
+    section = re.split(f"\n## The path of (?:a )?{subject}\n", page)[1].split("\n## ")[0]
     rows = [line.split("|") for line in section.splitlines() if re.match(r"\| \d", line)]
     return [(row[2].strip(" `"), row[3].strip(" `")) for row in rows]
 
@@ -34,7 +34,7 @@ def location(code):
     return Path(code.co_filename).relative_to(ROOT).as_posix(), code.co_qualname
 
 
-@pytest.mark.parametrize("subject", ["partition", "Prepare"])
+@pytest.mark.parametrize("subject", ["`make up`", "partition", "Prepare"])
 def test_every_function_of_a_path_is_defined_in_its_file(subject):
     steps = documented_steps(subject)
     assert steps

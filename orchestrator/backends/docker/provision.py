@@ -168,6 +168,8 @@ def start_cluster(
         # damage.
         teardown.stop_nodes(api, layout, [finding.node_id for finding in disks.out])
         _await_links(cluster, clients, say)
+        for repair in repair_cluster(cluster, clients):
+            say(repair)
     return cluster.membership
 
 
@@ -248,7 +250,7 @@ def _await_answers(
 
 
 def _await_links(cluster: DockerCluster, clients: Clients, say: Say) -> None:
-    """Wait until every link is ready, and undo the faults that an earlier run left behind."""
+    """Wait until every link is ready. If that takes long, say what is missing, and return."""
     say("waiting until every link is ready")
     try:
         await_links(cluster, clients, (), _LINK_NOTICE_S)
@@ -256,8 +258,6 @@ def _await_links(cluster: DockerCluster, clients: Clients, say: Say) -> None:
         say(f"still waiting: {isolated}")
     except LabTimeout:
         say("still waiting for some links")
-    for repair in repair_cluster(cluster, clients):
-        say(repair)
 
 
 def _need_supported_engine(api: docker.APIClient) -> None:
