@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 from orchestrator.utils.json_io import object_in
 
 DEFAULT: Final = "default"
+NO_PERMISSION: Final = "no permission to use the Docker engine: run as a user in the group docker"
 _SOCKET: Final = "unix:///var/run/docker.sock"
 _WITHOUT_HOST: Final = {"unix", "http+unix", "npipe", "fd"}
 

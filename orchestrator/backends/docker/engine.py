@@ -19,13 +19,13 @@ from docker.utils import kwargs_from_env
 from orchestrator.backends.base import Condition
 from orchestrator.backends.docker.context import (
     DEFAULT,
+    NO_PERMISSION,
     context_name,
     engine_address,
     other_machine,
     tls_settings,
 )
 from orchestrator.backends.docker.names import disk_volume_names, is_container_name
-from orchestrator.backends.docker.probe import NO_PERMISSION
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.timeouts import LabTimeout
 from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout

@@ -3,11 +3,10 @@
 import socket
 from typing import Final
 
-from orchestrator.backends.docker.context import engine_address
+from orchestrator.backends.docker.context import NO_PERMISSION, engine_address
 from orchestrator.utils.errors import LabError
 
 ANSWER_LIMIT_S: Final = 2.0
-NO_PERMISSION: Final = "no permission to use the Docker engine: run as a user in the group docker"
 
 
 def ping_socket(address: str) -> bool:
