@@ -43,11 +43,6 @@ def test_every_setting_is_explained_in_the_linked_section() -> None:
             assert f"| `--{field.name.replace('_', '-')}` |" in section
 
 
-def test_full_example_is_the_template_of_new() -> None:
-    """``test_new.py`` runs the template."""
-    assert example("Start from the template") == TEMPLATE.read_text("utf-8")
-
-
 def test_minimal_example_runs() -> None:
     data = YAML(typ="safe").load(example("Start with a minimal scenario"))
     assert list(data) == ["title", "steps"]
@@ -93,9 +88,9 @@ def test_wait_for_a_new_leader_ends_with_another_nodes_election(seed):
     assert [event["of"] for event in events.of("node_exited")] == [killed] != [successor]
 
 
-def test_show_example_matches_an_event_of_the_full_example() -> None:
+def test_show_example_matches_an_event_of_the_template() -> None:
     """A reader can append it to the template."""
-    text = example("Start from the template") + example("Keep an event in the output")
+    text = TEMPLATE.read_text("utf-8") + example("Keep an event in the output")
     scenario = parse("mine", YAML(typ="safe").load(text))
     (entry,) = scenario.show
     assert play(scenario, 5, seed=1).record.backend.events().find(entry)
