@@ -57,7 +57,7 @@ def paste_into(terminal, shell, text):
 
 def local_blocks(name="3"):
     """Return the backup and the restore of a directory in ``state/local``."""
-    blocks = blocks_under("reference/clusters.md", "Directories of local processes")
+    blocks = blocks_under("how-to/back-up-a-cluster.md", "Directories of local processes")
     return [block.replace("state/local/5", f"state/local/{name}") for block in blocks]
 
 
