@@ -35,8 +35,8 @@ def format_versions(release):
 
 
 def test_each_format_version_has_a_disk_of_the_release_that_introduced_it():
-    manual = (ROOT / "docs/reference/disk-format.md").read_text(encoding="utf-8")
-    rows = re.findall(r"(?m)^\| (\d+) \| (\d+\.\d+\.\d+) \|", manual)
+    manual = (ROOT / "docs/reference/compatibility.md").read_text(encoding="utf-8")
+    rows = re.findall(r"(?m)^\| Disk \| (\d+) \| (\d+\.\d+\.\d+) \|", manual)
     assert [int(version) for version, _ in rows] == list(range(1, NEWEST_VERSION + 1))
     releases = json.loads((RELEASED / "commits.json").read_bytes())
     for version, release in rows:
