@@ -62,5 +62,7 @@ def _fcntl(descriptor: int, command: int, argument: Any = 0) -> Any:
 for module, names in _MISSING_NAMES.items():
     for name in names:
         vars(module).pop(name, None)
+# Python chose its Linux version of this function before `sched_getaffinity` was removed.
+os.process_cpu_count = os.cpu_count
 vars(fcntl).update(F_FULLFSYNC=_F_FULLFSYNC, fcntl=_fcntl)
 socket.socket.bind = _bind  # type: ignore[assignment, method-assign]

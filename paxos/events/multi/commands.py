@@ -24,8 +24,8 @@ def lease_text(command: Event) -> str | None:
     """Describe ``voters`` or a command on leases, or return ``None`` for any other command."""
     op = command.get("op")
     lease = command.get("lease")
-    if op == "voters":
-        return f"voters {command.get('value')}"
+    if op == "voters" and "value" in command:
+        return f"voters {command['value']}"
     if op == "grant":
         return f"grant {f'lease {lease}' if lease else 'a lease'} of {command.get('ttl_s', 0)} s"
     if op == "leases":

@@ -284,6 +284,11 @@ class TestSentences:
         check()
         assert sentences
 
+    def test_change_of_voters_without_its_value_has_no_placeholder(self) -> None:
+        command = {"session": "s", "number": 1, "op": "voters", "key": ""}
+        event = {"node": "n1", "event": "commands_received", "commands": [command]}
+        assert "None" not in narrate(event)
+
     @given(lines)
     @settings(max_examples=50)
     def test_sentence_does_not_depend_on_time_or_sequence_number(self, event: Event) -> None:

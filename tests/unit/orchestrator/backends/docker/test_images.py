@@ -67,8 +67,9 @@ def test_failed_pull_is_reported_with_the_docker_error(
     assert "--world local" in str(caught.value)
     assert "apt-get" not in str(caught.value)
     programs.add("apt-get")
-    with pytest.raises(ImageError, match="apt-get install mmdebstrap"):
+    with pytest.raises(ImageError) as caught:
         builder.base_image(print)
+    assert ("apt-get install mmdebstrap" in str(caught.value)) == (sys.platform == "linux")
 
 
 @pytest.mark.parametrize(
@@ -91,6 +92,7 @@ def test_slow_pull_or_build_reports_its_latest_line(programs, tree, monkeypatch,
     assert progress.count("  two") == 1
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux can build the base image")
 def test_a_missing_program_is_named(programs: Programs) -> None:
     with pytest.raises(
         ImageError, match=r"mmdebstrap, which is not installed\nTo fix it: set PAXOS"
