@@ -21,7 +21,8 @@ class StepProgress:
         self._display = contextlib.ExitStack()
 
     def __enter__(self) -> Self:
-        display = showing_progress(self._first, console=self.console)
+        # A pipe gets each step from `say`, so further lines would only repeat it.
+        display = showing_progress(self._first, console=self.console, spinner_only=True)
         self._show = self._display.enter_context(display)
         return self
 

@@ -31,7 +31,8 @@ def showing_progress(
         text: what to show first.
         console: the console that the work prints to, if any. It draws the spinner instead of
             standard error, so that the output appears above the spinner.
-        spinner_only: print no lines, because a program may parse both streams.
+        spinner_only: print no lines, because the work prints its own, or a program may parse
+            both streams.
         quiet: show no spinner either.
     """
     is_terminal = console.is_terminal if console else sys.stderr.isatty()

@@ -4,6 +4,7 @@ import contextlib
 import gc
 import shutil
 import socket
+import threading
 import time
 from collections.abc import Iterator
 from functools import partial
@@ -692,3 +693,12 @@ def test_scenario_for_several_sizes_runs_on_those_that_exist(
     # Where there is none at all, the cluster itself says what is missing.
     assert choose(basic, []).counts == []
     assert choose(sizes, [5]).counts == [5]
+
+
+def test_steps_in_a_pipe_are_printed_once(capsys):
+    """No thread may run that would repeat the latest step."""
+    before = set(threading.enumerate())
+    with StepProgress("starting") as progress:
+        progress.say("building")
+        assert set(threading.enumerate()) <= before
+    assert "".join(capsys.readouterr()).count("building") == 1
