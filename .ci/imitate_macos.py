@@ -63,6 +63,6 @@ for module, names in _MISSING_NAMES.items():
     for name in names:
         vars(module).pop(name, None)
 # Python chose its Linux version of this function before `sched_getaffinity` was removed.
-os.process_cpu_count = os.cpu_count
+vars(os).update(process_cpu_count=os.cpu_count)
 vars(fcntl).update(F_FULLFSYNC=_F_FULLFSYNC, fcntl=_fcntl)
 socket.socket.bind = _bind  # type: ignore[assignment, method-assign]
