@@ -3,13 +3,14 @@
 import asyncio
 import shutil
 from collections.abc import AsyncIterator, Sequence
-from contextlib import AsyncExitStack, ExitStack, asynccontextmanager
+from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.backends.local.cluster import free_ports
 from paxos import multi
+from paxos.storage import StorageError
 from tests.released.library import CHECKPOINT_SLOT_COUNTS, MACHINE_STARTS, NODES, STARTS, Journal
 from tests.support.multi.real_nodes.keys import create_key_file
 
@@ -53,7 +54,7 @@ async def running(
 
 
 def write_node_data(made: Path) -> None:
-    """Record the directories of a store and a machine, with and without a checkpoint, and a rejoin."""
+    """Record the directories of a store and a machine, and of a rejoin, a catch-up and a refusal."""
     for name, count in CHECKPOINT_SLOT_COUNTS.items():
         for kind, starts in REQUESTS.items():
             root = made / "disks" / f"node-{kind}-{name}"
@@ -66,6 +67,9 @@ def write_node_data(made: Path) -> None:
     caught_up = made / "disks" / "node-caught-up"
     caught_up.mkdir()
     asyncio.run(_catch_up(caught_up))
+    refused = made / "disks" / "node-refused"
+    refused.mkdir()
+    asyncio.run(_refuse(refused))
 
 
 def write_backup_data(made: Path, home: Path) -> None:
@@ -108,6 +112,22 @@ async def _catch_up(root: Path) -> None:
             for command in commands:
                 reply = await nodes[numbers[-1]].submit(command, timeout_ms=TIMEOUT_MS)
                 assert reply.status == "ok", reply
+
+
+async def _refuse(root: Path) -> None:
+    """Start n1 on an older copy of its directory, so that it stores the refusal of n3."""
+    directory, copy = root / "n1", root / "copy"
+    async with running(root, NODES, create=True, has_machine=True) as nodes:
+        await _submit_packed(nodes[1])
+    shutil.copytree(directory, copy)
+    async with running(root, (1, 3), has_machine=True) as nodes:
+        await _submit_packed(nodes[1])
+    shutil.rmtree(directory)
+    copy.rename(directory)
+    async with running(root, (3, 1), has_machine=True) as nodes, asyncio.timeout(TIMEOUT_MS / 1000):
+        with suppress(StorageError):
+            await nodes[1].serve_forever()
+    assert (directory / "refusals").exists()
 
 
 async def _rejoin(root: Path) -> None:

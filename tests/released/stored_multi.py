@@ -349,6 +349,21 @@ VOTERS: Final[Scenario] = {
     "notice": "The write outlasts five changes and a replacement.",
 }
 
+END_STATE: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "Deliveries to and from several nodes, and the voters at the end",
+    "nodes": 3,
+    "manual": True,
+    "steps": [
+        _put("fruit", "apple", name="apple"),
+        {"deliver": {"kind": "prepare", "from": "n1", "to": ["n2", "n3"]}},
+        {"deliver": {"kind": "promise", "from": ["n2", "n3"], "to": "n1"}},
+    ],
+    "expectations": [{"voters": ["n1", "n2", "n3"]}],
+    "notice": "Without a change, all nodes vote.",
+}
+
 SCENARIOS: Final = {
     "store": STORE,
     "faults": FAULTS,
@@ -362,6 +377,7 @@ SCENARIOS: Final = {
     "leader-as-target": LEADER_AS_TARGET,
     "node-states": NODE_STATES,
     "voters": VOTERS,
+    "end-state": END_STATE,
 }
 """The scenarios, by file name."""
 
