@@ -76,7 +76,14 @@ PLANS: Final = {
         ],
     ),
     "kv.elections": EpisodePlan(
-        [elections.rotate, elections.duel, elections.delay_vote, elections.interrupt_leaders],
+        [
+            elections.rotate,
+            # Only one of the two attempts restarts the voter. A slow program has time for one round.
+            elections.duel,
+            elections.duel,
+            elections.delay_vote,
+            elections.interrupt_leaders,
+        ],
         66,
         "changed quorum",
         is_optional=True,

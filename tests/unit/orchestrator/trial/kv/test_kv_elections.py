@@ -43,7 +43,7 @@ def test_classic_mistakes_are_found_in_other_styles_of_node(style, mistake):
     assert first_failure([*STYLES[style].split(), "--mistake", mistake])
 
 
-@pytest.mark.parametrize("seed", range(1, 9) if THOROUGH else [3, 6])
+@pytest.mark.parametrize("seed", range(1, 9) if THOROUGH else [3, 4, 6])
 def test_double_vote_is_found_in_a_node_that_restarts_slowly(seed, monkeypatch):
     monkeypatch.setattr("tests.support.trial.virtual_store.START_S", 0.6)
     monkeypatch.setattr("tests.support.trial.virtual_store.STEP_S", 0.04)
