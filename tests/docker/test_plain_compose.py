@@ -102,6 +102,16 @@ def leftovers(lab):
     return [name for name in names if lab.layout.project in name]
 
 
+def base_with_python_3_11(checkout):
+    """Return a base image for a release before 2.0.0, which fetches wheels only for Python 3.11."""
+    if builder.has_image(builder.OFFICIAL_IMAGE):
+        return "python:3.11-slim-bookworm"
+    image = "paxos-lab/base:bookworm"
+    if not builder.has_image(image):
+        run([sys.executable, "-m", "orchestrator", "base-image"], checkout)
+    return image
+
+
 def test_compose_commands_work_on_the_cluster_of_make_up(lab, tmp_path, monkeypatch):
     lab.done(*UP)
     before = starts(lab)
@@ -184,7 +194,10 @@ def test_running_cluster_of_a_release_is_taken_over_with_its_values(lab, tmp_pat
     # Just after a release, its nodes have the current code, and would get the same image.
     with (old / "node" / "__init__.py").open("a") as module:
         module.write("# An earlier release.\n")
-    run([sys.executable, "-m", "orchestrator", *UP], old)
+    with pytest.MonkeyPatch.context() as patch:
+        if release.startswith(("0.", "1.")):
+            patch.setenv(builder.BASE_IMAGE_VARIABLE, base_with_python_3_11(old))
+        run([sys.executable, "-m", "orchestrator", *UP], old)
     assert propose(lab, "apple") == "apple"
     old_image = lab.inspect(1)["Image"]
     if way == "make":
