@@ -7,15 +7,15 @@ from functools import cache
 import pytest
 from ruamel.yaml import YAML
 
-from orchestrator.harness.variants import implementation_of
+from orchestrator.harness.simulation import play_sim
 from orchestrator.scenarios.files import FOLDER, read_scenario
 from orchestrator.scenarios.slips import field_types
 from orchestrator.scenarios.slips.search import find_slips
-from orchestrator.utils.paths import PROJECT
 from paxos.scenario import parse
 from paxos.scenario.model import MustHappen
 from paxos.scenario.pattern import Is, Pattern
 from paxos.simulator.player import play
+from tests.support.paths import RELEASED, released_folders
 from tests.support.thorough import THOROUGH
 
 load = YAML(typ="safe").load
@@ -312,14 +312,16 @@ def test_file_that_may_be_correct_gets_no_advice_on_what_to_change(protocol, ste
 
 
 def correct_files():
-    released = PROJECT / "tests" / "released"
+    latest = released_folders()[-1]
     if THOROUGH:
-        return [*FOLDER.rglob("*.yaml"), *(released / "2.0.0").rglob("scenarios/*.yaml")]
+        # The files named node-states have steps without effect on purpose.
+        stored = (path for path in latest.rglob("scenarios/*.yaml") if path.stem != "node-states")
+        return [*FOLDER.rglob("*.yaml"), *stored]
     stored = ("live-faults", "fuzz-promise-omits-accepted-seed-1", "torn")
     return [
         *(FOLDER / f"{name}.yaml" for name in ("partition", "broken-multi/votes-after-compaction")),
-        *(released / "2.0.0" / "scenarios" / f"{name}.yaml" for name in stored),
-        released / "0.11.0" / "multi" / "scenarios" / "sandbox.yaml",
+        *(latest / "scenarios" / f"{name}.yaml" for name in stored),
+        RELEASED / "0.11.0" / "multi" / "scenarios" / "sandbox.yaml",
     ]
 
 
@@ -328,8 +330,9 @@ def correct_files():
 )
 def test_bundled_scenario_or_export_has_no_warning(path):
     scenario = read_scenario(path)
-    implementation = implementation_of(scenario.variant, protocol=scenario.protocol)
-    backend = play(scenario, scenario.node_counts[0], 1, implementation).record.backend
+    seed = 1 if scenario.sandbox is None else scenario.seed
+    _, record = play_sim(scenario, scenario.node_counts[0], seed, path.stem)
+    backend = record.backend
     slips = find_slips(scenario, backend.members, backend.events())
     assert [slip for slip in slips if not slip.is_note] == []
 
