@@ -38,7 +38,7 @@ QUICK_PATTERNS: Final = (
 )
 """The other files of ``quick``. They start a browser, and a real cluster of each protocol."""
 
-ALWAYS_LIMIT_S: Final = 20
+ALWAYS_LIMIT_S: Final = 15
 """The longest time of a file in ``always``."""
 ALWAYS_PATTERNS: Final = (
     "tests/*/test_released_*.py",
