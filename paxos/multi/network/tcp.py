@@ -116,10 +116,10 @@ class Network:
         self.start_dialers()
 
     def close(self) -> None:
-        """Release the port, and end all connections."""
+        """End all connections, and release the port, at the latest in the loop's next turn."""
         self._is_closed = True
         if self._server is not None:
-            self._server.close()
+            _close_server(self._server)
         for task in [*self._dialers.values(), *self._handshakes.values()]:
             task.cancel()
         for connection in [*self._handshakes, *self._incoming.values()]:
@@ -307,6 +307,21 @@ class Network:
         if text not in self._warnings and len(self._warnings) < _MAX_WARNING_COUNT:
             self._warnings.add(text)
             _log.warning("n%d: %s", self._node, text)
+
+
+def _close_server(server: asyncio.Server) -> None:
+    """Stop accepting now, and close a server once its accepted connections are set up.
+
+    asyncio sets up a connection one turn after accepting it, and leaks the socket if the server
+    has closed by then.
+    """
+    if not server.is_serving():
+        server.close()
+        return
+    loop = asyncio.get_running_loop()
+    for listening in server.sockets:
+        loop.remove_reader(listening)
+    loop.call_soon(server.close)
 
 
 class _Receiver:

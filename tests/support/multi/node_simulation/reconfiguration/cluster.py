@@ -72,6 +72,7 @@ class Cluster:
         }.items():
             patch.setattr(f"paxos.multi.{name}", replacement)
         patch.setattr(self.loop, "create_server", self.sockets.create_server)
+        patch.setattr(self.loop, "remove_reader", self.sockets.stop_accepting)
         # There is no other thread, so no system call needs to wake the loop.
         patch.setattr(self.loop, "call_soon_threadsafe", self.loop.call_soon)
         patch.setattr(logging.getLogger("paxos.multi"), "disabled", True)

@@ -85,7 +85,6 @@ class Host:
             files.kill_at(files.verb_count + rng.randint(1, 6), rng.randrange(300))
             # The checker must credit the interrupted sync to this host, and not to the caller's.
             token = HOST.set(self)
-            HOST.set(self)  # The checker must count the interrupted sync's votes for this host.
             node._syncer.kill()
             HOST.reset(token)
         files.power_loss(lambda count: rng.choice([0, rng.randint(0, count), count]))

@@ -42,8 +42,13 @@ class Sockets:
         return SimpleNamespace(
             sockets=[SimpleNamespace(getsockname=lambda: (hosts[0], port))],
             start_serving=start_serving,
-            close=lambda: self.listeners.pop(port, None),
+            is_serving=lambda: port in self.listeners,
+            close=lambda: None,
         )
+
+    def stop_accepting(self, listening):
+        _, port = listening.getsockname()
+        self.listeners.pop(port, None)
 
     async def connect(self, address, _on_resolved):
         source, to = HOST.get().number, address.port

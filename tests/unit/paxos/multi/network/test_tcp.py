@@ -1,10 +1,11 @@
 """The connections of ``paxos.multi.Node``: on loopback, but in virtual time, so nothing waits."""
 
 import asyncio
+import gc
 import hashlib
 import logging
 import socket
-from contextlib import asynccontextmanager, closing
+from contextlib import asynccontextmanager, closing, suppress
 
 import pytest
 
@@ -83,6 +84,24 @@ def test_each_outage_is_reported_once(addresses):
             assert n1.losses.empty()
 
     run(main)
+
+
+@pytest.mark.parametrize("turn_count", range(5))
+def test_close_ends_a_connection_at_each_step_of_accepting_it(addresses, turn_count):
+    async def main():
+        with socket.socket() as client:
+            async with started(1, addresses):
+                client.connect(addresses[0])
+                for _ in range(turn_count):
+                    await asyncio.sleep(0)
+            client.setblocking(False)
+            with suppress(ConnectionResetError):
+                async with asyncio.timeout(5):
+                    while await asyncio.get_running_loop().sock_recv(client, 4096):
+                        pass
+
+    run(main)
+    gc.collect()  # This warns of a leaked socket, and a warning fails the test.
 
 
 def test_connection_whose_greeting_gets_no_answer_is_replaced(addresses):
