@@ -23,7 +23,7 @@ from tests.support import pace
 
 QUICK: Final = "quick"
 ALWAYS: Final = "always"
-SHARES: Final = ("1", "2", "3", "4", "5", "6")
+SHARES: Final = ("1", "2", "3", "4", "5", "6", "7", "8", "9")
 
 QUICK_LIMIT_S: Final = 7
 """The longest time of a unit test file in ``quick``."""
