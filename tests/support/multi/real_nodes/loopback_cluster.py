@@ -30,14 +30,18 @@ class Sent(NamedTuple):
 
 
 class _InlineWorker:
-    """Runs a sync at once, because virtual time would pass while a thread works."""
+    """Runs a sync at once, because virtual time would pass while a thread works.
+
+    As with a thread, the result arrives in a later turn of the loop.
+    """
 
     def run(self, function, *given):
-        future = Future()
+        future, loop = Future(), asyncio.get_running_loop()
+        future.set_running_or_notify_cancel()
         try:
-            future.set_result(function(*given))
+            loop.call_soon(future.set_result, function(*given))
         except Exception as error:
-            future.set_exception(error)
+            loop.call_soon(future.set_exception, error)
         return asyncio.wrap_future(future)
 
     def close(self):

@@ -143,6 +143,16 @@ def test_leaving_the_block_ends_calls_and_releases_the_port_and_the_disk(node, t
     run(main)
 
 
+def test_port_is_free_as_soon_as_the_block_has_ended(node, addresses):
+    async def main():
+        async with node(1):
+            with pytest.raises(OSError, match="in use"):
+                socket.create_server(parse_addresses(addresses)[0])
+        socket.create_server(parse_addresses(addresses)[0]).close()
+
+    run(main)
+
+
 def test_start_with_a_mistake_formats_nothing(node, addresses, tmp_path):
     async def main():
         with (
