@@ -471,8 +471,9 @@ def test_failed_sync_reaches_every_caller_and_nothing_is_acknowledged(node, monk
         async with node(1, count=1) as n1:
             await n1.submit(b"first")
             with monkeypatch.context() as patch:
-                patch.setattr("os.fdatasync", fail)
-                patch.setattr("os.fsync", fail)
+                # macOS has no fdatasync, and syncs with fcntl.
+                for name in ("os.fdatasync", "os.fsync", "fcntl.fcntl"):
+                    patch.setattr(name, fail, raising=False)
                 calls = n1.submit(b"a"), n1.submit(b"b"), n1.serve_forever()
                 errors = await asyncio.gather(*calls, return_exceptions=True)
             assert [type(error) for error in errors] == [StorageFailed] * 3
