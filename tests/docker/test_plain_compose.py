@@ -37,6 +37,7 @@ RELEASES = {
     "1.0.0": "3207af5f",
     "1.1.0": "e6783fdf",
     "2.0.0": "f659a0ff",
+    "3.0.0": "fd83c819",
 }
 OLDEST, *_, LATEST = RELEASES
 UP = ("up", "--nodes", "3")

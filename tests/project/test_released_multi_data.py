@@ -19,6 +19,9 @@ from orchestrator.web.assets.stories import story_files
 from paxos.check import check_and_replay_path
 from paxos.events import encode
 from paxos.events.multi.slots import parse_slot
+from paxos.multi.copy_detection.checksummed import decode_line
+from paxos.multi.copy_detection.refusals import Refusal
+from paxos.storage import StorageError
 from tests.released import library, library_members, library_nodes
 from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import as_released, events_of, play_scenario, recorded
@@ -331,6 +334,22 @@ def test_library_nodes_continue_from_a_chosen_mark_with_learned_values(release, 
                 assert reply.result == sha256(commands).hexdigest().encode()
 
     asyncio.run(main())
+
+
+@for_multi("disks/node-refused.zip")
+def test_refused_library_node_stays_refused_while_its_peers_are_down(release, tmp_path):
+    unpack_disks(release, "node-refused", tmp_path)
+    stored = decode_line((tmp_path / "n1" / "refusals").read_bytes())
+    reason = Refusal.from_json(stored["refusals"]["3"]).reason
+
+    async def main():
+        async with library_nodes.running(tmp_path, (1,), has_machine=True) as nodes:
+            assert not nodes[1].votes
+            await asyncio.wait_for(nodes[1].serve_forever(), library_nodes.TIMEOUT_MS / 1000)
+
+    with pytest.raises(StorageError) as refusal:
+        asyncio.run(main())
+    assert reason in str(refusal.value)
 
 
 def run_changed_cluster(release, name, root, scenario):

@@ -17,7 +17,7 @@ from tests.released.interface import read_interface
 from tests.released.interface_kept import lost
 
 RECORD: Final = Path(__file__).with_name("interface.json")
-REMOVED: Final = frozenset({"GET /runs/*/columns.bin"})
+REMOVED: Final[frozenset[str]] = frozenset()
 """The names in the record that were removed on purpose. Each has an upgrade step in the changelog."""
 
 

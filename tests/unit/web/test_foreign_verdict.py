@@ -13,10 +13,10 @@ from tests.support.web.nodejs import ask_node
 
 RELEASED = ROOT / "tests" / "released"
 NAMES = ("events.jsonl", "run.json", "verdict.json", "why.json")
-SAFE = "2.0.0/runs/by-hand-sim.zip"
-REAL = "2.0.0/runs/live-faults.zip"
-TWO_CHOSEN = "2.0.0/runs/disjoint-quorums-shortest-sim.zip"
-MULTI = "2.0.0/multi/runs/manual-sim.zip"
+SAFE = "3.0.0/runs/by-hand-sim.zip"
+REAL = "3.0.0/runs/live-faults.zip"
+TWO_CHOSEN = "3.0.0/runs/disjoint-quorums-shortest-sim.zip"
+MULTI = "3.0.0/multi/runs/manual-sim.zip"
 
 
 def stored(run: str | Path) -> dict[str, str]:
@@ -36,7 +36,7 @@ def assert_no_verdict(files: dict[str, str]) -> None:
 
 
 def test_stored_runs_keep_their_own_verdicts():
-    runs = map(stored, sorted(RELEASED.glob(f"{'*' if THOROUGH else '2.0.0'}/**/runs/*.zip")))
+    runs = map(stored, sorted(RELEASED.glob(f"{'*' if THOROUGH else '3.0.0'}/**/runs/*.zip")))
     checked = [files for files in runs if {"events.jsonl", "verdict.json"} <= files.keys()]
     assert checked
     for files in checked:

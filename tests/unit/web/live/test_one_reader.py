@@ -11,7 +11,7 @@ from tests.support.thorough import THOROUGH
 from tests.support.web.nodejs import ask_node
 
 WEB = ROOT / "web"
-RELEASED = ROOT / "tests" / "released" / "2.0.0"
+RELEASED = ROOT / "tests" / "released" / "3.0.0"
 SEEDS = range(18 if THOROUGH else 3)
 FILES = {"events.jsonl", "run.json", "verdict.json", "why.json"}
 

@@ -1,0 +1,30 @@
+version: 1
+title: A Multi-Paxos sandbox of 5 nodes
+release: "3.0.0"
+world: sim
+seed: 7
+nodes: 5
+protocol: multi
+steps:
+  - wait: {event: gate_changed, node: n5, incarnation: 1, seq: 16}
+    limit_s: 600
+  - put: {key: fruit, value: apple, at: n1, name: apple, background: true}
+  - wait: {event: multi_timer_fired, node: n1, incarnation: 1, seq: 63}
+    limit_s: 600
+  - kill: [n1]
+  - wait: {event: fault_applied, node: orchestrator, incarnation: 1, seq: 5}
+    limit_s: 600
+  - put: {key: fruit, value: pear, at: n2, background: true}
+  - wait: {event: multi_timer_fired, node: n2, incarnation: 1, seq: 102}
+    limit_s: 600
+  - start: [n1]
+  - wait: {event: multi_timer_fired, node: n2, incarnation: 1, seq: 112}
+    limit_s: 600
+  - get: {key: fruit, at: n2, background: true}
+  - wait: {event: multi_timer_fired, node: n2, incarnation: 1, seq: 144}
+    limit_s: 600
+expectations: []
+must_happen:
+  - fact: the nodes started
+    lines: {event: gate_changed}
+notice: "With the seed of this file, each command follows the same event as in the sandbox."
