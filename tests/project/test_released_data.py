@@ -38,7 +38,7 @@ from tests.released.played import (
     story_events,
     verdict_facts,
 )
-from tests.released.records import for_records, is_latest, kept
+from tests.released.records import for_records, is_latest, kept, version_of
 from tests.support.node_cluster import accept, cluster, prepare
 from tests.support.web.nodejs import ask_node
 from tests.support.web.reducer import assert_terminal_agrees
@@ -63,8 +63,8 @@ RELEASED_REASONS: Final = {
 """The error messages in the digests that have been reworded, each with its wording up to 2.0.0."""
 
 
-def with_released_reason(event: Event) -> Event:
-    if event["event"] != "run_finished":
+def with_released_reason(release: Path, event: Event) -> Event:
+    if event["event"] != "run_finished" or version_of(release) > (2, 0, 0):
         return event
     reason = event["reason"]
     for now, then in RELEASED_REASONS.items():
@@ -76,7 +76,7 @@ def assert_unchanged(release: Path, then: Mapping[str, Any], played: Played) -> 
     """Assert that today's runs match the release's digests, and that none is missing."""
     fields = recorded(release, "fields")
     now = {
-        name: pin([*map(with_released_reason, events)], fields) | dict(more)
+        name: pin([with_released_reason(release, event) for event in events], fields) | dict(more)
         for name, (events, more) in played
     }
     departed = departures(then, now)
