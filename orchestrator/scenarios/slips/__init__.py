@@ -7,6 +7,9 @@ warning or a note, which changes no result.
 - ``conditions``: patterns that the catalogue rules out, which needs no run.
 - ``spelling``: texts and nested fields that the run's log rules out.
 - ``absences``: an ``absent`` that covers no events, or held only from a later event on.
+- ``inputs``: the actions, keys and values that a scenario gives to the nodes.
+- ``vacuous_expectations``: expectations that cannot fail with those inputs.
+- ``vacuous_absences``: an ``absent`` that cannot fail with those inputs.
 - ``network_steps``: network faults that replace another, or that change nothing.
 - ``node_steps``: steps that have no effect on a node, or that only the simulator can carry out.
 - ``voter_steps``: changes of the voters that have no effect, or that leave fewer than three.

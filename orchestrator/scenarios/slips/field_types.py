@@ -82,6 +82,11 @@ def type_at(event: str, path: str) -> str:
     return kind
 
 
+def is_batch(event: str, path: str) -> bool:
+    """Return whether a field of a Multi-Paxos event is the value of a slot."""
+    return "slot" in fields_of(event) and type_at(event, path) == "value"
+
+
 def example_paths(path: str, kind: str) -> str:
     """Suggest paths into a list or an object."""
     if kind in ENTRIES:

@@ -13,22 +13,23 @@ _OTHER_PATTERNS: Final = "every pattern tests what it says"
 def with_errors(
     scenario: Scenario, slips: Sequence[ScenarioWarning], findings: list[Finding]
 ) -> list[Finding]:
-    """Mark each ``must_happen`` that has an error as not met. Other errors get a new finding.
+    """Mark each check that has an error as not met. Other errors get a new finding.
 
     Args:
-        findings: the results of a run, which end with those of ``must_happen``.
+        findings: the results of a run, which end with those of ``expectations`` and
+            ``must_happen``.
     """
     texts: dict[int | None, list[str]] = {}
     for slip in slips:
         if slip.is_error:
-            texts.setdefault(slip.must_happen_index, []).append(slip.located_text)
+            texts.setdefault(slip.check_index, []).append(slip.located_text)
     changed = list(findings)
-    first_must_happen = len(findings) - len(scenario.must_happen)
+    first_check = len(findings) - len(scenario.expectations) - len(scenario.must_happen)
     for index, own in texts.items():
         evidence = "; ".join(own)
         if index is None:
             changed.append(Finding(_OTHER_PATTERNS, met=False, evidence=evidence))
         else:
-            place = first_must_happen + index
+            place = first_check + index
             changed[place] = replace(findings[place], met=False, evidence=evidence)
     return changed

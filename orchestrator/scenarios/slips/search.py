@@ -12,12 +12,15 @@ from orchestrator.scenarios.catalog import FOLDER
 from orchestrator.scenarios.slips.absences import empty_absences, late_absences
 from orchestrator.scenarios.slips.conditions import impossible_patterns
 from orchestrator.scenarios.slips.idle_faults import idle_faults
+from orchestrator.scenarios.slips.inputs import Inputs
 from orchestrator.scenarios.slips.leader_repairs import missed_repairs
 from orchestrator.scenarios.slips.network_steps import network_slips
 from orchestrator.scenarios.slips.node_steps import node_slips
 from orchestrator.scenarios.slips.slip import ScenarioWarning, failed_search
-from orchestrator.scenarios.slips.spelling import unknown_texts, unproposed_values
+from orchestrator.scenarios.slips.spelling import unknown_texts
 from orchestrator.scenarios.slips.stale_waits import stale_waits
+from orchestrator.scenarios.slips.vacuous_absences import vacuous_absences
+from orchestrator.scenarios.slips.vacuous_expectations import vacuous_expectations
 from orchestrator.scenarios.slips.voter_steps import voter_slips
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -87,12 +90,12 @@ def find_slips(
     node_count = max(len(members), *scenario.node_counts)
     largest = tuple(f"n{number + 1}" for number in range(node_count))
     names = Names(largest, scenario.instances, protocol=scenario.protocol)
-    warnings: list[ScenarioWarning] = []
+    inputs = Inputs.of(scenario, len(members))
+    warnings = list(vacuous_expectations(scenario, inputs, members, log))
     for path, patterns in _pattern_sequences(scenario):
-        warnings += _pattern_slips(path, patterns, scenario, names, log)
+        warnings += _pattern_slips(path, patterns, scenario, names, inputs, log)
     if scenario.sandbox is not None or _is_recording(scenario):
         return warnings
-    warnings += unproposed_values(scenario)
     warnings += network_slips(scenario, members)
     warnings += voter_slips(scenario, members, log)
     repairs = list(missed_repairs(scenario, members, log))
@@ -104,7 +107,12 @@ def find_slips(
 
 
 def _pattern_slips(
-    path: DataPath, patterns: Patterns, scenario: Scenario, names: Names, log: IndexedEvents
+    path: DataPath,
+    patterns: Patterns,
+    scenario: Scenario,
+    names: Names,
+    inputs: Inputs,
+    log: IndexedEvents,
 ) -> Iterator[ScenarioWarning]:
     """Yield the slips in the sequence of patterns at this path."""
     slips = list(impossible_patterns(patterns, names))
@@ -115,6 +123,10 @@ def _pattern_slips(
         for position, pattern in enumerate(patterns)
     )
     slips += unknown_texts(possible, scenario, log)
+    # A pattern that already has an error needs no second one.
+    wrong = {slip.path[0] for slip in slips if slip.is_error}
+    vacuous = vacuous_absences(possible, scenario, inputs, log)
+    slips += [slip for slip in vacuous if slip.path[0] not in wrong]
     slips += empty_absences(patterns)
     is_must_happen = path[0] == "must_happen"
     if is_must_happen:
@@ -124,7 +136,7 @@ def _pattern_slips(
             slip,
             path=(*path, *slip.path),
             is_error=slip.is_error and path[0] != "show",  # `show` checks nothing.
-            must_happen_index=int(path[1]) if is_must_happen else None,
+            check_index=len(scenario.expectations) + int(path[1]) if is_must_happen else None,
         )
 
 

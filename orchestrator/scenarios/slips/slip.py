@@ -1,11 +1,14 @@
 """The report of a slip: a part of a valid scenario that cannot do what its author meant."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Final
 
 from paxos.limits import shortened
 from paxos.scenario import Path as DataPath
 from paxos.scenario.pattern import Is, Pattern
+
+_MAX_LISTED_COUNT: Final = 16
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,7 +21,8 @@ class ScenarioWarning:
         text: what was seen. It says what to write instead only if no correct file can get it.
         is_note: a correct file may have this too.
         is_error: a check could pass without being tested, so the run fails.
-        must_happen_index: the entry of ``must_happen`` that it is in, if any.
+        check_index: the check that it is in, if any. The entries of ``expectations`` are counted
+            first, then those of ``must_happen``.
         file, line: its place in the file, if that is known.
     """
 
@@ -28,7 +32,7 @@ class ScenarioWarning:
     file: str | None = None
     line: int | None = None
     is_error: bool = False
-    must_happen_index: int | None = None
+    check_index: int | None = None
 
     @property
     def level(self) -> str:
@@ -54,6 +58,14 @@ class ScenarioWarning:
 def quoted(value: object) -> str:
     """Format a value from the file, so that a string looks different from a number."""
     return shortened(repr(value))
+
+
+def listed(texts: Iterable[str]) -> str:
+    """Format the first texts, each once."""
+    distinct = list(dict.fromkeys(texts))
+    shown = ", ".join(map(quoted, distinct[:_MAX_LISTED_COUNT]))
+    more_count = len(distinct) - _MAX_LISTED_COUNT
+    return f"{shown} and {more_count} more" if more_count > 0 else shown
 
 
 def passes_unmatched(pattern: Pattern, path: str) -> bool:

@@ -10,13 +10,13 @@ from difflib import get_close_matches
 from typing import Any, Final
 
 from orchestrator.scenarios.slips import field_types as types
-from orchestrator.scenarios.slips.slip import ScenarioWarning, passes_unmatched, quoted
+from orchestrator.scenarios.slips.slip import ScenarioWarning, listed, passes_unmatched, quoted
 from paxos.events import CATALOGUE, Event, failpoints
 from paxos.faults.scripted import rules_of
 from paxos.protocol.effects import Timer
 from paxos.protocols import MULTI
 from paxos.runner.script import rows_of
-from paxos.scenario import IndexedEvents, Pattern, Patterns, Scenario
+from paxos.scenario import IndexedEvents, Patterns, Scenario
 from paxos.scenario import model as do
 from paxos.scenario import pattern as fit
 from paxos.scenario.multi import actions
@@ -26,7 +26,6 @@ _SENTENCE_FIELDS: Final = frozenset(CATALOGUE["plain"]["fields"])
 _SIMILAR: Final = 0.8
 """The similarity from which a text counts as a misspelling of a logged one."""
 _MAX_COMPARED_COUNT: Final = 1_000
-_MAX_LISTED_COUNT: Final = 16
 
 
 def unknown_texts(
@@ -50,37 +49,11 @@ def unknown_texts(
                         continue
                     if advice := _advice(pattern.event, path, value, logged, scenario):
                         text = f"{start} is never {quoted(value)}; {advice}"
-                        is_note = _may_check_validity(pattern, path, value, scenario)
-                        is_error = pattern.absent and not is_note
-                        yield ScenarioWarning((position, path), text, is_note, is_error=is_error)
+                        yield ScenarioWarning((position, path), text, is_error=pattern.absent)
                     elif similar := _similar_sentence(value, logged, scenario):
                         # A correct `absent` may name a sentence that resembles a logged one.
                         text = f"{start} is never {quoted(value)}; {_most_similar(similar)}"
                         yield ScenarioWarning((position, path), text)
-
-
-def unproposed_values(scenario: Scenario) -> Iterator[ScenarioWarning]:
-    """Yield each ``not_chosen`` whose value no step proposes, and which so holds in any run."""
-    proposed = _values_of_steps(scenario)
-    for number, expectation in enumerate(scenario.expectations):
-        match expectation.what:
-            case do.NotChosen(str(value)) if value not in proposed:
-                choices = f"only {_listed(proposed)}" if proposed else "nothing"
-                text = f"`not_chosen` names {quoted(value)}, but the steps propose {choices}"
-                # A value that is unlike every proposed one may be meant to check validity.
-                is_misspelt = _nearly(value, proposed) is not None
-                path = ("expectations", number, "not_chosen", "value")
-                yield ScenarioWarning(path, text, is_note=not is_misspelt, is_error=is_misspelt)
-            case _:
-                pass
-
-
-def _may_check_validity(pattern: Pattern, path: str, value: Any, scenario: Scenario) -> bool:
-    """Return whether an ``absent`` names a value that is unlike every proposed one."""
-    proposed = _proposed_values(pattern.event, path, scenario)
-    if not (pattern.absent and proposed and isinstance(value, str)):
-        return False
-    return _nearly(value, proposed) is None
 
 
 def _path_meant(path: str, events: Sequence[Event]) -> str | None:
@@ -101,19 +74,19 @@ def _advice(event: str, path: str, value: Any, logged: list[Any], scenario: Scen
         return "write it in quotes" if str(value) in texts else None
     if value in (str(number) for number in logged if isinstance(number, int)):
         return "write it without quotes"
-    if scenario.protocol == MULTI.name and _is_batch(event, path):
+    if scenario.protocol == MULTI.name and types.is_batch(event, path):
         if value.startswith("["):
             return None
         return "it is a slot's whole batch, so write {contains: TEXT}, or use command_invoked"
     if proposed := _proposed_values(event, path, scenario):
-        return None if value in proposed else f"the steps propose only {_listed(proposed)}"
+        return None if value in proposed else f"the steps propose only {listed(proposed)}"
     if choices := _choices(event, path, scenario):
         if value in choices:
             return None
         if path == "rule" and f"{value}-1" in choices:
             return f"that filter has a numbered rule for each link, so write {{contains: {value}}}"
         meant = closest(value, choices[:_MAX_COMPARED_COUNT])
-        return f"did you mean {quoted(meant)}?" if meant else f"write one of {_listed(choices)}"
+        return f"did you mean {quoted(meant)}?" if meant else f"write one of {listed(choices)}"
     if value in _written_texts(scenario):
         return None
     if " " not in value and (similar := _nearly(value, texts)):
@@ -134,12 +107,6 @@ def _most_similar(text: str) -> str:
     return f"the most similar text in the log is {quoted(text)}"
 
 
-def _listed(texts: Sequence[str]) -> str:
-    listed = ", ".join(map(quoted, texts[:_MAX_LISTED_COUNT]))
-    more_count = len(texts) - _MAX_LISTED_COUNT
-    return f"{listed} and {more_count} more" if more_count > 0 else listed
-
-
 def _nearly(word: str, texts: Sequence[str]) -> str | None:
     """Return a text that ``word`` misspells. One that differs only in numbers is another text."""
     shape = re.sub(r"\d+", "0", word)
@@ -148,11 +115,6 @@ def _nearly(word: str, texts: Sequence[str]) -> str | None:
     by_lower = {text.lower(): text for text in texts[:_MAX_COMPARED_COUNT]}
     close = get_close_matches(word.lower(), by_lower, 1, _SIMILAR)
     return by_lower[close[0]] if close else None
-
-
-def _is_batch(event: str, path: str) -> bool:
-    """Return whether a field of a Multi-Paxos event is the value of a slot."""
-    return "slot" in types.fields_of(event) and types.type_at(event, path) == "value"
 
 
 def _choices(event: str, path: str, scenario: Scenario) -> list[str]:
@@ -180,10 +142,6 @@ def _proposed_values(event: str, path: str, scenario: Scenario) -> list[str]:
     """Return the values of the proposals, if a field has a value of single-decree Paxos."""
     if scenario.protocol == MULTI.name or scenario.sandbox or types.type_at(event, path) != "value":
         return []
-    return _values_of_steps(scenario)
-
-
-def _values_of_steps(scenario: Scenario) -> list[str]:
     values = [step.action.value for step in scenario.steps if isinstance(step.action, do.Propose)]
     measured = [name for row in rows_of(scenario).values() for name in row]
     return list(dict.fromkeys([*values, *measured]))

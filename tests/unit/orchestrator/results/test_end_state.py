@@ -121,7 +121,7 @@ def test_nothing_is_met_if_the_log_lacks_a_vote():
 
 @pytest.mark.parametrize(
     ("value", "levels"),
-    [("apple", []), ("Apple", ["error"]), ("aple", ["error"]), ("fig", ["note"])],
+    [("apple", []), ("Apple", ["error"]), ("aple", ["error"]), ("fig", ["error"])],
 )
 def test_not_chosen_with_a_value_that_no_step_proposes_is_a_slip(value, levels):
     run = run_of(Case(accepted_by("n1"), [{"not_chosen": {"value": value}}], [], MANUAL).scenario)

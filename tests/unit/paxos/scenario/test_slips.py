@@ -106,8 +106,8 @@ def test_absent_that_cannot_match_is_an_error_with_advice(protocol, pattern, fie
         ("single", "node_exited, of: n3, node: orchestrator"),
         ("single", "message_held, kind: nack, rule: late-2"),
         ("single", "promise_received, ignored: the ballot under way is 9.n4"),
-        ("multi", "slot_applied, slot: 'e2:17', value: {contains: plum}"),
-        ("multi", "message_dropped, instance: 3"),
+        ("multi", "slot_applied, slot: 'e2:17', value: {contains: pear}"),
+        ("multi", "call_failed, instance: 3"),
         ("multi", "command_invoked, op: delete"),
         ("multi", "slot_opened, origin: gap, commands.1.key: fruit"),
     ],
@@ -278,10 +278,10 @@ def test_second_filter_of_a_symmetric_pair_is_not_reported_as_reversed():
     assert "other way" not in slip.text
 
 
-def test_value_that_nobody_proposes_is_a_note_only_in_an_absent():
+def test_value_that_nobody_proposes_is_an_error_only_in_an_absent():
     (absent,) = slips_of_absent("single", "value_learned, value: banana")
     (needed,) = slips_of("single", STEPS["single"], "{event: value_learned, value: banana}")
-    assert (absent.level, needed.level) == ("note", "warning")
+    assert (absent.level, needed.level) == ("error", "warning")
     assert absent.text.endswith("the steps propose only 'apple', 'pear'")
 
 
@@ -314,8 +314,9 @@ def test_file_that_may_be_correct_gets_no_advice_on_what_to_change(protocol, ste
 def correct_files():
     latest = released_folders()[-1]
     if THOROUGH:
-        # The files named node-states have steps without effect on purpose.
-        stored = (path for path in latest.rglob("scenarios/*.yaml") if path.stem != "node-states")
+        # node-states has steps without effect, and end-state has expectations that cannot fail.
+        with_slips = {"node-states", "end-state"}
+        stored = (path for path in latest.rglob("scenarios/*.yaml") if path.stem not in with_slips)
         return [*FOLDER.rglob("*.yaml"), *stored]
     stored = ("live-faults", "fuzz-promise-omits-accepted-seed-1", "torn")
     return [
@@ -335,6 +336,14 @@ def test_bundled_scenario_or_export_has_no_warning(path):
     backend = record.backend
     slips = find_slips(scenario, backend.members, backend.events())
     assert [slip for slip in slips if not slip.is_note] == []
+
+
+@pytest.mark.parametrize(("folder", "numbers"), [("", [2, 4]), ("multi", [0])])
+def test_stored_scenario_has_errors_only_in_the_expectations_that_cannot_fail(folder, numbers):
+    scenario = read_scenario(RELEASED / "3.0.0" / folder / "scenarios" / "end-state.yaml")
+    backend = play(scenario, 3, 1).record.backend
+    slips = find_slips(scenario, backend.members, backend.events())
+    assert [slip.path for slip in slips] == [("expectations", number) for number in numbers]
 
 
 def test_export_may_have_idle_faults_but_its_patterns_are_checked():
