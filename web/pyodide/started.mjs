@@ -1,9 +1,17 @@
 // Starts Python, imports the sandbox's core, and saves a snapshot of the memory. A tab that loads the
 // snapshot need not start Python itself. `make pyodide` runs this script.
-// Usage: node started.mjs CORE OUT, where CORE is core.zip
+// Usage: node started.mjs CORE OUT, where CORE is core.zip. Standard input must be a pipe that stays open.
 import { readFile, writeFile } from "node:fs/promises";
+import { Worker } from "node:worker_threads";
 import { gzipSync } from "node:zlib";
 import { loadPyodide } from "./node_modules/pyodide/pyodide.mjs";
+
+// The pipe closes when the parent exits. Another thread watches it, because Python blocks this one for seconds.
+const exitWithParent = `
+  const { Socket } = require("node:net");
+  new Socket({ fd: 0, writable: false }).on("end", () => process.kill(process.pid, "SIGKILL")).resume();
+`;
+new Worker(exitWithParent, { eval: true }).unref();
 
 const [core, out] = process.argv.slice(2);
 const python = await loadPyodide({ _makeSnapshot: true });

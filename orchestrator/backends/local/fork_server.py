@@ -43,9 +43,10 @@ class Process:
     """A node's process, with a subset of the :class:`subprocess.Popen` interface.
 
     Args:
-        life: a pipe on which the fork server writes the process ID and later the exit code.
-            If the pipe closes before the exit code arrives, the server has died and the node counts
-            as killed.
+        status_pipe: a pipe on which the fork server writes the process ID and later the exit
+            code. If it closes before the exit code arrives, the server has died and the node counts
+            as killed. This end is closed once the exit code is known, because a finished run's
+            objects can wait long for the garbage collector.
     """
 
     def __init__(self, status_pipe: int) -> None:
@@ -55,7 +56,8 @@ class Process:
         self.returncode: int | None = None
 
     def __del__(self) -> None:
-        os.close(self._status_pipe)
+        if self.returncode is None:
+            os.close(self._status_pipe)
 
     @property
     def pid(self) -> int:
@@ -77,15 +79,13 @@ class Process:
         Raises:
             subprocess.TimeoutExpired: it is still running.
         """
-        if self.pid and self.returncode is None:
-            poller = select.poll()
-            poller.register(self._status_pipe, select.POLLIN)
-            if not poller.poll(None if timeout is None else timeout * 1000):
-                raise subprocess.TimeoutExpired("node", timeout or 0)
+        if self.pid and not self._await_exit_code(timeout):
+            raise subprocess.TimeoutExpired("node", timeout or 0)
         with self._lock:
             if self.returncode is None:
                 code = self._read()
                 self.returncode = -signal.SIGKILL if code is None else code
+                os.close(self._status_pipe)
             return self.returncode
 
     def send_signal(self, number: int) -> None:
@@ -101,6 +101,20 @@ class Process:
     def kill(self) -> None:
         """Send SIGKILL."""
         self.send_signal(signal.SIGKILL)
+
+    def _await_exit_code(self, timeout_s: float | None) -> bool:
+        """Wait until the exit code is known or can be read; return ``False`` on timeout."""
+        with self._lock:
+            if self.returncode is not None:
+                return True
+            # Another thread may read the exit code meanwhile, and close the original.
+            status_pipe = os.dup(self._status_pipe)
+        try:
+            poller = select.poll()
+            poller.register(status_pipe, select.POLLIN)
+            return bool(poller.poll(None if timeout_s is None else timeout_s * 1000))
+        finally:
+            os.close(status_pipe)
 
     def _read(self) -> int | None:
         data = os.read(self._status_pipe, _NUMBER_BYTES)

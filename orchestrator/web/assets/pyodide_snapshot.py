@@ -7,6 +7,7 @@ from a snapshot of that state. If there is no snapshot, the tab starts Python it
 
 import contextlib
 import hashlib
+import os
 import shutil
 import subprocess
 import tempfile
@@ -40,15 +41,21 @@ def make(folder: Path) -> None:
             core = Path(beside, "core.zip")
             made = Path(beside, NAME)
             core.write_bytes(core_zip())
-            subprocess.run(
-                [node, folder / _SCRIPT, core, made],
-                check=True,
-                capture_output=True,
-                timeout=_LIMIT_S,
-            )
+            _run_script([node, folder / _SCRIPT, core, made])
             for old in path.parent.glob(f"*-{NAME}"):
                 old.unlink(missing_ok=True)
             made.replace(path)
+
+
+def _run_script(command: list[str | Path]) -> None:
+    """Run the script, which ends itself as soon as this process is gone, even if it was killed."""
+    # The script watches its standard input, whose other end only this process holds.
+    read_end, write_end = os.pipe()
+    try:
+        subprocess.run(command, stdin=read_end, check=True, capture_output=True, timeout=_LIMIT_S)
+    finally:
+        os.close(read_end)
+        os.close(write_end)
 
 
 def _place(folder: Path) -> Path:

@@ -6,6 +6,7 @@ import json
 import os
 import queue
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -25,6 +26,7 @@ from orchestrator.web.assets.core_archive import core_zip, scenario_data
 from orchestrator.web.site_files.names import MARK
 from paxos.sandbox import run
 from tests.support.core.sandbox_recipes import MANY
+from tests.support.web.nodejs import node_path
 from tests.support.web.sandbox import need_engine
 from tests.support.web.server import recorded, write_run
 from tests.support.web.static_site import folder_of, made
@@ -415,6 +417,40 @@ class TestPin:
         assert '"resolved"' not in lock
         assert "://" not in lock
         assert len(pyodide.sums()) == 5
+
+
+BUSY_PYODIDE = """
+import { openSync, writeSync } from "node:fs";
+export function loadPyodide() {
+  const pipe = openSync(process.env.LIFE_SIGN, "w");
+  writeSync(pipe, "started");
+  for (const end = Date.now() + 30_000; Date.now() < end; );
+  writeSync(pipe, "outlived");
+}
+"""
+
+
+def test_nodejs_exits_with_the_process_that_asked_for_a_snapshot(tmp_path):
+    node_path()
+    package = tmp_path / "node_modules/pyodide"
+    package.mkdir(parents=True)
+    (package / "pyodide.mjs").write_text(BUSY_PYODIDE, "utf-8")
+    for name in ("started.mjs", "SHA256SUMS"):
+        shutil.copy(pyodide.FOLDER / name, tmp_path)
+    # Node.js keeps this pipe open until it exits.
+    life_sign = tmp_path / "life-sign"
+    os.mkfifo(life_sign)
+    code = (
+        f"import pathlib, {pyodide_snapshot.__name__} as s; s.make(pathlib.Path({str(tmp_path)!r}))"
+    )
+    environment = os.environ | {"LIFE_SIGN": str(life_sign)}
+    with (
+        subprocess.Popen([sys.executable, "-c", code], env=environment) as parent,
+        life_sign.open("rb", buffering=0) as pipe,
+    ):
+        assert pipe.read(7) == b"started"
+        parent.kill()
+        assert pipe.read(8) == b""
 
 
 class TestMemorySnapshot:
