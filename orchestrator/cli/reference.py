@@ -60,7 +60,8 @@ fields are the arguments, and its other fields are the options. All these comman
 - Commas separate the nodes or kinds in an option, as in `--from n1,n2`. Spaces separate the \
 groups of a partition: `partition n1,n2,n3 n4,n5`.
 - Except in a message filter, `--instance` defaults to the current instance. \
-`propose --instance new` starts the next one.
+`propose --instance new` starts the next one, or takes the run's first instance if that is \
+still current and unused.
 - Without arguments, `start`, `resume` and `heal` apply to all nodes or faults.
 - After `--background`, `await` prints the reply.
 - `wait` takes patterns such as `value_learned node=n2`, or YAML as in a file. It [warns](scenario-format.md#warnings) about a pattern that cannot match, and refuses one that [tests nothing](scenario-format.md#checks-that-test-nothing).

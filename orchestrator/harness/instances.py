@@ -22,7 +22,7 @@ def first_free(clients: Clients, nodes: Sequence[str], count: int) -> int:
     highest = 0
     while limit > count:
         infos = at_once(partial(clients.info, below=limit), nodes)
-        highest = max(info.highest_instance for info in infos)
+        highest = max((info.highest_instance for info in infos), default=0)
         if highest + count < limit:
             return highest + 1
         limit //= 2

@@ -31,6 +31,7 @@ from orchestrator.live.commands import (
     InForce,
     Order,
     Situation,
+    asks_for_new_instance,
     describe_action,
     observed_order,
     read_orders,
@@ -145,6 +146,7 @@ class LiveRun:
         self._last_conditions: dict[str, Condition] = {}
         self._last_description: dict[str, Any] = {}
         self._is_cluster_stopped = False
+        self._has_used_first_instance = False
         self._stops_nodes = not cluster.outlives_run
         self._reconciler: Reconciler | None = None
         with contextlib.ExitStack() as opened:
@@ -373,6 +375,8 @@ class LiveRun:
             data = with_instance(
                 data, self._name_of(number) or self._add_used_instance(number, data)
             )
+        elif asks_for_new_instance(data) and self._is_first_instance_unused():
+            data = with_instance(data, FIRST)
         data = with_leader_named(data, self._backend)
         allows_older_disks = data.get(UNSAFE_OLDER_DISK) is True and "start" in data
         if allows_older_disks:
@@ -626,6 +630,11 @@ class LiveRun:
             self._undo_unconfirmed(action)
             raise
         self._remember(order)
+        if (
+            isinstance(action, do.Propose | do.Failpoint | do.NextRound)
+            and action.instance == FIRST
+        ):
+            self._has_used_first_instance = True
         displayed_action = action
         if isinstance(action, do.Propose):
             # Every other command shows an instance's number, not its name in the scenario.
@@ -709,6 +718,16 @@ class LiveRun:
         if isinstance(action, do.Cut | do.GateRule):
             with contextlib.suppress(LabError, NodeSilent):
                 self._faults.heal([action.name])
+
+    def _is_first_instance_unused(self) -> bool:
+        """Return whether the instance with which the run began is current, and still new."""
+        if self._situation.current != FIRST or self._has_used_first_instance:
+            return False
+        # An external client may have proposed in it.
+        with contextlib.suppress(NodeSilent):
+            up = running(self._cluster)
+            return first_free(self._clients, up, 1) <= self.number_of(FIRST)
+        return False
 
     def _make_instance(self, name: str) -> None:
         up = running(self._cluster)

@@ -94,7 +94,7 @@ def test_node_stays_away_for_a_whole_part(run, tmp_path, fault, undo):
     next_part(run)
     next_part(run)
     run.command({undo: "n3"})
-    run.wait({"learned": {"by": ["n3"], "instance": "live-2"}, "limit_s": 120})
+    run.wait({"learned": {"by": ["n3"], "instance": "live-1"}, "limit_s": 120})
     folders = checked_parts(run, tmp_path)
     for folder in folders[:3]:
         assert [event["fault"] for event in events(folder, "fault_applied")] == [fault]

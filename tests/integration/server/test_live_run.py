@@ -276,7 +276,7 @@ def test_a_value_is_chosen_in_an_instance_that_began_later(
 ) -> None:
     assert run
     with Listener(site) as listener:
-        site.command(propose={"at": "n3", "value": "kiwi", "instance": "new"})
+        site.command(propose={"at": "n3", "value": "kiwi", "instance": "later"})
         assert listener.until("propose_completed")["value"] == "kiwi"
     _, folder = ended(site, home)
     verdict = json.loads((folder / "verdict.json").read_bytes())
