@@ -16,6 +16,7 @@ from orchestrator.admin.live_client import run_owners
 from orchestrator.backends.docker import inventory, probe
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS
+from orchestrator.results.announcements import running_scenarios
 from orchestrator.utils.paths import LabPaths
 from paxos.protocols import PROTOCOL_NAMES, protocol_info
 
@@ -32,11 +33,13 @@ class FoundCluster:
             while a scenario borrows it.
         is_stopped: whether only its disks or exited containers are left. A cluster with a daemon
             counts as running, even if all its containers have exited.
+        scenario: the name of the scenario that has started these nodes for itself, or "".
     """
 
     spec: ClusterSpec
     daemon: LiveClient | None = None
     is_stopped: bool = False
+    scenario: str = ""
 
     @property
     def world(self) -> str:
@@ -61,6 +64,7 @@ def list_clusters(
     protocol: str | None = None,
     *,
     with_web_ui: bool = False,
+    with_scenarios: bool = False,
     with_stopped: bool = False,
     tidies: bool = True,
 ) -> Iterator[FoundCluster]:
@@ -71,6 +75,7 @@ def list_clusters(
 
     Args:
         with_web_ui: begin with the nodes that the web UI has started itself.
+        with_scenarios: after the other running clusters, add the nodes that a scenario has started.
         with_stopped: end with the ordinary clusters that have stopped. A cluster that is running
             appears again here, so use them only if none is.
         tidies: as for :func:`run_owners`.
@@ -85,6 +90,10 @@ def list_clusters(
         # Only now is the protocol known: the engine may contradict the record.
         if protocol in {None, cluster.protocol}:
             yield cluster
+    if with_scenarios:
+        for cluster in scenario_clusters(paths):
+            if cluster.spec.matches(world, node_count, protocol):
+                yield cluster
     if with_stopped:
         for spec in _stopped(paths, world, node_count, protocol):
             yield FoundCluster(spec, is_stopped=True)
@@ -95,6 +104,16 @@ def current_cluster(
 ) -> FoundCluster | None:
     """Return the first running cluster that matches a user's options, if there is one."""
     return next(list_clusters(paths, world, node_count), None)
+
+
+def scenario_clusters(paths: LabPaths) -> list[FoundCluster]:
+    """List the nodes that running scenarios have started for themselves, the latest first."""
+    return [
+        FoundCluster(scenario.cluster, scenario=scenario.name)
+        for scenario in running_scenarios(paths)
+        if scenario.cluster.disks is DiskUse.TEMPORARY
+        or (scenario.cluster.needs_daemon and not is_borrowed(paths, scenario.cluster))
+    ]
 
 
 def usable_containers(paths: LabPaths) -> list[ClusterSpec]:

@@ -9,11 +9,10 @@ from typing import IO, Final
 
 from orchestrator.admin.discovery import FoundCluster
 from orchestrator.admin.live_client import run_owners
-from orchestrator.results.announcements import FAULT_EVENTS, announcements_folder, running_feeds
+from orchestrator.results.announcements import FAULT_EVENTS, running_scenarios
 from orchestrator.results.feed import FEED_FILE, FeedReader, follow_file
 from orchestrator.utils.paths import LabPaths
 from paxos.events import Event, LogFormatError, decode
-from paxos.protocols import SINGLE
 
 _FAULT_EVENT: Final = re.compile(f'"event": ?"({"|".join(FAULT_EVENTS)})"'.encode())
 
@@ -59,6 +58,8 @@ class FaultLog:
         throwaway disks, and the one that the web UI has started.
         """
         cluster = self._cluster
+        if cluster.scenario:
+            return
         for owner in run_owners(self._paths, cluster.world, cluster.node_count, tidies=False):
             is_throwaway = owner.spec.is_throwaway
             is_of_web_ui = owner.is_of_web_ui
@@ -66,12 +67,13 @@ class FaultLog:
                 yield _newest_part(self._paths.logs, owner.run) / FEED_FILE
 
     def _scenario_feeds(self) -> list[Path]:
-        """Return the feed of the single-decree scenario that uses this cluster, if there is one."""
+        """Return the feed of the scenario that uses this cluster, if there is one."""
         cluster = self._cluster
         # No scenario runs on the web UI's own nodes.
-        if cluster.protocol != SINGLE.name or _is_of_web_ui(cluster):
+        if _is_of_web_ui(cluster):
             return []
-        return running_feeds(announcements_folder(self._paths), cluster.spec)
+        scenarios = running_scenarios(self._paths)
+        return [scenario.feed for scenario in scenarios if scenario.uses(cluster.spec)]
 
 
 def _newest_part(logs: Path, run: str) -> Path:

@@ -5,11 +5,16 @@ or a directory could not be read.
 """
 
 import contextlib
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from orchestrator.admin.current import record_path, started_clusters
-from orchestrator.admin.discovery import FoundCluster, current_cluster, list_clusters
+from orchestrator.admin.discovery import (
+    FoundCluster,
+    current_cluster,
+    list_clusters,
+    scenario_clusters,
+)
 from orchestrator.admin.live_session import print_paragraphs
 from orchestrator.admin.spec_wording import describe_cluster, describe_options, world_sentence
 from orchestrator.admin.unchecked import (
@@ -35,21 +40,35 @@ def find(
     node_count: int | None,
     *,
     protocol: str | None = None,
-    with_web_ui: bool = False,
+    is_read_only: bool = False,
 ) -> tuple[FoundCluster, str]:
     """Return the first cluster, running or stopped, and a heading that names it.
 
     If the user may mean another cluster, warn on standard error.
 
+    Args:
+        is_read_only: also consider the nodes that the web UI or a scenario has started for itself.
+
     Raises:
         LabError: there is no cluster.
     """
     clusters = list_clusters(
-        paths, world, node_count, protocol, with_web_ui=with_web_ui, with_stopped=True
+        paths,
+        world,
+        node_count,
+        protocol,
+        with_web_ui=is_read_only,
+        with_scenarios=is_read_only,
+        with_stopped=True,
     )
     cluster = next(clusters, None)
     if cluster is None:
         raise _no_cluster_error(paths, world, node_count, protocol)
+    if is_read_only and not (world or node_count or protocol):
+        print_paragraphs(*_other_scenario_notices(paths, cluster), aside=True)
+    if cluster.scenario:
+        origin = f"The scenario {cluster.scenario} started these nodes, and is using them."
+        return cluster, f"{world_sentence(cluster.spec)}\n{_wrapped(origin)}"
     if cluster.is_stopped:
         has_options = bool(world or node_count or protocol)
         heading = _stopped_heading(cluster.spec, others=clusters)
@@ -86,6 +105,24 @@ def _web_ui_heading(spec: ClusterSpec) -> str:
     if spec.variant:
         origin += f" They run the broken variant {spec.variant}."
     return f"{world_sentence(spec)}\n{_wrapped(origin)}"
+
+
+def _other_scenario_notices(paths: LabPaths, shown: FoundCluster) -> Iterator[str]:
+    """Name each scenario that runs on other nodes, and the options that select those, if any."""
+    for cluster in scenario_clusters(paths):
+        if cluster == shown:
+            continue
+        differences = [
+            option(name, value)
+            for name, value, shown_value in (
+                ("world", cluster.world, shown.world),
+                ("nodes", cluster.node_count, shown.node_count),
+                ("protocol", cluster.protocol, shown.protocol),
+            )
+            if value != shown_value
+        ]
+        advice = f" To see them, add {' '.join(differences)}." if differences else ""
+        yield f"Not showing the scenario {cluster.scenario}, which runs on nodes of its own.{advice}"
 
 
 def _stopped_heading(spec: ClusterSpec, others: Iterable[FoundCluster]) -> str:

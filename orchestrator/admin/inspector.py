@@ -9,7 +9,7 @@ from orchestrator.admin.discovery import FoundCluster
 from orchestrator.backends.base import Endpoints
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
-from orchestrator.backends.spec import ClusterSpec
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
@@ -118,8 +118,9 @@ def open_inspector(spec: ClusterSpec) -> Iterator[ClusterInspector]:
     """
     from orchestrator.backends.docker import engine
     from orchestrator.backends.docker.containers import protocol_of, with_current_names
+    from orchestrator.backends.docker.throwaway import temporary_layout
 
-    layout = engine.layout_for(spec)
+    layout = temporary_layout(spec) if spec.disks is DiskUse.TEMPORARY else engine.layout_for(spec)
     with engine.connect() as api:
         containers = engine.containers_of(api, layout)
         if protocol_of(layout, containers) != layout.protocol:

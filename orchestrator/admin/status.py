@@ -91,7 +91,8 @@ def read_status(paths: LabPaths, found_cluster: FoundCluster) -> dict[str, Any]:
 def _code_warning(cluster: FoundCluster) -> dict[str, str]:
     from orchestrator.backends.docker.images.container_code import containers_warning
 
-    warning = containers_warning(cluster.spec)
+    # A scenario's containers cannot be updated, and are removed when it ends.
+    warning = "" if cluster.scenario else containers_warning(cluster.spec)
     return {"warning": warning} if warning else {}
 
 
@@ -330,6 +331,13 @@ def show_status(console: Console, status: dict[str, Any], *, brief: bool = False
         paragraph(console, remark, "yellow")
     if "warning" in status:
         paragraph(console, status["warning"], "yellow")
+    if any(node["condition"] == IN_A_RUN for node in status["nodes"]):
+        paragraph(
+            console,
+            "Only the run can query its nodes, so this table was read from their disks. "
+            f"`{typed('paxos-lab logs')}` shows the faults of a scenario.",
+        )
+        return
     if status["world"] == "local" and "run" not in status:
         up = ClusterHints("local", len(status["nodes"]), protocol.name).up
         paragraph(

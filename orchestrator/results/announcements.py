@@ -1,4 +1,4 @@
-"""The announcements through which the web UI and ``logs`` watch a scenario on real nodes.
+"""The announcements through which the web UI and other commands watch a scenario on real nodes.
 
 Each run has a directory in ``state/scenarios/`` with its description and its feed. The run never
 waits for a reader, and never learns of one. The directory outlasts the run, because a short
@@ -13,10 +13,11 @@ import threading
 import time
 from collections import deque
 from collections.abc import Iterator
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.backends.spec import ClusterSpec, DiskUse
+from orchestrator.backends.spec import ClassesCode, ClusterSpec, DiskUse, code_of
 from orchestrator.results.feed import FEED_FILE, Feed
 from orchestrator.results.writer import Result
 from orchestrator.utils.classes_file import ClassesFile, classes_field
@@ -27,6 +28,7 @@ from orchestrator.utils.own_files import delete_files
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.system import is_running
 from paxos.events import Event, encode
+from paxos.events.rules import OWN_CLASSES
 from paxos.scenario import Scenario
 
 FAULT_EVENTS: Final = ("fault_applied", "fault_undone", "faults_restored", "log_lost")
@@ -49,6 +51,26 @@ _FILES: Final = (FEED_FILE, LAB_LOCK, _DESCRIPTION_FILE, f".{_DESCRIPTION_FILE}"
 def announcements_folder(paths: LabPaths) -> Path:
     """Return the directory that holds the announcements."""
     return paths.state / "scenarios"
+
+
+@dataclass(frozen=True, slots=True)
+class RunningScenario:
+    """A scenario that is using real nodes now.
+
+    Attributes:
+        cluster: enough of its cluster's description to find the nodes and their disks.
+    """
+
+    name: str
+    cluster: ClusterSpec
+    feed: Path
+
+    def uses(self, spec: ClusterSpec) -> bool:
+        """Return whether the scenario runs on a cluster that a command has found."""
+        if self.cluster.disks is DiskUse.TEMPORARY or spec.disks is DiskUse.TEMPORARY:
+            return self.cluster == spec
+        is_alike = self.cluster.matches(spec.world, spec.node_count, spec.protocol)
+        return is_alike and self.cluster.is_throwaway == spec.is_throwaway
 
 
 class Announcement:
@@ -151,7 +173,7 @@ def announcing(
         "title": scenario.title,
         "world": spec.world,
         "members": [f"n{number}" for number in range(1, spec.node_count + 1)],
-        "cluster": _cluster_key(spec),
+        "cluster": _cluster_record(spec),
         **classes_field(classes),
     }
     folder = announcements_folder(paths) / f"{time.time_ns()}-{os.getpid()}"
@@ -178,7 +200,7 @@ def read_announcement(folder: Path, name: str) -> dict[str, Any] | None:
         idle_s = time.time() - (folder / name / FEED_FILE).stat().st_mtime
     except OSError, ValueError, TypeError, KeyError:
         return None
-    # Only ``logs`` needs this field, and it is no part of the HTTP API.
+    # Only the command line needs this field, and it is no part of the HTTP API.
     description.pop("cluster", None)
     has_exited = not is_running(int(name.partition("-")[2]))
     if state == "running" and idle_s > (_SILENT_AFTER_EXIT_S if has_exited else SILENT_AFTER_S):
@@ -186,24 +208,52 @@ def read_announcement(folder: Path, name: str) -> dict[str, Any] | None:
     return {**description, "id": name, "state": state, "has_exited": has_exited}
 
 
-def running_feeds(folder: Path, spec: ClusterSpec) -> list[Path]:
-    """Return the feeds of the scenarios that use a cluster now.
+def running_scenarios(paths: LabPaths) -> list[RunningScenario]:
+    """Return the scenarios that use real nodes now, the latest first.
 
     The directory's lock decides, because it also tells a suspended scenario from a killed one.
     """
-    feeds = []
-    for name in _ids(folder):
+    folder = announcements_folder(paths)
+    scenarios = []
+    for name in reversed(_ids(folder)):
         description = object_in(folder / name / _DESCRIPTION_FILE)
-        with contextlib.suppress(OSError):
-            if description.get("cluster") == _cluster_key(spec) and in_use(folder / name):
-                feeds.append(folder / name / FEED_FILE)
-    return feeds
+        # The description may be damaged, or from another release.
+        with contextlib.suppress(OSError, TypeError, KeyError):
+            if description["state"] == "running" and in_use(folder / name):
+                cluster = _read_cluster(description["cluster"])
+                feed = folder / name / FEED_FILE
+                scenarios.append(RunningScenario(description["scenario"], cluster, feed))
+    return scenarios
 
 
-def _cluster_key(spec: ClusterSpec) -> str:
-    """Return a name that is the same for the scenario's and for ``logs``' view of a cluster."""
-    disks = DiskUse.THROWAWAY if spec.disks is DiskUse.BORROWED else spec.disks
-    return f"{spec.world}-{spec.node_count}-{disks.name.lower()}"
+def _cluster_record(spec: ClusterSpec) -> dict[str, Any]:
+    """Return the settings that determine the names of a cluster's directory or containers."""
+    return {
+        "world": spec.world,
+        "node_count": spec.node_count,
+        "protocol": spec.protocol,
+        "variant": spec.variant,
+        "disks": spec.disks.name,
+        "manual": spec.manual,
+        "quorums": spec.quorums,
+        "disk_faults": spec.disk_faults,
+        "run_name": spec.run_name,
+    }
+
+
+def _read_cluster(record: dict[str, Any]) -> ClusterSpec:
+    variant = record["variant"]
+    return ClusterSpec(
+        record["world"],
+        record["node_count"],
+        protocol=record["protocol"],
+        code=ClassesCode() if variant == OWN_CLASSES else code_of(variant, None),
+        disks=DiskUse[record["disks"]],
+        manual=record["manual"],
+        quorums=record["quorums"] and tuple(record["quorums"]),
+        disk_faults=record["disk_faults"],
+        run_name=record["run_name"],
+    )
 
 
 def _ids(folder: Path) -> list[str]:
