@@ -23,6 +23,7 @@ from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.spec_wording import describe_options
 from orchestrator.admin.stored_spec import discovery_record, read_client, spec_record
 from orchestrator.backends.spec import ClusterSpec
+from orchestrator.results.killed import mark_killed
 from orchestrator.utils import interpreter
 from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
@@ -111,7 +112,7 @@ def _read_locked(paths: LabPaths, path: Path, *, tidies: bool) -> list[LiveClien
         except BlockingIOError:
             return [read_client(LiveClient, json.loads(text))]
     if tidies and _is_discovery_file(path, text, LiveClient):
-        path.unlink()
+        _forget_dead_daemon(paths, path)
         _report_dead_process(paths, text, LiveClient)
     return []
 
@@ -130,7 +131,7 @@ def _read_of_container(paths: LabPaths, path: Path, *, tidies: bool) -> list[Liv
         # The engine does not answer. Local processes can still be used.
         return []
     if tidies and _is_discovery_file(path, text, ContainerClient):
-        path.unlink()
+        _forget_dead_daemon(paths, path)
         _report_dead_process(paths, text, ContainerClient)
     return []
 
@@ -157,7 +158,14 @@ def forget_container_daemon(paths: LabPaths, token: str) -> None:
     for path in _folder(paths).glob(f"*{_CONTAINER_SUFFIX}"):
         with contextlib.suppress(OSError):
             if token.encode() in path.read_bytes():
-                path.unlink()
+                _forget_dead_daemon(paths, path)
+
+
+def _forget_dead_daemon(paths: LabPaths, discovery_file: Path) -> None:
+    """Remove a discovery file, and mark its run so that `down` checks it."""
+    # After a power loss the file may be incomplete, but its name begins with that of the run.
+    mark_killed(paths.logs, discovery_file.stem.rpartition("-")[0])
+    discovery_file.unlink()
 
 
 def _daemon_for(paths: LabPaths, spec: ClusterSpec) -> LiveClient | None:

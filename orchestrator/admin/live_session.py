@@ -18,6 +18,7 @@ from orchestrator.admin.live_client import cluster_daemons, ensure_daemon
 from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.console.spinner import showing_progress
+from orchestrator.results.whole_run import PartResult
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -73,9 +74,8 @@ def _report_end(
     code = int(ended.get("exit_code", 2))
     parts = ended.get("parts", [])
     for part in parts if len(parts) > 1 else ():
-        click.echo(
-            f"  {_result_of(part):<8}  {LabPaths.shown(paths.logs / part['run'])}", err=aside
-        )
+        label = PartResult(part["run"], part["verdict"], part["exit_code"]).label
+        click.echo(f"  {label:<8}  {LabPaths.shown(paths.logs / part['run'])}", err=aside)
     worst = [
         part["run"]
         for part in parts or [{"run": run_owner.run, "exit_code": code}]
@@ -98,11 +98,6 @@ def _is_uneventful(ended: Mapping[str, Any]) -> bool:
         part.get("exit_code") == (3 if part.get("is_empty") else 0) and "note" not in part
         for part in ended.get("parts") or [ended]
     )
-
-
-def _result_of(part: Mapping[str, Any]) -> str:
-    """Return a part's verdict, or ``failed`` if safety held but another check did not pass."""
-    return "failed" if part["exit_code"] == 1 and part["verdict"] != "violated" else part["verdict"]
 
 
 def as_seen_here(paths: LabPaths, run_owner: LiveClient, ended: Mapping[str, Any]) -> str:

@@ -21,10 +21,9 @@ from orchestrator.cli.lazy import lazy_commands
 from orchestrator.cli.options import JSON, NODES, protocol_option, with_detail
 from orchestrator.cli.root_group import RootGroup, print_complete_help
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.option_hints import flag_of
 from orchestrator.utils.startup import Loading
 from orchestrator.utils.terminal import clean_output
-from orchestrator.utils.wrapping import print_error, text_width, wrapped
+from orchestrator.utils.wrapping import print_error
 from paxos.protocols import PROTOCOL_NAMES
 
 # Import nothing slow here: --help, --version and shell completion must respond at once.
@@ -133,85 +132,13 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
     PATH defaults to the latest run. Use '-' to read standard input. The log may come from any
     implementation. PATH may also be a run of 'try --kv', or the history.edn of such a run,
     Maelstrom or Jepsen, which is checked for linearizability.
+
+    For one part of a long live run, the last line and the exit code are those of the whole run.
     """
     with Loading():
-        from orchestrator.cli.commands.history import check_history_file, history_file
-        from orchestrator.console.spinner import showing_progress
-        from orchestrator.results.latest import is_idle, latest_run, newer_unfinished_run
-        from orchestrator.results.truncated import as_truncated, is_truncated
-        from orchestrator.utils.classes_file import classes_of_run
-        from orchestrator.utils.json_io import indented
-        from orchestrator.utils.paths import LabPaths
-        from orchestrator.utils.permissions import read_problem
-        from orchestrator.utils.pipes import kept
-        from paxos.check import check_and_replay_path
-        from paxos.checker import OK, VIOLATED, LogFormatError
-        from paxos.events.subject import subject_of, subject_sentence
-        from paxos.events.wording import unmet_text
+        from orchestrator.cli.commands.check import run_check
 
-    lab_paths = LabPaths.from_environment()
-    link = lab_paths.logs / "latest"
-    for source in path or (link,):
-        if problem := read_problem(lab_paths, source):
-            raise LabError(problem)
-    # A run of `try --kv` has no events that --why could explain.
-    targets = path or (latest_run(link) if why is None else link,)
-    if targets[0].absolute() == link and not link.exists():
-        cause = "the latest run was deleted" if link.is_symlink() else "no run has finished yet"
-        raise LabError(
-            f"{cause}, so there is nothing to check. Run `make demo`, end a live run with "
-            "`make down`, or give the path of a log"
-        )
-    if newer := newer_unfinished_run(targets[0]):
-        # A scenario on local processes leaves an idle live run, which the user does not mean.
-        if not path and not is_idle(newer):
-            raise LabError(
-                f"the newest run, {LabPaths.shown(newer)}, is still open or was aborted. End a live "
-                "run with `make down`, or give the path of the run to check. The last one that "
-                f"finished is {LabPaths.shown(link.resolve())}"
-            )
-        print(
-            "Warning: this checks an older run. The newest run is still open or was aborted:\n"
-            f"  {LabPaths.shown(newer)}",
-            file=sys.stderr,
-        )
-    if (targets[0].is_symlink() or not path) and targets[0].is_dir() and not as_json:
-        # Print the run's real name, because the `latest` symlink changes with every new run.
-        print(f"Run: {targets[0].resolve().name}")
-    with kept(targets) as paths:
-        if history := history_file(paths):
-            if why is not None:
-                raise LabError(
-                    "--why explains the events of a log, and a history has none; omit it"
-                )
-            sys.exit(check_history_file(history, as_json=as_json))
-        try:
-            with showing_progress("Checking the log ...", spinner_only=as_json):
-                verdict = check_and_replay_path(*paths)
-        except LogFormatError as error:
-            raise LabError(str(error)) from error
-        if any(is_truncated(p if p.is_dir() else p.parent) for p in paths):
-            verdict = as_truncated(verdict)
-        if as_json:
-            print(indented(verdict.as_json()))
-        else:
-            if why is not None:
-                from orchestrator.console.explanations import why_text
-
-                print(why_text(paths, why, text_width()), end="\n\n")
-            json_hint = f"({flag_of('json', 'check')} shows all)"
-            print(verdict.as_text(json_hint, text_width(), _brief=not verbose))
-            files = filter(None, map(classes_of_run, paths))
-            subjects = [subject_of(None, file) for file in files] or [verdict.subject]
-            sentence = subject_sentence(*subjects, elections=[verdict.election])
-            print(*wrapped(sentence, text_width()), sep="\n")
-    unmet = [finding for finding in verdict.expectations if not finding["met"]]
-    for failure in () if as_json else unmet:
-        text = unmet_text(failure["expectation"], failure["evidence"])
-        print(*wrapped(f"Not met: {text}.", text_width()), sep="\n")
-    if verdict.verdict == VIOLATED or verdict.departed or unmet:
-        sys.exit(1)
-    sys.exit(0 if verdict.verdict == OK else 3)
+    sys.exit(run_check(path, why, as_json=as_json, verbose=verbose))
 
 
 @app.command()

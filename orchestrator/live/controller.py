@@ -14,7 +14,7 @@ import time
 import traceback
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 
@@ -87,6 +87,7 @@ class ActiveRun(Protocol):
 @dataclass(slots=True)
 class _Job:
     do: Callable[[], dict[str, Any]]
+    ends_run: bool = False
     answer: Future[dict[str, Any]] = field(default_factory=Future)
 
 
@@ -105,6 +106,9 @@ class LiveController:
         self._phase = "none"
         self._closing = False
         self._is_poll_queued = False
+        # The reply to every `end` that arrives too late to be carried out. No client can cancel it.
+        self._last_result: Future[dict[str, Any]] = Future()
+        self._last_result.set_running_or_notify_cancel()
         self.bells = Bells()
         self.live: Live | None = None
         """The active run, or the one that ended last."""
@@ -142,7 +146,9 @@ class LiveController:
             "commands": lambda: self.command(data),
             "end": lambda: self._end(stop_nodes=data.get("stop_nodes") is True),
         }
-        return self._queue(_Job(do[verb]))
+        if verb == "end" and self._closing:
+            return self._last_result
+        return self._queue(_Job(do[verb], ends_run=verb == "end"))
 
     def do(self, work: Callable[[], dict[str, Any]]) -> Future[dict[str, Any]]:
         """Queue any work that needs an active run. Otherwise like :meth:`ask`."""
@@ -202,14 +208,22 @@ class LiveController:
             self._jobs.put_nowait(None)
 
     def close(self) -> None:
-        """Reject the queued jobs, and end the live run if there is one."""
+        """Reject the queued jobs, and end the live run if there is one.
+
+        A client that has asked to end the run gets its result.
+        """
         self._closing = True
+        results = [self._last_result] if self._last_result.running() else []
         while True:
             try:
                 job = self._jobs.get_nowait()
             except queue.Empty:
                 break
-            if job is not None and job.answer.set_running_or_notify_cancel():
+            if job is None or not job.answer.set_running_or_notify_cancel():
+                continue
+            if job.ends_run:
+                results.append(job.answer)
+            else:
                 job.answer.set_exception(Refusal(503, _CLOSING))
         try:
             if self._active is not None:
@@ -220,10 +234,24 @@ class LiveController:
             traceback.print_exc(file=sys.stderr)
             raise LabError(f"the run was aborted by a bug in Paxos Lab: {error!r}") from error
         finally:
+            for result in results:
+                self._answer_with_last_run(result)
             if self.live is not None:
                 self.live.feed.close()
 
+    def _answer_with_last_run(self, answer: Future[dict[str, Any]]) -> None:
+        ended = None if self.live is None else self.live.ended
+        if ended is not None and "verdict" in ended:
+            answer.set_result(ended)
+        else:
+            answer.set_exception(Refusal(503, _CLOSING))
+
     def _carry_out(self, job: _Job) -> None:
+        # A signal that arrives while the run is ending must not discard the run's result.
+        with undisturbed() if job.ends_run else nullcontext():
+            self._answer(job)
+
+    def _answer(self, job: _Job) -> None:
         if not job.answer.set_running_or_notify_cancel():
             return
         try:

@@ -19,8 +19,7 @@ def latest_run(link: Path) -> Path:
     """Return the newest run of ``try --kv`` if it began after the linked run, or else the link."""
 
     def age(folder: Path) -> tuple[str, float]:
-        stamp = _STAMP.search(folder.resolve().name)
-        return stamp[0] if stamp else "", folder.stat().st_mtime
+        return _stamp(folder), folder.stat().st_mtime
 
     runs = [run for run in link.parent.glob(f"*{_STORE_TRIAL}*") if store_histories(run)]
     return max([link, *runs] if link.exists() else runs, key=age, default=link)
@@ -29,20 +28,30 @@ def latest_run(link: Path) -> Path:
 def newer_unfinished_run(link: Path) -> Path | None:
     """Return the newest run without a verdict that began no earlier than the linked run.
 
-    Return ``None`` if there is no such run, or if ``link`` is not a ``latest`` symlink.
+    If the link leads nowhere, every run counts as newer. Return ``None`` if there is no such run,
+    or if ``link`` is not a ``latest`` symlink.
     """
-    if link.name != "latest" or not (link.is_symlink() and link.is_dir()):
+    if link.name != "latest" or (link.exists() and not (link.is_symlink() and _stamp(link))):
         return None
-    target = link.resolve()
-    begun = _STAMP.search(target.name)
     newer = [
-        (stamp[0], folder)
-        for folder in link.parent.iterdir()
-        if begun and (stamp := _STAMP.search(folder.name)) and stamp[0] >= begun[0]
-        if folder.name != target.name and folder.is_dir() and not (folder / "verdict.json").exists()
+        (_stamp(folder), folder)
+        for folder in link.parent.glob("[!.]*/")
+        if _stamp(folder) and not began_after(link, folder)
+        if folder.resolve() != link.resolve() and not (folder / "verdict.json").exists()
         if _STORE_TRIAL not in folder.name
     ]
     return max(newer)[1] if newer else None
+
+
+def began_after(run: Path, other: Path) -> bool:
+    """Return whether a run exists, and began in a later second than another."""
+    return run.exists() and _stamp(run) > _stamp(other)
+
+
+def _stamp(run: Path) -> str:
+    """Return the start time in a run's name, or an empty text if it has none."""
+    stamp = _STAMP.search(run.resolve().name)
+    return stamp[0] if stamp else ""
 
 
 def is_idle(run: Path) -> bool:

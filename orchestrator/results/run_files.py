@@ -11,6 +11,7 @@ from orchestrator.utils.json_io import object_in
 _FIXED_NAMES: Final = frozenset(
     {
         ".closing.json",
+        ".killed",
         ".run.json",
         "columns.bin",
         "events.jsonl",
@@ -19,6 +20,7 @@ _FIXED_NAMES: Final = frozenset(
         "latency.json",
         "latency.svg",
         "orchestrator.jsonl",
+        "parts.json",
         "run.json",
         "scenario.yaml",
         "start.json",

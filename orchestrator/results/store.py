@@ -8,13 +8,14 @@ import re
 import shutil
 import time
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.results.run_files import added_entries, is_copy
 from orchestrator.results.staging import part_of
 from orchestrator.results.store_trials import SCENARIO, is_store_trial, store_trial_verdict
+from orchestrator.results.whole_run import StoredRuns, WholeRun
 from orchestrator.utils.json_io import object_in
 from orchestrator.utils.locks import lock
 from paxos.events.witnessed import NOT_CHECKED
@@ -37,6 +38,9 @@ class KeptRun:
             - ``wire held``: a user's program was tested, and its network messages violated no
               rule. Rules about a node's internal state were not checked;
             - ``unfinished``: the run is still being written, or its orchestrator was killed.
+
+            For a finished part of a long live run, it is the verdict of the whole run.
+        part_verdict: the label of this directory alone, if it is one of several parts.
         begun_s: the start time, in seconds since 1970.
     """
 
@@ -45,15 +49,20 @@ class KeptRun:
     verdict: str
     begun_s: int
     bytes: int
+    part_verdict: str | None = None
 
 
 def kept_runs(logs: Path) -> list[KeptRun]:
     """List the runs in a logs directory, newest first, ignoring other entries."""
     dated_runs = []
+    stored = StoredRuns(logs)
     for folder in _folders(logs) if logs.is_dir() else ():
         # Another process may remove the directory meanwhile.
         with contextlib.suppress(FileNotFoundError):
-            dated_runs.append((folder.stat().st_mtime_ns, _read(folder)))
+            run = _read(folder)
+            if whole_run := stored.whole_run(folder):
+                run = _as_part(run, whole_run)
+            dated_runs.append((folder.stat().st_mtime_ns, run))
     # Several runs may start in the same second, so break ties by modification time.
     dated_runs.sort(key=lambda pair: (pair[1].begun_s, pair[0]), reverse=True)
     return [run for _, run in dated_runs]
@@ -91,6 +100,14 @@ def _read(folder: Path) -> KeptRun:
         begun_s = int(folder.stat().st_mtime)
     size = sum(path.stat().st_size for path in folder.rglob("*") if path.is_file())
     return KeptRun(folder.name, str(run_description.get("scenario", "")), safety, begun_s, size)
+
+
+def _as_part(part: KeptRun, whole_run: WholeRun) -> KeptRun:
+    label = SAFETY[whole_run.verdict]
+    if label == "held" and whole_run.exit_code:
+        label = "unmet"
+    is_own = part.verdict in {UNFINISHED, SAFETY["violated"]}
+    return replace(part, verdict=part.verdict if is_own else label, part_verdict=part.verdict)
 
 
 def is_of_another_run(verdict: Mapping[str, Any], run_description: Mapping[str, Any]) -> bool:

@@ -12,12 +12,24 @@ from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph
 from orchestrator.console.spinner import showing_progress
 from orchestrator.harness.variants import implementation_of
+from orchestrator.results.truncated import as_truncated, is_truncated
+from orchestrator.results.whole_run import whole_run_of, worst_verdict
 from orchestrator.scenarios.files import write_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
-from paxos.checker import LogFormatError, check_lines, log_files, torn_ends, whole_events
+from paxos.checker import (
+    OK,
+    UNKNOWN,
+    VIOLATED,
+    LogFormatError,
+    check_lines,
+    check_path,
+    log_files,
+    torn_ends,
+    whole_events,
+)
 from paxos.checker.input.reader import check_instance_count, read_run_json
 from paxos.checker.input.sources import check_limits
 from paxos.checker.run_description import Run, run_from_log
@@ -34,6 +46,11 @@ from paxos.whatif.bounds import ALREADY, SAFE, WRONG, counted
 _EXIT_CODES: Final = {SAFE: 0, WRONG: 1, ALREADY: 1}
 _STYLES: Final = {SAFE: "green", WRONG: "bold red", ALREADY: "bold red"}
 _EXIT_UNKNOWN: Final = 3
+_SCOPE: Final = "This result covers only one instance, from that event on and within the bounds."
+_ABOUT_THE_RUN: Final = {
+    VIOLATED: f"{_SCOPE} The recorded run violated safety; `paxos-lab check` shows where.",
+    UNKNOWN: f"{_SCOPE} The safety of the recorded run is unknown; `paxos-lab check` says why.",
+}
 
 
 def run_whatif(
@@ -62,7 +79,8 @@ def run_whatif(
     Raises:
         LabError: there is no such run or event.
     """
-    events, run_description, torn = _read(run_name_or_path)
+    path = _find_run(run_name_or_path)
+    events, run_description, torn = _read(path)
     if any(
         event.get("protocol") == MULTI.name or event["event"] == "multi_recovered"
         for event in events
@@ -83,13 +101,18 @@ def run_whatif(
         except WhatIfError as error:
             raise LabError(str(error)) from error
         replay = _replay(result)
+        run_verdict = _run_verdict(path)
     if save is not None and result["scenario"] is not None:
         write_scenario(save, result["scenario"])
     if as_json:
-        click.echo(indented(result | {"played": replay}))
+        click.echo(indented(result | {"played": replay, "run_verdict": run_verdict}))
     else:
         event = next(event for event in events if event_id_of(event) == result["at"])
-        _print_result(make_console(), event, result, replay)
+        console = make_console()
+        _print_result(console, event, result, replay)
+        if result["verdict"] == SAFE and run_verdict != OK:
+            console.print()
+            paragraph(console, _ABOUT_THE_RUN[run_verdict], "bold yellow")
         if save is not None and result["scenario"] is None:
             reason = result["no_scenario"] or "no counterexample was found"
             click.echo(f"Nothing was saved: {reason}.")
@@ -98,8 +121,19 @@ def run_whatif(
     return _EXIT_CODES.get(result["verdict"], _EXIT_UNKNOWN)
 
 
-def _read(run_name_or_path: str) -> tuple[list[Event], Mapping[str, Any] | None, dict[str, str]]:
-    """Return a run's events, its ``run.json`` if any, and the files that end in a partial line."""
+def _run_verdict(path: Path) -> str:
+    """Return the verdict of the recorded run, with all its instances, later events and parts."""
+    try:
+        verdict = check_path(path)
+    except LogFormatError:
+        return UNKNOWN
+    if is_truncated(path if path.is_dir() else path.parent):
+        verdict = as_truncated(verdict)
+    whole_run = whole_run_of(path)
+    return worst_verdict([verdict.verdict, whole_run.verdict if whole_run else OK])
+
+
+def _find_run(run_name_or_path: str) -> Path:
     paths = LabPaths.from_environment()
     path = Path(run_name_or_path)
     if not path.exists() and not read_problem(paths, path):
@@ -110,6 +144,11 @@ def _read(run_name_or_path: str) -> tuple[list[Event], Mapping[str, Any] | None,
         raise LabError(
             f"there is no run {run_name_or_path!r}; give a run name, run directory or .jsonl file"
         )
+    return path
+
+
+def _read(path: Path) -> tuple[list[Event], Mapping[str, Any] | None, dict[str, str]]:
+    """Return a run's events, its ``run.json`` if any, and the files that end in a partial line."""
     try:
         files = log_files(path)
         line_count = check_limits(files)

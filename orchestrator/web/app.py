@@ -23,6 +23,7 @@ from orchestrator.live.controller import NO_RUN
 from orchestrator.live.offer import Offer
 from orchestrator.live.refusal import Refusal, sentence
 from orchestrator.results.announcements import announcements_folder
+from orchestrator.results.whole_run import verdict_with_whole_run
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
 from orchestrator.web import files, security
@@ -160,6 +161,8 @@ def _run_routes(logs: Path, token: str) -> list[Route]:
             return files.missing()
         if file == "run.json" and not security.has_token(request.headers, token):
             return _without_source(files.small_file(path))
+        if file == "verdict.json" and (content := verdict_with_whole_run(path.parent)):
+            return Response(content, media_type="application/json")
         return files.file_response(path)
 
     return [

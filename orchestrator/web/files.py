@@ -15,6 +15,7 @@ from typing import Any, Final
 from starlette.responses import FileResponse, PlainTextResponse, Response
 
 from orchestrator.results.store import is_of_another_run, is_partly_checked
+from orchestrator.results.whole_run import StoredRuns, WholeRun, worst_verdict
 from orchestrator.utils import json_io
 from orchestrator.utils.paths import PROJECT
 from paxos.protocols import SINGLE
@@ -71,7 +72,11 @@ def list_runs(logs: Path) -> list[dict[str, Any]]:
         if any(name.endswith(".jsonl") and name != "history.jsonl" for name in files):
             runs.append((modified_ns, folder, files))
     runs.sort(key=lambda item: (item[0], item[1].name), reverse=True)
-    return [_entry(folder, files) for _, folder, files in runs[:_MAX_LISTED_RUNS]]
+    stored = StoredRuns(logs)
+    return [
+        _entry(folder, files, stored.whole_run(folder))
+        for _, folder, files in runs[:_MAX_LISTED_RUNS]
+    ]
 
 
 def find_run(logs: Path, run: str) -> Path | None:
@@ -164,13 +169,13 @@ def _contents(folder: Path) -> tuple[int, list[str]]:
     return modified_ns, sorted(path.name for path in paths)
 
 
-def _entry(folder: Path, files: list[str]) -> dict[str, Any]:
+def _entry(folder: Path, files: list[str], whole_run: WholeRun | None) -> dict[str, Any]:
     run = _summary(folder / "run.json") if "run.json" in files else {}
     verdict = _summary(folder / "verdict.json") if "verdict.json" in files else {}
     if is_of_another_run(verdict, run):
         verdict = {"verdict": "unknown"}
     result = _text(verdict, "verdict")
-    return {
+    entry: dict[str, Any] = {
         "run": folder.name,
         "title": _text(run, "title"),
         "scenario": _text(run, "scenario") or _text(verdict, "scenario"),
@@ -182,6 +187,11 @@ def _entry(folder: Path, files: list[str]) -> dict[str, Any]:
         "files": files,
         "bytes": _size(folder / "events.jsonl") if "events.jsonl" in files else 0,
     }
+    if whole_run is not None and entry["verdict"] is not None:
+        entry["part_verdict"] = result
+        entry["verdict"] = worst_verdict([result, whole_run.verdict])
+        entry.pop("is_empty", None)
+    return entry
 
 
 def _protocol(run: Mapping[str, Any]) -> str:

@@ -25,6 +25,7 @@ from typing import Any, Final
 import click
 
 from orchestrator.results.run_files import is_run_file
+from orchestrator.results.whole_run import verdict_with_whole_run
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import compact, object_in
@@ -251,6 +252,8 @@ def _copy_run(folder: Path, copy: Path) -> None:
             continue
         if path.name == "run.json":
             _output_path(copy, path.name).write_bytes(json_without_source(path.read_bytes()))
+        elif path.name == "verdict.json" and (content := verdict_with_whole_run(folder)):
+            _output_path(copy, path.name).write_bytes(content)
         # The log of another implementation may have any name.
         elif is_run_file(path.name, run_description) or path.suffix == ".jsonl":
             shutil.copyfile(path, _output_path(copy, path.name))

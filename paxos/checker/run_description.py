@@ -71,6 +71,7 @@ class Run:
         boundaries: set if the description comes from the log's events instead of a file. Then
             each node has one piece, which gives the beginning of its log and has no end.
         previous_part: the run that this one continues, if a long live run was split.
+        next_part: the run that continues this one.
         protocol: ``single`` for single-decree Paxos, or ``multi`` for Multi-Paxos.
         quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities, and zeros if
             the description has invalid ones.
@@ -91,6 +92,12 @@ class Run:
     protocol: str = field(default="single", repr=False)
     quorums: tuple[int, int] | None = field(default=None, repr=False, kw_only=True)
     election: OtherElection | None = field(default=None, repr=False, kw_only=True)
+    next_part: str = field(default="", repr=False, kw_only=True)
+
+    @property
+    def is_part(self) -> bool:
+        """Whether the log is only one of several parts of a run."""
+        return bool(self.previous_part or self.next_part)
 
     @property
     def is_from_log(self) -> bool:
@@ -170,6 +177,7 @@ class Run:
             },
             variant=None if variant is None else str(variant),
             previous_part=str(description.get("previous_part") or ""),
+            next_part=str(description.get("next_part") or ""),
             protocol=str(description.get("protocol", "single")),
             quorums=recorded_sizes(description),
             election=recorded_election(description),

@@ -252,7 +252,8 @@ def test_runs_are_listed_and_served(release: Path, tmp_path: Path) -> None:
         assert listed.keys() == set(names.values())
         for name, run in names.items():
             folder = tmp_path / run
-            assert listed[run]["verdict"] == recorded(folder, "verdict")["verdict"], name
+            own_verdict = listed[run].get("part_verdict", listed[run]["verdict"])
+            assert own_verdict == recorded(folder, "verdict")["verdict"], name
             assert listed[run]["world"] == recorded(folder, "run")["world"], name
             for file in (folder / "events.jsonl", *folder.glob("scenario.yaml")):
                 assert page.get(f"runs/{run}/{file.name}")[2] == file.read_bytes(), name
@@ -269,7 +270,10 @@ def test_runs_command_reports_the_same_facts(release: Path, tmp_path: Path) -> N
         # Release 0.3.0 gave the label for recorded traffic to the later parts of a Multi-Paxos run.
         if release.name == "multi" and then["verdict"] == "wire held":
             del then["verdict"]
-        assert as_released(then, listed[names[name]]) == then, name
+        now = listed[names[name]]
+        # Releases before 3.1.0 gave a part its own verdict, instead of the whole run's.
+        now["verdict"] = now.get("part_verdict", now["verdict"])
+        assert as_released(then, now) == then, name
 
 
 # --- disks ---------------------------------------------------------------------------------

@@ -11,11 +11,12 @@ from orchestrator.results.flow_options import FlowOptions
 from orchestrator.results.latest import is_idle, latest_run, newer_unfinished_run, store_histories
 from orchestrator.results.store import kept_runs
 from orchestrator.results.truncated import is_truncated
+from orchestrator.results.whole_run import PartResult, whole_run_of
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
 from paxos.check import needs_shards
-from paxos.checker import LogFormatError, check_path, log_files, merge, whole_events
+from paxos.checker import VIOLATED, LogFormatError, check_path, log_files, merge, whole_events
 
 
 @click.command("diagram")
@@ -28,6 +29,9 @@ def diagram_command(run: str | None) -> None:
     the acceptors hold. A long run gets several diagrams.
     """
     path = _find_run(LabPaths.from_environment(), run)
+    whole_run = whole_run_of(path)
+    if whole_run and whole_run.verdict == VIOLATED and (run is None or path.name == "latest"):
+        path = whole_run.worst_folder() or path
     name = LabPaths.shown(path.resolve())
     if store_histories(path):
         raise LabError(f"{name} is a run of `try --kv`, which has no Paxos messages; name another")
@@ -50,6 +54,9 @@ def diagram_command(run: str | None) -> None:
         print("\nThe log ends before the run does.")
     elif verdict.unknown:
         print("\nThe log is incomplete, so the diagram and the table may be wrong.")
+    if whole_run is not None:
+        whole_run = whole_run.with_result(PartResult.of_verdict(verdict.run, verdict.as_json()))
+        print(f"\nThis is one of several parts of a run. {whole_run.sentence()}")
 
 
 def _find_run(paths: LabPaths, name: str | None) -> Path:

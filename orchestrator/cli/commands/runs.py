@@ -69,9 +69,13 @@ def runs_command(
     if remove or keep is not None:
         _remove(logs, chosen if keep is None else _without_copies(logs, chosen)[keep:], force=force)
     elif as_json:
-        print(indented([asdict(run) for run in chosen]))
+        print(indented([_as_json(run) for run in chosen]))
     elif chosen or not problem:
         _print_runs(logs, chosen, last or len(chosen))
+
+
+def _as_json(run: KeptRun) -> dict[str, Any]:
+    return {key: value for key, value in asdict(run).items() if value is not None}
 
 
 def _chosen(logs: Path, runs: Sequence[KeptRun], names: Sequence[str]) -> list[KeptRun]:
@@ -138,6 +142,8 @@ def _print_runs(logs: Path, runs: Sequence[KeptRun], count: int) -> None:
         print(
             f"{age:>7}  {_size(run.bytes):>8}  {run.verdict:<10}  {run.scenario:<{width}}  {run.run}"
         )
+        if run.part_verdict not in {None, run.verdict}:
+            print(f"{'':19}(the whole run; this part alone: {run.part_verdict})")
     if len(runs) > count:
         print(f"{'...':>7}  and {len(runs) - count} older; --last 0 lists all")
     print(f"{_counted(runs)} in {LabPaths.shown(logs)}; --keep N removes all but the newest.")

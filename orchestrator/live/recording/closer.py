@@ -1,5 +1,6 @@
 """Closing the parts of a live run in the background."""
 
+import contextlib
 import errno
 import json
 import os
@@ -15,6 +16,7 @@ from orchestrator.live.recording.outcomes import Outcome, unwritten
 from orchestrator.live.recording.part import PartDirectory
 from orchestrator.results.run_folder import point_latest
 from orchestrator.results.staging import made, part_of
+from orchestrator.results.whole_run import save_results
 from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
 
@@ -66,6 +68,10 @@ class Closer:
             self.outcomes.append(
                 {"run": part.live.run, "verdict": "unknown", "exit_code": 2, "note": note}
             )
+        if not is_last or len(self.outcomes) > 1:
+            # On a full disk, readers fall back on each part's own verdict.
+            with contextlib.suppress(OSError):
+                save_results(part.folder, self.outcomes)
         # The controller closes the last feed, which readers may open after the run has ended.
         if not is_last:
             part.live.feed.close()

@@ -4,15 +4,13 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.results.whole_run import worst_exit_code, worst_verdict
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
 from paxos.checker.multi.summary import ANOMALIES
 from paxos.events.older_disk import older_disk_sentence
 from paxos.events.subject import BUILT_IN, subject_sentence
 
-_VERDICTS: Final = (OK, UNKNOWN, VIOLATED)
-_EXIT_CODES: Final = (0, 3, 2, 1)
-"""From best to worst: passed, unknown, not checked because of an error, failed."""
 _SAFETY: Final = {
     OK: "Safety held.",
     VIOLATED: "Safety was violated.",
@@ -55,14 +53,9 @@ def unwritten(run: str, failure: str) -> Outcome:
     return {"run": run, "verdict": UNKNOWN, "exit_code": 3, "log_failure": failure}
 
 
-def worst_verdict(outcomes: Sequence[Outcome]) -> str:
-    """Return the worst verdict, or ``ok`` if there is none."""
-    return max((part["verdict"] for part in outcomes), key=_VERDICTS.index, default=OK)
-
-
 def summary(last: Path, outcomes: Sequence[Outcome], subject: str) -> dict[str, Any]:
     """Return the result of a run, given the directory of its last part and the code that ran."""
-    verdict = worst_verdict(outcomes)
+    verdict = worst_verdict(part["verdict"] for part in outcomes)
     extras = {}
     where = f"in {LabPaths.shown(last)}"
     if len(outcomes) > 1:
@@ -97,7 +90,7 @@ def summary(last: Path, outcomes: Sequence[Outcome], subject: str) -> dict[str, 
         "run": last.name,
         "verdict": verdict,
         "sentence": " ".join(sentences),
-        "exit_code": max((part["exit_code"] for part in outcomes), key=_EXIT_CODES.index),
+        "exit_code": worst_exit_code(part["exit_code"] for part in outcomes),
         "parts": list(outcomes),
         **extras,
     }

@@ -18,7 +18,7 @@ from orchestrator.live.bells import Bells
 from orchestrator.live.commands import Situation
 from orchestrator.live.recording.closer import Closer
 from orchestrator.live.recording.fault_record import FaultRecord
-from orchestrator.live.recording.outcomes import Outcome, worst_verdict
+from orchestrator.live.recording.outcomes import Outcome
 from orchestrator.live.recording.part import MULTI_PART_BYTES, PartDirectory, part_size
 from orchestrator.live.recording.progress import ProgressReader, Seen
 from orchestrator.live.recording.watch import LiveWatch
@@ -26,6 +26,7 @@ from orchestrator.live.scenario_export import Notes, with_earlier_choices
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.run_folder import ALL_UNDONE, LONG_COUNT
 from orchestrator.results.streaming.moving_cut import At
+from orchestrator.results.whole_run import worst_verdict
 from orchestrator.utils.classes_file import ClassesFile, classes_field
 from paxos.checker.multi.start import Start as InitialState
 from paxos.events.earlier import EARLIER_PREFIX
@@ -168,7 +169,7 @@ class Recorder:
         if self._number == 1:
             return {}
         previous = self.part.extras["previous_part"]
-        verdict = worst_verdict(self._closer.outcomes)
+        verdict = worst_verdict(part["verdict"] for part in self._closer.outcomes)
         return {"part": {"number": self._number, "previous": previous, "verdict": verdict}}
 
     @property
@@ -225,6 +226,7 @@ class Recorder:
         # Hold back the replies to clients, so that none is logged before the new run_started.
         with self.record.backend.answering:
             self.record.journal.write("run_finished", completed=True, reason="")
+            old.extras["next_part"] = new.live.run
             job = self._job([])
             self._open(new, settings)
         ends = self._close(old, job | {"next_run": new.live.run}, is_last=False)

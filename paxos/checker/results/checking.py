@@ -164,6 +164,7 @@ def single_verdict(log: Log, results: RuleResults, totals: Totals) -> Verdict:
         expectations=_expectations(history.order),
         subject=_subject(log, history.order),
         older_disks=_older_disks(history.order),
+        is_part=log.run is not None and log.run.is_part,
         _omissions=tuple(totals.omissions),
     )
 
@@ -205,6 +206,7 @@ def multi_verdict(log: Log, checked: Checked) -> Verdict:
         subject=_subject(log, checked.order),
         older_disks=_older_disks(checked.order),
         election=log.run.election if log.run else None,
+        is_part=log.run is not None and log.run.is_part,
         _multi=checked.summary,
     )
 

@@ -80,6 +80,7 @@ class Verdict:
         older_disks: the nodes that started on an older copy of their disk. Paxos does not
             tolerate that, so it is the likely cause of any violation.
         election: the Multi-Paxos election that ``run.json`` records, if it is not the current one.
+        is_part: the log is one of several parts of a run, so ``ok`` says nothing about the others.
 
     For Multi-Paxos, read *slot* for *instance*. Such a verdict has more rules and JSON fields.
     """
@@ -110,6 +111,7 @@ class Verdict:
     subject: str = field(default=UNIDENTIFIED, repr=False, compare=False, kw_only=True)
     older_disks: tuple[str, ...] = field(default=(), repr=False, kw_only=True)
     election: OtherElection | None = field(default=None, repr=False, kw_only=True)
+    is_part: bool = field(default=False, repr=False, kw_only=True)
 
     @property
     def ok(self) -> bool:
@@ -187,6 +189,7 @@ class Verdict:
         return {
             "v": SCHEMA_VERSION,
             "verdict": self.verdict,
+            **({"covers": "part"} if self.is_part else {}),
             "run": self.run,
             "scenario": self.scenario,
             "title": self.title,
@@ -274,7 +277,10 @@ class Verdict:
         return f"{text} {cause}"
 
     def summary(self) -> str:
-        """Return one clause that says whether safety held, and over how many events."""
+        """Return one clause that says whether safety held, and over which events."""
+        return ("in this part of a longer run, " if self.is_part else "") + self._result_text()
+
+    def _result_text(self) -> str:
         events = _counted(self.event_count, "event")
         skipped = self._skipped_events_text()
         unseen = [name for name, rule in self.rules.items() if rule.verdict == NOT_CHECKED]

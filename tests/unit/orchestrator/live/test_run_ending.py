@@ -134,7 +134,10 @@ def test_piped_progress_starts_at_once_and_outlasts_a_missed_poll(monkeypatch, c
 
 def test_progress_names_each_part_that_is_waited_for(tmp_path, monkeypatch):
     reported, may_close, parts = [], threading.Semaphore(0), closer.Closer()
-    monkeypatch.setattr(closer, "_outcomes_of", lambda _: [may_close.acquire(timeout=60)])
+    outcome = {"run": "part", "verdict": "ok", "exit_code": 0}
+    monkeypatch.setattr(
+        closer, "_outcomes_of", lambda _: may_close.acquire(timeout=60) and [outcome]
+    )
     for _ in range(2):
         parts.submit(SimpleNamespace(folder=tmp_path), {}, is_last=True)
     parts.wait(lambda message: (reported.append(message), may_close.release()))
