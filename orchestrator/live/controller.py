@@ -23,6 +23,7 @@ from orchestrator.live.choice import Choice, read_choice
 from orchestrator.live.offer import Offer
 from orchestrator.live.refusal import Refusal, sentence
 from orchestrator.results.feed import Feed
+from orchestrator.results.streaming.live_verdict import LiveVerdict
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 
@@ -41,7 +42,7 @@ class Live:
     """The state of a live run that event streams read.
 
     Attributes:
-        check_results: the latest ``verdict`` and ``why``, as JSON, under those keys.
+        verdict: the live checker's latest result, which may be far behind the feed.
         progress: a progress message while the run is ending; empty until then.
         ended: the result, once the run has ended. If a long run continues in a new part,
             ``next`` names that part.
@@ -49,7 +50,7 @@ class Live:
 
     run: str
     feed: Feed
-    check_results: dict[str, bytes] = field(default_factory=dict)
+    verdict: LiveVerdict | None = None
     progress: str = ""
     ended: dict[str, Any] | None = None
 

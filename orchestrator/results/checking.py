@@ -17,6 +17,8 @@ from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.results import worker
+from orchestrator.results.feed import Feed
+from orchestrator.results.streaming.live_verdict import Coverage, LiveVerdict
 from orchestrator.utils import interpreter
 from paxos.check import check_and_explain_path, conformance_of, not_applicable
 from paxos.checker import Verdict
@@ -87,29 +89,29 @@ class LiveChecker:
     states how many events it covers.
 
     Args:
-        feed: the file of the run's events. It is first read at the first check.
-        size: returns how many bytes of the file hold complete lines.
+        path: the file of the run's events. It is first read at the first check.
+        feed: the writer of that file.
         table: returns the content of ``run.json``, whose ``pieces`` say where each node's log
             begins.
-        publish: receives the JSON of ``verdict`` and ``why``, under those keys.
+        publish: receives each new verdict.
         has_viewers: returns whether any client would receive the results.
     """
 
     def __init__(
         self,
-        feed: Path,
-        size: Callable[[], int],
+        path: Path,
+        feed: Feed,
         table: Callable[[], dict[str, Any]],
-        publish: Callable[[dict[str, bytes]], None],
+        publish: Callable[[LiveVerdict], None],
         has_viewers: Callable[[], bool],
     ) -> None:
-        self._size = size
+        self._feed = feed
         self._table = table
         self._publish = publish
         self._has_viewers = has_viewers
         self._new = threading.Event()
         self._closed = threading.Event()
-        self._process = _start_worker(worker.FOLLOW, feed)
+        self._process = _start_worker(worker.FOLLOW, path)
         self._thread = threading.Thread(target=self._run, name="live-checker", daemon=True)
         self._thread.start()
 
@@ -159,7 +161,9 @@ class LiveChecker:
         assert requests is not None, "the worker's stdin must be a pipe"
         assert answers is not None, "the worker's stdout must be a pipe"
         request = {
-            "size": self._size(),
+            "size": self._feed.size,
+            # The feed may grow meanwhile. In this order, the count includes all that is read.
+            "count": self._feed.count,
             "now_ns": time.monotonic_ns(),
             "table": self._table(),
             "has_viewers": self._has_viewers(),
@@ -174,7 +178,10 @@ class LiveChecker:
         if any(len(content) < reply[name] for name, content in documents.items()):
             raise ValueError("the checker process exited in the middle of a reply")
         if documents and not self._closed.is_set():
-            self._publish(documents)
+            coverage = Coverage(**reply["coverage"])
+            self._publish(
+                LiveVerdict(reply["result"], coverage, documents["verdict"], documents["why"])
+            )
         return bool(reply["has_more"])
 
 

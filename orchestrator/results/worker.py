@@ -12,17 +12,20 @@ import os
 import sys
 from collections import deque
 from collections.abc import Mapping
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any, BinaryIO, Final
 
 from orchestrator.results.feed import follow_file
 from orchestrator.results.gc import collect_rarely
 from orchestrator.results.streaming.feed_index import FeedIndex, outline
+from orchestrator.results.streaming.live_verdict import Coverage
 from orchestrator.results.streaming.moving_cut import LAB_LATE_NS, At, MovingCut
 from orchestrator.results.streaming.multi_check import MultiIncrementalChecker
 from orchestrator.utils.json_io import compact
 from paxos.check import check_and_explain_log, conformance_of
-from paxos.checker import OK, VIOLATED
+from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
+from paxos.checker.gaps import Uncertainty
 from paxos.checker.results.checking import check_log
 from paxos.checker.results.explanations import ALSO
 from paxos.events import LogFormatError
@@ -61,14 +64,16 @@ class IncrementalChecker:
         # Each entry is a size up to which the feed must still be read, and the time at which the
         # feed reached that size.
         self._unread: deque[tuple[int, int]] = deque()
+        self._feed_count = 0
         self._recent: list[int] = []
         self._suspects: set[int] = set()
 
-    def read(self, size: int, now_ns: int) -> None:
-        """Add the events in the feed's first ``size`` bytes, which must end with a complete line.
+    def read(self, size: int, count: int, now_ns: int) -> None:
+        """Add the ``count`` events in the feed's first ``size`` bytes, which are complete lines.
 
         See :meth:`check` for ``now_ns``.
         """
+        self._feed_count = count
         if size > (self._unread[-1][0] if self._unread else self._reader.offset):
             self._unread.append((size, now_ns))
 
@@ -92,9 +97,15 @@ class IncrementalChecker:
             log = self._index.load(run_description, self._move_window(run_description, changed))
         except LogFormatError:
             return progress
-        counts = {"line_count": count, "feed_count": self._reader.cursor}
+        coverage = asdict(Coverage(count, self._cut.prefix_count, self._feed_count))
         verdict, explanations = check_and_explain_log(log)
-        return progress | {"verdict": verdict.as_json() | counts, "why": explanations | counts}
+        if unchecked := self._index.requested.difference(run_description["instances"].values()):
+            verdict = _with_unchecked(verdict, unchecked)
+        return progress | {
+            "coverage": coverage,
+            "verdict": verdict.as_json() | coverage,
+            "why": explanations | coverage,
+        }
 
     def _advance(self, run_description: Mapping[str, Any], now_ns: int) -> set[int]:
         """Index the events of the consistent cut, and return the instances that have new ones."""
@@ -148,6 +159,21 @@ class IncrementalChecker:
             self._suspects = set(instances)
 
 
+def _with_unchecked(verdict: Verdict, instances: set[int]) -> Verdict:
+    """Return a verdict that does not pass, because it leaves out proposals in these instances."""
+    first = min(instances)
+    others = f" and {len(instances) - 1:,} more" if len(instances) > 1 else ""
+    reason = (
+        f"the proposals in instance {first}{others} are not checked until this part of "
+        "the run is saved, because the instance began in an earlier part or by an external client"
+    )
+    return replace(
+        verdict,
+        verdict=VIOLATED if verdict.verdict == VIOLATED else UNKNOWN,
+        unknown=(*verdict.unknown, Uncertainty(tuple(verdict.rules), reason, instance=first)),
+    )
+
+
 def _starts(pieces: Mapping[str, Any]) -> dict[str, At]:
     # An unavailable node has an empty list of pieces (ranges of its log).
     return {
@@ -160,9 +186,10 @@ def _starts(pieces: Mapping[str, Any]) -> dict[str, At]:
 def serve(feed: BinaryIO, requests: BinaryIO, answers: BinaryIO) -> None:
     """Answer requests until end-of-file. Each request reads only the new part of the feed.
 
-    A request is one line of JSON: ``{"size", "now_ns", "table", "has_viewers"}``. The reply starts
-    with one line of JSON, ``{"has_more", "verdict", "why"}``, where the last two give the sizes in
-    bytes of the documents that follow.
+    A request is one line of JSON: ``{"size", "count", "now_ns", "table", "has_viewers"}``. The
+    reply starts with one line of JSON, ``{"has_more", "verdict", "why"}``, where the last two give
+    the sizes in bytes of the documents that follow. If there is a new verdict, that line also has
+    its ``result`` and ``coverage``.
     """
     checker: IncrementalChecker | MultiIncrementalChecker | None = None
     for line in requests:
@@ -174,11 +201,13 @@ def serve(feed: BinaryIO, requests: BinaryIO, answers: BinaryIO) -> None:
             else IncrementalChecker
         )
         checker = checker or checker_class(feed, tuple(run_description["members"]))
-        checker.read(request["size"], request["now_ns"])
+        checker.read(request["size"], request["count"], request["now_ns"])
         # Without viewers, nothing is checked. A later check still needs the events' arrival times.
         reply: dict[str, Any] = {"has_more": True}
         if request["has_viewers"]:
             reply = checker.check(run_description, request["now_ns"])
+        if "verdict" in reply:
+            reply["result"] = reply["verdict"]["verdict"]
         parts = [compact(reply[name]) if name in reply else b"" for name in ("verdict", "why")]
         reply |= {"verdict": len(parts[0]), "why": len(parts[1])}
         answers.write(compact(reply) + b"\n" + b"".join(parts))

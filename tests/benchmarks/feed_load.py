@@ -14,8 +14,8 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, Final
 
@@ -23,6 +23,7 @@ from orchestrator.live.bells import Bells
 from orchestrator.live.controller import ActiveRun, Live, LiveController
 from orchestrator.live.refusal import Refusal
 from orchestrator.results.feed import Feed
+from orchestrator.results.streaming.live_verdict import Coverage, LiveVerdict
 from orchestrator.web.live.daemon_routes import DaemonRoutes
 from tests.support.core.big_log import write_log
 from tests.support.web.server import Listener, Page, serving
@@ -44,6 +45,7 @@ class Simulated:
     def __init__(self, folder: Path, lines: list[bytes], rate: float, bells: Bells) -> None:
         self.live = Live("20260101-000000-live", Feed(folder / "feed.jsonl", bells.ring))
         self.commands: list[Mapping[str, Any]] = []
+        self._bells = bells
         self._lines = lines
         self._rate = rate
         self._brought = 0
@@ -58,6 +60,14 @@ class Simulated:
         self.live.feed.append(self._lines[self._brought : until])
         self._brought = until
         return until
+
+    def publish(self, verdict: Mapping[str, Any], count: int, whys: Sequence[Any] = ()) -> None:
+        """Publish a verdict on the first ``count`` events, as the live checker does."""
+        coverage = Coverage(count, count, count)
+        documents = ({**verdict, **asdict(coverage)}, {"v": 1, "whys": whys})
+        encoded = (json.dumps(document).encode() for document in documents)
+        self.live.verdict = LiveVerdict(verdict["verdict"], coverage, *encoded)
+        self._bells.ring()
 
     def state(self) -> dict[str, Any]:
         """Return the state of a healthy cluster."""

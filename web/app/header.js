@@ -9,7 +9,7 @@ import { isSimplified } from "../state/challenges.js";
 import { offeredRuns, tabOf } from "../state/app.js";
 import { hasLatency } from "../latency/index.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { marksAt } from "../details/verdict_panel.js";
+import { liveCoverage, marksAt } from "../details/verdict_panel.js";
 import { titleOf } from "./frame.js";
 import { words } from "../words.js";
 
@@ -152,14 +152,22 @@ function menu(app, act, theme) {
   `;
 }
 
+const EXCLAMATION_PATH = "M10 5.5v5m0 3v.5";
+const SIGN_PATHS = {
+  ok: "M5.8 10.4l3 3 5.6-6.3",
+  violated: "M6.5 6.5l7 7m0-7l-7 7",
+  checking: "M10 5.5v4.5l3 2",
+  unknown: EXCLAMATION_PATH,
+  "": EXCLAMATION_PATH,
+};
+
 /** The checker's verdict so far. A click opens the list of rules. @param {App} app @param {HeaderActs} act */
 function verdict(app, act) {
   if (app.timeline === null) return nothing;
   const { mark, over } = marksAt(app);
-  const bad = mark === "violated";
   const verdict = mark !== "ok" ? mark : app.timeline.witnessed ? "partial" : over ? "held" : "so-far";
-  return html`<button class="verdict-sign ${mark}" data-verdict=${verdict} @click=${act.verdict}>
-    <svg viewBox="0 0 20 20" aria-hidden="true"><circle cx="10" cy="10" r="9" /><path d=${bad ? "M6.5 6.5l7 7m0-7l-7 7" : mark === "ok" ? "M5.8 10.4l3 3 5.6-6.3" : "M10 5.5v5m0 3v.5"} /></svg>
+  return html`<button class="verdict-sign ${mark}" data-verdict=${verdict} title=${liveCoverage(app) ?? nothing} @click=${act.verdict}>
+    <svg viewBox="0 0 20 20" aria-hidden="true"><circle cx="10" cy="10" r="9" /><path d=${SIGN_PATHS[mark]} /></svg>
     <span class="verdict-sign-text">${mark === "ok" && app.timeline.witnessed ? texts.noViolationSeen : mark === "ok" && over ? texts.safe : texts.verdicts[mark]}</span>
   </button>`;
 }

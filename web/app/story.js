@@ -100,7 +100,8 @@ function newVerdict(app) {
   wasViolated = mark === "violated";
   // A challenge hides the verdict, and shows its own result.
   const sign = document.querySelector(".verdict-sign-text");
-  if (sign === null || mark === "" || !(isFirstViolation || (!hasVerdict && hasEnded(app)))) return [];
+  if (sign === null || mark === "" || mark === "checking" || !(isFirstViolation || (!hasVerdict && hasEnded(app))))
+    return [];
   hasVerdict = true;
   return [words.spokenVerdict(textOf(sign))];
 }

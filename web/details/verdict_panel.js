@@ -12,25 +12,44 @@ import { proofOf, standingOf } from "../log/verdict.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
-/** @typedef {"ok" | "violated" | "unknown"} Mark */
+/** @typedef {"ok" | "violated" | "unknown" | "checking"} Mark */
 
 /**
  * Return the results at the cursor. A rule counts as violated from its violation onwards. Agreement
- * also does if two values are chosen in a part that is not checked yet.
+ * also does if two values are chosen in a part that is not checked yet. The `mark` of a live run
+ * describes the whole run so far, because its picture may be behind the cluster.
  * @param {App} app
  * @returns {{mark: Mark | "", broken: Map<string, Violation>, violations: Violation[], disagree: boolean, over: boolean}}
  */
-export function marksAt({ timeline, cursor, mode, live }) {
+export function marksAt(app) {
+  const { timeline, cursor, mode, live } = app;
   const now = /** @type {Timeline} */ (timeline);
-  const verdict = verdictOf({ timeline: now, mode });
   const violations = violationsUpTo(now, cursor);
   const broken = new Map(violations.toReversed().map((violation) => [violation.rule, violation]));
   const disagree = disagreedBy(now, cursor);
   // A live run is over only when it has been ended.
   const over = cursor >= now.length - 1 && (mode !== "live" || live.ended !== null);
   const bad = violations.length > 0 || disagree;
-  const mark = bad ? "violated" : verdict === null || nothingYet({ timeline: now, mode }) ? "" : verdict.verdict === "unknown" ? "unknown" : "ok";
+  const mark = bad ? "violated" : mode === "live" ? liveMark(app, now) : recordedMark(app);
   return { mark, broken, violations, disagree, over };
+}
+
+/** Return the mark of a recorded run or the sandbox before any violation. @param {App} app @returns {Mark | ""} */
+function recordedMark(app) {
+  const verdict = verdictOf(app);
+  if (verdict === null || nothingYet(app)) return "";
+  return verdict.verdict === "unknown" ? "unknown" : "ok";
+}
+
+/** @param {App} app @param {Timeline} timeline @returns {Mark | ""} */
+function liveMark(app, timeline) {
+  const { safety, watched, ended, info } = app.live;
+  if (safety === "violated" || disagreedBy(timeline, timeline.length - 1)) return "violated";
+  // A scenario has no live checker.
+  if (nothingYet(app) || (watched !== null && ended === null)) return "";
+  // The verdict from before the first proposal is unknown only because it is empty.
+  const isEmpty = timeline.verdict !== null && verdictOf(app) === null && info?.part?.verdict !== "unknown";
+  return isEmpty ? "checking" : safety;
 }
 
 /**
@@ -48,12 +67,13 @@ const isOfNothing = ({ verdict, events }) => verdict === "unknown" && events ===
 
 /**
  * Return the verdict. A live run's verdict lags behind, so an empty one is ignored: it says nothing
- * about later proposals.
+ * about later proposals, unless it names an instance that it has left out.
  * @param {Pick<App, "timeline" | "mode">} app @returns {Verdict | null}
  */
 function verdictOf({ timeline, mode }) {
   const verdict = timeline?.verdict ?? null;
-  return mode === "live" && verdict !== null && isOfNothing(verdict) ? null : verdict;
+  const isLagging = mode === "live" && verdict !== null && verdict.lines !== null;
+  return isLagging && isOfNothing(verdict) && !verdict.hasUnknownInstance ? null : verdict;
 }
 
 /** Cache of the first event at which an instance had two chosen values. @type {WeakMap<object, {count: number, at: number, values: Map<number, string>}>} */
@@ -78,9 +98,12 @@ export function verdictPanel(app, acts) {
   const timeline = app.timeline;
   if (timeline === null) return nothing;
   const verdict = verdictOf(app);
+  const { mark, violations, disagree } = marksAt(app);
+  const isViolatedElsewhere = mark === "violated" && violations.length === 0 && !disagree;
   return html`
     <div class="verdict stack" data-operation-count=${timeline.multi?.run.verdict?.operation_count ?? nothing}>
-      <h3>${words.verdictNow} ${marksAt(app).mark === "ok" ? nothing : stateChip(app)}</h3>
+      <h3>${words.verdictNow} ${mark === "ok" || isViolatedElsewhere ? nothing : stateChip(app)}</h3>
+      ${isViolatedElsewhere ? html`<p class="bad">${words.violatedElsewhere}</p>` : nothing}
       ${nothingYet(app) ? html`<p>${words.nothingYetWhy}</p>` : verdict === null ? unjudged(app, acts) : judged(app, timeline, verdict, acts)}
     </div>
   `;
@@ -106,14 +129,30 @@ function unjudged(app, acts) {
   const can = app.mode !== "live" && app.sandbox.engine !== "missing";
   return html`
     ${disagree ? html`<p class="bad">${words.disagree}</p>` : nothing}
-    <p class="muted small">${app.mode !== "live" ? words.noVerdictYet : app.live.watched ? words.checkedAtEnd : words.judgedLater}</p>
+    <p class="muted small">${app.mode === "live" ? whyNoLiveVerdict(app.live) : words.noVerdictYet}</p>
     ${can ? html`<p><button ?disabled=${app.sandbox.busy !== null} @click=${acts.judge}>${app.sandbox.busy ?? words.judgeHere}</button></p>` : nothing}
   `;
+}
+
+/** @param {App["live"]} live */
+function whyNoLiveVerdict({ ended, watched, safety }) {
+  if (ended !== null) return words.seeSavedRun;
+  if (watched !== null) return words.checkedAtEnd;
+  return safety === "checking" ? words.judgedLater : words.rulesWhenSaved;
+}
+
+/** Say how many events of a live run its verdict covers, or return null if it is not a live verdict. @param {App} app */
+export function liveCoverage({ mode, timeline }) {
+  const checked = timeline?.verdict?.lines ?? null;
+  if (mode !== "live" || timeline === null || checked === null) return null;
+  const run = timeline.multi?.run;
+  return words.judgedSoFar(run?.verdict?.line_count ?? checked, run?.log.length ?? timeline.length);
 }
 
 /** @param {App} app @param {Timeline} timeline @param {Verdict} verdict @param {Acts} acts */
 function judged(app, timeline, verdict, acts) {
   const { violations, broken, over, disagree } = marksAt(app);
+  const coverage = liveCoverage(app);
   const later = verdict.violations.length - violations.length;
   return html`
     ${violations.length === 0 || verdict.headline === "" || verdict.headline.endsWith(`${violations[0].text.slice(1)}.`) ? nothing : html`<p class="bad verdict-headline">${verdict.headline}</p>`}
@@ -134,7 +173,7 @@ function judged(app, timeline, verdict, acts) {
     </ul>
     <p class="small muted">${over || verdict.unjudged > 0 ? words.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events, verdict.unjudged) : words.upToHere}</p>
     ${timeline.multi?.scope().map((sentence) => html`<p class="small muted">${sentence}</p>`)}
-    ${app.mode === "live" && verdict.lines !== null ? html`<p class="small muted">${words.judgedSoFar(timeline.multi?.run.verdict.line_count ?? verdict.lines, timeline.multi?.run.log.length ?? timeline.length)}</p>` : nothing}
+    ${coverage === null ? nothing : html`<p class="small muted">${coverage}</p>`}
     ${reasons(words.unknownWhy, verdict.unknown)} ${reasons(words.notChecked, verdict.beforeRun)}
     ${over ? expectations(verdict, acts) : nothing}
   `;

@@ -4,7 +4,7 @@
 // learns of the end when the server refuses its cursor and reports no active run.
 
 /** @import {Acts} from "../state/actions.js" */
-/** @import {Live, LiveInfo} from "../state/live.js" */
+/** @import {Live, LiveInfo, Safety} from "../state/live.js" */
 /** @import {Feed} from "./feed.js" */
 
 import { getJson } from "../log/loader.js";
@@ -21,9 +21,12 @@ const hasResponded = (info) => info.state !== undefined;
 
 /**
  * @param {Pick<Acts, "get" | "update" | "announce">} acts @param {(part: Partial<Live>) => void} set
- * @param {Feed} feed @param {() => void} forget clears the previous run from the view
+ * @param {Feed} feed
+ * @param {object} view
+ * @param {() => void} view.forget clears the previous run from the view
+ * @param {(safety: Safety, saved: string | null) => Promise<void>} view.showResult shows the result of the run that has ended
  */
-export function makeConnection({ get, update, announce }, set, feed, forget) {
+export function makeConnection({ get, update, announce }, set, feed, { forget, showResult }) {
   /** Return the name of the live run that is shown, or null. */
   function shownRun() {
     const { source } = get();
@@ -77,8 +80,10 @@ export function makeConnection({ get, update, announce }, set, feed, forget) {
     await refreshRuns();
     if (!wantsLiveRun() || shownRun() !== run) return;
     feed.close();
-    const isSaved = get().runs?.some((entry) => entry.run === run && entry.verdict);
-    reportEnd(run, isSaved ? "missed" : "unsaved");
+    // The entry of a part has the verdict of the whole run.
+    const verdict = /** @type {Safety | null | undefined} */ (get().runs?.find((entry) => entry.run === run)?.verdict);
+    reportEnd(run, verdict ? "missed" : "unsaved");
+    await showResult(verdict ?? "unknown", verdict ? run : null);
   }
 
   /** @param {string | null} run @param {Live["ending"]} ending */
@@ -94,9 +99,9 @@ export function makeConnection({ get, update, announce }, set, feed, forget) {
 
   /**
    * Handle the stream's last message.
-   * @param {{run: string | null, next?: string, sentence?: string, is_superseded?: boolean}} content
+   * @param {{run: string | null, next?: string, verdict?: Safety, sentence?: string, is_superseded?: boolean}} content
    */
-  async function onEnded({ run, next, sentence, is_superseded }) {
+  async function onEnded({ run, next, verdict, sentence, is_superseded }) {
     if (is_superseded) {
       // Another cluster has become the current one, and commands now go there.
       announce(sentence ?? "");
@@ -109,7 +114,7 @@ export function makeConnection({ get, update, announce }, set, feed, forget) {
       return attach();
     }
     reportEnd(run ?? shownRun(), run === null ? "unsaved" : "seen");
-    await Promise.all([ask(), refreshRuns()]);
+    await Promise.all([showResult(verdict ?? "unknown", verdict === undefined ? null : run), ask(), refreshRuns()]);
   }
 
   /** Poll for a run while none is attached. While a scenario is shown, the finder polls instead. */

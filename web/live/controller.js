@@ -9,7 +9,7 @@
 /** @import {Step} from "../state/command.js" */
 /** @import {Answer} from "./api.js" */
 /** @import {LinkedMoment} from "./linked_moment.js" */
-/** @import {Announced, Live, LiveInfo} from "../state/live.js" */
+/** @import {Announced, Live, LiveInfo, Safety} from "../state/live.js" */
 
 import { isChange } from "../command/voters.js";
 import { readVariants } from "../learn/list.js";
@@ -27,6 +27,7 @@ import { makeConnection } from "./connection.js";
 import { Feed } from "./feed.js";
 import { hasArrived, showMoment } from "./linked_moment.js";
 import { withEvents } from "./reader.js";
+import { supportedChecks, whileDisconnected } from "./safety.js";
 import { otherScenarios, scenarioStatus } from "./scenario_view.js";
 import { hasReachedStop, isStepping, makeScenarioFinder, stopAfter } from "./scenarios.js";
 import { liveBeside, liveStage } from "./view.js";
@@ -54,13 +55,26 @@ export function makeLive(acts, catalogue, togglePlayback) {
 
   const feed = new Feed({
     isShown: () => get().mode === "live",
-    state: (state) => set({ feed: state }),
+    state: onFeedState,
     lines: arrived,
     onMessage,
     refused: () => void reconnect(),
   });
-  const { ask, attach, listen, reconnect, onEnded } = makeConnection(acts, set, feed, forget);
+  const { ask, attach, listen, reconnect, onEnded } = makeConnection(acts, set, feed, { forget, showResult });
   const finder = makeScenarioFinder(get, set, watch, follow);
+
+  /** @param {Live["feed"]} state */
+  function onFeedState(state) {
+    set({ feed: state });
+    if (state !== "open" && get().live.ended === null) setSafety(whileDisconnected(get().live.safety));
+  }
+
+  /** @param {Safety} safety */
+  function setSafety(safety) {
+    if (safety === get().live.safety) return;
+    set({ safety });
+    showArrived();
+  }
 
   /** @param {Line[]} lines */
   function arrived(lines) {
@@ -74,7 +88,8 @@ export function makeLive(acts, catalogue, togglePlayback) {
     if (before.mode !== "live") return;
     if (multi === null && waiting.some(isMulti)) return void loadMultiCode();
     const lines = waiting.splice(0);
-    update((now) => withEvents(now, lines, checks, { catalogue: catalogue(), multi }));
+    const supported = supportedChecks(checks, before.live.safety);
+    update((now) => withEvents(now, lines, supported, { catalogue: catalogue(), multi }));
     if (before.live.watched !== null && lines.length > 0) playScenario(before, lines);
     showLinked();
   }
@@ -108,12 +123,13 @@ export function makeLive(acts, catalogue, togglePlayback) {
     if (!isPlaying(get()) && (isNew || hasMore)) togglePlayback();
   }
 
-  /** @param {"live" | "verdict" | "why" | "ended"} name @param {any} content */
+  /** @param {"live" | "safety" | "verdict" | "why" | "ended"} name @param {any} content */
   function onMessage(name, content) {
     // An ended part reports no run, although the run may continue. `ended` follows, and asks the server.
     if (name === "live")
       return content.run === null ? undefined : set({ info: withKnownSource(content, get().live.info) });
     if (name === "ended") return void (get().live.watched === null ? onEnded(content) : scenarioEnded(content));
+    if (name === "safety") return setSafety(content.verdict);
     checks = { ...checks, [name]: content };
     showArrived();
   }
@@ -129,13 +145,23 @@ export function makeLive(acts, catalogue, togglePlayback) {
   /** Apply the verdict of the saved run. @param {Announced} scenario */
   async function scenarioEnded(scenario) {
     set({ watched: withKnownSource(scenario, get().live.watched), ended: scenario.run });
-    if (!scenario.result) return;
-    const folder = folderOf("run", scenario.run);
-    const paths = [`${folder}/verdict.json`, `${folder}/why.json`, "runs.json"];
-    const [verdict, why, offers] = await Promise.all(paths.map((path) => getJson(path).catch(() => null)));
-    update((now) => ({ ...now, runs: offers?.runs ?? now.runs }));
+    const safety = scenario.result?.verdict ?? "unknown";
     // The verdict of a truncated run may cite events that are not here.
-    if (get().live.watched?.id !== scenario.id || scenario.is_truncated) return;
+    await showResult(safety, scenario.result && !scenario.is_truncated ? scenario.run : null);
+    if (scenario.result) await acts.refreshRuns();
+  }
+
+  /**
+   * Show the result of the run that has ended. The live verdict lacks its last events, so fetch the saved one.
+   * @param {Safety} safety @param {string | null} saved the run directory of the events that are shown
+   */
+  async function showResult(safety, saved) {
+    const { ended } = get().live;
+    if (get().live.safety !== "violated") setSafety(safety);
+    if (saved === null) return;
+    const paths = ["verdict.json", "why.json"].map((file) => `${folderOf("run", saved)}/${file}`);
+    const [verdict, why] = await Promise.all(paths.map((path) => getJson(path).catch(() => null)));
+    if (get().live.ended !== ended) return;
     if (verdict !== null) onMessage("verdict", verdict);
     if (why !== null) onMessage("why", why);
   }
@@ -217,7 +243,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
   function forget() {
     checks = {};
     waiting = [];
-    set({ ended: null, watched: null, stop: null, hasNewCommand: false });
+    set({ ended: null, safety: "checking", watched: null, stop: null, hasNewCommand: false });
     update((now) => wentLive({ ...now, timeline: null, source: null, meta: null, cursor: -1 }));
   }
 

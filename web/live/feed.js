@@ -19,7 +19,7 @@ const TRY_AGAIN_MS = 1500;
  * @property {() => boolean} isShown whether the page shows the run. If it does not, the feed closes, and keeps its events for `resume`
  * @property {(lines: Line[]) => void} lines called at most once per frame, in order, without gaps or duplicates
  * @property {(state: "off" | "connecting" | "open" | "lost") => void} state
- * @property {(name: "live" | "verdict" | "why" | "ended", content: any) => void} onMessage
+ * @property {(name: "live" | "safety" | "verdict" | "why" | "ended", content: any) => void} onMessage
  * @property {() => void} refused the server rejected the cursor or is not responding; call `resume` or `open` to continue
  */
 
@@ -71,8 +71,9 @@ export class Feed {
   /** Disconnect while the tab is hidden, because browsers allow few connections per origin. */
   #onVisibilityChange() {
     if (!this.wanted) return;
-    if (document.hidden) this.#disconnect();
-    else this.#connect();
+    if (!document.hidden) return this.#connect();
+    this.#disconnect();
+    this.act.state("off");
   }
 
   #disconnect() {
@@ -89,7 +90,7 @@ export class Feed {
     source.addEventListener("open", () => this.act.state("open"));
     source.addEventListener("error", () => this.#failed(source));
     source.addEventListener("lines", (event) => this.#onLines(event));
-    for (const name of /** @type {const} */ (["live", "verdict", "why"])) {
+    for (const name of /** @type {const} */ (["live", "safety", "verdict", "why"])) {
       source.addEventListener(name, (event) => this.act.onMessage(name, JSON.parse(event.data)));
     }
     source.addEventListener("ended", (event) => {

@@ -29,6 +29,7 @@ import { plain } from "./narration.js";
  * @property {number} unjudged the number of rules that cannot be checked in a log recorded from traffic
  * @property {Violation[]} violations
  * @property {{rule: string, reason: string}[]} unknown
+ * @property {boolean} hasUnknownInstance whether a reason in `unknown` is about a certain instance
  * @property {{rule: string, reason: string}[]} beforeRun what was not checked in instances from before the run
  * @property {Expectation[]} expectations
  */
@@ -56,6 +57,7 @@ export function readVerdict(raw, index, catalogue) {
     unjudged: pairs(raw.rules).filter(([, entry]) => entry?.verdict === "not judged").length,
     violations: list(raw.violations).map((entry) => violation(entry, index)),
     unknown: list(raw.unknown).map(ruleAndReason),
+    hasUnknownInstance: list(raw.unknown).some((entry) => entry?.instance),
     beforeRun: list(raw.not_checked)
       .filter((entry) => entry?.instance)
       .map(ruleAndReason),

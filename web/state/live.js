@@ -1,5 +1,6 @@
 // The state of the Live cluster section: the available cluster, and the status of the feed.
 
+/** @typedef {"checking" | "ok" | "unknown" | "violated"} Safety the result of a whole run so far, with its earlier parts */
 /**
  * @typedef {object} Before what the nodes held when the run started
  * @property {number} [instance] the latest instance
@@ -39,7 +40,7 @@
  * @property {any[]} [held] with manual delivery: the oldest waiting messages and the timers, each with the step that releases it
  * @property {number} [held_count] with manual delivery: the number of waiting messages
  * @property {Record<string, number>} [instances] instance numbers by name, in order of creation
- * @property {{number: number, previous: string, verdict: string}} [part] set from the second part of a long run on; `verdict` is the worst of the parts checked so far
+ * @property {{number: number, previous: string, verdict: Safety}} [part] set from the second part of a long run on; `verdict` is the worst of the earlier parts
  * @property {{name: string, verb: string, text: string}[]} [faults] the active network faults
  */
 /**
@@ -54,12 +55,13 @@
  * @property {"running" | "silent" | "ended"} state
  * @property {boolean} has_exited whether its command seems to have exited
  * @property {boolean} [is_truncated] whether the stream lacks its later events
- * @property {{verdict: string, exit_code: number, unmet_count: number, failure: string | null, is_interrupted: boolean} | null} [result] set once the run is saved
+ * @property {{verdict: Safety, exit_code: number, unmet_count: number, failure: string | null, is_interrupted: boolean} | null} [result] set once the run is saved
  */
 
 export const LIVE_FIRST = {
   /** @type {LiveInfo | null} */ info: null, // null until the server has answered
   /** @type {"off" | "connecting" | "open" | "lost"} */ feed: "off",
+  /** @type {Safety} */ safety: "checking", // of the run that is shown
   /** @type {Before | null} */ before: null, // of the run that is shown, which may have ended
   /** @type {string | null} */ busy: null, // the progress message of a pending request
   /** @type {string | null} */ ended: null, // the name of the run that has just ended

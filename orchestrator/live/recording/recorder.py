@@ -25,9 +25,11 @@ from orchestrator.live.recording.watch import LiveWatch
 from orchestrator.live.scenario_export import Notes, with_earlier_choices
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.run_folder import ALL_UNDONE, LONG_COUNT
+from orchestrator.results.streaming.live_verdict import CHECKING, worst_result
 from orchestrator.results.streaming.moving_cut import At
 from orchestrator.results.whole_run import worst_verdict
 from orchestrator.utils.classes_file import ClassesFile, classes_field
+from paxos.checker import VIOLATED
 from paxos.checker.multi.start import Start as InitialState
 from paxos.events.earlier import EARLIER_PREFIX
 from paxos.protocols import MULTI
@@ -86,6 +88,8 @@ class Recorder:
         self._size_factor = 1
         self._closer = Closer()
         self._number = 1
+        # Whether the live checker has found a violation in an earlier part.
+        self._has_seen_violation = False
         self._bounds: dict[str, Any] = {}
         self._progress = ProgressReader(only_proposed=True)
         self._first_request = 1
@@ -169,7 +173,11 @@ class Recorder:
         if self._number == 1:
             return {}
         previous = self.part.extras["previous_part"]
-        verdict = worst_verdict(part["verdict"] for part in self._closer.outcomes)
+        outcomes = list(self._closer.outcomes)
+        verdict = worst_verdict(outcome["verdict"] for outcome in outcomes)
+        # The parts are checked in order.
+        if all(outcome["run"] != previous for outcome in outcomes):
+            verdict = worst_result(verdict, VIOLATED if self._has_seen_violation else CHECKING)
         return {"part": {"number": self._number, "previous": previous, "verdict": verdict}}
 
     @property
@@ -230,6 +238,8 @@ class Recorder:
             job = self._job([])
             self._open(new, settings)
         ends = self._close(old, job | {"next_run": new.live.run}, is_last=False)
+        if old.live.verdict is not None and old.live.verdict.result == VIOLATED:
+            self._has_seen_violation = True
         if self._situation.protocol == MULTI.name:
             # The feeds of both parts have the events up to this consistent cut. The new part's
             # directory leaves them out, and its check continues from the old part's state.

@@ -28,6 +28,7 @@ from paxos.events.earlier import EARLIER_PREFIX
 
 _OUTLINE_FIELDS: Final = ("incarnation", "seq", "instance", "cause", "message", "of", "behind")
 _INDEXED_EVENTS: Final = USED.union(ALSO)
+_REQUEST_EVENTS: Final = frozenset({"propose_invoked", "propose_received"})
 _TYPICAL_LINE_BYTES: Final = 2048
 
 
@@ -43,10 +44,12 @@ class FeedIndex:
 
     Attributes:
         count: the number of events that were added.
+        requested: the instances in which the orchestrator or an external client has proposed.
     """
 
     def __init__(self, feed: BinaryIO) -> None:
         self.count = 0
+        self.requested: set[int] = set()
         self._feed = feed
         # The key ``None`` holds the events that belong to no instance.
         self._offsets: dict[int | None, array[int]] = {None: array("Q")}
@@ -71,6 +74,8 @@ class FeedIndex:
                 self._other_counts[instance] += 1
             if event["event"] == "propose_invoked":
                 self._addressed.add(event["instance"])
+            if event["event"] in _REQUEST_EVENTS and event.get("cause") is None:
+                self.requested.add(event["instance"])
             # Index other instances too, because a later command may add one to the run.
             if event["event"] in _INDEXED_EVENTS:
                 self._offsets.setdefault(instance, array("Q")).append(event["offset"])

@@ -29,8 +29,21 @@ class MovingCut:
         self._pending: dict[str, list[Event]] = {}
         # The arrival time of each orchestrator event.
         self._arrival_ns: list[int] = []
+        # For each pending event, the number of events that arrived before it.
+        self._cursors: dict[str, list[int]] = {}
+        self._arrived_count = 0
         self._first: dict[str, At] = {}
         self._last: dict[str, At] = {}
+
+    @property
+    def prefix_count(self) -> int:
+        """The number of events that arrived before the first one that is not in the cut yet."""
+        waiting = (cursors[0] for cursors in self._cursors.values() if cursors)
+        return min(waiting, default=self._arrived_count)
+
+    def skip(self) -> None:
+        """Count the arrival of an event that is in an earlier cut."""
+        self._arrived_count += 1
 
     def add(self, events: Iterable[Event], now_ns: int = 0) -> None:
         """Add events. Each writer's events must be in order.
@@ -40,6 +53,8 @@ class MovingCut:
         """
         for event in events:
             self._pending.setdefault(event["node"], []).append(event)
+            self._cursors.setdefault(event["node"], []).append(self._arrived_count)
+            self._arrived_count += 1
             self._first.setdefault(event["node"], _at(event))
             if event["node"] == LAB:
                 self._arrival_ns.append(now_ns)
@@ -80,6 +95,7 @@ class MovingCut:
         del self._arrival_ns[: taken.get(LAB, 0)]
         for node, pending in self._pending.items():
             del pending[: taken[node]]
+            del self._cursors[node][: taken[node]]
         return events
 
     def rest(self) -> list[Event]:

@@ -3,23 +3,36 @@
 It sends at most one batch of log events every 16 ms, which is one frame in the browser. TCP
 provides the back-pressure: while a client does not read, its cursor stays put and nothing is
 buffered for it.
+
+The ``safety`` message has the result of the whole run so far. A part's ``verdict`` is sent only if
+it claims no more than that.
 """
 
 import asyncio
 import contextlib
 import json
-from typing import Final
+import time
+from collections.abc import Mapping
+from typing import Any, Final
 
 from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
 from orchestrator.live.bells import Bell
 from orchestrator.live.controller import Live, LiveController
+from orchestrator.results.streaming.live_verdict import (
+    CHECKING,
+    LiveVerdict,
+    ViewerResult,
+    worst_result,
+)
 from orchestrator.utils import json_io
 from orchestrator.web.solutions import without_source
+from paxos.checker import OK, UNKNOWN
 
 BATCH_S: Final = 0.016
 HEARTBEAT_S: Final = 10.0
+_EXPIRY_POLL_S: Final = 1.0
 _FLUSH_TIMEOUT_S: Final = 0.5
 
 
@@ -40,6 +53,7 @@ class EventStream(Response):
         self._live = live
         self._stopping = stopping
         self._reader = live.feed.follow(after)
+        self._result = ViewerResult(live.feed.count)
         self._sent: dict[str, bytes] = {}
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -92,7 +106,7 @@ class EventStream(Response):
                 last = message("ended", json.dumps(ended, ensure_ascii=False).encode())
                 await send({"type": "http.response.body", "body": last, "more_body": True})
                 return
-            if not await bell.wait(HEARTBEAT_S):
+            if not await bell.wait(_EXPIRY_POLL_S if self._result.may_expire else HEARTBEAT_S):
                 # The heartbeat also detects a dead connection.
                 beat = b": heartbeat\n\n"
                 await send({"type": "http.response.body", "body": beat, "more_body": True})
@@ -107,10 +121,33 @@ class EventStream(Response):
             parts.append(message("live", json_io.compact(state)))
         if lines := self._reader.read():
             parts.append(message("lines", lines.removesuffix(b"\n"), self._reader.cursor))
-        for name, content in self._live.check_results.items():
+        for name, content in self._results(state).items():
             if self._has_changed(name, content):
                 parts.append(message(name, content))
         return b"".join(parts)
+
+    def _results(self, state: Mapping[str, Any]) -> dict[str, bytes]:
+        """Return the content of the messages about safety, by name."""
+        verdict = self._live.verdict
+        safety = self._safety(verdict, state)
+        results = {}
+        if verdict is not None:
+            if verdict.result == safety:
+                results["verdict"] = verdict.verdict_json
+            results["why"] = verdict.why_json
+        return results | {"safety": json_io.compact({"verdict": safety})}
+
+    def _safety(self, verdict: LiveVerdict | None, state: Mapping[str, Any]) -> str:
+        """Return the result of the whole run so far."""
+        live = self._live
+        return worst_result(
+            self._result.update(verdict, live.feed.count, time.monotonic()),
+            state["part"]["verdict"] if "part" in state else OK,
+            # The run has events that are not in the feed.
+            UNKNOWN if live.feed.failure else OK,
+            # The live checker stops before the last events. Only ``ended`` covers them.
+            OK if state["state"] == "running" and live.ended is None else CHECKING,
+        )
 
     def _has_changed(self, name: str, content: bytes) -> bool:
         before = self._sent.get(name)

@@ -87,7 +87,7 @@ def test_an_old_event_of_a_live_run_shows_its_changes_and_explanation(
 
         tab = visit("#live", prepare=prepare)
         expect(tab.locator(".run-bar")).to_contain_text(f"{COUNT - 1:,} events")
-        feed.live.check_results["why"] = json.dumps({"v": 1, "whys": [why]}).encode()
+        feed.publish({"verdict": "ok"}, 0, [why])
         feed.bring(1)
         expect(tab.locator(".run-bar")).to_contain_text(f"{COUNT:,} events")
         tab.locator(".controls input[type=range]").fill(str(send))

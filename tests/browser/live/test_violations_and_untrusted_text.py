@@ -15,7 +15,7 @@ from paxos.checker import VIOLATED, check_lines
 from paxos.events import Event, encode, event_id_of, narrate
 from tests.benchmarks.feed_load import Simulated, serving_controller
 from tests.support.core.log_builder import build
-from tests.support.web.page import MARKUP, expect_verdict, visiting
+from tests.support.web.page import MARKUP, expect_verdict, veil, visiting
 from tests.support.web.sandbox import do, done, nothing_ran, select, started
 from tests.support.web.server import Page, scripted
 
@@ -57,10 +57,8 @@ def going(folder: Path, events: list[Event], **said: Any) -> Iterator[tuple[Page
 
 def publish_verdict(run: FakeRun, events: list[Event]) -> list[dict[str, Any]]:
     """Publish the verdict on these events as the live checker does, and return its violations."""
-    verdict = check_lines(events)
-    counts = {"line_count": len(events), "feed_count": len(events)}
-    content = {**verdict.as_json(), **counts}
-    run.live.check_results["verdict"] = json.dumps(content).encode()
+    content = check_lines(events).as_json()
+    run.publish(content, len(events))
     violations: list[dict[str, Any]] = content["violations"]
     return violations
 
@@ -103,11 +101,40 @@ def test_violation_is_reported_at_once(browser: Browser, tmp_path: Path) -> None
         expect(page.locator(".verdict > h3 .verdict-violated")).to_be_visible()
 
 
+def test_tab_is_checking_until_the_verdict_covers_what_had_arrived(browser, tmp_path):
+    events = scripted("R4-ignores-reported-values")
+    safe = next(n for n in range(len(events)) if check_lines(events[: n + 1]).violations)
+    with going(tmp_path, events) as (site, run), visiting(browser, site.url) as visit:
+        run.bring(safe)
+        publish_verdict(run, events[: safe - 1])
+        page = visit(f"#live&token={site.token}", reduced_motion="reduce")
+        expect(page.locator(".run-bar")).to_contain_text(f"{safe} events")
+        expect_verdict(page, "checking")
+        publish_verdict(run, events[:safe])
+        expect_verdict(page, "so-far")
+        page.get_by_role("tab", name="Verdict").click()
+        expect(page.locator(".rule-ok").first).to_be_visible()
+
+        veil(page, hidden=True)
+        expect_verdict(page, "checking")
+        run.bring(1)
+        veil(page, hidden=False)
+        expect(page.locator(".run-bar")).to_contain_text(f"{safe + 1} events")
+        expect_verdict(page, "checking")
+        expect(page.locator(".rule-ok, .mark-ok, .verdict-ok")).to_have_count(0)
+
+        # The run ends before the live checker has caught up.
+        run.end = lambda: {"run": None, "verdict": "violated", "sentence": "It has ended."}
+        assert site.post("live/end", {})[0] == 200
+        expect_verdict(page, "violated")
+
+
 def stops_there(page: Tab, place: int) -> None:
     """Check that playback from the start stops at the violation."""
     page.locator("h1").click()
     page.keyboard.press("Home")
     expect(page.locator("#now-title")).to_contain_text("event 1 of")
+    expect_verdict(page, "violated")
     expect(page.locator(".rules .rule-violated")).to_have_count(0)
     expect(page.get_by_role("button", name="Go to the next of 2 later violations")).to_be_visible()
     page.keyboard.press(" ")
@@ -134,10 +161,9 @@ def test_untrusted_text_is_not_markup(browser: Browser, tmp_path: Path) -> None:
         going(tmp_path, events, **STRANGE) as (site, run),
         visiting(browser, site.url) as visit,
     ):
-        publish_verdict(run, events)
         accept = next(event for event in events if event["event"] == "accept_sent")
         why = {"line": event_id_of(accept), "kind": "accept", "sentence": MARKUP, "events": []}
-        run.live.check_results["why"] = json.dumps({"v": 1, "whys": [why]}).encode()
+        run.publish(check_lines(events).as_json(), len(events), [why])
         run.bring(len(events))
         page = visit(f"#live&token={site.token}", reduced_motion="reduce")
         expect(page.locator(".run-bar .now")).to_be_visible()

@@ -14,7 +14,9 @@ import pytest
 from orchestrator.live.bells import Bell
 from orchestrator.live.controller import LiveController
 from orchestrator.results.feed import BATCH_BYTES, Feed, follow_file
+from orchestrator.results.streaming import live_verdict
 from orchestrator.utils.errors import LabError
+from orchestrator.web.live import sse
 from orchestrator.web.live.sse import EventStream, message
 from tests.benchmarks.feed_load import (
     Simulated,
@@ -219,18 +221,53 @@ class TestStream:
 
     def test_verdict_and_explanations_are_sent_when_they_change(self, folder: Path) -> None:
         with serving_feed(folder, 0, 100) as (site, run), Listener(site) as listener:
-            run.live.check_results["verdict"] = b'{"verdict":"ok"}'
+            run.publish({"verdict": "ok"}, run.bring(10))
+            assert listener.message("verdict").content["prefix_count"] == 10
             run.bring(10)
-            assert listener.message("verdict").content == {"verdict": "ok"}
-            run.bring(10)
-            run.live.check_results["why"] = b'{"whys":[]}'
-            run.bring(10)
+            run.publish({"verdict": "ok"}, 10, ["new"])
             events = []
-            while (update := listener.next()) is not None and update.event != "why":
+            while (update := listener.next()).event != "why" or not update.content["whys"]:
                 events.append(update.event)
             assert "verdict" not in events
-            with Listener(site) as late:
-                assert late.message("verdict").content == {"verdict": "ok"}
+
+    @pytest.mark.parametrize("cursor", [0, 10], ids=["late", "returning"])
+    @pytest.mark.parametrize("result", ["ok", "violated"])
+    def test_verdict_that_lacks_arrived_events_is_not_sent(self, folder, cursor, result):
+        with serving_feed(folder, 0, 100) as (site, run):
+            run.publish({"verdict": "ok"}, run.bring(10))
+            run.bring(10)
+            with Listener(site, cursor) as listener:
+                assert _results(listener) == [("safety", "checking")]
+                run.publish({"verdict": result}, 20)
+                assert _results(listener) == [("verdict", result), ("safety", result)]
+
+    @pytest.mark.parametrize("earlier", ["checking", "unknown", "violated"])
+    def test_safe_part_is_not_called_safe_unless_the_earlier_parts_are(self, folder, earlier):
+        with serving_feed(folder, 0, 100) as (site, run):
+            state = run.state() | {"part": {"number": 2, "previous": "r", "verdict": earlier}}
+            run.state = lambda: state
+            site.command(kill="n1")
+            run.publish({"verdict": "ok"}, run.bring(10))
+            with Listener(site) as listener:
+                assert _results(listener) == [("safety", earlier)]
+
+    def test_run_whose_log_cannot_be_written_is_unknown(self, folder):
+        with serving_feed(folder, 0, 100) as (site, run):
+            run.publish({"verdict": "ok"}, run.bring(10))
+            run.live.feed.failure = "the disk is full"
+            with Listener(site) as listener:
+                assert _results(listener) == [("safety", "unknown")]
+
+    def test_ok_expires_if_the_checker_stops(self, folder, monkeypatch):
+        monkeypatch.setattr(live_verdict, "FALLEN_BEHIND_S", 0.01)
+        monkeypatch.setattr(sse, "_EXPIRY_POLL_S", 0.02)
+        monkeypatch.setattr(sse, "HEARTBEAT_S", 3600)
+        with serving_feed(folder, 0, 100) as (site, run):
+            run.publish({"verdict": "ok"}, run.bring(10))
+            with Listener(site) as listener:
+                assert _results(listener) == [("verdict", "ok"), ("safety", "ok")]
+                run.bring(1)
+                assert _results(listener) == [("safety", "checking")]
 
     def test_run_state_is_sent_first_and_on_every_change(self, folder: Path) -> None:
         """A client then need not poll ``live.json``."""
@@ -248,7 +285,7 @@ class TestStream:
             with serving_feed(folder, 0, 100) as (site, run):
                 run.bring(10)
                 listener = left_open.enter_context(Listener(site))
-                _read(listener, 10)
+                listener.message("safety")
             assert list(listener) == []
 
     def test_idle_stream_ends_when_its_client_disconnects(self, tmp_path: Path) -> None:
@@ -349,6 +386,17 @@ class TestStream:
 def _bring_all(run: Simulated, count: int) -> None:
     while run.bring(137) < count:
         pass
+
+
+def _results(listener: Listener) -> list[tuple[str, str]]:
+    """Return the name and the result of each message that has one, up to the next ``safety``."""
+    results = []
+    for update in listener:
+        if update.event in {"verdict", "safety"}:
+            results.append((update.event, update.content["verdict"]))
+        if update.event == "safety":
+            break
+    return results
 
 
 def _read(listener: Listener, until: int) -> list[str]:

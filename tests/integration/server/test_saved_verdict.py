@@ -1,6 +1,7 @@
 """A live run's saved verdict is that of ``paxos-lab check``, whatever the live checker did."""
 
 import json
+import threading
 
 import pytest
 from click.testing import CliRunner
@@ -8,9 +9,9 @@ from click.testing import CliRunner
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.main import app
-from orchestrator.live.recording import recorder
+from orchestrator.live.recording import closer, recorder
 from orchestrator.utils.paths import LabPaths
-from tests.support.multi.stale_read import UNSAFE, VARIANT, live_verdict, recording
+from tests.support.multi.stale_read import PART_SIZE, UNSAFE, VARIANT, live_verdict, recording
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -62,7 +63,7 @@ def test_correct_run_passes(tmp_path, monkeypatch, protocol, is_long, live_check
             run.recorder.part.checker._process.kill()
         request(run, verb, at="n2", value="pear", **fields)
         run.end()
-    assert bool(run.live.check_results) is (live_checker == "killed")
+    assert bool(run.live.verdict) is (live_checker == "killed")
     assert saved_verdict(paths.logs / run.live.run) == "ok"
 
 
@@ -74,8 +75,24 @@ def test_violation_that_no_viewer_saw_is_found(tmp_path):
         request(run, "put", at="n2", key="k", value="pear")
         request(run, "get", at="n1", key="k")
         run.end()
-    assert not run.live.check_results
+    assert not run.live.verdict
     assert saved_verdict(paths.logs / run.live.run) == "violated"
+
+
+def test_earlier_part_is_not_ok_until_it_is_checked(tmp_path, monkeypatch):
+    paths = LabPaths(tmp_path)
+    may_check = threading.Event()
+    check = closer._outcomes_of
+    monkeypatch.setattr(closer, "_outcomes_of", lambda part: may_check.wait(120) and check(part))
+    monkeypatch.setenv(PART_SIZE, "100")
+    with recording(paths, opened(paths, ClusterSpec("local", 3))) as run:
+        while "part" not in run.state():
+            request(run, "propose", at="n1", value="apple", instance="new")
+            run.look()
+        before = run.state()["part"]["verdict"]
+        may_check.set()
+        run.end()
+    assert (before, run.recorder.state()["part"]["verdict"]) == ("checking", "ok")
 
 
 def test_truncated_log_is_unknown_although_the_live_verdict_was_ok(tmp_path):

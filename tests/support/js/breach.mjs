@@ -33,7 +33,7 @@ process.stdout.write(
     points: timeline.points.filter(({ kind }) => kind === "violation").map(({ at }) => at),
     upTo: lines.map((_, at) => rules(violationsUpTo(timeline, at))),
     marks: lines.map((_, at) => rules(marksAt({ ...first, cursor: at }).violations)),
-    chips: Object.fromEntries(["sandbox", "live", "story"].map((mode) => [mode, textOf(stateChip({ ...first, mode })).replace(/<[^>]*>/g, "").trim()])),
+    chips: Object.fromEntries(["sandbox", "live", "story"].map((mode) => [mode, textOf(stateChip({ ...first, mode, live: { ...first.live, safety: verdict?.verdict } })).replace(/<[^>]*>/g, "").trim()])),
     opens: first.cursor,
     stops: playing.cursor,
     judged: judged(playing.cursor).replace(/<[^>]*>/g, " ").replace(/\s+/g, " "),

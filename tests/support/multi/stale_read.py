@@ -48,14 +48,14 @@ def live_verdict(run: LiveRun, is_wanted) -> dict:
     """Connect as a viewer, and wait until the current part's live verdict meets a condition."""
 
     def look(_lines):
-        latest = json.loads(run.live.check_results.get("verdict", b"null"))
+        latest = run.live.verdict and json.loads(run.live.verdict.verdict_json)
         return latest if latest and is_wanted(latest) else None
 
     viewer = SimpleNamespace(ring=lambda: None)
     run._bells.add(viewer)
     verdict = run._watch.wait_for(look, 120)
     run._bells.remove(viewer)
-    assert verdict, run.live.check_results.get("verdict")
+    assert verdict, run.live.verdict
     return verdict
 
 
@@ -99,6 +99,7 @@ def assert_stale_reads_are_caught(paths: LabPaths, cluster: Cluster, *, keeps_di
             while key == "first" and run.live.run == part:
                 etcdctl(n2, "put", "other", "x")
                 run.look()
+            assert run.state()["part"]["verdict"] == "violated"
         result = run.end()
     verdicts = [(p["linearizable"], p.get("headline")) for p in result["parts"]]
     assert verdicts == [("violated", headline("first")), ("violated", headline("later"))]

@@ -105,4 +105,5 @@ def test_live_run_with_a_request_after_the_last_verdict_is_not_checked_yet() -> 
     events = story("basic")
     begun = events[: next(index for index, event in enumerate(events) if "instance" in event)]
     verdict = check_lines(begun, trusted=True).as_json()
-    assert asked(events, verdict)["chips"]["live"] == "not checked"
+    verdict["line_count"] = len(begun)
+    assert asked(events, verdict)["chips"]["live"] == "… checking"

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Iterable, Iterator, Mapping
+from operator import itemgetter
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +21,7 @@ from orchestrator.results.checking import LiveChecker
 from orchestrator.results.feed import Feed
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.streaming.feed_index import pieces_of
+from orchestrator.results.streaming.live_verdict import LiveVerdict
 from orchestrator.results.streaming.moving_cut import At, MovingCut
 from orchestrator.results.worker import IncrementalChecker, serve
 from paxos.checker import check_lines, explain
@@ -99,7 +101,7 @@ class TestVerdict:
                 end = min(first + step, len(events))
                 feed.write(b"".join(map(encode, events[first:end])))
                 feed.flush()
-                checker.read(feed.tell(), 0)
+                checker.read(feed.tell(), end, 0)
                 report = checker.check(table, LATE_NS)
                 part = closed(events[:end], LATE_NS, table["members"])
                 assert report["judged_count"] == len(part)
@@ -108,7 +110,9 @@ class TestVerdict:
                     continue
                 compared += 1
                 own = {**table, "pieces": pieces_of(part)}
-                spoken_of = {"line_count": len(part), "feed_count": end}
+                in_cut = set(map(id, part))
+                prefix = next((n for n in range(end) if id(events[n]) not in in_cut), end)
+                spoken_of = {"line_count": len(part), "prefix_count": prefix, "feed_count": end}
                 expected = check_lines(part, own, trusted=True).as_json() | spoken_of
                 assert without_states(report["verdict"]) == without_states(expected)
                 assert report["why"] == explain(part, own, trusted=True) | spoken_of
@@ -135,7 +139,7 @@ class TestVerdict:
             checker = IncrementalChecker(read, tuple(table["members"]))
             for batch in [events + later] if at_once else [events, later[:100], later[100:]]:
                 feed.write(b"".join(map(encode, batch)))
-                checker.read(feed.tell(), 0)
+                checker.read(feed.tell(), path.read_bytes().count(b"\n"), 0)
                 verdict = checker.check(table, LATE_NS)["verdict"]
         assert (verdict["verdict"], verdict["line_count"]) == ("violated", len(events + later))
         assert len(verdict["chosen"]) == 26
@@ -149,8 +153,33 @@ class TestVerdict:
         path.write_bytes(b"".join(encode(event) for event in whole if event["node"] != "n3"))
         with path.open("rb") as read:
             checker = IncrementalChecker(read, tuple(table["members"]))
-            checker.read(path.stat().st_size, 0)
+            checker.read(path.stat().st_size, path.read_bytes().count(b"\n"), 0)
             assert checker.check(table, LATE_NS)["judged_count"] > 0
+
+    @pytest.mark.parametrize("request_event", ["propose_invoked", "propose_received"])
+    def test_proposal_in_an_instance_that_is_not_checked_does_not_pass(
+        self, tmp_path, request_event
+    ):
+        """Such an instance began in an earlier part, or by an external client."""
+        events = recorded("local-partition")
+        table = table_of(events)
+        request = next(event for event in events if event["event"] == request_event)
+        last = max(
+            (e for e in events if e["node"] == request["node"]),
+            key=itemgetter("incarnation", "seq"),
+        )
+        request = request | {"incarnation": last["incarnation"], "seq": last["seq"] + 1}
+        request["instance"] = 999
+        request.pop("cause", None)
+        path = tmp_path / "feed.jsonl"
+        results = []
+        with path.open("ab", buffering=0) as feed, path.open("rb") as read:
+            checker = IncrementalChecker(read, tuple(table["members"]))
+            for count, batch in enumerate([events, [request]], len(events)):
+                feed.write(b"".join(map(encode, batch)))
+                checker.read(feed.tell(), count, 0)
+                results.append(checker.check(table, LATE_NS)["verdict"]["verdict"])
+        assert results == ["ok", "unknown"]
 
 
 class TestProcess:
@@ -158,7 +187,12 @@ class TestProcess:
         events = recorded("local-partition")
         path = tmp_path / "feed.jsonl"
         path.write_bytes(b"".join(map(encode, events)))
-        asked = {"size": path.stat().st_size, "table": table_of(events), "has_viewers": True}
+        asked = {
+            "size": path.stat().st_size,
+            "count": len(events),
+            "table": table_of(events),
+            "has_viewers": True,
+        }
         rows = [
             json.dumps({**asked, "now_ns": now_ns}).encode() + b"\n"
             for now_ns in (0, LATE_NS, LATE_NS)
@@ -183,7 +217,7 @@ class TestProcess:
         events = log(LOGS[0])
         path = tmp_path / "feed.jsonl"
         path.write_bytes(b"".join(map(encode, events)))
-        request = {"size": path.stat().st_size, "table": table_of(events)}
+        request = {"size": path.stat().st_size, "count": len(events), "table": table_of(events)}
         requests = "".join(
             json.dumps({**request, "now_ns": now_ns, "has_viewers": has_viewers}) + "\n"
             for now_ns, has_viewers in [(0, False), (LATE_NS, True)]
@@ -209,14 +243,12 @@ class TestLiveChecker:
         said: list[dict[str, Any]] = []
         heard = threading.Semaphore(0)
 
-        def publish(found: dict[str, bytes]) -> None:
-            said.append(json.loads(found["verdict"]))
+        def publish(verdict: LiveVerdict) -> None:
+            said.append(json.loads(verdict.verdict_json))
             heard.release()
 
         table = table_of(events)
-        checker = LiveChecker(
-            tmp_path / "events.jsonl", lambda: feed.size, lambda: table, publish, lambda: True
-        )
+        checker = LiveChecker(tmp_path / "events.jsonl", feed, lambda: table, publish, lambda: True)
         with contextlib.closing(checker):
             for part in (events[:200], events[200:]):
                 feed.append([encode(event) for event in part])
@@ -233,7 +265,7 @@ class TestLiveChecker:
         self, feed: Feed, tmp_path: Path, capsys: pytest.CaptureFixture[str]
     ) -> None:
         checker = LiveChecker(
-            tmp_path / "events.jsonl", lambda: feed.size, dict, lambda _found: None, lambda: True
+            tmp_path / "events.jsonl", feed, dict, lambda _found: None, lambda: True
         )
         with contextlib.closing(checker):
             os.kill(checker._process.pid, signal.SIGKILL)
@@ -258,10 +290,8 @@ class TestLiveChecker:
             return subprocess.Popen([sys.executable, "-c", text], stdin=pipe, stdout=pipe)
 
         monkeypatch.setattr("orchestrator.results.checking._start_worker", begin)
-        said: list[dict[str, bytes]] = []
-        checker = LiveChecker(
-            tmp_path / "events.jsonl", lambda: feed.size, dict, said.append, lambda: True
-        )
+        said: list[LiveVerdict] = []
+        checker = LiveChecker(tmp_path / "events.jsonl", feed, dict, said.append, lambda: True)
         with contextlib.closing(checker):
             checker.notice()
             checker._thread.join(60)

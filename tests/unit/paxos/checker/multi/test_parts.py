@@ -283,7 +283,7 @@ class TestLiveChecker:
             checker = multi_check.MultiIncrementalChecker(feed, tuple(MEMBERS))
             for piece in pieces_of(lines, 10):
                 writer.write(b"".join(map(encode, piece)))
-                checker.read(writer.tell(), 0)
+                checker.read(writer.tell(), path.read_bytes().count(b"\n"), 0)
                 verdicts.append(checker.check(table, 2 * 10**9).get("verdict"))
         return verdicts
 
@@ -323,8 +323,10 @@ class TestLiveChecker:
         table = table_of([e for e in events if e["node"] in members], members, run="live")
         with path.open("rb") as feed:
             checker = multi_check.MultiIncrementalChecker(feed, tuple(members))
-            checker.read(len(early_bytes), 0)
-            checker.read(path.stat().st_size, 10**8)
+            checker.read(len(early_bytes), len(early), 0)
+            checker.read(path.stat().st_size, len(events), 10**8)
+            first = checker.check(table, 60 * 10**9)["verdict"]
+            assert first["prefix_count"] < len(early) < first["feed_count"] == len(events)
             while (report := checker.check(table, 60 * 10**9))["has_more"]:
                 pass
         whole = check_lines(events).as_json()
@@ -345,6 +347,7 @@ class TestLiveChecker:
         checked.next_start.write(tmp_path, "second")
         final = self.follow(tmp_path / "feed", lines[200:], table)[-1]
         assert (final["verdict"], final["not_checked"]) == ("ok", [])
+        assert final["prefix_count"] == len(lines[200:])
         assert checked.summary.operation_count + final["operation_count"] == 20
 
 
