@@ -15,8 +15,9 @@ from tests.support.violated_runs import (
     violate,
 )
 
-CASES = [("single", "parts"), ("multi", "parts killed"), ("single", "killed")]
+CASES = [("single", "parts"), ("multi", "parts killed")]
 if THOROUGH:
+    CASES += [("single", "killed")]
     CASES += [("multi", "parts"), ("single", "parts killed"), ("multi", "killed")]
     CASES += [("single", "plain"), ("multi", "plain")]
 
@@ -53,6 +54,14 @@ def test_whatif_does_not_hide_a_violation_in_another_part_or_after_its_event(tmp
         assert (result["verdict"], result["run_verdict"]) == ("safe within bounds", "violated")
     printed = " ".join(read(tmp_path, "whatif", folder, *options).stdout.split())
     assert "The recorded run violated safety" in printed
+
+
+def test_killed_run_is_reported_after_a_new_run_has_started(tmp_path):
+    with terminal_in(tmp_path) as terminal:
+        violate(terminal, "single")
+        kill_daemon(terminal)
+        terminal.done("up --world local --nodes 3")
+        assert "Safety was violated" in terminal.done("down", 1)
 
 
 def test_killed_run_without_a_violation_is_unknown(tmp_path):
