@@ -30,7 +30,7 @@ class Source:
     """The cluster and the slot that a backup was taken from. A restore ignores this.
 
     Attributes:
-        slot: the last slot that is applied to the data.
+        slot: the last slot that is applied to the data. It may not be chosen.
         directory_ids: the random IDs of the cluster's directories, as far as the node knew them.
             Unlike the cluster's name, a later cluster cannot have them too.
         origin: the :attr:`Backup.digest` of the backup that the cluster started from, if any.

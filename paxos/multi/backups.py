@@ -46,8 +46,8 @@ def backup_directory(
     Raises:
         paxos.storage.StorageError: a directory is missing, in use, damaged, of another kind or of
             another cluster.
-        OSError: the file could not be written, or it exists and is neither an earlier backup of this
-            cluster nor the one that this cluster was restored from.
+        OSError: the file could not be written, or it exists and is not known to be an earlier
+            backup of this cluster.
     """
     folders = [directory] if isinstance(directory, str | PathLike) else list(directory)
     if not folders:
@@ -59,7 +59,8 @@ def backup_directory(
     survivors = [Survivor.read(Path(folder).absolute()) for folder in folders]
     learner = latest_state(survivors, machine, trust_restore=trust_restore)
     known_ids = [name for survivor in survivors for name in survivor.known_directories.values()]
-    write_backup(path, Backup.of_learner(survivors[0].owner.cluster, learner, known_ids))
+    backup = Backup.of_learner(survivors[0].owner.cluster, learner, known_ids)
+    write_backup(path, backup, max(survivor.applied for survivor in survivors))
     return learner.applied
 
 

@@ -18,7 +18,7 @@ from typing import Final
 
 from paxos.multi.driver import ReplicaDriver
 from paxos.multi.network.routes import Routes
-from paxos.multi.requests import Reply
+from paxos.multi.requests import Reply, as_failed
 from paxos.multi_protocol.commands import Command
 from paxos.multi_protocol.data import to_json
 from paxos.multi_protocol.learner import Learner
@@ -72,7 +72,7 @@ class Change:
             epoch = self._epoch
             reply = await self.request(probe_command(self.routes.node), self._remaining_ms)
             if reply.status not in _APPLIED:
-                return replace(reply, status="unknown" if is_sent else "failed")
+                return _unconfirmed(reply) if is_sent else as_failed(reply)
             if self._epoch != epoch:
                 continue
             if self._is_done():
@@ -174,6 +174,11 @@ class Change:
                     f"{_names(membership.voters - voting)} first, or remove a dead node"
                 )
         return ""
+
+
+def _unconfirmed(probe_reply: Reply) -> Reply:
+    reason = f"the change may have taken effect, so repeat the call: {probe_reply.reason}"
+    return replace(probe_reply, status="unknown", reason=reason)
 
 
 def _names(nodes: Iterable[int]) -> str:

@@ -35,9 +35,8 @@ from paxos.storage.segment_names import TEMPORARY, segment_indexes, segment_name
 from paxos.storage.segments import make_segment
 from paxos.storage.version_tags import version_tag
 
-DIRECTORY_ID_DIGIT_COUNT: Final = 14
-"""``backup_writer`` relies on 2.0.0 having written fewer. A disk's name has room for 15."""
-
+_DIRECTORY_ID_DIGIT_COUNT: Final = 14
+"""A disk's name has room for 15."""
 _SEGMENT_FREE_BYTES: Final = 256 << 10
 """Starting a segment takes three syncs, so a busy node needs large ones."""
 _HOW_TO_CHANGE_MEMBERS: Final = (
@@ -246,7 +245,7 @@ class Disk:
 
     def _format(self, *, is_replacement: bool) -> None:
         """Write the first record atomically, so that no crash can give a replacement a vote."""
-        directory_id = secrets.token_hex(DIRECTORY_ID_DIGIT_COUNT // 2)
+        directory_id = secrets.token_hex(_DIRECTORY_ID_DIGIT_COUNT // 2)
         disk = self._new_disk_name(directory_id, is_replacement=is_replacement)
         name, line = self._first_segment(on_disk(self._owner, disk, directory_id))
         with located(self._files):

@@ -122,8 +122,6 @@ class ReplicaDriver:
         core = machine_core_class(self._machine) if self._machine else replica_class_of(variant)
         self._core = core(context, state)
         self._core.apply_marked_slots()
-        if self._machine:
-            self._machine.check_replay(state.chosen.checksum)
         self.learner = self._core.learner
         self.roll_call = RollCall(self._core)
         self._incarnation = stored.incarnation + 1

@@ -5,27 +5,21 @@ no further operation. A machine's first checkpoint marks its records as a machin
 """
 
 import json
-import logging
-from dataclasses import replace
-from typing import ClassVar, Final, Protocol, Self, cast
+from typing import ClassVar, Final, Protocol, Self
 
 from paxos.multi.packs import unpack
 from paxos.multi.requests import Reply, refusal
-from paxos.multi.restore_check import Finding, ResultChecksum, restore_problem, try_snapshot
+from paxos.multi.restore_check import restore_problem, try_snapshot
 from paxos.multi.snapshot_size import SnapshotSize, how_to_make_room
 from paxos.multi_protocol.commands import CHANGES, Command, Result, Status
 from paxos.multi_protocol.configuration import Configuration
 from paxos.multi_protocol.data import to_json, unpacked
-from paxos.multi_protocol.effects import Effect, Persist
 from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.limits import LIMITS, MAX_STORE_BYTES, Limits
-from paxos.multi_protocol.marker import ChosenMarkTracker
-from paxos.multi_protocol.records import Checkpoint, MarkedRecord
+from paxos.multi_protocol.records import Checkpoint
 from paxos.multi_protocol.replica import Replica
 from paxos.multi_protocol.store import Store
 from paxos.storage import ForeignDirectory
-
-_log: Final = logging.getLogger("paxos.multi")
 
 MAX_KEPT_RESULT_BYTES: Final = 1024
 """The largest result that a session keeps, for a node that skips the command by a snapshot."""
@@ -37,22 +31,9 @@ _FIX_THE_CODE: Final = (
 )
 _RESTART: Final = "start again with a new machine. If it exits or calls its replica, fix that first"
 _KEEP_THE_STATE: Final = (
-    "let restore set the whole state, including empty parts such as a drained queue, and start "
-    f"again. If the stored state is in fact equal to the initial one, see {_REFUSALS}"
-)
-_OTHER_RESULTS: Final = (
-    "the state machine of node %d was refused: %s.restore %s, and the stored commands then gave "
-    "other results than before. Either restore loses a part of the state, or the class has changed "
-    "since those commands ran. The stored data is intact: test the class with "
-    "paxos.multi.verify_machine. If that fails, correct the class, and start again. If the new "
-    "results are right, save the data with backup_directory(..., trust_restore=True), and restore "
-    f"that file to a new cluster; see {_REFUSALS}"
-)
-_UNCERTAIN_RESTORE: Final = (
-    "n%d may have lost its state: %s.restore %s. Unless you expect that, as with a timestamp in "
-    "the snapshot or an older format, stop all nodes before their next checkpoint replaces the "
-    "stored state. Test the class with paxos.multi.verify_machine, correct what that finds, and "
-    "start the nodes again"
+    "let restore keep all that snapshot writes, including empty parts such as a drained queue, and "
+    "start again. If the class loses nothing, but has a new format, a timestamp or a pickled set in "
+    f"its snapshot, see {_REFUSALS}"
 )
 
 
@@ -105,37 +86,21 @@ class GuardedMachine:
         self.size = SnapshotSize(node, snapshot_limit_bytes)
         # The method, its argument, what went wrong, and the remedy.
         self._failure: tuple[str, tuple[bytes, ...], str, str] | None = None
-        self._has_warned = False
-        self._initial = try_snapshot(machine)
-        self.results = ResultChecksum()
 
     def check(self) -> None:
         """Raise :class:`MachineError` unless every call so far has succeeded."""
         if self._failure:
             raise self._error()
 
-    def restore(self, data: bytes, *, may_be_initial: bool = False) -> None:
-        """Restore a snapshot. Stop on two signs of a lost state, and warn once on a single one."""
-        initial = None if may_be_initial else self._initial
-        problem = restore_problem(self._machine, data, self._invoke("restore", data), initial)
-        if problem and self.trusts_restore and problem.finding is not Finding.MISTAKE:
-            problem = None
-        if problem and problem.finding is not Finding.UNCERTAIN:
-            remedy = _FIX_THE_CODE if problem.finding is Finding.MISTAKE else _KEEP_THE_STATE
+    def restore(self, data: bytes) -> None:
+        """Restore a snapshot, and raise :class:`MachineError` if a part of it may be lost."""
+        problem = restore_problem(self._machine, data, self._invoke("restore", data))
+        if problem and (problem.is_certain or not self.trusts_restore):
+            remedy = _FIX_THE_CODE if problem.is_certain else _KEEP_THE_STATE
             self._failure = "restore", (data,), problem.text, remedy
             raise self._error()
         self._failure = None
         self.size.on_restore(len(data))
-        self.results = ResultChecksum(uncertainty=problem.text if problem else "")
-        if problem and not self._has_warned:
-            self._has_warned = True
-            _log.warning(_UNCERTAIN_RESTORE, self._node, type(self._machine).__name__, problem.text)
-
-    def check_replay(self, stored_checksum: int) -> None:
-        """Raise :class:`MachineError` if the commands that a start has replayed show a lost state."""
-        if self.results.suggests_loss(stored_checksum):
-            name = type(self._machine).__name__
-            raise MachineError(_OTHER_RESULTS % (self._node, name, self.results.uncertainty))
 
     def apply(self, commands: list[bytes]) -> tuple[bytes, ...]:
         """Apply commands in order, and return their results."""
@@ -204,16 +169,10 @@ class _MachineStore(Store):
             return earlier
         self._restored = None
         outputs = self.machine.apply(unpack(command))
-        self.machine.results.add(outputs)
         kept = tuple([out if len(out) <= MAX_KEPT_RESULT_BYTES else None for out in outputs])
         remembered = Result(Status.OK, self.revision, outputs=kept)
         self.sessions[command.session] = command.number, remembered
         return Result(Status.OK, self.revision, outputs=outputs)
-
-    def on_checkpoint(self) -> None:
-        """Start a new checksum. A snapshot of the machine's own state also ends any uncertainty."""
-        if self._restored is None:
-            self.machine.results = ResultChecksum()
 
     def dump(self) -> str:
         sessions = {
@@ -241,8 +200,7 @@ class _MachineStore(Store):
             store.configuration = Configuration.from_fields(data)
             store.origin = data.get("origin", "")
             snapshot = unpacked(data["machine"])
-            # Each command leaves a session, but a backup has none.
-            cls.machine.restore(snapshot, may_be_initial=not (data["sessions"] or store.origin))
+            cls.machine.restore(snapshot)
             store._restored = None if cls.machine.trusts_restore else snapshot
             for name, (number, *kept) in data["sessions"].items():
                 outputs = tuple(map(unpacked, kept))
@@ -260,22 +218,8 @@ def machine_core_class(guarded: GuardedMachine) -> type[Replica]:
     class MachineLearner(Learner):
         store_class: ClassVar[type[Store]] = BoundStore
 
-    class MachineMarker(ChosenMarkTracker):
-        def with_mark(self, effect: Effect) -> Effect:
-            match marked := super().with_mark(effect):
-                case Persist(MarkedRecord() as record) if marked is not effect:
-                    mark = replace(record.chosen, checksum=guarded.results.to_store)
-                    return Persist(replace(record, chosen=mark))
-                case _:
-                    return marked
-
     class MachineCore(Replica):
         learner_class: ClassVar[type[Learner]] = MachineLearner
-        marker_class: ClassVar[type[ChosenMarkTracker]] = MachineMarker
-
-        def write_checkpoint(self) -> None:
-            super().write_checkpoint()
-            cast("BoundStore", self.learner.store).on_checkpoint()
 
     return MachineCore
 

@@ -48,7 +48,7 @@ from paxos.multi.network.key import load_key
 from paxos.multi.network.routes import Routes
 from paxos.multi.network.tcp import Network
 from paxos.multi.outputs import Output, Write
-from paxos.multi.requests import TIMEOUT_MS, Reply, command_of
+from paxos.multi.requests import TIMEOUT_MS, Reply, as_failed, command_of
 from paxos.multi.status import Status
 from paxos.multi.step_guard import interruption_error
 from paxos.multi.ticket import Ticket
@@ -364,8 +364,8 @@ class Node:
         The file is replaced atomically, and only if the reply is ``ok``.
 
         Raises:
-            OSError: the file could not be written, or it exists and is neither an earlier backup of
-                this cluster nor the one that this cluster was restored from. The node runs on.
+            OSError: the file could not be written, or it exists and is not known to be an earlier
+                backup of this cluster. The node runs on.
         """
         check_time("timeout_ms", timeout_ms)
         self._check_running()
@@ -402,7 +402,7 @@ class Node:
         probe = probe_command(self._owner.node_id)
         reply = await self._request(probe, max(0, deadline_ms - self._now_ms()))
         if reply.status not in {"ok", "mismatch"}:
-            return replace(reply, status="failed")
+            return as_failed(reply)
         # Without the lock, an older state could replace the file of a later call.
         async with self._backup_lock:
             if self._has_stopped.is_set() and not self._failure:
@@ -410,8 +410,9 @@ class Node:
             self._check_running()
             self._has_input.set()  # If the machine's snapshot fails, the next tick stops the node.
             directory_ids = self._start_check.witness.known_directories().values()
-            backup = Backup.of_learner(self._owner.cluster, self._replica.learner, directory_ids)
-            await wait_shielded(writer.run(write_backup, target, backup))
+            learner = self._replica.learner
+            backup = Backup.of_learner(self._owner.cluster, learner, directory_ids)
+            await wait_shielded(writer.run(write_backup, target, backup, learner.applied))
         return Reply(reply.request, "ok")
 
     async def _change(self, node: int, address: str | None, timeout_ms: float) -> Reply:

@@ -8,20 +8,14 @@ import heapq
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import count, islice
-from typing import Final
 
 from paxos.multi.machine import machine_reply
 from paxos.multi.packs import MAX_OPEN_PACK_COUNT, fitting_count, pack
-from paxos.multi.requests import Reply, reply_to
+from paxos.multi.requests import TIMED_OUT, Reply, reply_to
 from paxos.multi_protocol.calls import Calls
 from paxos.multi_protocol.commands import WRITES, Command, Name, Result
 from paxos.multi_protocol.limits import MAX_OPEN_CALL_COUNT
 from paxos.storage.version_tags import PACK_SESSION
-
-_TIMED_OUT: Final = (
-    "the request timed out, and may still take effect. It needs a majority of the voters, and a "
-    "longer timeout_ms if they are slow"
-)
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,7 +146,7 @@ class OpenRequests:
             if name is None and why_no_vote:
                 self._end(Reply(request, "failed", reason=why_no_vote))
             else:
-                self._end(Reply(request, "unknown", reason=_TIMED_OUT))
+                self._end(Reply(request, "unknown", reason=TIMED_OUT))
             if name is not None and self._open.keys().isdisjoint(self._started[name].requests):
                 self._close(name)
                 yield name

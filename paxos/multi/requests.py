@@ -1,12 +1,18 @@
 """Conversion of client requests to the core's commands, and of its results to replies."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final, Literal
 
 from paxos.multi_protocol.commands import Command, Result, Status, validate
 from paxos.multi_protocol.data import MAX_VALUE_BYTES, InvalidCommand, validate_text
 
 TIMEOUT_MS: Final = 5_000
+
+_MAY_TAKE_EFFECT: Final = "may still take effect"
+TIMED_OUT: Final = (
+    f"the request timed out, and {_MAY_TAKE_EFFECT}. It needs a majority of the voters, and a "
+    "longer timeout_ms if they are slow"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +35,12 @@ class Reply:
     found: bool = False
     reason: str = ""
     result: bytes | None = None
+
+
+def as_failed(probe_reply: Reply) -> Reply:
+    """Return the reply to a call that has only sent a probe, which changes nothing even if chosen."""
+    reason = probe_reply.reason.replace(_MAY_TAKE_EFFECT, "has no effect")
+    return replace(probe_reply, status="failed", reason=reason)
 
 
 def command_of(op: str, key: str, value: str | None = None, expected: str | None = None) -> Command:

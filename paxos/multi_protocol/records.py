@@ -34,8 +34,7 @@ class ChosenMark:
         slot: this slot and all earlier ones are chosen.
         learned: the chosen values that differ from the disk's votes, with their slots, in order.
             In every other slot after the checkpoint, the disk's vote holds the chosen value.
-        checksum: a checksum of the results of a user's machine from the checkpoint up to ``slot``,
-            or 0 for none. Only ``paxos.multi`` sets and reads it.
+        checksum: a checksum of a machine's results, which only releases 2.0.0 and 3.0.0 wrote, or 0.
     """
 
     slot: int = 0

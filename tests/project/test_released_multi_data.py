@@ -69,12 +69,13 @@ def unpack_disks(release, name, root):
 def written_tag(release, tag, *, has_machine=False):
     """Return a tag as a release wrote it.
 
-    Since 0.9.0, the chosen mark's tag replaces a vote's. Since 2.0.0, a machine's mark has a
-    checksum, which needs format 10.
+    Since 0.9.0, the chosen mark's tag replaces a vote's. In 2.0.0 and 3.0.0, a machine's mark
+    has a checksum, which needs format 10.
     """
     if not tag.startswith(b'"acceptor_v') or version_of(release) < (0, 9):
         return tag
-    return b'"acceptor_v10"' if has_machine and version_of(release) >= (2, 0) else b'"acceptor_v8"'
+    has_checksum = has_machine and (2, 0) <= version_of(release) < (3, 1)
+    return b'"acceptor_v10"' if has_checksum else b'"acceptor_v8"'
 
 
 @for_multi("disks")

@@ -118,6 +118,7 @@ def run_sample(folder: str) -> None:
     try:
         sample.check_new_machine(_PLACE, _DEPENDS_ON_PROCESS)
         sample.check_restarts(f" {_PLACE}", _DEPENDS_ON_PROCESS)
+        sample.check_that_nodes_start()
     except AssertionError as error:
         mistake = str(error)
     Path(folder, "report").write_bytes(pickle.dumps(mistake))

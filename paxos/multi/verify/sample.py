@@ -1,7 +1,7 @@
 """A sample of commands, and the situations in which a machine must give it the same results.
 
-Results are compared. Equal states may have different snapshots, as with a set or a timestamp, so a
-snapshot fails only if it would stop a node.
+Results are compared. Equal states may have different snapshots, as with a set, so a snapshot fails
+only if it would stop a node.
 Only one machine is in use at a time, as in a node's process.
 """
 
@@ -11,7 +11,7 @@ from types import CoroutineType
 from typing import Any, Final
 
 from paxos.multi.machine import StateMachine, check_machine
-from paxos.multi.restore_check import Finding, restore_problem, try_snapshot
+from paxos.multi.restore_check import restore_problem
 
 Factory = Callable[[], StateMachine]
 
@@ -28,8 +28,9 @@ _STATE_IS_KEPT: Final = (
     "restore adds to the old state or keeps a part of it, such as a cache, instead of replacing it"
 )
 _LOOKS_LOST: Final = (
-    "restore loses the state, or drops empty parts that snapshot writes, such as a drained queue. A "
-    "node cannot tell these apart, so let restore keep all that snapshot writes"
+    "restore loses a part of the state, or drops empty parts such as a drained queue, or the snapshot "
+    "has a timestamp or a pickled set. A node cannot tell these apart, so let restore keep all that "
+    "snapshot writes, and let snapshot write only the state"
 )
 
 
@@ -65,7 +66,7 @@ class Sample:
         self.check_restarts()
         self._check_catch_ups()
         self._check_later_snapshots()
-        self._check_that_nodes_start()
+        self.check_that_nodes_start()
 
     def shows_state(self) -> bool:
         """Return whether some result depends on an earlier command."""
@@ -118,20 +119,21 @@ class Sample:
             second = _snapshot(machine, "after a restore")
             self._check_restore(self.factory(), second, point, situation, cause)
 
-    def _check_that_nodes_start(self) -> None:
+    def check_that_nodes_start(self) -> None:
         """Apply a node's own check to each restore, because it can fail although no result differs."""
         for point, snapshot in self.snapshots.items():
-            machine = self.factory()
-            initial = try_snapshot(machine) if point else None
             when = f"for the state after {_commands(point)}"
-            returned = _call(machine, "restore", [snapshot], when, _UNREADABLE)
-            problem = restore_problem(machine, snapshot, returned, initial)
-            if problem and problem.finding is not Finding.UNCERTAIN:
-                cause = _LOOKS_LOST if problem.finding is Finding.INITIAL_STATE else _STATE_IS_LOST
-                raise AssertionError(
-                    f"{_call_text(machine, 'restore', [snapshot])} {problem.text}. So no node "
-                    f"would start from the state after {_commands(point)}.\nLikely cause: {cause}."
-                )
+            # A node that restarts has a new machine, and one that catches up has a used one.
+            for applied_count in sorted({0, point // 2}):
+                machine = self._used_machine(applied_count) if applied_count else self.factory()
+                returned = _call(machine, "restore", [snapshot], when, _UNREADABLE)
+                if problem := restore_problem(machine, snapshot, returned):
+                    cause = _STATE_IS_KEPT if applied_count else _LOOKS_LOST
+                    raise AssertionError(
+                        f"{_call_text(machine, 'restore', [snapshot])} {problem.text}. So a node "
+                        f"would refuse the state after {_commands(point)}.\n"
+                        f"Likely cause: {_STATE_IS_LOST if problem.is_certain else cause}."
+                    )
 
     def _used_machine(self, applied_count: int) -> StateMachine:
         machine = self.factory()

@@ -84,14 +84,14 @@ def test_cluster_is_created_repaired_backed_up_and_restored(root, tmp_path):
         shutil.rmtree(hosts.path(1, "srv/tickets/data"))
         hosts.paste(1, ".py rejoin")
         hosts.start(1)
-        backup = hosts.paste(1, "POST").strip()
+        kept = shutil.move(hosts.paste(1, "POST").strip(), tmp_path)
 
         hosts.stop(*NODES)
         for node in NODES:
             shutil.rmtree(hosts.path(node, "srv/tickets/data"))
-            if node != 1:
-                shutil.copy(backup, hosts.path(node, "srv/tickets"))
+            shutil.copy(kept, hosts.path(node, "srv/tickets/restore.backup"))
             hosts.paste(node, ".py restore")
         hosts.start_command = hosts.start_command.replace("tickets-a41f", "tickets-b52c")
         hosts.start(*NODES)
         assert hosts.run(2, "curl --fail -X PUT 127.0.0.1:8001/tickets/bob") == "2\n"
+        assert hosts.paste(1, "POST").endswith("data.backup\n")

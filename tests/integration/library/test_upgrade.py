@@ -175,15 +175,3 @@ def test_1_0_refuses_a_disk_with_a_change_after_its_checkpoint(
 
     staged = run_cluster(stage, tmp_path, has_machine=has_machine)
     run(scenario)
-
-
-@pytest.mark.parametrize("has_machine", [True])
-def test_1_1_refuses_a_disk_with_a_checksum_of_results(run, release_1_1):
-    async def scenario(cluster):
-        await cluster.start(1, 2, create=True)
-        await cluster.write(1, 2, 1)
-        await cluster.kill(1, 2)
-        for number in (1, 2):
-            assert (await refusal_by(release_1_1, cluster, number)).startswith("Unsupported")
-
-    run(scenario)

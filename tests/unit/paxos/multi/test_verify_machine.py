@@ -1,7 +1,6 @@
 """``verify_machine``, and a node's own check of each restore."""
 
 import json
-import logging
 import os
 import pickle
 import random
@@ -17,7 +16,6 @@ from typing import ClassVar
 import pytest
 
 from paxos import multi
-from paxos.multi.machine import GuardedMachine
 from paxos.multi.verify.other_process import check_in_other_process
 from paxos.multi.verify.sample import Sample
 from tests.support.library_scripts import SCRIPTS
@@ -261,6 +259,19 @@ def test_class_that_a_node_would_refuse_after_its_queues_are_drained_is_rejected
         multi.verify_machine(DropsEmptyQueues, commands)
 
 
+class StampedWithTheYear(Queues):
+    def snapshot(self):
+        return time.strftime("%Y").encode() + super().snapshot()
+
+    def restore(self, data):
+        super().restore(data[4:])
+
+
+def test_class_that_a_node_would_refuse_at_a_later_time_is_rejected():
+    with pytest.raises(AssertionError, match=r"(?s)would refuse.*timestamp"):
+        multi.verify_machine(StampedWithTheYear, [b"push a 1", b"pop a"])
+
+
 def test_class_that_keeps_its_drained_queues_passes():
     multi.verify_machine(Queues, [b"push a 1", b"push b 2", b"pop a", b"pop b"])
 
@@ -448,12 +459,8 @@ class Nodes:
                     ready.append(peer)
 
 
-def warnings_of(caplog):
-    return [record.getMessage() for record in caplog.records if record.levelno == logging.WARNING]
-
-
-@pytest.mark.parametrize("kind", [ClassMethodRestore, AsyncRestore, IdleRestore])
-def test_certain_mistake_stops_a_start_and_a_catch_up_and_loses_nothing(kind):
+@pytest.mark.parametrize("kind", [ClassMethodRestore, AsyncRestore, IdleRestore, PartialRestore])
+def test_wrong_restore_stops_a_start_and_a_catch_up_and_loses_nothing(kind):
     nodes = Nodes(kind)
     nodes.start(3, kind)
     with pytest.raises(multi.MachineError, match=rf"{kind.__name__}\.restore"):
@@ -466,28 +473,14 @@ def test_certain_mistake_stops_a_start_and_a_catch_up_and_loses_nothing(kind):
     assert [machine.names for machine in machines] == [{"zoe", *"abcde"}] * 3
 
 
-def test_uncertainty_gets_one_warning_and_the_checkpoint_keeps_the_restored_bytes(caplog):
-    nodes = Nodes(PartialRestore)
-    nodes.start(3, PartialRestore)
-    nodes.settle()
-    assert nodes.start(3, Club).names == {"zoe", *"abcde"}
-    (warning,) = warnings_of(caplog)
-    assert "PartialRestore.restore" in warning
-    assert "verify_machine" in warning
-
-
-def test_second_uncertainty_of_one_node_gets_no_warning(caplog):
-    machine = GuardedMachine(PartialRestore(), 1, 1000)
-    for name in ("ann", "bernadette"):
-        machine.restore(Club(f"{name} and others").snapshot())
-    assert len(warnings_of(caplog)) == 1
-
-
-class SnapshotNeedsSetUp(Club):
-    """The program makes it ready for snapshots only after its node has started."""
-
+class FailingSnapshot(Club):
     def snapshot(self):
         raise RuntimeError("not ready")
+
+
+def test_restore_that_cannot_be_checked_stops_the_start():
+    with pytest.raises(multi.MachineError, match="snapshot then failed"):
+        Nodes(Club).start(1, FailingSnapshot)
 
 
 class ReturnsACopy(Club):
@@ -498,9 +491,6 @@ class ReturnsACopy(Club):
         return copy
 
 
-@pytest.mark.parametrize(
-    ("kind", "warning_count"), [(Club, 0), (ReturnsACopy, 0), (SnapshotNeedsSetUp, 1)]
-)
-def test_correct_machine_is_not_stopped(caplog, kind, warning_count):
+@pytest.mark.parametrize("kind", [Club, ReturnsACopy])
+def test_correct_machine_is_not_stopped(kind):
     assert Nodes(Club).start(1, kind).names == {"zoe", *"abcde"}
-    assert len(warnings_of(caplog)) == warning_count

@@ -1,6 +1,7 @@
 """A ``restore`` that loses the state stops the start, and each refusal leaves a way to the data."""
 
 import json
+import re
 
 import pytest
 
@@ -27,7 +28,7 @@ class Tickets:
 
 
 class Forgetful(Tickets):
-    """It loses only a part of the state, so its snapshot alone proves nothing."""
+    """It loses only a part of the state."""
 
     def restore(self, data):
         self.numbers = dict(list(json.loads(data).items())[:1])
@@ -46,24 +47,29 @@ class WithoutSelf(Silent):
         json.loads(data)
 
 
-class Verbose(Tickets):
-    """An earlier version of the class, with a longer snapshot."""
-
-    def snapshot(self):
-        return super().snapshot() + b"\n"
+class SilentlyForgetful(Silent, Forgetful):
+    pass
 
 
-class Padded(Tickets):
-    """A correct class whose every restore looks doubtful, as with a timestamp in the snapshot."""
-
-    padding = b""
-
-    def snapshot(self):
-        return super().snapshot() + self.padding
+class Renumbering(Silent):
+    """Its snapshot keeps its size."""
 
     def restore(self, data):
-        super().restore(data)
-        self.padding = b" " * len(data)
+        self.numbers = dict.fromkeys(json.loads(data), 0)
+
+
+class Inventing(Silent):
+    """Its snapshot grows."""
+
+    def restore(self, data):
+        self.numbers = json.loads(data) | {"deleted": 0}
+
+
+class Reordering(Tickets):
+    """A correct class whose snapshot has another order after each restore, as with a set."""
+
+    def restore(self, data):
+        self.numbers = dict(reversed(json.loads(data).items()))
 
 
 class Reworded(Tickets):
@@ -156,36 +162,57 @@ def test_restore_that_changes_nothing_stops_a_start_and_a_backup(service, tmp_pa
     assert service.run(Tickets, "e") == [b"5"]
 
 
-def test_initial_state_in_an_older_format_does_not_stop_the_start(service):
-    service.run(Verbose, "ab")
-    assert service.run(Tickets, "bc") == [b"2", b"3"]
+LOSSY = [SilentlyForgetful, Renumbering, Inventing]
 
 
-def test_correct_class_with_doubtful_restores_starts_after_any_number_of_commands(service):
+@pytest.mark.parametrize("kind", LOSSY)
+def test_loss_that_no_result_shows_stops_a_start_and_a_backup(service, tmp_path, kind):
+    service.run(kind, "abcdefgh")
+    with pytest.raises(multi.MachineError):
+        service.run(kind, "ijklm")
+    with pytest.raises(multi.MachineError):
+        multi.backup_directory(service.path, tmp_path / "shop.backup", machine=kind())
+    assert not (tmp_path / "shop.backup").exists()
+    assert service.run(Tickets, "bhi") == [b"2", b"8", b"9"]
+
+
+@pytest.mark.parametrize("kind", LOSSY)
+def test_lossy_restore_creates_no_directory_from_a_backup(service, tmp_path, kind):
+    service.run(Tickets, "abc")
+    multi.backup_directory(service.path, backup := tmp_path / "shop.backup", machine=Tickets())
+
+    async def scenario(cluster):
+        options = {"cluster": "shop-2", "machine": kind(), "create": True, "backup": backup}
+        with pytest.raises(multi.MachineError):
+            await multi.Node(1, [cluster.addresses[1]], tmp_path / "new", **options).__aenter__()
+
+    run_cluster(scenario, tmp_path, has_machine=True)
+    assert not (tmp_path / "new").exists()
+
+
+@pytest.mark.parametrize("jobs", ["ab", "abcdefgh"], ids=["initial state", "later checkpoint"])
+def test_references_class_with_a_new_format_starts_on_the_old_data(service, root, jobs):
+    reference = (root / "docs/reference/library.md").read_text(encoding="utf-8")
+    classes = {"json": json}
+    for code in re.findall(r"(?m)^class \w*Queue\b.*\n(?: .*\n|\n)+", reference):
+        exec(code, classes)  # noqa: S102
+    service.run(classes["Queue"], jobs)
+    service.run(classes["PausableQueue"], ["/pause", *"ijklm"])
+    results = service.run(classes["PausableQueue"], ["take", "/resume", "take"])
+    assert results == [b"", b"ok", b"a"]
+
+
+def test_class_that_reorders_its_snapshot_starts_after_any_number_of_commands(service):
     names = iter("abcdefghijklmnopqrstuvwxyzABCDEFGHIJ")
     results = []
     for count in range(1, 9):
-        results += service.run(Padded, [next(names) for _ in range(count)])
+        results += service.run(Reordering, [next(names) for _ in range(count)])
     assert results == [b"%d" % number for number in range(1, 37)]
 
 
-def test_other_results_without_a_doubtful_restore_do_not_stop_the_start(service):
+def test_other_results_do_not_stop_the_start(service):
     service.run(Tickets, "abcdefgh")
-    assert service.stored().chosen.checksum
     assert service.run(Reworded, "h") == [b"number 8"]
-
-
-def test_results_of_an_undetected_wrong_restore_do_not_lock_out_the_corrected_class(service):
-    service.run(Tickets, "abcde")
-    assert service.run(Forgetful, "fgh") == [b"2", b"3", b"4"]
-    assert service.run(Padded, "h") == [b"8"]
-
-
-def test_check_resumes_with_the_first_checkpoint_after_a_doubtful_restore(service):
-    service.run(Tickets, "abcdefgh")
-    service.run(Padded, "ijklm")
-    with pytest.raises(multi.MachineError):
-        service.run(Forgetful)
 
 
 DRAINING = ["push mail 1", *["pop mail"] * 4]
@@ -267,7 +294,7 @@ def test_followers_and_added_nodes_check_their_restores_too(tmp_path):
         for number in (1, 2, 3, 4):
             with pytest.raises(multi.MachineError):
                 await cluster.start(number, machine=Forgetful())
-            await cluster.start(number, machine=Padded())
+            await cluster.start(number, machine=Reordering())
         assert (await cluster[4].submit(b"new", **PATIENT)).result == b"10"
 
     run_cluster(scenario, tmp_path, has_machine=True)

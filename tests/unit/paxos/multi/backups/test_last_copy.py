@@ -11,6 +11,7 @@ import pytest
 
 from paxos import multi
 from paxos.multi import backup_writer
+from paxos.multi.backup_file import Backup, Source
 from paxos.storage import ForeignDirectory, NotEmpty, NotFormatted
 from tests.support.multi.real_nodes.backups import TIMEOUT_MS, files_in, until
 
@@ -50,37 +51,70 @@ def test_cluster_that_was_created_instead_of_restored_keeps_the_backup(
 
 
 @pytest.mark.parametrize("is_of_release_2", [False, True])
-def test_restored_cluster_replaces_only_the_file_that_it_started_from(service, is_of_release_2):
+def test_drill_leaves_the_file_that_it_started_from_to_production(service, is_of_release_2):
     async def run():
         path = await service.make_backup("apple")
-        async with service.node("old") as node:
-            await service.write(node, "later")
-            await back_up(node, service.file)
         if is_of_release_2:
             as_release_2_wrote(path)
-        async with service.node("new", create=True, backup=path) as node:
-            for word in ("pear", "plum"):
-                await service.write(node, word)
-                await back_up(node, path)
+        before = path.read_bytes()
+        async with service.node("drill", create=True, backup=path) as node:
+            await service.write(node, "test")
             with pytest.raises(FileExistsError):
-                await node.backup(service.file)
-        assert await service.words_in(path) == ["apple", "pear", "plum"]
+                await node.backup(path)
+            await back_up(node, service.file)
+        with pytest.raises(FileExistsError):
+            multi.backup_directory(service.folder / "drill/n1", path, machine=service.machine())
+        assert path.read_bytes() == before
+        if not is_of_release_2:
+            async with service.node("old") as node:
+                await back_up(node, path)
 
     asyncio.run(run())
 
 
-def test_upgraded_cluster_replaces_its_backup_of_release_2(service, monkeypatch):
-    async def run():
-        with monkeypatch.context() as patch:
-            patch.setattr("paxos.multi.disk.DIRECTORY_ID_DIGIT_COUNT", 12)
-            path = await service.make_backup("apple")
-        as_release_2_wrote(path)
-        async with service.node("old") as node:
-            await service.write(node, "pear")
-            await back_up(node, path)
-        assert await service.words_in(path) == ["apple", "pear"]
+def test_backup_of_release_2_is_kept_because_it_has_no_slot(service, monkeypatch):
+    monkeypatch.setattr("paxos.multi.disk._DIRECTORY_ID_DIGIT_COUNT", 12)
+    as_release_2_wrote(path := asyncio.run(service.make_backup("apple")))
+    with pytest.raises(FileExistsError):
+        multi.backup_directory(service.folder / "old/n1", path, machine=service.machine())
 
-    asyncio.run(run())
+
+def backup_at(slot, directory_id="a1"):
+    return Backup("shop", {"revision": slot}, Source(slot, frozenset({directory_id}), ""))
+
+
+def test_directories_without_ids_do_not_identify_a_cluster(tmp_path):
+    backup_writer.write_backup(tmp_path / "backup", backup_at(1, ""), 1)
+    with pytest.raises(FileExistsError):
+        backup_writer.write_backup(tmp_path / "backup", backup_at(2, ""), 2)
+
+
+def test_later_backup_that_finishes_first_is_kept(tmp_path, monkeypatch):
+    def overtake(_descriptor):
+        monkeypatch.undo()
+        backup_writer.write_backup(path, backup_at(3), 3)
+
+    path = tmp_path / "backup"
+    monkeypatch.setattr(backup_writer, "sync_content", overtake)
+    with pytest.raises(FileExistsError):
+        backup_writer.write_backup(path, backup_at(2), 2)
+    assert files_in(tmp_path) == {path: backup_at(3).encode()}
+
+
+def test_no_backup_gets_between_the_check_and_the_rename_of_another(tmp_path, monkeypatch):
+    def check_and_overtake(*arguments):
+        monkeypatch.setattr(backup_writer, "_why_keep", why_keep)
+        reason = why_keep(*arguments)
+        with pytest.raises(TimeoutError):
+            backup_writer.write_backup(path, backup_at(3), 3)
+        return reason
+
+    path, why_keep = tmp_path / "backup", backup_writer._why_keep
+    backup_writer.write_backup(path, backup_at(1), 1)
+    monkeypatch.setattr(backup_writer, "_LOCK_TIMEOUT_S", 0)
+    monkeypatch.setattr(backup_writer, "_why_keep", check_and_overtake)
+    backup_writer.write_backup(path, backup_at(2), 2)
+    assert files_in(tmp_path) == {path: backup_at(2).encode()}
 
 
 def test_other_member_and_new_disk_replace_the_backup_of_their_cluster(service):
@@ -122,10 +156,10 @@ def test_backup_that_another_member_has_overtaken_succeeds(service, monkeypatch)
                 await back_up(second, service.file)
                 await service.write(second, "plum")
 
-            def write_late(path, backup):
+            def write_late(*arguments):
                 monkeypatch.setattr("paxos.multi.node.write_backup", backup_writer.write_backup)
                 asyncio.run_coroutine_threadsafe(overtake(), loop).result()
-                backup_writer.write_backup(path, backup)
+                backup_writer.write_backup(*arguments)
 
             await service.write(first, "apple")
             monkeypatch.setattr("paxos.multi.node.write_backup", write_late)

@@ -41,7 +41,9 @@ def test_backup_without_a_majority_fails_and_keeps_the_earlier_file(service):
         path = await service.make_backup("apple")
         before = path.read_bytes()
         async with service.node("lonely", size=3, create=True) as node:
-            assert (await node.backup(path, timeout_ms=50)).status == "failed"
+            reply = await node.backup(path, timeout_ms=50)
+        assert reply.status == "failed"
+        assert "has no effect" in reply.reason
         assert path.read_bytes() == before
 
     asyncio.run(run())

@@ -3,12 +3,14 @@
 import asyncio
 import json
 import shutil
+from dataclasses import replace
 from itertools import combinations
 
 import pytest
 
 from paxos import multi
 from paxos.multi.backup_file import read_backup
+from paxos.multi.survivors import Survivor
 from paxos.multi_protocol.data import unpacked
 from paxos.storage import Damaged, ForeignDirectory
 from tests.support.multi.library_nodes import Jobs
@@ -121,6 +123,37 @@ def test_deposed_leaders_proposals_do_not_follow_the_new_leaders_writes(tmp_path
     assert saved(first, path)[0] > saved(second, path)[0]
     for directories in ([first, second], [second, first]):
         assert saved(directories, path)[1] == ["job0", "job1"]
+
+
+def test_deposed_leaders_votes_do_not_replace_a_backup_with_a_later_write(tmp_path):
+    def write(slot):
+        """Write the backup of a member that has met n1, and has applied this slot."""
+        source = replace(of_deposed.source, slot=slot)
+        path.write_bytes(replace(of_deposed, data={"machine": "[]"}, source=source).encode())
+
+    cluster = PartitionedCluster(tmp_path)
+    cluster.write(1)
+    cluster.run(200)
+    cluster.minority = {1}
+    for _ in range(8):
+        cluster.replicas[1].submit(cluster.now_ms, b"never chosen" * 2000)
+        cluster.step()
+    cluster.stop(1, is_clean=True)
+    directory, path = cluster.paths[1], tmp_path / "backup"
+    chosen_slot = Survivor.read(directory).applied
+    assert saved(directory, path)[0] > chosen_slot + 1
+    of_deposed = read_backup(path, 1 << 20)
+
+    write(chosen_slot + 1)
+    before = path.read_bytes()
+    with pytest.raises(FileExistsError):
+        multi.backup_directory(directory, path, machine=Jobs())
+    assert path.read_bytes() == before
+
+    write(chosen_slot)
+    for _ in range(2):
+        multi.backup_directory(directory, path, machine=Jobs())
+        assert read_backup(path, 1 << 20) == of_deposed
 
 
 def test_directories_of_different_clusters_are_refused(service):

@@ -69,6 +69,22 @@ def test_refused_majority_serves_only_on_its_latest_directories(stage, witness):
     stage(scenario)
 
 
+def test_refusal_ends_with_the_whole_latest_directory_and_not_with_its_records_alone(stage):
+    async def scenario(cluster):
+        await roll_back(cluster, 1)
+        await error_of_start(cluster, 1)
+        latest = cluster.root / "latest1"
+        for segment in latest.glob("segment-*"):
+            shutil.copy(segment, cluster.path(1))
+        await check_that_none_serves(cluster, 1)
+        shutil.rmtree(cluster.path(1))
+        latest.rename(cluster.path(1))
+        await cluster.start(1, 2)
+        await cluster.check(1, 2, 3, voters=[1, 2, 3])
+
+    stage(scenario)
+
+
 @pytest.mark.parametrize(
     ("name", "content"), [("refusals", b""), ("refusals", b"0 {}"), ("starts", b"")]
 )

@@ -148,13 +148,32 @@ async def replace_disk_and_start_the_old_one(cluster, number):
     assert not cluster[number].votes
 
 
+def test_change_whose_confirmation_is_refused_says_that_it_may_have_taken_effect(stage):
+    async def scenario(cluster):
+        async def refuse_later_probes(command, timeout_ms):
+            if 4 in node.members:
+                return multi.Reply(0, "failed", reason="too many open calls")
+            return await request(command, timeout_ms)
+
+        await cluster.found()
+        node = cluster[1]
+        request, node._request = node._request, refuse_later_probes
+        reply = await node.add(4, cluster.addresses[4], **PATIENT)
+        assert reply.status == "unknown"
+        assert "may have taken effect" in reply.reason
+
+    stage(scenario)
+
+
 def test_change_without_a_majority_fails_and_does_not_happen_later(stage):
     async def scenario(cluster):
         await cluster.found()
         async with changing_nothing(cluster):
             await cluster.stop(2, 3)
             for call in (cluster[1].add(4, cluster.addresses[4], **BRIEF), cluster[1].remove(3)):
-                assert "not connected to n2" in await refusal(call)
+                reason = await refusal(call)
+                assert "has no effect" in reason
+                assert "not connected to n2" in reason
             await cluster.start(2, 3)
 
     stage(scenario)
