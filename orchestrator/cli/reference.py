@@ -58,11 +58,17 @@ fields are the arguments, and its other fields are the options. All these comman
 `--world`, `--nodes` and `--json`. They differ from a scenario file as follows:
 
 - Commas separate the nodes or kinds in an option, as in `--from n1,n2`. Spaces separate the \
-groups of a partition: `partition n1,n2,n3 n4,n5`.
+groups of a partition: `partition n1,n2,n3 n4,n5`. Every node must be in a group.
+- A message filter's name is optional: `drop 50 --to n2`, `hold --kinds accept`. The default is \
+the first free one of `drop-1`, `drop-2` and so on, and `--json` prints it as `name`. A node, a \
+kind of message or a number is refused as a name.
+- `cut-one-way n1 n2` cuts from n1 to n2. `--from` or `--to` alone also gives a direction, and a \
+cut without a direction is refused.
 - Except in a message filter, `--instance` defaults to the current instance. \
 `propose --instance new` starts the next one, or takes the run's first instance if that is \
 still current and unused.
-- Without arguments, `start`, `resume` and `heal` apply to all nodes or faults.
+- Without arguments, `start`, `resume` and `heal` apply to all nodes or faults, and `release` \
+to the only active `hold`.
 - After `--background`, `await` prints the reply.
 - `wait` takes patterns such as `value_learned node=n2`, or YAML as in a file. It [warns](scenario-format.md#warnings) about a pattern that cannot match, and refuses one that [tests nothing](scenario-format.md#checks-that-test-nothing).
 - `cas --absent KEY VALUE` sets the key only if it does not exist.

@@ -329,7 +329,10 @@ class LiveRun:
             "paused": [n for n, condition in conditions.items() if condition is Condition.PAUSED],
             "unavailable": list(membership.out),
             "can_choose": membership.can_choose,
-            "faults": [fault.as_json() for fault in self._situation.in_force.values()],
+            "faults": [
+                fault.as_json(self._situation.instances)
+                for fault in self._situation.in_force.values()
+            ],
             "commands": list(self._situation.verbs),
             "command_count": self.recorder.notes.command_count,
             **self.recorder.state(),
@@ -473,7 +476,7 @@ class LiveRun:
         down = [node for node, condition in conditions.items() if condition is Condition.EXITED]
         exited = [node for node in down if node not in self._removed]
         exits = {node: self._cluster.wait_exit(node, _NOTICE_TIMEOUT_S) for node in exited}
-        faults = [fault.as_json() for fault in self._situation.in_force.values()]
+        faults = self._situation.in_force.values()
         states = dict.fromkeys(down, "is down") | dict.fromkeys(self._removed, "has no container")
         states |= {n: "is paused" for n, state in conditions.items() if state is Condition.PAUSED}
         outside = self._reconciler.record.outside | self._removed if self._reconciler else set()
@@ -498,7 +501,7 @@ class LiveRun:
                     f"{node} is set to crash"
                     for node in sorted(self._armed_to_crash.difference(down))
                 ),
-                *(f"{fault['name']!r} ({fault['text']})" for fault in faults),
+                *(fault.describe(self._situation.instances) for fault in faults),
                 *changed,
             ],
         }
@@ -508,6 +511,12 @@ class LiveRun:
         """The name of the latest client request, or empty if there is none."""
         requests = self._record.operations.all
         return requests[-1].name if requests else ""
+
+    @property
+    def last_filter_name(self) -> str:
+        """The name of the latest message filter that is active, or empty if there is none."""
+        rules = self._situation.rules
+        return rules[-1].name if rules else ""
 
     def answer_to(self, name: str) -> dict[str, Any]:
         """Return the reply to a client request that has completed."""
@@ -642,6 +651,9 @@ class LiveRun:
                 action, instance=str(self._situation.instances[action.instance])
             )
         reply = " ".join(narrate(event) for event in logged) or describe_action(displayed_action)
+        if isinstance(action, do.GateRule) and action.instance is not None:
+            # The log's text for a filter is frozen, and lacks the instance.
+            reply += f" This applies only to instance {self.number_of(action.instance)}."
         if self._backend.manual and isinstance(
             action, (do.Propose, do.Deliver, do.Fire, Request, Retry)
         ):

@@ -7,6 +7,7 @@ that wait run on their own server thread. Otherwise a proposal without a majorit
 
 import contextlib
 import os
+import shlex
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
@@ -228,14 +229,21 @@ class Daemon:
                 self.controller.do(lambda: {"run": self._run}).result()["run"], data
             )
 
+        adds_filter = not data.keys().isdisjoint(verbs.FILTERS)
+
         def command() -> Answer:
             response = self.controller.command(data)
             self._owner_pid = 0
-            return {**response, "run": self._run, "name": self._run.last_request_name}
+            name = self._run.last_filter_name if adds_filter else self._run.last_request_name
+            return {**response, "run": self._run, "name": name}
 
         response = retry_until_leader(lambda: self.controller.do(command).result())
         run = response.pop("run")
         name = response.pop("name")
+        if adds_filter:
+            undo = shlex.join(["release" if "hold" in data else "heal", name])
+            note = f"The filter is named {name!r}; `{undo}` removes it."
+            response |= {"name": name, "sentence": f"{response['sentence']} {note}"}
         if "propose" in data:
             if not data["propose"].get("background", run.manual):
                 return _wait(run, {"await": name, "limit_s": _MAX_WAIT_S})

@@ -540,6 +540,7 @@ _TABLE: Final = (
 
 VERBS: Final = {verb.name: verb for verb in _TABLE}
 WAITS: Final = tuple(verb.name for verb in _TABLE if verb.role is Role.WAITS)
+FILTERS: Final = tuple(verb.name for verb in _TABLE if verb.action is do.GateRule)
 
 
 def allowed(place: Place) -> dict[str, Verb]:

@@ -170,15 +170,21 @@ function marks(app, world, act, how) {
 function rule(app, world, act) {
   const rules = offers(world, "rule");
   const chosen = (/** @type {App} */ now) => rules.find(({ name }) => name === now.command.fields.rule) ?? rules[0];
+  const lacksDirection = (/** @type {App} */ now) => {
+    const { from = "", to = "" } = now.command.fields;
+    return chosen(now).name === "cut_one_way" && from === to;
+  };
   return form(
     () => {
+      if (lacksDirection(act.now())) return;
       const verb = chosen(act.now());
       const name = freeName(verb.name, world.faults.map((fault) => fault.name));
       order({ [verb.name]: { name, ...formStep(verb, act.now().command.fields, null, world.members)[verb.name] } }, world, act);
     },
     html`
       ${select(app, act, "rule", texts.what, rules.map(({ name, button }) => [name, button.label]))} ${inputs(app, world, act, chosen(app))}
-      <button class="primary">${texts.give}</button>
+      <button class="primary" ?disabled=${lacksDirection(app)}>${texts.give}</button>
+      ${lacksDirection(app) ? html`<p class="small wide" role="alert">${texts.directionNeeded}</p>` : nothing}
     `,
   );
 }

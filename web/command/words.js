@@ -66,6 +66,7 @@ export const command = {
   chooseNode: "Choose a node, here or on the ring:",
   toCluster: "Network",
   toAll: "All nodes",
+  directionNeeded: "A one-way cut needs a direction. Choose a sender, a different receiver, or both.",
   configureHow: "Empty fields keep their current setting.",
   more: "More…",
   rule: "Messages…",

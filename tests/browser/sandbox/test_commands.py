@@ -54,6 +54,19 @@ class TestStopped:
         expect(page.locator(".violations")).to_contain_text("R4")
 
 
+def test_one_way_cut_cannot_be_applied_without_a_direction(sandbox: Page) -> None:
+    page = open_recipe(sandbox, recipe(seed=91, nodes=3))
+    select(page, "n1")
+    do(page, "Messages…")
+    page.locator("#command-rule").select_option("cut_one_way")
+    apply = page.locator("form:has(#command-rule) button.primary")
+    expect(apply).to_be_disabled()
+    page.locator("#command-from").select_option("n1")
+    expect(apply).to_be_enabled()
+    page.locator("#command-to").select_option("n1")
+    expect(apply).to_be_disabled()
+
+
 class TestCursorPosition:
     def test_a_command_during_playback_is_appended(self, sandbox: Page) -> None:
         page = open_recipe(sandbox, recipe(seed=91, nodes=3))

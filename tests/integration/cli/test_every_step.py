@@ -20,6 +20,7 @@ FAULTS = """
     partition n1,n2 n3; heal; isolate n3; heal; cut n1 n3; heal
     drop dropped 10; delay delayed 1; duplicate doubled; reorder swapped 1
     cut-one-way mute --from n3 --to n1; heal; hold held --to n3; release held
+    drop 10; heal drop-1; cut-one-way n3 n1; heal cut-one-way-1; hold --to n3; release
 """
 SESSIONS = {
     ("single", "--disk-faults"): f"""

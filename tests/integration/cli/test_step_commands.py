@@ -369,3 +369,18 @@ def test_state_shows_what_a_manual_scenario_has_staged(terminal):
     terminal.done("deliver promise n1 n2")
     assert terminal.down()["conformance"]["verdict"] == "ok"
     terminal.done(f"scenario '{terminal.home}/logs/latest/scenario.yaml' --world sim --seed 1")
+
+
+def test_unnamed_filter_is_listed_and_undone_by_the_name_in_its_reply(up):
+    up.done("propose n1 apple --instance new")
+    number = up.json("status")["nodes"][0]["highest_instance"]
+    reply = up.json(f"drop 50 --to n2 --instance {number}")
+    assert reply["name"] == "drop-1"
+    assert f"only to instance {number}" in reply["sentence"]
+    assert up.json("status")["standing"] == [
+        f"'drop-1' (drop 50 % of everything to n2, only in instance {number})"
+    ]
+    up.done("heal drop-1")
+    refused = up.begin("partition n1 n2 --json")
+    assert "partition n1,n2 n3`" in json.loads(refused.communicate(timeout=60)[0])["sentence"]
+    assert up.json("status")["standing"] == []

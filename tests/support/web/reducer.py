@@ -148,7 +148,7 @@ def walls() -> list[Event]:
     return builder.events
 
 
-_OF_DETAIL = {"from": ["n1", "n2"], "to": ["n3"], "kinds": ["accept"]}
+_OF_DETAIL = {"ways": [["n1", "n2"]], "from": ["n1", "n2"], "to": ["n3"], "kinds": ["accept"]}
 _OF_KIND: dict[str, Any] = {
     "txn": {"comparisons": [], "then": [{"op": "put", "key": "a", "value": "1"}], "otherwise": []},
     "key": "fruit",

@@ -56,3 +56,8 @@ def test_sentences_give_only_the_size_of_a_long_value():
 
 def test_export_escapes_bidirectional_controls():
     assert scenario_export.as_yaml({"value": "a\u202eb"}) == 'value: "a\\u202eb"\n'
+
+
+def test_one_way_cut_without_a_direction_is_said_to_cut_both_directions():
+    cut = {"cut_one_way": {"name": "n1"}}
+    assert "lost in both directions" in transcript_of(run_of(scenario_of(PUT, cut)))
