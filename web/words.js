@@ -429,6 +429,9 @@ export const words = {
   judgedLater: "The checker has not caught up with the run yet.",
   rulesWhenSaved: "The result of each rule in this part will be under Runs when the part is saved.",
   seeSavedRun: "The run has ended. If it was saved, the result of each rule is under Runs.",
+  /** @param {string} verdict of the whole run */
+  onlyOnePart: (verdict) =>
+    `The rules' results cover only this part of a longer run. In the whole run, safety ${{ ok: "held", violated: "was violated" }[verdict] ?? "is unknown"}.`,
   violatedElsewhere: "This run has violated safety, at another moment or in another part.",
   shortest: "See the shortest counterexample for this bug",
   afterwards: "Afterwards:",

@@ -2,7 +2,7 @@
 
 /** @import {Timeline} from "../log/timeline.js" */
 
-import { standingOf } from "../log/verdict.js";
+import { runVerdictOf, standingOf } from "../log/verdict.js";
 import { KINDS } from "../log/messages.js";
 import { restOf } from "../log/timeline.js";
 import { shortText } from "../log/values.js";
@@ -28,7 +28,7 @@ export function figuresOf(timeline) {
   const choice = timeline.chosen[0];
   const { verdict } = timeline;
   return [
-    [words.verdict, verdict === null ? base.noVerdict : `${base.ruleMarks[verdict.verdict]} ${base.verdicts[standingOf(verdict)]}`],
+    [words.verdict, verdict === null ? base.noVerdict : `${base.ruleMarks[runVerdictOf(verdict)]} ${base.verdicts[standingOf(verdict)]}`],
     [words.broken, verdict === null ? base.none : [...new Set(verdict.violations.map((one) => one.rule))].join(", ") || base.none],
     [words.chosen, choice === undefined ? words.nothing : chosenText(timeline)],
     [words.timeToChoice, choice === undefined ? base.none : base.ms(timeline.ms[choice.at] - (request < 0 ? 0 : timeline.ms[request]))],

@@ -8,7 +8,7 @@
 
 import { narrate } from "../log/narration.js";
 import { violationAfter, violationsUpTo } from "../log/timeline.js";
-import { proofOf, standingOf } from "../log/verdict.js";
+import { proofOf, runVerdictOf, standingOf } from "../log/verdict.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
@@ -38,7 +38,8 @@ export function marksAt(app) {
 function recordedMark(app) {
   const verdict = verdictOf(app);
   if (verdict === null || nothingYet(app)) return "";
-  return verdict.verdict === "unknown" ? "unknown" : "ok";
+  // Another part may have violated safety before this one began.
+  return verdict.wholeRun ?? (verdict.verdict === "unknown" ? "unknown" : "ok");
 }
 
 /** @param {App} app @param {Timeline} timeline @returns {Mark | ""} */
@@ -120,7 +121,7 @@ export function stateChip(app) {
 /** The result of the whole run, as a chip. The header shows the result at the cursor. @param {Verdict | null} verdict */
 export function verdictChip(verdict) {
   if (verdict === null) return html`<span class="chip">${words.noVerdict}</span>`;
-  return html`<span class="chip verdict-${verdict.verdict}">${words.wholeRun} ${words.verdicts[standingOf(verdict)]}</span>`;
+  return html`<span class="chip verdict-${runVerdictOf(verdict)}">${words.wholeRun} ${words.verdicts[standingOf(verdict)]}</span>`;
 }
 
 /** @param {App} app @param {Acts} acts */
@@ -172,6 +173,7 @@ function judged(app, timeline, verdict, acts) {
       })}
     </ul>
     <p class="small muted">${over || verdict.unjudged > 0 ? words.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events, verdict.unjudged) : words.upToHere}</p>
+    ${verdict.wholeRun === null || app.mode === "live" ? nothing : html`<p class="small" data-whole-run=${verdict.wholeRun}>${words.onlyOnePart(verdict.wholeRun)}</p>`}
     ${timeline.multi?.scope().map((sentence) => html`<p class="small muted">${sentence}</p>`)}
     ${coverage === null ? nothing : html`<p class="small muted">${coverage}</p>`}
     ${reasons(words.unknownWhy, verdict.unknown)} ${reasons(words.notChecked, verdict.beforeRun)}

@@ -273,7 +273,7 @@ export const withVerdict = (timeline, verdict) => withChecks(timeline, { ...time
 export const withWhy = (timeline, why) => withChecks(timeline, { ...timeline.results.checks, why });
 
 /** @param {Core} core @param {Checks} checks @returns {Results} */
-function readResults({ known, catalogue }, checks) {
+function readResults({ known, catalogue, meta }, checks) {
   const { verdict = null, why = null } = checks;
   /** @type {Set<string>} */
   const missing = new Set();
@@ -284,7 +284,7 @@ function readResults({ known, catalogue }, checks) {
       return at;
     },
   };
-  return { checks, verdict: verdict === null ? null : readVerdict(verdict, names, catalogue), why: readWhys(why, names), missing };
+  return { checks, verdict: verdict === null ? null : readVerdict(verdict, names, catalogue, meta), why: readWhys(why, names), missing };
 }
 
 /**

@@ -22,6 +22,7 @@ import { plain } from "./narration.js";
 /**
  * @typedef {object} Verdict
  * @property {"ok" | "violated" | "unknown"} verdict
+ * @property {"ok" | "violated" | "unknown" | null} wholeRun the verdict of the whole run, if this one covers only one of its parts
  * @property {string} headline a sentence about the main violation of a Multi-Paxos run, or ""
  * @property {number} events the number of events checked, or 0 if not stated
  * @property {number | null} lines for a live run, the number of events covered so far; null if all are covered
@@ -39,12 +40,18 @@ import { plain } from "./narration.js";
  * @param {any} raw
  * @param {Pick<Names, "get">} index maps event IDs to positions
  * @param {Catalogue} catalogue
+ * @param {any} [meta] the contents of run.json
  * @returns {Verdict}
  */
-export function readVerdict(raw, index, catalogue) {
-  const verdict = ["ok", "violated", "unknown"].includes(raw.verdict) ? raw.verdict : "unknown";
+export function readVerdict(raw, index, catalogue, meta) {
+  const verdict = knownVerdict(raw.verdict);
+  // The verdict.json of a release before 3.1.0 does not say that it covers only a part.
+  const isPart = raw.covers === "part" || Boolean(meta?.previous_part);
+  // Only the server knows the other parts, so a dropped part leaves the whole run unknown.
+  const wholeRun = verdict === "violated" ? verdict : knownVerdict(raw.whole_run?.verdict);
   return {
     verdict,
+    wholeRun: isPart ? wholeRun : null,
     headline: text(raw.headline),
     events: Number.isInteger(raw.events) ? raw.events : 0,
     lines: Number.isInteger(raw.line_count) ? raw.line_count : null,
@@ -70,6 +77,9 @@ export function readVerdict(raw, index, catalogue) {
   };
 }
 
+/** @param {any} verdict @returns {Verdict["verdict"]} */
+const knownVerdict = (verdict) => (["ok", "violated"].includes(verdict) ? verdict : "unknown");
+
 /** @param {any} entry */
 const ruleAndReason = (entry) => ({ rule: list(entry?.rules).map(text).join(", "), reason: text(entry?.reason) });
 
@@ -93,8 +103,11 @@ function violation(entry, index) {
   };
 }
 
+/** Return the verdict of the whole run, which may have further parts. @param {Verdict} verdict */
+export const runVerdictOf = ({ verdict, wholeRun }) => wholeRun ?? verdict;
+
 /** Return the verdict to display. It is "partly" if safety held but some rules were not checked. @param {Verdict} verdict */
-export const standingOf = ({ verdict, unjudged }) => (verdict === "ok" && unjudged > 0 ? "partly" : verdict);
+export const standingOf = (verdict) => (runVerdictOf(verdict) === "ok" && verdict.unjudged > 0 ? "partly" : runVerdictOf(verdict));
 
 /**
  * Return the two events that contradict each other: the event that violated the rule, and the first

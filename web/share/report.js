@@ -7,7 +7,7 @@
 import { ownFileName } from "../recipe/own_code.js";
 import { diskCondition, isStateGone } from "../log/disk_conditions.js";
 import { withEarlierState } from "../log/earlier_state.js";
-import { standingOf } from "../log/verdict.js";
+import { runVerdictOf, standingOf } from "../log/verdict.js";
 import { NO_BALLOT, equal, lineId } from "../log/lines.js";
 import { bundled, narrate } from "../log/narration.js";
 import { instanceOf } from "../log/reducer.js";
@@ -113,8 +113,8 @@ function verdictPart(timeline) {
   const { verdict } = timeline;
   if (verdict === null) return markup`<section><h2>${words.verdict}</h2><p>${words.notJudged}</p></section>`;
   return markup`<section><h2>${words.verdict}</h2>${verdict.headline !== "" && markup`<p><strong>${verdict.headline}</strong></p>`}
-<p><span class="verdict ${verdict.verdict}">${base.ruleMarks[verdict.verdict]} ${base.verdicts[standingOf(verdict)]}</span>
-${base.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events, verdict.unjudged)}</p>
+<p><span class="verdict ${runVerdictOf(verdict)}">${base.ruleMarks[runVerdictOf(verdict)]} ${base.verdicts[standingOf(verdict)]}</span>
+${base.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events, verdict.unjudged)}</p>${verdict.wholeRun !== null && markup`<p>${base.onlyOnePart(verdict.wholeRun)}</p>`}
 ${verdict.violations.length > 0 && markup`<h3>${words.violations}</h3>
 ${verdict.violations.map(
   (one) => markup`<div class="violation"><p><strong class="violated">${one.rule}</strong> ${one.text}</p>
