@@ -36,8 +36,9 @@ def violate(terminal: Terminal, protocol: str, world: str = "local") -> None:
     else:
         (terminal.home / "mine.py").write_text(IGNORES_REPORTS)
         terminal.done(f"{up} --classes {terminal.home}/mine.py")
-        commands = ["hold news --kinds learn", "propose n1 apple", "propose n3 pear"]
-        commands += ["release news"]
+        # Otherwise n3 would learn of apple through a ballot of its own, after a few seconds.
+        commands = ["configure --no-own-ballots", "hold news --kinds learn", "propose n1 apple"]
+        commands += ["propose n3 pear", "release news"]
     for command in commands:
         terminal.done(command)
 
