@@ -149,8 +149,11 @@ def _routes(words: Sequence[str], options: Mapping[str, Any]) -> list[_Fields]:
         link = _LINK.fullmatch(word.lower())
         ends += link.groups() if link else [",".join(_items(word)).replace(actions.LEADER, "NODE")]
     free = [end for end in ("from", "to") if end not in options]
+    given = [_text(options[end]) for end in ("from", "to") if end in options]
     match ends:
         case []:
+            return [{}]
+        case [node] if node in given:  # It only repeats an option, as in `hold n3 --to n3`.
             return [{}]
         case [node]:
             return [{end: node} for end in free] or [{}]
@@ -178,10 +181,7 @@ def _amounts(verb: Verb, words: Sequence[str]) -> list[_Fields]:
 
 
 def _command_line(verb: Verb, names: Sequence[str], fields: _Fields) -> str:
-    texts = {
-        name: ",".join(value) if isinstance(value, list) else str(value)
-        for name, value in fields.items()
-    }
+    texts = {name: _text(value) for name, value in fields.items()}
     words = list(names)
     if number := number_field(verb):
         words.append(texts.pop(number.name))
@@ -190,3 +190,7 @@ def _command_line(verb: Verb, names: Sequence[str], fields: _Fields) -> str:
     for name, text in texts.items():
         words += [f"--{name.replace('_', '-')}", text]
     return shlex.join(words)
+
+
+def _text(value: object) -> str:
+    return ",".join(value) if isinstance(value, list) else str(value)
