@@ -14,6 +14,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.check import check_and_replay_path
 from tests.support.terminal import terminal_in
+from tests.support.violated_runs import read
 from tests.support.web.server import local_run
 
 pytestmark = pytest.mark.timeout(600)
@@ -141,6 +142,8 @@ def test_violation_across_parts_is_the_verdict_of_the_run(run, tmp_path):
     [joined] = [part["run"] for part in result["parts"] if part["verdict"] == "violated"]
     assert joined.endswith("-joined")
     assert check_and_replay_path(tmp_path / "logs" / joined).rules["R2"].verdict == "violated"
+    checked = read(tmp_path, "check", "--json")
+    assert (checked.exit_code, json.loads(checked.stdout)["run"]) == (1, joined)
 
 
 def test_instance_whose_first_part_was_deleted_makes_the_verdict_unknown(run, tmp_path):
@@ -153,6 +156,7 @@ def test_instance_whose_first_part_was_deleted_makes_the_verdict_unknown(run, tm
     result = run.end()
     assert (result["verdict"], result["exit_code"]) == ("unknown", 3)
     assert "were not checked again" in result["sentence"]
+    assert read(tmp_path, "check").exit_code == 3
 
 
 def test_old_automatic_names_are_forgotten_and_not_reused(run, monkeypatch):
