@@ -136,7 +136,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
     For one part of a long live run, the last line and the exit code are those of the whole run.
     """
     with Loading():
-        from orchestrator.cli.commands.check import run_check
+        from orchestrator.cli.commands.check.command import run_check
 
     sys.exit(run_check(path, why, as_json=as_json, verbose=verbose))
 

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.docker_lab import lab_of
 from tests.support.terminal import Terminal
-from tests.support.violated_runs import assert_every_route_says_violated, kill_daemon, violate
+from tests.support.web.violated_runs import assert_every_route_says_violated, kill_daemon, violate
 
 
 @pytest.mark.timeout(600)

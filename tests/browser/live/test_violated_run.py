@@ -3,9 +3,9 @@
 from playwright.sync_api import expect
 
 from tests.support.terminal import terminal_in
-from tests.support.violated_runs import continue_in_new_part, kill_daemon
 from tests.support.web.page import expect_verdict, recorded_texts, recording, text_from, visiting
 from tests.support.web.server import lab_web
+from tests.support.web.violated_runs import continue_in_new_part, kill_daemon
 
 DOES_NOT_STORE_PEAR = """\
 from paxos.protocol import Acceptor, Send

@@ -14,8 +14,8 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.check import check_and_replay_path
 from tests.support.terminal import terminal_in
-from tests.support.violated_runs import read
 from tests.support.web.server import local_run
+from tests.support.web.violated_runs import read
 
 pytestmark = pytest.mark.timeout(600)
 SIZE = "PAXOS_LAB_PART_EVENTS"

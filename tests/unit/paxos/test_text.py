@@ -2,7 +2,7 @@
 
 import pytest
 
-from orchestrator.cli.commands.history import check_history_file
+from orchestrator.cli.commands.check.history import check_history_file
 from orchestrator.utils.errors import LabError
 from paxos.checker import check_lines
 from paxos.text import EncodingError, as_utf8, decode_text

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from orchestrator.cli.commands.history import check_history_file, history_file
+from orchestrator.cli.commands.check.history import check_history_file, history_file
 from orchestrator.console.spinner import showing_progress
 from orchestrator.results.latest import is_idle, latest_run, newer_unfinished_run
 from orchestrator.results.truncated import as_truncated, is_truncated

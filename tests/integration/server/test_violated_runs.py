@@ -7,7 +7,7 @@ import pytest
 from orchestrator.utils.errors import LabError
 from tests.support.terminal import terminal_in
 from tests.support.thorough import THOROUGH
-from tests.support.violated_runs import (
+from tests.support.web.violated_runs import (
     assert_every_route_says_violated,
     continue_in_new_part,
     kill_daemon,

@@ -1,0 +1,1 @@
+"""The ``check`` command, for logs and for histories of client operations."""
