@@ -32,7 +32,7 @@ _FIX_THE_CODE: Final = (
 _RESTART: Final = "start again with a new machine. If it exits or calls its replica, fix that first"
 _KEEP_THE_STATE: Final = (
     "let restore keep all that snapshot writes, including empty parts such as a drained queue, and "
-    "start again. If the class loses nothing, but has a new format, a timestamp or a pickled set in "
+    "start again. If the class loses nothing, but has a new format or a timestamp in "
     f"its snapshot, see {_REFUSALS}"
 )
 

@@ -29,7 +29,7 @@ _STATE_IS_KEPT: Final = (
 )
 _LOOKS_LOST: Final = (
     "restore loses a part of the state, or drops empty parts such as a drained queue, or the snapshot "
-    "has a timestamp or a pickled set. A node cannot tell these apart, so let restore keep all that "
+    "has a timestamp or a compressed set. A node cannot tell these apart, so let restore keep all that "
     "snapshot writes, and let snapshot write only the state"
 )
 

@@ -1,6 +1,7 @@
 """A ``restore`` that loses the state stops the start, and each refusal leaves a way to the data."""
 
 import json
+import pickle
 import re
 
 import pytest
@@ -8,6 +9,7 @@ import pytest
 from paxos import multi
 from paxos.multi.arguments import format_record_of
 from paxos.multi.records import read_records
+from paxos.multi.restore_check import restore_problem
 from paxos.multi_protocol.records import recover
 from tests.support.multi.queue_machines import DropsEmptyQueues, Queues
 from tests.support.multi.real_nodes.loopback_cluster import PATIENT, run_cluster
@@ -298,3 +300,42 @@ def test_followers_and_added_nodes_check_their_restores_too(tmp_path):
         assert (await cluster[4].submit(b"new", **PATIENT)).result == b"10"
 
     run_cluster(scenario, tmp_path, has_machine=True)
+
+
+class Pickled:
+    """A correct class. Loading merges its equal strings of one letter, which shortens the pickle."""
+
+    def __init__(self):
+        self.state = {"letters": [], "seen": set(), "average": float("nan"), "raw": bytearray(1)}
+
+    def apply(self, command):
+        letter = command.decode().upper()
+        self.state["letters"].append(letter)
+        self.state["seen"].add(letter)
+        return b"%d" % len(self.state["letters"])
+
+    def snapshot(self):
+        return pickle.dumps(self.state)
+
+    def restore(self, data):
+        self.state = pickle.loads(data)  # noqa: S301
+
+
+def test_class_that_pickles_equal_strings_starts_again(service):
+    service.run(Pickled, "abababab")
+    assert service.run(Pickled, "a") == [b"9"]
+
+
+@pytest.mark.parametrize(
+    "loss", [{"seen": set()}, {"letters": list("ABABABA")}, {"letters": list("ABABABAA")}]
+)
+def test_loss_in_a_pickle_is_found(loss):
+    machine = Pickled()
+    for letter in "abababab":
+        machine.apply(letter.encode())
+    data = machine.snapshot()
+    machine.restore(data)
+    assert machine.snapshot() != data
+    assert restore_problem(machine, data, None) is None
+    machine.state |= loss
+    assert restore_problem(machine, data, None) is not None
