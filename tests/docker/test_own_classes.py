@@ -17,7 +17,6 @@ from paxos.grading.exercises.file import assembled
 from tests.support.core.exercise_answers import SOLUTIONS, edited
 from tests.support.docker_lab import lab_of
 from tests.support.terminal import Terminal, latest_verdict
-from tests.support.thorough import THOROUGH
 
 
 @pytest.mark.timeout(600)
@@ -58,7 +57,7 @@ def test_scenario_and_state_use_the_containers_of_up_with_classes(tmp_path):
         assert not volumes_of(lab.api, ordinary)
 
 
-@pytest.mark.skipif(not THOROUGH, reason="starts two clusters; use --thorough")
+@pytest.mark.thorough
 @pytest.mark.timeout(600)
 def test_up_works_with_the_corrected_file_after_an_import_failed_in_the_containers(tmp_path):
     file = tmp_path / "mine.py"

@@ -70,7 +70,7 @@ def test_solution_passes_its_check(stage):
     assert results == shown, done.stdout
 
 
-@pytest.mark.skipif(not THOROUGH, reason="waits 20 s for an answer")
+@pytest.mark.thorough
 def test_stage_1_gets_no_verdict_in_a_partition():
     done = run_on_solution(PROBLEMS[1])
     assert (done.returncode, results_in(done.stdout)) == (3, results_in(PROBLEMS[1].shown))

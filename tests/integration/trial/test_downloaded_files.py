@@ -98,7 +98,7 @@ def test_downloaded_file_loads_for_try_and_for_classes(kind, tmp_path):
     assert not guard.missing
 
 
-@pytest.mark.skipif(not THOROUGH, reason="runs the whole of `try`; use --thorough")
+@pytest.mark.thorough
 @pytest.mark.timeout(900)
 def test_downloaded_file_passes_try(tmp_path):
     download(tmp_path, ACCEPTED["all working code"])
