@@ -57,13 +57,14 @@ CROSSING: Final = {
     ("n3", "n5"),
 }
 
-SAMPLE: Final = ("partition", "crash-after-promise", "flexible-quorums")
-"""The scenarios of the short list, which cover a network fault, a failpoint, a restart and quorum
-sizes.
+SAMPLE: Final = ("crash-after-promise", "flexible-quorums")
+"""The scenarios of the short list, which cover a failpoint, a restart and quorum sizes.
 
-Other tests here cover the engine's remaining faults, and test_live_run.py covers disk faults.
+test_journey.py runs the partition, test_live_run.py covers disk faults, and other tests here cover
+the engine's remaining faults.
 """
 OTHER_FAULTS: Final = (
+    "partition",
     "bridge",
     "isolate-proposer",
     "pause",
@@ -250,6 +251,7 @@ def test_disconnecting_and_reconnecting_are_idempotent(
     assert lab.addresses() == before
 
 
+@pytest.mark.thorough
 def test_partition_can_leave_a_bridge_node(clients: Clients, faults: Faults) -> None:
     """Each pair has its own link, so n3 reaches both sides, which cannot reach each other."""
     with faults:
@@ -372,9 +374,14 @@ def begin_waiting(lab: Lab) -> subprocess.Popen[str]:
     pytest.fail(f"the lab ended early: {complaint}")
 
 
-def test_lock_on_the_engine_names_its_holder_and_ends_with_it(lab: Lab) -> None:
-    """The lock must not depend on the lock file, which Docker Desktop may not honour."""
+@pytest.mark.cold
+def test_lock_ends_with_its_killed_holder_and_the_next_run_undoes_the_faults(lab: Lab) -> None:
+    """The lock must not depend on the lock file, which Docker Desktop may not honour.
+
+    SIGKILL prevents any clean-up. The next run, which names no world, detects the faults.
+    """
     paths = LabPaths(lab.home)
+    before = lab.addresses()
     process = begin_waiting(lab)
     try:
         (disk_folder(paths, lab.layout) / LAB_LOCK).unlink()
@@ -386,11 +393,16 @@ def test_lock_on_the_engine_names_its_holder_and_ends_with_it(lab: Lab) -> None:
     finally:
         process.kill()
         process.communicate(timeout=LIMIT_S)
-    with contextlib.closing(DockerCluster(paths, 5)) as cluster:
+    with contextlib.closing(DockerCluster(paths, 5)):
         assert lab.api.inspect_container("paxos-test-5_lock")["State"]["Running"]
-        with contextlib.closing(Clients(cluster)) as clients:
-            repair_cluster(cluster, clients)
     assert lab.api.containers(all=True, filters={"name": "paxos-test-5_lock"}) == []
+    assert [spec.node_count for spec in running_containers()] == [5]
+    said = lab.done("scenario", "basic")
+    assert "World: docker (a cluster of 5 is up)" in said
+    assert "n2 was paused and was resumed" in said
+    assert "n3 was down and was started" in said
+    assert "the link n1-n4 was reconnected" in said
+    assert lab.addresses() == before
 
 
 def test_one_of_several_simultaneous_runs_gets_the_lock(lab: Lab) -> None:
@@ -428,6 +440,7 @@ def test_lock_container_that_is_about_to_start_is_not_removed(
             lab.api.remove_container(name, force=True)
 
 
+@pytest.mark.cold
 def test_interrupt_undoes_every_fault(lab: Lab) -> None:
     before = lab.addresses()
     process = begin_waiting(lab)
@@ -440,25 +453,6 @@ def test_interrupt_undoes_every_fault(lab: Lab) -> None:
     status = lab.json("status")
     assert status["faults"] == []
     assert len(status["links"]["ready"]) == 10
-
-
-def test_faults_of_a_killed_run_are_undone_before_the_next_run(lab: Lab) -> None:
-    """SIGKILL prevents any clean-up. The next run detects the faults and reports them."""
-    before = lab.addresses()
-    process = begin_waiting(lab)
-    process.kill()
-    process.communicate(timeout=LIMIT_S)
-    said = lab.done("scenario", "basic", "--world", "docker")
-    assert "n2 was paused and was resumed" in said
-    assert "n3 was down and was started" in said
-    assert "the link n1-n4 was reconnected" in said
-    assert lab.addresses() == before
-
-
-def test_scenario_without_a_world_uses_the_running_containers(lab: Lab) -> None:
-    assert [spec.node_count for spec in running_containers()] == [5]
-    said = lab.done("scenario", "basic")
-    assert "World: docker (a cluster of 5 is up)" in said
 
 
 @pytest.fixture(scope="module")

@@ -12,7 +12,7 @@ from tests.support.web.page import action, choose, expect_verdict, visiting
 from tests.support.web.server import lab_web
 from tests.support.web.stage import CALM
 
-pytestmark = [pytest.mark.browser, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.browser, pytest.mark.thorough, pytest.mark.timeout(900)]
 
 LIMIT_MS = 180_000
 MEMBERS = ["n1", "n2", "n3", "n4", "n5"]

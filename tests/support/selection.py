@@ -42,7 +42,7 @@ ALWAYS_LIMIT_S: Final = 15
 """The longest time of a file in ``always``."""
 ALWAYS_PATTERNS: Final = (
     "tests/*/test_released_*.py",
-    "tests/docker/test_lecture.py",
+    "tests/docker/test_journey.py",
     "tests/browser/shell/test_manual.py",
     "tests/unit/paxos/simulator/multi/test_progress.py",
     "tests/unit/paxos/simulator/multi/test_links.py",
