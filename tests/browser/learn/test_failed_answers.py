@@ -1,20 +1,21 @@
 """The feedback on a student's wrong answer. Python runs in this process, in place of Pyodide."""
 
+import contextlib
 import json
 
 import pytest
 from playwright.sync_api import expect
 
-from orchestrator.web.assets.core_archive import scenario_data
-from paxos.sandbox import api
 from tests.support.core.exercise_answers import OTHER_STYLE, SOLUTIONS, edited
 from tests.support.thorough import if_thorough
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.lessons import replace_code
+from tests.support.web.sandbox import answer_here, offering
 from tests.support.web.stage import CALM
 
 CHECK_MS = 110_000
 FAKE_WORKER = """
+const started = new Promise((resolve) => { window.startWorker = resolve; });
 window.Worker = new Proxy(Worker, {
   construct(Real, [url, options]) {
     if (!String(url).endsWith("sandbox/worker.js")) return new Real(url, options);
@@ -27,26 +28,32 @@ window.Worker = new Proxy(Worker, {
         worker.onmessage({ data: { id, ...data } });
       },
     };
-    queueMicrotask(() => worker.onmessage({ data: { kind: "ready" } }));
+    started.then(() => worker.onmessage({ data: { kind: "ready" } }));
     return worker;
   },
 });
 """
 
 
-def open_page(visit, link, solutions=None):
-    saved = {
-        prefix + name: source
-        for name, source in (solutions or {}).items()
-        for prefix in ("code-of-", "code-of-passed-")
-    }
+@pytest.fixture
+def open_page(visit):
+    """Return a function that opens a link for a student whose ``solutions`` have passed."""
 
-    def prepare(page):
-        page.route("**/sandbox.json", lambda route: route.fulfill(json={"available": True}))
-        page.expose_function("answerHere", lambda asked: api.answer(asked, scenario_data())[0])
-        page.add_init_script(f"{FAKE_WORKER} Object.assign(localStorage, {json.dumps(saved)})")
+    def open_link(link, solutions=None):
+        saved = {
+            prefix + name: source
+            for name, source in (solutions or {}).items()
+            for prefix in ("code-of-", "code-of-passed-")
+        }
+        script = f"{FAKE_WORKER} Object.assign(localStorage, {json.dumps(saved)});"
+        script += offering({"available": True})
+        page = visit(link, script=script, viewport={"width": 1366, "height": 650}, **CALM)
+        exposed.enter_context(page.expose_function("answerHere", answer_here))
+        page.evaluate("startWorker()")
+        return page
 
-    return visit(link, prepare=prepare, viewport={"width": 1366, "height": 650}, **CALM)
+    with contextlib.ExitStack() as exposed:
+        yield open_link
 
 
 def run(page, source):
@@ -54,8 +61,8 @@ def run(page, source):
     page.keyboard.press("ControlOrMeta+Enter")
 
 
-def test_the_failing_call_comes_first_and_its_run_shows_the_crash(visit):
-    page = open_page(visit, "#write=1")
+def test_the_failing_call_comes_first_and_its_run_shows_the_crash(open_page):
+    page = open_page("#write=1")
     changes = "return state, [state.persist(), ", "print('<b>hi</b>')\n    return state, ["
     run(page, edited("on_prepare", *changes)[1])
     expect(page.locator("[data-call=input]")).to_contain_text("Prepare", timeout=CHECK_MS)
@@ -71,8 +78,8 @@ def test_the_failing_call_comes_first_and_its_run_shows_the_crash(visit):
     expect(crash).to_contain_text(f"{blamed} crashes")
 
 
-def test_a_fix_shows_its_call_and_its_run_and_returns_to_the_variant(visit):
-    page = open_page(visit, "#variant=promise-omits-accepted")
+def test_a_fix_shows_its_call_and_its_run_and_returns_to_the_variant(open_page):
+    page = open_page("#variant=promise-omits-accepted")
     page.locator("#repair-start").click()
     page.get_by_role("button", name="Run", exact=True).click()
     expect(page.locator("[data-call=returned]")).to_contain_text("Promise", timeout=CHECK_MS)
@@ -93,13 +100,18 @@ def test_a_fix_shows_its_call_and_its_run_and_returns_to_the_variant(visit):
     ],
     ids=["removed method", "unsafe"],
 )
-def test_a_failure_before_the_download_leads_to_its_exercise(visit, name, change, marked):
-    page = open_page(visit, "#write", OTHER_STYLE | dict([change]))
+def test_a_failure_before_the_download_leads_to_its_exercise(open_page, name, change, marked):
+    page = open_page("#write", OTHER_STYLE | dict([change]))
     downloads = []
-    page.on("download", lambda download: downloads.append(download.url))
+
+    def record(download):
+        downloads.append(download.url)
+
+    page.on("download", record)
     page.get_by_role("button", name="Download").click()
     page.locator("[data-at-fault]").click(timeout=CHECK_MS)
     expect(page.locator(f"[data-exercise={name}] {marked}")).to_be_visible()
+    page.remove_listener("download", record)
     assert downloads == []
 
 
@@ -109,8 +121,8 @@ FAILING_LINE = {"pick_value": SOLUTIONS["pick_value"] + "print(pick_value(None, 
 @pytest.mark.parametrize(
     ("link", "button"), [("#write=4", "Run"), *if_thorough(("#write=6", "Download"))]
 )
-def test_a_failing_line_that_passed_in_an_earlier_release_can_be_corrected(visit, link, button):
-    page = open_page(visit, link, SOLUTIONS | FAILING_LINE)
+def test_a_failing_line_that_passed_in_an_earlier_release_can_be_corrected(open_page, link, button):
+    page = open_page(link, SOLUTIONS | FAILING_LINE)
     page.get_by_role("button", name=button).and_(page.locator(".primary")).click()
     page.locator("[data-at-fault=pick_value]").click(timeout=CHECK_MS)
     expect(page.locator("[data-exercise=pick_value] .error-line")).to_contain_text("print(")
@@ -126,15 +138,15 @@ def download_and_open_an_exercise(page):
     expect(page.locator("[data-exercise=on_prepare]")).to_be_visible()
 
 
-def test_the_file_is_saved_if_an_exercise_is_opened_during_its_check(visit):
-    page = open_page(visit, "#write=6", {"pick_value": OTHER_STYLE["pick_value"]})
+def test_the_file_is_saved_if_an_exercise_is_opened_during_its_check(open_page):
+    page = open_page("#write=6", {"pick_value": OTHER_STYLE["pick_value"]})
     with page.expect_download(timeout=CHECK_MS) as download:
         download_and_open_an_exercise(page)
     assert "best = report" in download.value.path().read_text()
 
 
-def test_a_failed_download_is_reported_if_an_exercise_is_opened_during_its_check(visit):
-    page = open_page(visit, "#write=6", FAILING_LINE)
+def test_a_failed_download_is_reported_if_an_exercise_is_opened_during_its_check(open_page):
+    page = open_page("#write=6", FAILING_LINE)
     download_and_open_an_exercise(page)
     expect(page.get_by_role("alert")).to_contain_text("my_paxos.py", timeout=CHECK_MS)
     page.locator(".write-steps button").last.click()
@@ -143,15 +155,8 @@ def test_a_failed_download_is_reported_if_an_exercise_is_opened_during_its_check
     expect(page.get_by_role("alert")).to_have_count(0)
 
 
-def test_some_of_the_answers_can_be_downloaded(visit):
-    page = open_page(visit, "#write=6", {"pick_value": OTHER_STYLE["pick_value"]})
-    with page.expect_download(timeout=CHECK_MS) as download:
-        page.get_by_role("button", name="Download").click()
-    assert "best = report" in download.value.path().read_text()
-
-
-def test_the_download_names_an_answer_that_has_not_passed_and_can_include_it(visit):
-    page = open_page(visit, "#write=3", {"find_chosen": SOLUTIONS["find_chosen"]})
+def test_the_download_names_an_answer_that_has_not_passed_and_can_include_it(open_page):
+    page = open_page("#write=3", {"find_chosen": SOLUTIONS["find_chosen"]})
     replace_code(page, edited("pick_value", "max(", "min(")[1])
     page.locator(".write-steps button").last.click()
     expect(page.locator("[data-unpassed]")).to_have_attribute("data-unpassed", "3")
@@ -169,10 +174,10 @@ def test_the_download_names_an_answer_that_has_not_passed_and_can_include_it(vis
     expect(page.locator("[data-action=show-run]")).to_be_visible()
 
 
-def test_an_invalid_draft_does_not_spoil_the_helpers_of_the_other_answers(visit):
+def test_an_invalid_draft_does_not_spoil_the_helpers_of_the_other_answers(open_page):
     helper = "def label(self):\n    return {!r}\n"
     passed = {name: SOLUTIONS[name] + helper.format(name) for name in ("on_prepare", "on_accept")}
-    page = open_page(visit, "#write=3", passed)
+    page = open_page("#write=3", passed)
     replace_code(page, "def pick_value(self")
     page.locator(".write-steps button").last.click()
     page.locator("[data-unpassed] input").check()
@@ -183,8 +188,8 @@ def test_an_invalid_draft_does_not_spoil_the_helpers_of_the_other_answers(visit)
     assert (text.count("def label("), text.count("def pick_value(self\n")) == (1, 1)
 
 
-def test_an_answer_that_passed_with_tabs_counts_as_passed(visit):
-    page = open_page(visit, "#write=3")
+def test_an_answer_that_passed_with_tabs_counts_as_passed(open_page):
+    page = open_page("#write=3")
     run(page, SOLUTIONS["pick_value"].replace("    ", "\t"))
     page.locator("[data-verdict=passed]").wait_for(timeout=CHECK_MS)
     page.locator(".write-steps button").last.click()
@@ -192,8 +197,8 @@ def test_an_answer_that_passed_with_tabs_counts_as_passed(visit):
     expect(page.locator("[data-unpassed]")).to_have_count(0)
 
 
-def test_a_call_that_python_cannot_interrupt_ends_by_itself(visit):
-    page = open_page(visit, "#write=3")
+def test_a_call_that_python_cannot_interrupt_ends_by_itself(open_page):
+    page = open_page("#write=3")
     page.evaluate("""() => {
       const plain = setTimeout;
       window.setTimeout = (act, ms) => {

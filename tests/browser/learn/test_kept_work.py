@@ -4,28 +4,20 @@ import pytest
 from playwright.sync_api import expect
 
 from paxos.grading.exercises.texts import EXERCISES
+from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.lessons import go, replace_code
 from tests.support.web.page import settled
+from tests.support.web.sandbox import with_fake_engine
 from tests.support.web.stage import CALM
 
 VISIT = {"viewport": {"width": 1366, "height": 650}, **CALM}
 FIX = "#variant=promise-omits-accepted"
-PASSING_ENGINE = """export class Engine {
-    static async start() { return new Engine(); }
-    async variants() { return []; }
-    async repair() { return { repaired: true }; }
-    async exercise(name, source) { return { passed: true, source }; }
-}"""
-
-
-def with_passing_engine(page):
-    offer = {"available": True, "why": "", "pyodide": ""}
-    page.route("**/sandbox.json", lambda route: route.fulfill(json=offer))
-    page.route(
-        "**/sandbox/engine.js",
-        lambda route: route.fulfill(body=PASSING_ENGINE, content_type="text/javascript"),
-    )
+PASSING_ENGINE = with_fake_engine("""
+    async variants() { return []; },
+    async repair() { return { repaired: true }; },
+    async exercise(name, source) { return { passed: true, source }; },
+""")
 
 
 def press(page, name):
@@ -33,13 +25,18 @@ def press(page, name):
 
 
 def open_editor(page, link):
-    """Leave for the list of lessons, reload, and open an editor."""
-    go(page, "#lessons").reload()
-    expect(page.locator("#continue")).to_be_visible()
+    """Follow a link to an exercise or a variant, and return its editor."""
     go(page, link)
     if link == FIX:
         page.locator("#repair-start").click()
     return page.locator(".cm-content")
+
+
+def reopen_editor(page, link):
+    """Leave for the list of lessons, reload, and open an editor."""
+    go(page, "#lessons").reload()
+    expect(page.locator("#continue")).to_be_visible()
+    return open_editor(page, link)
 
 
 def run(page):
@@ -51,7 +48,7 @@ def run(page):
     ("link", "button"), [("#write=3", "Reset"), (FIX, "Reset"), (FIX, "Show the solution")]
 )
 def test_replaced_drafts_can_be_restored_after_a_reload(visit, link, button):
-    page = visit("#story=basic", prepare=with_passing_engine)
+    page = visit("#story=basic", script=PASSING_ENGINE)
     editor = open_editor(page, link)
     for draft in ("# first <b>", "# second"):
         replace_code(page, draft)
@@ -60,23 +57,24 @@ def test_replaced_drafts_can_be_restored_after_a_reload(visit, link, button):
             press(page, button)
         expect(editor).not_to_contain_text(draft)
 
-    open_editor(page, link)
+    reopen_editor(page, link)
     replace_code(page, "# third")
     drafts = page.locator(".earlier-code pre")
     page.locator(".earlier-code summary").click()
     expect(drafts).to_have_text(["# second", "# first <b>"])
-    assert_accessible(page)
+    if THOROUGH or button == "Reset":
+        assert_accessible(page)
     page.locator("[data-action=restore-code]").last.click()
     expect(editor).to_have_text("# first <b>")
     expect(editor).to_be_focused()
     expect(drafts).to_have_text(["# third", "# second"])
 
-    expect(open_editor(page, "#write=1")).to_be_visible()
+    expect(reopen_editor(page, "#write=1")).to_be_visible()
     expect(drafts).to_have_count(0)
 
 
 def test_file_that_is_dropped_on_the_editor_is_added_to_the_draft(visit):
-    page = visit("#write=3", prepare=with_passing_engine)
+    page = visit("#write=3", script=PASSING_ENGINE)
     editor = page.locator(".cm-content")
     replace_code(page, "# mine")
     editor.press("ControlOrMeta+a")
@@ -91,17 +89,17 @@ def test_file_that_is_dropped_on_the_editor_is_added_to_the_draft(visit):
 
 
 def test_shown_fix_is_not_solved_after_a_reload_but_an_own_fix_is(visit):
-    page = visit("#story=basic", prepare=with_passing_engine)
+    page = visit("#story=basic", script=PASSING_ENGINE)
     mark = page.locator(".variant [data-result]")
     open_editor(page, FIX)
     press(page, "Show the solution")
-    open_editor(page, FIX).press("ControlOrMeta+End")
+    reopen_editor(page, FIX).press("ControlOrMeta+End")
     page.keyboard.type("\n# a comment changes nothing")
     run(page)
     go(page, "#variants")
     expect(mark).to_have_attribute("data-result", "shown")
 
-    open_editor(page, FIX)
+    reopen_editor(page, FIX)
     replace_code(page, "mine = True")
     run(page)
     go(page, "#variants")
@@ -109,11 +107,11 @@ def test_shown_fix_is_not_solved_after_a_reload_but_an_own_fix_is(visit):
 
 
 def test_exercises_are_not_solved_while_an_answer_is_the_shown_solution(visit):
-    page = visit("#write=1", prepare=with_passing_engine)
+    page = visit("#write=1", script=PASSING_ENGINE)
     mark = page.locator("[data-learn=write] [data-result]")
     press(page, "Hint")
     press(page, "Show the solution")
-    open_editor(page, "#write=1")
+    reopen_editor(page, "#write=1")
     # The other answers equal their solutions too, but those were not shown.
     for exercise in EXERCISES:
         expect(page.locator(".write")).to_have_attribute("data-exercise", exercise.name)

@@ -127,6 +127,7 @@ def visiting(browser: Browser, address: str, *, complains: bool = True) -> Itera
 
     The function's ``prepare`` is called with the tab before it loads. Add init scripts and event
     listeners only there: a tab without ``prepare`` or ``fresh`` is used again by later tests.
+    An init script that is given as ``script`` is removed afterwards, so it needs no new tab.
 
     Args:
         browser: the browser to use.
@@ -136,11 +137,13 @@ def visiting(browser: Browser, address: str, *, complains: bool = True) -> Itera
     """
     profiles: list[_Profile] = []
     complaints: list[str] = []
+    scripts = contextlib.ExitStack()
 
     def open_page(
         hash_: str = "",
         *,
         prepare: Callable[[Page], None] | None = None,
+        script: str | None = None,
         details: bool = True,
         fresh: bool = False,
         **settings: Any,
@@ -151,6 +154,8 @@ def visiting(browser: Browser, address: str, *, complains: bool = True) -> Itera
         page = profile.tab(details=details, reusable=prepare is None and not fresh)
         page.set_viewport_size(own.pop("viewport"))
         page.emulate_media(**own)
+        if script is not None:
+            scripts.enter_context(page.add_init_script(script))
         if prepare is not None:
             prepare(page)
         page.goto(address + hash_)
@@ -161,6 +166,7 @@ def visiting(browser: Browser, address: str, *, complains: bool = True) -> Itera
     try:
         yield open_page
     finally:
+        scripts.close()
         # In reverse, so that the next test's first page gets the same profile again.
         for profile in reversed(profiles):
             complaints += profile.give_back(address)

@@ -5,18 +5,22 @@ A live run has the same panel.
 
 import base64
 import contextlib
+import importlib
 import json
 import re
 import zlib
 from collections.abc import Callable, Iterator
 from typing import Any
 
+import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.pyodide import sandbox_json
 from paxos.events import Event
-from paxos.sandbox import run
+from paxos.sandbox import api, run
+from paxos.sandbox.user_code import checks
+from tests.support import thorough
 from tests.support.skips import missing_tool
 from tests.support.web.page import choose, settled, visiting
 from tests.support.web.tools import follow
@@ -72,6 +76,55 @@ def need_engine() -> None:
     """Skip where Pyodide is missing, and fail there under CI=true."""
     if not sandbox_json()["available"]:
         missing_tool(str(sandbox_json()["why"]))
+
+
+def answering(path: str, body: str) -> str:
+    """Return a ``script`` for ``visit`` that answers the page's requests for a path.
+
+    A route would turn off the browser's cache, which makes a page load several times slower.
+
+    Args:
+        body: of an async JavaScript function that returns the response. It may call ``real()``.
+    """
+    return f"""{{
+        const realFetch = fetch;
+        window.fetch = async (url, ...options) => {{
+            const real = () => realFetch(url, ...options);
+            if (!String(url).endsWith({json.dumps(path)})) return real();
+            {body}
+        }};
+    }}"""
+
+
+def offering(offer: dict[str, Any]) -> str:
+    """Return a ``script`` for ``visit`` that replaces the content of ``sandbox.json``."""
+    return answering("sandbox.json", f"return Response.json({json.dumps(offer)});")
+
+
+def without_engine(why: str = "") -> str:
+    """Return a ``script`` for ``visit`` that imitates a site that was built without Pyodide."""
+    return offering({"available": False, "why": why, "pyodide": None})
+
+
+def with_fake_engine(methods: str) -> str:
+    """Return a ``script`` for ``visit`` that gives the engine only these JavaScript methods."""
+    body = f"""
+        const {{ Engine }} = await import(new URL("sandbox/engine.js", location.href));
+        Engine.start = async () => ({{ {methods} }});
+        return Response.json({{ available: true, why: "", pyodide: "" }});
+    """
+    return answering("sandbox.json", body)
+
+
+def answer_here(request: str) -> str:
+    """Answer an engine's request in this process. The short lists check code with a small search."""
+    with pytest.MonkeyPatch.context() as patch:
+        if not thorough.THOROUGH:
+            repair = importlib.import_module("paxos.sandbox.user_code.repair")
+            patch.setattr(repair, "STATES", checks.QUICK_STATES)
+            find = checks.find
+            patch.setattr(checks, "find", lambda _, *more, **named: find((1, 2, 3), *more, **named))
+        return api.answer(request, scenario_data())[0]
 
 
 @contextlib.contextmanager
