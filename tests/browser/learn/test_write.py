@@ -13,18 +13,14 @@ from playwright.sync_api import expect
 
 from orchestrator.utils.paths import PROJECT
 from paxos.grading.exercises.file import assembled
-from tests.support.core.exercise_answers import OTHER_STYLE, UNSAFE
+from tests.support.core.exercise_answers import OTHER_STYLE
 from tests.support.web.lessons import EXHIBITS, replace_code
 from tests.support.web.page import visiting
+from tests.support.web.sandbox import without_engine
 from tests.support.web.stage import CALM
 
 LAPTOP = {"viewport": {"width": 1366, "height": 650}, **CALM}
 STARTS_PYTHON_MS = 180_000
-
-
-def without_pyodide(page):
-    offer = {"available": False, "why": "", "pyodide": None}
-    page.route("**/sandbox.json", lambda route: route.fulfill(json=offer))
 
 
 def run(page, source):
@@ -32,30 +28,12 @@ def run(page, source):
     page.keyboard.press("ControlOrMeta+Enter")
 
 
+@pytest.mark.thorough
 @pytest.mark.timeout(900)
-def test_from_an_empty_exercise_to_a_file_that_passes(browser, sandbox_address, tmp_path):
+def test_all_exercises_lead_to_a_file_that_passes(browser, sandbox_address, tmp_path):
+    """In the short list, the journey solves one exercise, and test_released_answers.py checks all."""
     with visiting(browser, sandbox_address) as visit:
         page = visit("#write", fresh=True, **LAPTOP)
-        result = page.locator(".repair [role=status]")
-        page.get_by_role("button", name="Run", exact=True).click()
-        expect(result).to_contain_text("still empty", timeout=STARTS_PYTHON_MS)
-
-        run(page, "def on_prepare(self, source, message):\n    return message.round\n")
-        expect(page.locator(".error-line")).to_contain_text("round", timeout=STARTS_PYTHON_MS)
-
-        _, source, (_, clause) = UNSAFE["promise-without-report"]
-        run(page, source)
-        page.locator(".failed-call [data-action=show-run]").click(timeout=STARTS_PYTHON_MS)
-        expect(page.locator("#ring .result-broken")).to_be_visible()
-        expect(page.locator(".write-run mark")).to_have_text(clause)
-        expect(page.locator("#back-to-code")).to_be_focused()
-        page.set_viewport_size({"width": 390, "height": 844})
-        expect(page.locator("#ring .node").first).to_be_in_viewport(ratio=0.9)
-        page.set_viewport_size(LAPTOP["viewport"])
-        page.keyboard.press("Enter")
-        expect(page.locator(".cm-content")).to_be_focused()
-        expect(page.locator(".cm-content")).to_contain_text("message.ballot, None")
-
         for name, source in OTHER_STYLE.items():
             expect(page.locator(f".write[data-exercise={name}]")).to_be_visible()
             run(page, source)
@@ -85,10 +63,9 @@ def test_the_last_single_decree_lesson_leads_here_and_only_then_the_editor_loads
     urls = []
 
     def prepare(page):
-        without_pyodide(page)
         page.on("request", lambda request: urls.append(request.url))
 
-    page = visit(f"#exhibit={EXHIBITS[-1]}.99", prepare=prepare, **LAPTOP)
+    page = visit(f"#exhibit={EXHIBITS[-1]}.99", script=without_engine(), prepare=prepare, **LAPTOP)
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     assert not any("codemirror" in url for url in urls)
     page.locator(".guide .next").click()
@@ -98,7 +75,7 @@ def test_the_last_single_decree_lesson_leads_here_and_only_then_the_editor_loads
 
 
 def test_typing_indents_is_undone_and_survives_a_reload(visit):
-    page = visit("#write=3", prepare=without_pyodide, **LAPTOP)
+    page = visit("#write=3", script=without_engine(), **LAPTOP)
     lines = page.locator(".cm-line")
     page.locator(".cm-content").focus()
     page.keyboard.type("if reports:\nreturn d")
@@ -112,10 +89,10 @@ def test_typing_indents_is_undone_and_survives_a_reload(visit):
 
 
 def test_a_second_tab_continues_the_draft_of_the_first(visit):
-    older = visit("#write=3", prepare=without_pyodide, **LAPTOP)
+    older = visit("#write=3", script=without_engine(), **LAPTOP)
     replace_code(older, "# old")
     with older.context.new_page() as newer:
-        without_pyodide(newer)
+        newer.add_init_script(without_engine())
         newer.goto(older.url)
         replace_code(newer, "# new")
         expect(older.locator(".cm-content")).to_have_text("# new")
@@ -125,7 +102,7 @@ def test_a_second_tab_continues_the_draft_of_the_first(visit):
 
 
 def test_a_tab_that_missed_a_newer_draft_does_not_overwrite_it(visit):
-    page = visit("#write=3", prepare=without_pyodide, **LAPTOP)
+    page = visit("#write=3", script=without_engine(), **LAPTOP)
     replace_code(page, "# old")
     # A tab gets no storage event for its own write.
     page.evaluate("localStorage.setItem('code-of-pick_value', '# new')")
@@ -139,7 +116,7 @@ def test_without_pyodide_imports_and_functions_stay_outside_the_class(visit):
         "def pick_value(self, reports, client_value):\n    return loud(client_value)\n"
         "@cache\ndef loud(value):\n    return value + END\n"
     )
-    page = visit("#write=6", prepare=without_pyodide, **LAPTOP)
+    page = visit("#write=6", script=without_engine(), **LAPTOP)
     page.evaluate("source => localStorage.setItem('code-of-passed-pick_value', source)", source)
     with page.expect_download() as download:
         page.get_by_role("button", name="Download").click()
@@ -148,7 +125,7 @@ def test_without_pyodide_imports_and_functions_stay_outside_the_class(visit):
 
 
 def test_the_hint_comes_before_the_solution(visit):
-    page = visit("#write=4", prepare=without_pyodide, **LAPTOP)
+    page = visit("#write=4", script=without_engine(), **LAPTOP)
     page.get_by_role("button", name="Hint").click()
     expect(page.locator("[data-help]")).to_have_attribute("data-help", "hint")
     page.get_by_role("button", name="Show the solution").click()
