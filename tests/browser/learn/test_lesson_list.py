@@ -34,7 +34,7 @@ def test_list_opens_a_lesson_and_marks_it_once_answered(visit: Visit) -> None:
 @pytest.mark.parametrize("get_item", ["() => '{damaged'", "() => { throw new Error('blocked'); }"])
 def test_course_starts_with_the_tour_if_storage_is_unusable(visit, get_item):
     script = f"Storage.prototype.getItem = {get_item};"
-    page = visit("#lessons", details=False, prepare=lambda new: new.add_init_script(script))
+    page = visit("#lessons", details=False, script=script)
     expect(page.locator("[data-step=live] a")).to_be_visible()
     expect(page.locator("[data-result]")).to_have_count(0)
     page.locator("#continue").click()

@@ -1,18 +1,15 @@
 """The broken variants and the repair exercise, in a browser."""
 
 import contextlib
-import json
 import re
 from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser, Page, Route, expect
+from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.stories import variants_json
 from paxos.events.rules import rule_label
-from paxos.sandbox import api
 from paxos.variants import VARIANTS
 from tests.support.thorough import THOROUGH
 from tests.support.web.lessons import (
@@ -23,6 +20,13 @@ from tests.support.web.lessons import (
     stage,
 )
 from tests.support.web.page import VIEWPORT, awaited, visiting
+from tests.support.web.sandbox import (
+    answer_here,
+    answering,
+    offering,
+    with_fake_engine,
+    without_engine,
+)
 
 __all__ = ["VISIT"]
 
@@ -143,11 +147,7 @@ def test_editor_and_run_need_no_scrolling(visit: Callable[..., Page], size) -> N
 
 def test_repair_on_the_server_engine_says_how_to_get_pyodide(visit: Callable[..., Page]) -> None:
     offer = {"available": True, "engine": "server", "why": "", "pyodide": None}
-
-    def prepare(page: Page) -> None:
-        page.route("**/sandbox.json", lambda route: route.fulfill(json=offer))
-
-    page = visit("#variant=number-reused", prepare=prepare, **VISIT)
+    page = visit("#variant=number-reused", script=offering(offer), **VISIT)
     stage(page).get_by_role("button", name="Fix the bug").click()
     expect(stage(page).locator(".needs-pyodide code")).to_have_text("make pyodide")
     expect(stage(page).get_by_role("button", name="Run", exact=True)).to_be_disabled()
@@ -238,12 +238,7 @@ def test_editor_indents_on_tab_and_is_no_keyboard_trap(wide: Page) -> None:
 
 
 def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[..., Page]) -> None:
-    missing_engine = {"available": False, "why": "Pyodide is not here.", "pyodide": None}
-
-    def prepare(page: Page) -> None:
-        page.route("**/sandbox.json", lambda route: route.fulfill(json=missing_engine))
-
-    page = visit("#variant=promise-omits-accepted", prepare=prepare)
+    page = visit("#variant=promise-omits-accepted", script=without_engine("Pyodide is not here."))
     stage(page).get_by_role("button", name="Fix the bug").click()
     expect(stage(page).locator(".needs-pyodide code")).to_have_text("make pyodide")
     expect(stage(page).locator(".needs-pyodide")).to_contain_text("needs npm")
@@ -257,48 +252,23 @@ def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[...,
 
 def test_open_in_sandbox_waits_for_the_list_of_stories(visit: Callable[..., Page]) -> None:
     """The list has the seed and the node count, without which a different run would open."""
-    held: list[Route] = []
-    is_released = False
-
-    def hold(route: Route) -> None:
-        # The request may reach this handler only after the release.
-        if is_released:
-            route.continue_()
-        else:
-            held.append(route)
-
-    page = visit("#variant=small-quorum", prepare=lambda page: page.route("**/stories.json", hold))
+    hold = "const released = new Promise((resolve) => { window.release = resolve; });"
+    hold += answering("stories.json", "await released; return real();")
+    page = visit("#variant=small-quorum", script=hold)
     page.locator(".variant-more > summary").click()
     fork = stage(page).get_by_role("button", name="Open in the sandbox")
     expect(fork).to_be_disabled()
-    is_released = True
-    for route in held:
-        route.continue_()
+    page.evaluate("release()")
     expect(fork).to_be_enabled()
 
 
 @contextlib.contextmanager
 def with_stand_in(browser: Browser, address: str, repair: str, **settings: Any) -> Iterator[Page]:
     """Open a page with a fake engine that has this ``repair`` method and needs no Pyodide."""
-    offer = {"available": True, "why": "", "pyodide": ""}
-    script = f"export class Engine {{ static async start() {{ return new Engine(); }} {repair} }}"
-
-    def prepare(page: Page) -> None:
-        page.expose_function("repairHere", repaired_here)
-        page.route("**/sandbox.json", lambda route: route.fulfill(json=offer))
-        page.route(
-            "**/sandbox/engine.js",
-            lambda route: route.fulfill(body=script, content_type="text/javascript"),
-        )
-
     with visiting(browser, address) as open_page:
-        yield open_page("#story=basic", prepare=prepare, **{**VISIT, **settings})
-
-
-def repaired_here(variant: str, source: str) -> str:
-    """Return the engine's answer to a repair, computed in this process."""
-    request = json.dumps({"do": "repair", "variant": variant, "source": source})
-    return api.answer(request, scenario_data())[0]
+        page = open_page("#story=basic", script=with_fake_engine(repair), **{**VISIT, **settings})
+        with page.expose_function("answerHere", answer_here):
+            yield page
 
 
 @pytest.fixture(scope="module")
@@ -383,7 +353,8 @@ def python(request: pytest.FixtureRequest, browser: Browser, address: str) -> It
         yield request.getfixturevalue("engine")
         return
     repair = """async repair(variant, source) {
-        const { ok, error, result } = JSON.parse(await window.repairHere(variant, source));
+        const request = JSON.stringify({ do: "repair", variant, source });
+        const { ok, error, result } = JSON.parse(await window.answerHere(request));
         if (!ok) throw new Error(error);
         return result;
     }"""

@@ -19,7 +19,7 @@ HOLD_STORIES = """
 
 @pytest.mark.parametrize("link", ["#intro=5", "#exhibit=minority", "#variant=ignore-accepted"])
 def test_a_button_keeps_the_focus_when_the_first_story_arrives(visit, link):
-    page = visit(link, prepare=lambda new: new.add_init_script(HOLD_STORIES))
+    page = visit(link, script=HOLD_STORIES)
     expect(page.locator(".waits .stage")).to_be_visible()
     close = stage(page).locator(".guide-close")
     close.focus()

@@ -5,6 +5,7 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
+from tests.support.thorough import THOROUGH
 from tests.support.web.page import line_begun, settled
 from tests.support.web.sandbox import (
     answer,
@@ -86,6 +87,18 @@ class TestAfterACommand:
         expect(branches(page)).to_have_count(2)
 
 
+LOWER_NEXT_LIMIT = """() => {
+    const post = Worker.prototype.postMessage;
+    Worker.prototype.postMessage = function (message, ...rest) {
+        if (!message.request?.includes('"whatif"')) return post.call(this, message, ...rest);
+        Worker.prototype.postMessage = post;
+        const request = JSON.stringify({ ...JSON.parse(message.request), limit: 8000 });
+        post.call(this, { ...message, request });
+    };
+}"""
+"""Gives the next search a state limit that is enough for one further ballot, but not for three."""
+
+
 class TestExplore:
     @pytest.mark.parametrize(("ballots", "is_whole"), [("1", True), ("3", False)])
     def test_the_headline_names_what_was_searched(
@@ -97,6 +110,8 @@ class TestExplore:
         for _ in range(12):
             page.keyboard.press("ArrowRight")
         page.get_by_label("Further ballots").select_option(ballots)
+        if not THOROUGH:
+            page.evaluate(LOWER_NEXT_LIMIT)
         page.get_by_role("button", name="Explore from event").click()
         answer = page.locator(".explore .answer")
         head = answer.locator("strong")

@@ -3,7 +3,7 @@
 from playwright.sync_api import Browser, Page, expect
 
 from tests.support.web.page import action, choose, drop, visiting
-from tests.support.web.sandbox import packed, recipe
+from tests.support.web.sandbox import offering, packed, recipe, without_engine
 from tests.support.web.server import scripted, text_of
 
 
@@ -13,12 +13,7 @@ class TestEngine:
     ) -> None:
         with visiting(browser, sandbox_address) as visit:
             static = {"available": True, "why": "", "pyodide": ""}
-            page = visit(
-                "#story=tour",
-                prepare=lambda new: new.route(
-                    "**/sandbox.json", lambda route: route.fulfill(json=static)
-                ),
-            )
+            page = visit("#story=tour", script=offering(static))
             expect(page.locator(".sentence")).to_be_visible()
             choose(page, "Sandbox")
             expect(page.get_by_role("progressbar")).to_be_visible()
@@ -41,12 +36,7 @@ class TestEngine:
     def test_missing_engine_is_explained(self, browser: Browser, sandbox_address: str) -> None:
         """A static site that was built without Pyodide has no engine."""
         with visiting(browser, sandbox_address) as visit:
-            missing = {"available": False, "why": "Pyodide is not there.", "pyodide": None}
-
-            def without(page: Page) -> None:
-                page.route("**/sandbox.json", lambda route: route.fulfill(json=missing))
-
-            page = visit(prepare=without)
+            page = visit(script=without_engine("Pyodide is not there."))
             choose(page, "Sandbox")
             expect(page.locator(".start")).to_contain_text("Pyodide is not there.")
             expect(action(page, "make-run")).to_have_count(0)

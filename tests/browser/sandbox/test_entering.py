@@ -15,7 +15,15 @@ from tests.support.web.lessons import (
     stage,
 )
 from tests.support.web.page import action, choose, drop
-from tests.support.web.sandbox import answer, engine_started, link_of, need_engine, played, unpacked
+from tests.support.web.sandbox import (
+    answer,
+    engine_started,
+    link_of,
+    need_engine,
+    played,
+    unpacked,
+    without_engine,
+)
 from tests.support.web.server import scripted, serving, text_of
 
 __all__ = ["VISIT"]
@@ -25,7 +33,7 @@ WAY_OUT = "broken--ignore-accepted-shortest"
 """A story whose files are served as a recorded run."""
 AT = 12
 """An event before the violation, from which the violation is still possible."""
-MISSING = {"available": False, "why": "Pyodide is not there.", "pyodide": None}
+NO_ENGINE = without_engine("Pyodide is not there.")
 
 
 @pytest.fixture(scope="module")
@@ -61,10 +69,6 @@ def made_anew(page: Page) -> None:
     in_the_sandbox(page)
     expect(page.locator(".busy-chip")).to_have_count(0)
     expect(page.locator(".run-bar")).to_contain_text("Seed")
-
-
-def without_engine(page: Page) -> None:
-    page.route("**/sandbox.json", lambda route: route.fulfill(json=MISSING))
 
 
 # --- a variant's own way ----------------------------------------------------------------
@@ -124,7 +128,7 @@ def test_the_welcome_screen_opens_a_sandbox_that_is_ready_for_a_proposal(
 
 
 def test_the_welcome_screen_reports_a_missing_engine(visit: Callable[..., Page]) -> None:
-    page = visit(prepare=without_engine)
+    page = visit(script=NO_ENGINE)
     action(page, "sandbox").click()
     expect(page.get_by_text("Pyodide is not there.").first).to_be_visible()
     expect(page.get_by_role("button", name="Back to the recorded run")).to_have_count(0)
@@ -152,7 +156,7 @@ def test_a_dropped_log_is_checked_on_request(visit: Callable[..., Page]) -> None
 
 
 def test_without_an_engine_no_button_offers_a_check(visit: Callable[..., Page]) -> None:
-    page = visit("#story=basic", prepare=without_engine)
+    page = visit("#story=basic", script=NO_ENGINE)
     drop(page, {"mine.jsonl": text_of(scripted("R4-ignores-reported-values"))})
     expect(page.locator(".run-title")).to_have_text("mine.jsonl")
     page.get_by_role("tab", name="Verdict").click()

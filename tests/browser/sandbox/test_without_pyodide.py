@@ -5,9 +5,9 @@ import signal
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.web.page import drop, visiting
+from tests.support.web.page import drop
 from tests.support.web.python_alone import Children, hide_pyodide
-from tests.support.web.sandbox import do, done, packed, recipe, select
+from tests.support.web.sandbox import answering, do, done, packed, recipe, select
 from tests.support.web.server import scripted, serving, text_of
 
 pytestmark = pytest.mark.timeout(600)
@@ -78,14 +78,12 @@ def test_edited_code_is_never_sent(visit, monkeypatch):
 @pytest.mark.parametrize(
     ("respond", "message"),
     [
-        (lambda route: route.fulfill(status=504, json={"sentence": "Too slow."}), "Too slow."),
-        (lambda route: route.fulfill(status=502, body="a proxy's page"), "HTTP status 502"),
-        (lambda route: route.abort(), "is not responding"),
+        ("return Response.json({ sentence: 'Too slow.' }, { status: 504 });", "Too slow."),
+        ("return new Response('a page of a proxy', { status: 502 });", "HTTP status 502"),
+        ("throw new TypeError('Failed to fetch');", "is not responding"),
     ],
     ids=["limit", "proxy error", "no server"],
 )
-def test_failed_request_is_explained(browser, address, respond, message):
-    with visiting(browser, address, complains=False) as visit:
-        link = f"#sandbox={packed(recipe())}"
-        page = visit(link, prepare=lambda page: page.route("**/sandbox/compute", respond))
-        expect(page.get_by_role("alert")).to_contain_text(message)
+def test_failed_request_is_explained(visit, respond, message):
+    page = visit(f"#sandbox={packed(recipe())}", script=answering("sandbox/compute", respond))
+    expect(page.get_by_role("alert")).to_contain_text(message)
