@@ -15,7 +15,7 @@ from paxos.checker import merge
 from paxos.events import encode, event_id_of, narrate
 from tests.benchmarks.feed_load import serving_feed
 from tests.support.core.big_log import log_lines
-from tests.support.thorough import THOROUGH
+from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.web.accessibility import assert_accessible, assert_clean
 from tests.support.web.drawing import SVG
 from tests.support.web.export_rules import clocks_match_causality, shiviz_events, trace_faults
@@ -157,7 +157,7 @@ class TestSheet:
         assert size[1] == int(svg.attrib["height"]) * 2 > canvas["height"] * 2
         assert len(png) > 10_000
 
-    @pytest.mark.parametrize("theme", ["light", "dark"])
+    @pytest.mark.parametrize("theme", ["dark", *if_thorough("light")])
     def test_the_report_opens_without_a_network(
         self, opened: Page, browser: Browser, tmp_path: Path, theme: Theme
     ) -> None:

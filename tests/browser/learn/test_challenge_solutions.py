@@ -7,7 +7,7 @@ import pytest
 from axe_playwright_python.base import AXE_SCRIPT
 from playwright.sync_api import expect
 
-from tests.support.thorough import THOROUGH
+from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.challenges import CHALLENGES, LINKED_RECIPES, definitions
 from tests.support.web.page import settled, visiting
@@ -91,7 +91,7 @@ def expect_card_caption_and_play(page):
         expect(page.locator(selector)).to_be_in_viewport(ratio=0.99)
 
 
-@pytest.mark.parametrize("name", list(CHALLENGES)[:: 1 if THOROUGH else 4])
+@pytest.mark.parametrize("name", list(CHALLENGES)[:: 1 if THOROUGH else 8])
 def test_challenge_is_solved_through_the_toolbar_and_by_show_me(page, name):
     open_challenge(page, name)
     page.keyboard.press("End")
@@ -369,7 +369,7 @@ def test_damaged_stored_moves_do_not_block_a_challenge(visit):
         expect(page).to_have_url(re.compile("challenge=binding"))
 
 
-@pytest.mark.parametrize("name", ["first", "two-phases", "log"])
+@pytest.mark.parametrize("name", ["first", "log", *if_thorough("two-phases")])
 def test_shown_solution_is_no_success_after_a_reload_but_own_moves_are(visit, name):
     link = f"#sandbox={packed(definitions()[name]['recipe'])}"
     field = "" if name == "first" else f"&challenge={name}"

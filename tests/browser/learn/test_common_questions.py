@@ -7,6 +7,7 @@ from playwright.sync_api import expect
 
 from orchestrator.scenarios.catalog import scenario_names
 from tests.support.paths import ROOT
+from tests.support.thorough import if_thorough
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.stage import CALM, SIZES
 
@@ -20,7 +21,7 @@ def open_questions(visit, **options):
     return page
 
 
-@pytest.mark.parametrize("theme", ["light", "dark"])
+@pytest.mark.parametrize("theme", ["dark", *if_thorough("light")])
 def test_page_is_readable_on_a_phone(visit, theme):
     page = open_questions(visit, viewport=SIZES["phone"], color_scheme=theme)
     expect(page.locator("html")).to_have_attribute("data-theme", theme)

@@ -5,6 +5,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
+from tests.support.thorough import if_thorough
 from tests.support.web.lessons import expect_lesson
 from tests.support.web.page import choose
 
@@ -34,8 +35,16 @@ def screens_of(page):
         expect(guide).not_to_have_text(text, use_inner_text=True)
 
 
-@pytest.mark.parametrize("screen", SCREENS)
-@pytest.mark.parametrize("link", ["#intro=1", "#exhibit=gaps"])
+@pytest.mark.parametrize(
+    ("link", "screen"),
+    [
+        ("#intro=1", "phone"),
+        ("#intro=1", "laptop"),
+        ("#exhibit=gaps", "phone"),
+        ("#exhibit=gaps", "projector"),
+        *if_thorough(("#intro=1", "projector"), ("#exhibit=gaps", "laptop")),
+    ],
+)
 def test_whole_guide_can_be_clicked_through_without_moving_the_pointer(visit, link, screen):
     page, boxes = open_at(visit, link, screen), []
     for _ in screens_of(page):
@@ -72,7 +81,7 @@ def test_tour_continues_where_it_was_left(visit):
 
 
 def test_text_waits_for_its_picture(visit):
-    page, held = open_at(visit, "#intro=1", fresh=True), []
+    page, held = open_at(visit, "#intro=1"), []
     guide, story = page.locator(".guide"), page.locator(".title")
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     first_place, first_story = guide.get_attribute("data-place"), story.get_attribute("data-run")
@@ -95,7 +104,7 @@ def test_text_waits_for_its_picture(visit):
 
 
 def test_guide_that_is_opened_from_another_run_does_not_show_that_run(visit):
-    page = open_at(visit, "#story=basic", fresh=True)
+    page = open_at(visit, "#story=basic")
     expect(page.locator("#ring .node").first).to_be_visible()
     page.route("**/events.jsonl", lambda _route: None)
     choose(page, "Tour")
@@ -104,7 +113,7 @@ def test_guide_that_is_opened_from_another_run_does_not_show_that_run(visit):
 
 
 def test_back_returns_to_each_screen_and_each_has_its_own_title(visit):
-    page, screens = open_at(visit, "#story=basic", fresh=True), []
+    page, screens = open_at(visit, "#story=basic"), []
 
     def expect_new_screen(link):
         expect(page).to_have_url(re.compile(link))
@@ -145,7 +154,7 @@ def test_back_from_the_list_of_runs_does_not_compute_the_sandbox_again(visit):
 
 
 def test_back_returns_to_the_tour_while_the_sandbox_is_loading(visit):
-    page = open_at(visit, "#intro=1", fresh=True)
+    page = open_at(visit, "#intro=1")
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     page.route("**/sandbox/compute", lambda _route: None)
     choose(page, "Sandbox")
@@ -155,7 +164,7 @@ def test_back_returns_to_the_tour_while_the_sandbox_is_loading(visit):
 
 
 def test_story_that_arrives_after_the_tour_was_closed_is_not_shown(visit):
-    page, held = open_at(visit, "#intro=1", fresh=True), []
+    page, held = open_at(visit, "#intro=1"), []
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     story = page.locator(".title").get_attribute("data-run")
     page.route("**/events.jsonl", lambda route: held.append(route))  # noqa: PLW0108

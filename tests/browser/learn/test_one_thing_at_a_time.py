@@ -7,6 +7,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.multi.stories import MULTI_LESSONS
+from tests.support.thorough import if_thorough
 from tests.support.web.lessons import EXHIBITS, OUT_OF_VIEW
 from tests.support.web.page import Visit, recorded_texts, recording, settled, text_from
 from tests.support.web.stage import CALM, guided, ready
@@ -118,7 +119,9 @@ def test_a_lesson_shows_the_current_rule_unabridged_after_its_question(visit: Vi
     assert rules(page) == ["2a"]
 
 
-@pytest.mark.parametrize("link", ["#intro=1", "#exhibit=binding", "#exhibit=persistence.3"])
+@pytest.mark.parametrize(
+    "link", ["#intro=1", *if_thorough("#exhibit=binding"), "#exhibit=persistence.3"]
+)
 def test_all_rules_are_one_click_away(visit: Visit, link: str) -> None:
     """The last of these has a disk in place of the algorithm panel."""
     page = visit(link, **LAPTOP)

@@ -82,7 +82,7 @@ def test_the_sandbox_runs_the_answers_and_only_in_the_tab(browser, sandbox_addre
 @pytest.mark.timeout(400)
 def test_the_sandbox_offers_a_run_that_fails_for_a_wrong_answer(browser, sandbox_address):
     with visiting(browser, sandbox_address) as visit:
-        page = visit("#write=1", fresh=True, **LAPTOP)
+        page = visit("#write=1", **LAPTOP)
         replace_code(page, UNSAFE["promise-anything"][1])
         action(page, "run-mine").click()
         action(page, "find-failing-run").click(timeout=STARTS_PYTHON_MS)

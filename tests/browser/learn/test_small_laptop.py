@@ -3,6 +3,7 @@
 import pytest
 from playwright.sync_api import Page, expect
 
+from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.lessons import OUT_OF_VIEW
 from tests.support.web.page import Visit, awaited, settled
@@ -34,7 +35,7 @@ def hidden_at(page: Page, key: str) -> list[str]:
     return hidden
 
 
-@pytest.mark.parametrize("answer", range(MAX_ANSWERS))
+@pytest.mark.parametrize("answer", range(MAX_ANSWERS if THOROUGH else 1))
 def test_every_step_and_answer_is_in_view_with_the_current_rule(visit: Visit, answer: int) -> None:
     page = visit("#intro=1")
     ready(page)

@@ -121,7 +121,7 @@ def test_the_tour_draws_the_accept_that_it_asks_about(visit: Callable[..., Page]
     expect(page.locator("#ring .flight")).to_have_count(1)
 
 
-@pytest.mark.parametrize("exhibit", EXHIBITS if THOROUGH else EXHIBITS[::4])
+@pytest.mark.parametrize("exhibit", EXHIBITS if THOROUGH else EXHIBITS[::8])
 def test_a_lesson_goes_from_question_to_challenge(
     wide: Page, room: dict[str, Any], exhibit: str
 ) -> None:
@@ -178,7 +178,7 @@ ON_TOP = """answers => answers.map(answer => {
 
 @pytest.mark.parametrize(
     "hash_",
-    ["#intro=6.2", "#intro=7.2", *(f"#exhibit={e}" for e in EXHIBITS)][:: 1 if THOROUGH else 3],
+    ["#intro=6.2", "#intro=7.2", *(f"#exhibit={e}" for e in EXHIBITS)][:: 1 if THOROUGH else 6],
 )
 def test_on_a_phone_nothing_covers_the_answers(phone: Page, hash_: str) -> None:
     page = go(phone, hash_)

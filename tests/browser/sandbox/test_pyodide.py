@@ -13,7 +13,7 @@ from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.pyodide import FOLDER as PYODIDE_FOLDER
 from paxos.sandbox import run, whatif
 from tests.support.core.sandbox_recipes import ACCEPT, MANY, PEAR, need_pyodide, recipe
-from tests.support.thorough import THOROUGH
+from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.web.page import hear
 from tests.support.web.server import serving
 
@@ -131,8 +131,18 @@ class TestServerEngine:
             ("whatif", {"recipe": recipe((6, PEAR)), "at": 20, "limit": 500}),
             ("judge", run(MANY["counterexample"], scenario_data())["lines"]),
             ("variants",),
+            ("reach", "1:x 2:y none@4"),
         ],
-        ids=["fork", "non-ASCII", "invalid", "violation", "state limit", "log", "variants"],
+        ids=[
+            "fork",
+            "non-ASCII",
+            "invalid",
+            "violation",
+            "state limit",
+            "log",
+            "variants",
+            "reach",
+        ],
     )
     def test_the_server_answers_exactly_like_pyodide(
         self, tab: Tab, request_: tuple[Any, ...]
@@ -279,7 +289,8 @@ class TestFailedStart:
         [
             ("**/pyodide.mjs", "pyodide/pyodide.mjs"),
             ("**/pyodide.asm.mjs", "pyodide/pyodide.asm.mjs"),
-            ("**/core.zip", "core.zip"),
+            # test_next_request_retries_a_failed_start names this file too.
+            *if_thorough(("**/core.zip", "core.zip")),
             ("**/pyodide.asm.wasm", "pyodide/pyodide.asm.wasm"),
             ("**/worker.js", "sandbox/worker.js"),
         ],

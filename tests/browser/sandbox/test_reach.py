@@ -4,6 +4,7 @@ import re
 import xml.etree.ElementTree as ET
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from tests.support.core.sandbox_recipes import need_pyodide
@@ -92,7 +93,9 @@ def test_lessons_lead_to_an_answer_and_a_picture_of_its_run(
         ]
 
 
+@pytest.mark.thorough
 def test_link_to_a_question_works_on_the_static_site(browser: Browser, tmp_path: Path) -> None:
+    """In the short list, test_pyodide.py compares Pyodide's answer with the server's."""
     need_pyodide()
     small_site(tmp_path / "site", "tour")
     with served(tmp_path / "site") as address, visiting(browser, address) as visit:
