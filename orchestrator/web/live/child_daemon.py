@@ -90,6 +90,12 @@ class ChildDaemon:
                 return None
             raise Refusal(503, sentence(f"Not available: {error}")) from error
 
+    def close(self) -> None:
+        """Close the pipes to a daemon that has exited."""
+        for pipe in (self._process.stdin, self._process.stdout):
+            assert pipe is not None, "the daemon must be started with its input and output piped"
+            pipe.close()
+
     def stop(self) -> str:
         """Stop the daemon, which ends its run. Return the result of its last run, if it had one.
 

@@ -169,6 +169,8 @@ class Relay:
         """Return the daemon for the web UI's own nodes. Start it, unless it is running."""
         with self._lock:
             if self._child is None or not self._child.is_alive():
+                if self._child is not None:
+                    self._child.close()
                 self._child = ChildDaemon(self._paths, self._wanted.own_nodes)
             self._child.is_used = True
             return self._child.client
