@@ -3,8 +3,8 @@
 from playwright.sync_api import expect
 
 from tests.support.terminal import terminal_in
+from tests.support.web.live_web import live_web
 from tests.support.web.page import node, visiting
-from tests.support.web.server import lab_web
 from tests.support.web.stage import CALM
 
 UP = "up --world local --nodes 3"
@@ -15,7 +15,7 @@ def test_toolbar_proposes_in_the_earlier_instance_and_the_old_value_stays(browse
         for command in (UP, "propose n1 apple", "learned", "down", UP, "restart n2"):
             terminal.done(command)
         with (
-            lab_web(tmp_path, "--world", "local") as (site, _),
+            live_web(tmp_path, world="local") as site,
             visiting(browser, site.url) as visit,
         ):
             page = visit(f"#live&token={site.token}", **CALM)
@@ -36,7 +36,7 @@ def test_details_show_the_state_from_before_the_run(browser, tmp_path):
         for command in (UP, "propose n1 apple", "learned", "down", UP):
             terminal.done(command)
         with (
-            lab_web(tmp_path, "--world", "local") as (site, _),
+            live_web(tmp_path, world="local") as site,
             visiting(browser, site.url) as visit,
         ):
             page = visit(f"#live&token={site.token}", **CALM)

@@ -12,6 +12,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from tests.support.thorough import THOROUGH
 from tests.support.web.faults import FAULTS, Fault, Step, missing, press, site
+from tests.support.web.live_web import live_web
 from tests.support.web.page import settled, visiting
 from tests.support.web.sandbox import (
     answer,
@@ -26,7 +27,7 @@ from tests.support.web.sandbox import (
     still,
     unpacked,
 )
-from tests.support.web.server import Listener, lab_web
+from tests.support.web.server import Listener
 from tests.support.web.server import Page as Site
 
 __all__ = ["site"]
@@ -132,7 +133,7 @@ def test_live_disk_faults_of_a_crashed_node(
 ) -> None:
     home = tmp_path_factory.mktemp("home")
     with (
-        lab_web(home, "--world", "local", "--nodes", "3") as (site, _),
+        live_web(home, world="local", nodes=3) as site,
         # A start that fails is an error of the server's, which a browser reports.
         visiting(browser, site.url) as visit,
     ):

@@ -8,8 +8,8 @@ from playwright.sync_api import expect
 
 from paxos.storage.segment_names import segment_name
 from tests.support.terminal import terminal_in
+from tests.support.web.live_web import live_web
 from tests.support.web.page import node, visiting
-from tests.support.web.server import lab_web
 from tests.support.web.stage import CALM
 
 
@@ -28,7 +28,7 @@ def test_a_run_opens_on_the_earlier_state_and_logs_a_refused_start(
         for command in (up, write, "learned" if protocol == "single" else "applied", "down", up):
             terminal.done(command)
         with (
-            lab_web(tmp_path, "--world", "local") as (site, _),
+            live_web(tmp_path, world="local") as site,
             visiting(browser, site.url) as visit,
         ):
             page = visit(f"#live&token={site.token}", **CALM)

@@ -14,6 +14,7 @@ from paxos.protocol.config import Settings
 from tests.benchmarks.feed_load import serving_feed
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
+from tests.support.web.live_web import live_web
 from tests.support.web.page import (
     Visit,
     action,
@@ -34,7 +35,7 @@ from tests.support.web.server import Page, lab_web
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Page]:
     """``paxos-lab web`` with local processes."""
     home = tmp_path_factory.mktemp("home")
-    with lab_web(home, "--world", "local") as (served, _):
+    with live_web(home, world="local") as served:
         yield served
 
 

@@ -2,15 +2,16 @@
 
 from playwright.sync_api import expect
 
+from tests.support.web.live_web import live_web
 from tests.support.web.page import action, expect_verdict, visiting
-from tests.support.web.server import lab_web, live_run
+from tests.support.web.server import live_run
 
 
 def test_live_view_follows_into_the_next_part_and_says_so(browser, tmp_path, monkeypatch):
     """A node that is down in the new part must not make the live verdict unknown."""
     monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "400")
     with (
-        lab_web(tmp_path, "--world", "local", "--nodes", "3") as (site, _),
+        live_web(tmp_path, world="local", nodes=3) as site,
         live_run(site) as first,
         visiting(browser, site.url) as visit,
     ):

@@ -12,6 +12,7 @@ from playwright.sync_api import expect
 from orchestrator.admin.live_client import run_owners
 from orchestrator.utils.paths import LabPaths
 from tests.support.terminal import UP, terminal
+from tests.support.web.live_web import live_web
 from tests.support.web.page import action, choose, veil, visiting
 from tests.support.web.server import lab_web
 from tests.support.web.stage import say
@@ -28,7 +29,7 @@ def open_live(browser):
             address, hash_, fields = url.partition("#")
             # The browser writes each failed request to its console.
             visit = opened.enter_context(visiting(browser, address, complains=False))
-            page = visit(hash_ + fields, details=False, fresh=True)
+            page = visit(hash_ + fields, details=False)
             choose(page, "Live cluster")
             return page
 
@@ -53,7 +54,7 @@ def test_tab_that_was_hidden_or_elsewhere_reports_the_end_and_finds_the_next_run
     terminal, open_live
 ):
     terminal.done(UP)
-    with lab_web(terminal.home) as (site, _):
+    with live_web(terminal.home) as site:
         page = open_live(site.opened)
         expect_commands(page)
         run = site.live()["run"]
@@ -75,7 +76,7 @@ def test_tab_that_was_hidden_or_elsewhere_reports_the_end_and_finds_the_next_run
 
 def test_caption_invites_a_proposal_only_while_the_tab_can_give_one(terminal, open_live):
     terminal.done(UP)
-    with lab_web(terminal.home) as (site, _):
+    with live_web(terminal.home) as site:
         expect(say(open_live(site.url))).to_contain_text("must agree")
         page = open_live(site.opened)
         expect(say(page)).to_contain_text("Click a node")
@@ -105,7 +106,7 @@ def test_tab_reports_a_run_that_ended_while_the_server_was_stopped(terminal, ope
 
 def test_tab_offers_no_saved_run_after_the_daemon_was_killed(terminal, open_live):
     terminal.done(UP)
-    with lab_web(terminal.home) as (site, _):
+    with live_web(terminal.home) as site:
         page = open_live(site.opened)
         expect_commands(page)
         (daemon,) = run_owners(LabPaths(terminal.home))
@@ -115,7 +116,7 @@ def test_tab_offers_no_saved_run_after_the_daemon_was_killed(terminal, open_live
 
 
 def test_tab_starts_its_own_nodes_again_after_an_end_and_after_a_killed_daemon(tmp_path, open_live):
-    with lab_web(tmp_path, "--world", "local", "--nodes", "3") as (site, _):
+    with live_web(tmp_path, world="local", nodes=3) as site:
         page = open_live(site.opened)
         action(page, "begin-run").click()
         expect_commands(page)
@@ -158,7 +159,7 @@ def test_tab_finds_a_new_cluster_and_takes_the_new_token_after_a_restart(termina
 
 
 def test_read_only_tab_gets_commands_from_the_pasted_url(terminal, open_live):
-    with lab_web(terminal.home) as (site, _):
+    with live_web(terminal.home) as site:
         page = open_live(site.url)
         expect(page.locator(".start")).to_have_attribute("data-world", "local")
         expect(action(page, "begin-run")).to_have_count(0)

@@ -5,15 +5,15 @@ from playwright.sync_api import expect
 
 from tests.support.terminal import UP, terminal, terminal_in
 from tests.support.thorough import THOROUGH
+from tests.support.web.live_web import live_web
 from tests.support.web.page import action, visiting
-from tests.support.web.server import lab_web
 from tests.support.web.stage import CALM
 
 __all__ = ["terminal"]
 
 
 def test_open_page_finds_the_run(terminal, browser):
-    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
+    with live_web(terminal.home) as site, visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}")
         expect(action(page, "begin-run")).to_be_visible()
         terminal.done(UP)
@@ -26,7 +26,7 @@ def test_open_page_switches_to_the_cluster_that_was_started_last(terminal, brows
     terminal.done(UP)
     with (
         terminal_in(terminal.home) as on_other_ports,
-        lab_web(terminal.home) as (site, _),
+        live_web(terminal.home) as site,
         visiting(browser, site.url) as visit,
     ):
         nodes = visit(f"#live&token={site.token}", **CALM).locator("#ring .node")
@@ -43,7 +43,7 @@ def test_open_page_switches_to_the_cluster_that_was_started_last(terminal, brows
 )
 def test_manual_run_has_delivery_buttons_and_a_status_line(terminal, browser, option, tool):
     terminal.done(f"{UP} --manual {option}")
-    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
+    with live_web(terminal.home) as site, visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}", **CALM)
         status, held = page.locator(".live-status"), page.locator(".stage-controls .held")
         expect(status).to_have_attribute("data-majority", "true")

@@ -5,8 +5,8 @@ import re
 import pytest
 from playwright.sync_api import expect
 
+from tests.support.web.live_web import live_web
 from tests.support.web.page import choose, settled, visiting
-from tests.support.web.server import lab_web
 from tests.support.web.stage import CALM, control, expect_moment, node, ready
 
 LIMIT_MS = 60_000
@@ -14,7 +14,7 @@ LIMIT_MS = 60_000
 
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
-    with lab_web(tmp_path_factory.mktemp("home"), "--world", "local") as (site, _):
+    with live_web(tmp_path_factory.mktemp("home"), world="local") as site:
         yield site
 
 

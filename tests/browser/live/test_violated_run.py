@@ -3,8 +3,8 @@
 from playwright.sync_api import expect
 
 from tests.support.terminal import terminal_in
+from tests.support.web.live_web import live_web
 from tests.support.web.page import expect_verdict, recorded_texts, recording, text_from, visiting
-from tests.support.web.server import lab_web
 from tests.support.web.violated_runs import continue_in_new_part, kill_daemon
 
 DOES_NOT_STORE_PEAR = """\
@@ -28,7 +28,7 @@ def test_tab_says_violated_in_a_safe_later_part_and_without_the_daemon(
         terminal.done("propose n1 pear")
         continue_in_new_part(terminal, "single")
         with (
-            lab_web(terminal.home, "--world", "local") as (site, _),
+            live_web(terminal.home, world="local") as site,
             # The browser writes each failed request to its console.
             visiting(browser, site.url, complains=False) as visit,
         ):

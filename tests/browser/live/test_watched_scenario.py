@@ -9,8 +9,8 @@ from playwright.sync_api import expect
 from paxos.grading.exercises.file import assembled
 from tests.support.core.exercise_answers import SOLUTIONS
 from tests.support.terminal import UP, ended, terminal
+from tests.support.web.live_web import live_web
 from tests.support.web.page import action, choose, visiting
-from tests.support.web.server import lab_web
 from tests.support.web.stage import CALM
 
 __all__ = ["terminal"]
@@ -52,7 +52,7 @@ def skip_to_stop(page):
 
 def test_page_follows_scenarios_however_they_end(terminal, browser):
     terminal.done(UP)
-    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
+    with live_web(terminal.home) as site, visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}", **CALM)
         watched = page.locator(".watched")
         expect(page.locator("#tool-kill")).to_be_visible()
@@ -108,7 +108,7 @@ def test_page_plays_the_decision_before_a_stop_and_then_follows_live_commands(te
     mine.write_text(assembled(SOLUTIONS)[0])
     short.write_text(f"{SHORT}    look: Look at the disks.\n")
     terminal.done(f"{UP} --classes {mine}")
-    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
+    with live_web(terminal.home) as site, visiting(browser, site.url) as visit:
         page = visit(
             f"#live&token={site.token}",
             details=False,
@@ -156,7 +156,7 @@ def test_start_card_does_not_name_the_classes_of_the_previous_run(terminal, brow
     mine, short = terminal.home / "mine.py", terminal.home / "short.yaml"
     mine.write_text(assembled(SOLUTIONS)[0])
     short.write_text(f"{SHORT}    look: Look at the disks.\n")
-    with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
+    with live_web(terminal.home) as site, visiting(browser, site.url) as visit:
         # Without the token, leaving the scenario starts no live run, so the start card stays.
         page = visit("#live", **CALM)
         own_code = page.locator(".own-code")

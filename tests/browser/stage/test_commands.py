@@ -10,10 +10,11 @@ from playwright.sync_api import Browser, Locator, Page, expect
 
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
+from tests.support.web.live_web import live_web
 from tests.support.web.page import line_begun, recorded_texts, recording, visiting
 from tests.support.web.sandbox import packed, propose, recipe, unpacked
 from tests.support.web.server import Page as Site
-from tests.support.web.server import lab_web, live_run
+from tests.support.web.server import live_run
 from tests.support.web.stage import CALM, SIZES, flaws, node, open_recipe, say
 
 either_way = pytest.mark.parametrize("by", ["pointer", "keyboard"])
@@ -31,7 +32,7 @@ def sandbox(browser: Browser, sandbox_address: str) -> Iterator[Page]:
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    with lab_web(tmp_path_factory.mktemp("home"), "--world", "local") as (served, _):
+    with live_web(tmp_path_factory.mktemp("home"), world="local") as served:
         yield served
 
 

@@ -7,9 +7,10 @@ from playwright.sync_api import expect
 
 from tests.browser.learn.test_challenge_solutions import computed, perform
 from tests.support.web.challenges import definitions
+from tests.support.web.live_web import live_web
 from tests.support.web.page import LIMIT_MS, awaited, expect_verdict, settled, visiting
 from tests.support.web.sandbox import packed, recipe
-from tests.support.web.server import Listener, lab_web
+from tests.support.web.server import Listener
 from tests.support.web.stage import CALM, control, node, open_recipe, ready, say
 
 SIDES = re.compile("n1, n2 cannot reach n3")
@@ -141,7 +142,7 @@ def test_no_node_asks_for_a_majority_while_one_node_decides_alone(visit):
 
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
-    with lab_web(tmp_path_factory.mktemp("home"), "--world", "local", "--nodes", "3") as (site, _):
+    with live_web(tmp_path_factory.mktemp("home"), world="local", nodes=3) as site:
         yield site
 
 

@@ -7,10 +7,11 @@ from playwright.sync_api import Browser, Locator, Page, expect
 
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
+from tests.support.web.live_web import live_web
 from tests.support.web.page import settled, visiting
 from tests.support.web.sandbox import packed, propose, recipe
 from tests.support.web.server import Page as Site
-from tests.support.web.server import lab_web, live_run
+from tests.support.web.server import live_run
 from tests.support.web.stage import (
     CALM,
     SIZES,
@@ -41,7 +42,7 @@ def sandbox(shared: Page) -> Iterator[Page]:
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    with lab_web(tmp_path_factory.mktemp("home"), "--world", "local") as (served, _):
+    with live_web(tmp_path_factory.mktemp("home"), world="local") as served:
         yield served
 
 
@@ -210,7 +211,7 @@ def test_the_controls_fit_every_screen(sandbox: Page) -> None:
 
 def test_a_run_that_the_student_starts_has_no_challenge(browser: Browser, sandbox_address) -> None:
     with visiting(browser, sandbox_address) as visit:
-        page = visit("#sandbox", fresh=True, **CALM)
+        page = visit("#sandbox", **CALM)
         challenge = page.locator(".challenge-card")
         expect(challenge).to_be_visible(timeout=180_000)
         page.get_by_role("button", name="New run").click()

@@ -12,10 +12,11 @@ from paxos.scenario import parse
 from tests.support.terminal import terminal_in
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
+from tests.support.web.live_web import live_web
 from tests.support.web.page import Visit, choose, settled, visiting
 from tests.support.web.python_alone import hide_pyodide
 from tests.support.web.sandbox import packed, played, recipe, started, unpacked
-from tests.support.web.server import lab_web, serving
+from tests.support.web.server import serving
 from tests.support.web.stage import CALM, node
 
 pytestmark = pytest.mark.timeout(600)
@@ -131,7 +132,7 @@ def test_live_cluster_shows_spares_from_its_disks_and_a_late_refusal(
         for command in (up, "remove n3", "down", up):
             terminal.done(command)
         with (
-            lab_web(tmp_path, "--world", "local") as (site, _),
+            live_web(tmp_path, world="local") as site,
             visiting(browser, site.url) as visit,
         ):
             page = visit(f"#live&token={site.token}", **CALM)
