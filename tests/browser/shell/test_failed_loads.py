@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.web.accessibility import assert_clean
+from tests.support.web.intercept import HeldRequest, intercept
 from tests.support.web.page import action, choose, drop, visiting
 from tests.support.web.sandbox import packed, recipe
 
@@ -35,14 +36,14 @@ def test_dropped_request_is_repeated_and_a_lasting_failure_offers_another_try(
 ):
     dropped_count, allowed_from = 0, float("inf")
 
-    def respond(route):
+    def respond(request):
         nonlocal dropped_count
         if dropped_count >= allowed_from:
-            return route.continue_()
+            return request.continue_()
         dropped_count += 1
-        return route.abort()
+        return request.abort()
 
-    page = visit(link, details=False, prepare=lambda new: new.route(f"**/{file}", respond))
+    page = visit(link, details=False, prepare=lambda new: intercept(new, f"*/{file}", respond))
     expect(page.get_by_role("alert")).to_contain_text(name)
     assert dropped_count > 1
     if "exhibit" in link:
@@ -59,7 +60,7 @@ def test_page_says_why_a_run_is_not_listed(visit):
     content = {"runs": [], "read_problem": problem}
 
     def prepare(page):
-        page.route("**/runs.json", lambda route: route.fulfill(json=content))
+        intercept(page, "*/runs.json", lambda request: request.fulfill_json(content))
 
     page = visit("#runs", details=False, prepare=prepare)
     expect(page.locator("[data-runs-problem]")).to_contain_text(problem)
@@ -78,7 +79,7 @@ def test_failed_download_does_not_lose_the_moves_of_a_challenge(visit):
         page.evaluate("location.hash = '#exhibit=two-phases.99'")
         page.locator("[data-learn=sandbox]").click()
 
-    page = visit("#lessons", details=False, fresh=True, reduced_motion="reduce")
+    page = visit("#lessons", details=False, reduced_motion="reduce")
     start_challenge()
     expect(page).to_have_url(re.compile("#sandbox=."))
     page.evaluate("""async () => {
@@ -88,11 +89,11 @@ def test_failed_download_does_not_lose_the_moves_of_a_challenge(visit):
         localStorage.setItem("moves-of-two-phases", JSON.stringify([...commands, move]));
         location.hash = "#lessons";
     }""")
-    page.route("**/sandbox.json", lambda route: route.abort())
+    dropping = intercept(page, "*/sandbox.json", HeldRequest.abort)
     page.reload()
     start_challenge()
     expect(action(page, "retry")).to_be_visible()
-    page.unroute("**/sandbox.json")
+    dropping.detach()
     with page.expect_request("**/sandbox/compute") as request:
         action(page, "retry").click()
     assert "mine" in request.value.post_data

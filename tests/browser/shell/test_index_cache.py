@@ -11,12 +11,12 @@ from playwright.sync_api import Browser, Page, expect
 
 from orchestrator.web import files
 from paxos.events import Event, encode, narrate
-from tests.support.core.big_log import log_lines
+from tests.support.web.long_log import EVENT_COUNT, long_log
 from tests.support.web.page import visiting
+from tests.support.web.replay import reopened
 from tests.support.web.server import serving
 
 RUN = "20260101-a-long-one"
-EVENT_COUNT = 22_000
 
 _RECORD_PROGRESS = """
     window.parts = [];
@@ -60,10 +60,13 @@ class Tab:
     workers: list[str]
     last_event: Event
 
-    def is_indexed_again(self) -> bool:
-        """Reload, check that the run is shown, and return whether the indexer was started."""
+    def is_indexed_again(self, *, reload: bool = False) -> bool:
+        """Open the run again, check that it is shown, and return whether the indexer started."""
         self.workers.clear()
-        self.page.reload()
+        if reload:
+            self.page.reload()
+        else:
+            reopened(self.page, f"#run={RUN}")
         expect(self.page.locator("#now-title")).to_contain_text(f"of {EVENT_COUNT:,}")
         self.page.keyboard.press("End")
         expect(self.page.locator(".sentence")).to_have_text(narrate(self.last_event))
@@ -72,7 +75,7 @@ class Tab:
 
 @pytest.fixture(scope="module")
 def events() -> list[Event]:
-    return list(log_lines(EVENT_COUNT))
+    return long_log()
 
 
 @pytest.fixture
@@ -100,7 +103,7 @@ def test_index_is_reused_until_the_log_its_members_or_the_code_change(
     parts = tab.page.evaluate("parts")
     assert parts == sorted(parts)
     assert 0 < parts[0] < 1
-    assert not tab.is_indexed_again()
+    assert not tab.is_indexed_again(reload=True)
 
     log = tab.folder / "events.jsonl"
     before = log.stat()
@@ -109,10 +112,10 @@ def test_index_is_reused_until_the_log_its_members_or_the_code_change(
     assert tab.is_indexed_again()
 
     (tab.folder / "run.json").write_text(json.dumps({"members": ["n1", "n2", "n3", "n4", "n5"]}))
-    assert tab.is_indexed_again()
+    assert tab.is_indexed_again(reload=True)
 
     monkeypatch.setattr(files, "code_json", lambda _files: {"sha256": "other"})
-    assert tab.is_indexed_again()
+    assert tab.is_indexed_again(reload=True)
     assert not tab.is_indexed_again()
     assert tab.page.evaluate(_CACHED) == ["events.jsonl"]
 
@@ -148,5 +151,5 @@ def test_oldest_index_makes_room(tab: Tab) -> None:
 def test_run_opens_without_the_cache(tab: Tab, script: str) -> None:
     tab.page.evaluate(_FILL, [])
     tab.page.add_init_script(script)
-    assert tab.is_indexed_again()
+    assert tab.is_indexed_again(reload=True)
     assert tab.is_indexed_again()

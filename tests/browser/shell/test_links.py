@@ -4,9 +4,10 @@ import re
 from itertools import pairwise
 
 import pytest
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Page, expect
 
 from paxos.events import event_id_of, narrate
+from tests.support.web.intercept import HeldRequest, intercept
 from tests.support.web.page import Visit, choose, settled
 from tests.support.web.replay import moment, place, reopened, run, sentence, shared
 from tests.support.web.sandbox import open_recipe, recipe
@@ -100,21 +101,20 @@ class TestAddress:
     )
     def test_a_section_chosen_during_the_first_load_stays_open(self, visit, section, link):
         page, held = visit("", details=False), []
-        page.route("**/catalogue.json", lambda route: held.append(route), times=1)  # noqa: PLW0108
+        holding = intercept(page, "*/catalogue.json", held.append)
         page.reload()
         page.get_by_role("navigation").get_by_role("button", name=section, exact=True).click()
         held[0].continue_()
+        holding.detach()
         expect(page).to_have_url(re.compile(link))
         expect(page.locator(".listing" if section == "Lessons" else "#ring")).to_be_visible()
         expect(page.locator(".trouble, .welcome")).to_have_count(0)
 
     def test_the_latest_url_wins_over_one_that_is_still_loading(self, visit: Visit) -> None:
-        held: list[Route] = []
-
-        def hold(route: Route) -> None:
-            held.append(route)
-
-        page = visit("#story=tour", prepare=lambda page: page.route("**/runs.json", hold))
+        held: list[HeldRequest] = []
+        page = visit(
+            "#story=tour", prepare=lambda page: intercept(page, "*/runs.json", held.append)
+        )
         page.evaluate("hash => { location.hash = hash; }", run(CRASH))
         settled(page)
         title = page.locator(".run-title").inner_text()

@@ -1,6 +1,7 @@
 """Loading of the web UI, its modes, tabs and sheets, and commands in its messages."""
 
 import re
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -9,6 +10,7 @@ from playwright.sync_api import Browser, Page, Route, expect
 
 from orchestrator.web.files import page_files
 from orchestrator.web.static_site import with_policy
+from tests.support.web.intercept import HeldRequest, intercept
 from tests.support.web.page import MARKUP, Visit, choose, settled, visiting
 from tests.support.web.replay import reopened, run, sentence, shared
 from tests.support.web.tools import PARTITION
@@ -28,17 +30,16 @@ class TestLoading:
         lost = ["main.js", "app/page.js", "style.css"]
         asked: list[str] = []
 
-        def answer(route: Route) -> None:
-            name = route.request.url.removeprefix(address)
+        def answer(name: str, request: HeldRequest) -> None:
             asked.append(name)
             if asked.count(name) == 1:
-                route.abort("failed")
+                request.abort()
             else:
-                route.continue_()
+                request.continue_()
 
         def drop_once(page: Page) -> None:
             for name in lost:
-                page.route(f"{address}{name}", answer)
+                intercept(page, f"{address}{name}", partial(answer, name))
 
         with visiting(browser, address, complains=False) as open_page:
             page = open_page(run(PARTITION), prepare=drop_once)
@@ -47,14 +48,15 @@ class TestLoading:
             expect(page.locator("body")).to_have_css("margin", "0px")
 
     def test_a_script_that_never_loads_shows_an_error(self, browser: Browser, address: str) -> None:
+        dropping = []
         with visiting(browser, address, complains=False) as open_page:
             page = open_page(
-                prepare=lambda page: page.route("**/main.js", lambda route: route.abort())
+                prepare=lambda tab: dropping.append(intercept(tab, "*/main.js", HeldRequest.abort))
             )
             expect(page.get_by_role("alert")).to_contain_text("load the page again")
             results = Axe().run(page)
             assert results.violations_count == 0, results.generate_report()
-            page.unroute_all()
+            dropping[0].detach()
             page.get_by_role("button", name="Reload").click()
             expect(page.locator(".sentence")).to_be_visible()
 
@@ -63,9 +65,8 @@ class TestLoading:
         with visiting(browser, address, complains=False) as open_page:
             body = "export const header = 1;"
             page = open_page(
-                prepare=lambda page: page.route(
-                    "**/app/frame.js",
-                    lambda route: route.fulfill(body=body, content_type="text/javascript"),
+                prepare=lambda page: intercept(
+                    page, "*/app/frame.js", lambda request: request.fulfill(body, "text/javascript")
                 ),
             )
             expect(page.get_by_role("alert")).to_contain_text(

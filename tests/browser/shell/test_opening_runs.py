@@ -5,8 +5,8 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from tests.support.core.big_log import log_lines
 from tests.support.paths import DATA
+from tests.support.web.long_log import EVENT_COUNT, long_log
 from tests.support.web.page import choose, drop, settled, visiting
 from tests.support.web.replay import reopened, shared
 from tests.support.web.server import recorded, serving, write_run
@@ -23,7 +23,7 @@ DOCKER = DATA / "fixtures" / "whatif" / "docker-late-proposer"
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     logs = tmp_path_factory.mktemp("logs")
     write_run(logs, RUN, recorded("local-partition"))
-    write_run(logs, LONG, list(log_lines(25_000)), title="A long one")
+    write_run(logs, LONG, long_log(), title="A long one")
     with serving(logs) as url:
         yield url
 
@@ -78,7 +78,7 @@ def test_exporting_a_deleted_log_shows_an_error(browser: Browser, address: str, 
             f"#run={LONG}",
             prepare=lambda page: page.on("download", lambda download: saved.insert(0, download)),
         )
-        expect(page.locator("#now-title")).to_contain_text("of 25,000")
+        expect(page.locator("#now-title")).to_contain_text(f"of {EVENT_COUNT:,}")
         page.route("**/events.jsonl", lambda route: route.abort())
         export(page, what)
         said = page.locator(".share-said")

@@ -86,6 +86,7 @@ def test_the_sandbox_chooses_a_value_and_shows_the_details(window: Session) -> N
     window.find(".events li")
 
 
+@pytest.mark.thorough
 def test_pyodide_checks_an_unchanged_bug(window: Session) -> None:
     need_engine()
     follow(window, "variant=promise-omits-accepted")

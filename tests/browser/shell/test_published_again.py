@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import time
 
 import pytest
@@ -18,14 +19,19 @@ SAVE_DATA = 'Object.defineProperty(navigator, "connection", { value: { saveData:
 DRAFT = "# my unfinished answer"
 
 
-@pytest.fixture
-def site(tmp_path):
+@pytest.fixture(scope="module")
+def old_site(tmp_path_factory):
     """A site that is a month old, so that a browser uses its cached files without asking."""
     need_pyodide()
-    folder = small_site(tmp_path / "lab", *STORIES).folder
+    folder = small_site(tmp_path_factory.mktemp("old") / "lab", *STORIES).folder
     for path in folder.rglob("*"):
         os.utime(path, (time.time() - 30 * 86_400,) * 2)
     return folder
+
+
+@pytest.fixture
+def site(old_site, tmp_path):
+    return shutil.copytree(old_site, tmp_path / "lab")
 
 
 @pytest.fixture

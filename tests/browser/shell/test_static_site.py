@@ -17,9 +17,7 @@ from tests.support.web.lessons import replace_code
 from tests.support.web.page import action, choose, expect_verdict, hear, visiting
 from tests.support.web.python_alone import hide_pyodide
 from tests.support.web.sandbox import packed, recipe
-from tests.support.web.static_site import folder_of, made, served, small_site
-
-__all__ = ["made"]
+from tests.support.web.static_site import folder_of, served, site_with_run, small_site
 
 TOUR: Final = "A chosen value survives rivals, a partition and a crash"
 
@@ -43,6 +41,13 @@ class Published:
     def follow(self, hash_: str) -> None:
         """Follow a link in the open page."""
         self.page.evaluate("hash => { location.hash = hash; }", hash_)
+
+
+@pytest.fixture(scope="module")
+def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The site, with the stories that these tests open."""
+    names = {"tour", "convergence", "late-proposer", "broken--promise-omits-accepted"}
+    return site_with_run(tmp_path_factory, lambda name: name in names)
 
 
 @pytest.fixture(scope="module")

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.web.page import settled
+from tests.support.web.page import settled, visiting
 from tests.support.web.stage import CALM
 
 TRANSLATE = """method => {
@@ -32,9 +32,14 @@ def texts_of_tour(page, method=None):
     return texts
 
 
+@pytest.fixture(scope="module")
+def original(browser, address):
+    with visiting(browser, address) as visit:
+        return texts_of_tour(visit("#intro=1", **CALM))
+
+
 @pytest.mark.parametrize("method", ["replaceWith", "before", "after"])
-def test_translated_tour_shows_the_translation_of_each_screen(visit, method):
-    original = texts_of_tour(visit("#intro=1", **CALM))
+def test_translated_tour_shows_the_translation_of_each_screen(visit, original, method):
     page = visit("#intro=1", **CALM)
     assert texts_of_tour(page, method) == [text.upper() for text in original]
     # Text that has not changed keeps its translation.

@@ -145,22 +145,20 @@ class TestSpeed:
         """Frames are simulated, so the machine's load does not matter."""
 
         def changing_frames(keys: str) -> int:
-            page = visit(link, details=False, prepare=lambda page: page.add_init_script(FRAMES))
+            page = visit(link, details=False)
             ready(page)
             for key in keys:
                 page.keyboard.press(key)
             settled(page)
-            page.evaluate("window.freeze()")
+            page.evaluate(FRAMES)
             page.keyboard.press("ArrowRight")
             count: int = page.evaluate("window.countChanges()")
-            page.close()
             return count
 
         assert changing_frames("[") > 2 * changing_frames("]]") > 0
 
 
-FRAMES = """
-window.freeze = () => {
+FRAMES = """() => {
     let now = performance.now();
     let due = [];
     performance.now = () => now;
@@ -178,8 +176,7 @@ window.freeze = () => {
         }
         return last;
     };
-};
-"""
+}"""
 """Replaces the browser's frames with simulated ones, and finds the last that moves a message."""
 
 DIFFERENCE = """async sources => {

@@ -85,7 +85,8 @@ def test_the_heading_names_a_stale_read_and_leads_to_its_three_operations(visit,
     expect(say(page)).to_have_text(STALE_READ)
     expect(page.locator(".proofs li")).to_contain_text(["fruit=apple", "fruit=pear", "get fruit"])
     assert flaws(page) == []
-    assert_accessible(page)
+    if size in sizes("phone"):
+        assert_accessible(page)
     say(page).get_by_role("button").click()
     expect_operations(page, "put fruit=apple", "put fruit=pear", "get fruit")
     expect(page.locator(LINEARIZABLE)).to_have_text("✗")

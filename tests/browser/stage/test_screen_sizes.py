@@ -41,14 +41,15 @@ WALKS += [
     for batch, larger in zip(range(BATCH_COUNT), cycle(("laptop", "small", "projector")))
     for size in ("phone", larger)
 ]
+NODE_COUNTS = (3, 7, 9) if THOROUGH else (9,)
 LONG = ("W" * 200, "a wish of very many words " * 7)
 
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """A web UI with runs on 3, 7 and 9 nodes, with long values, and with an external client."""
+    """A web UI with runs of several sizes, with long values, and with an external client."""
     logs = tmp_path_factory.mktemp("logs")
-    for nodes in (3, 7, 9):
+    for nodes in NODE_COUNTS:
         home = tmp_path_factory.mktemp("home")
         command = [
             "scenario",
@@ -92,7 +93,7 @@ def test_no_text_is_covered_or_clipped_at_any_stop_of_a_story(
 
 @pytest.mark.parametrize(
     ("size", "nodes"),
-    list(product(SIZES, (3, 7, 9))) if THOROUGH else [("phone", 9)],
+    list(product(SIZES, NODE_COUNTS)) if THOROUGH else [("phone", 9)],
 )
 def test_ring_and_caption_agree_in_ten_instances_at_other_cluster_sizes(
     visit: Visit, size: str, nodes: int

@@ -3,10 +3,11 @@
 import re
 
 import pytest
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Page, expect
 
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
+from tests.support.web.intercept import HeldRequest, intercept
 from tests.support.web.lessons import expect_caption, step_words
 from tests.support.web.page import (
     Visit,
@@ -39,9 +40,16 @@ def address(three_runs: str) -> str:
     return three_runs
 
 
+def play_fastest(page: Page) -> None:
+    for _ in range(2):
+        page.locator(".stage-speed button").last.click()
+
+
 class TestWelcome:
     def test_one_instance_plays_until_every_node_has_learned(self, visit: Visit) -> None:
         page = visit(details=False, prepare=lambda page: recording(page, PLAY))
+        if not THOROUGH:
+            play_fastest(page)
         expect(page.locator(".welcome")).to_contain_text(
             text_from(page, "words.js", "words.welcomeHow")
         )
@@ -71,8 +79,7 @@ class TestWelcome:
 
     def test_the_ring_shows_details_only_after_the_card_is_closed(self, visit):
         page = visit(details=False, prepare=lambda page: page.add_init_script(RECORD_RING))
-        for _ in range(2):
-            page.locator(".stage-speed button").last.click()
+        play_fastest(page)
         expect_moment(page, "all_learned", "lemon")
         frames = " ".join(page.evaluate("[...window.ringTexts]"))
         assert "Accept(lemon)" in frames
@@ -157,11 +164,15 @@ class TestWelcome:
         assert page.evaluate("document.documentElement.scrollWidth") <= width
 
     def test_leaving_before_the_story_loads_is_not_undone(self, visit: Visit) -> None:
-        held: list[Route] = []
+        held: list[HeldRequest] = []
         let_go: list[bool] = []
 
         def hold(page: Page) -> None:
-            page.route(STORY, lambda route: route.continue_() if let_go else held.insert(0, route))
+            intercept(
+                page,
+                STORY,
+                lambda request: request.continue_() if let_go else held.insert(0, request),
+            )
 
         page = visit("#variants", prepare=hold)
         page.keyboard.press("Escape")
@@ -173,8 +184,8 @@ class TestWelcome:
         expect(page.locator(".start #live-title")).to_be_visible()
         with page.expect_response(STORY) as come:
             let_go.append(True)
-            for route in held:
-                route.continue_()
+            for request in held:
+                request.continue_()
         come.value.finished()
         settled(page)
         expect(page.locator("main.mode-live")).to_be_visible()
@@ -187,7 +198,7 @@ class TestWelcome:
         missing = {"available": False, "why": "Pyodide is not there.", "pyodide": None}
 
         def without(page: Page) -> None:
-            page.route("**/sandbox.json", lambda route: route.fulfill(json=missing))
+            intercept(page, "*/sandbox.json", lambda request: request.fulfill_json(missing))
 
         page = visit(prepare=without)
         action(page, "sandbox").click()

@@ -2,7 +2,7 @@
 
 import functools
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -50,9 +50,13 @@ def small_site(out: Path, *names: str, with_manual: bool = False) -> static_site
         return static_site.make_site(out, out.parent / "logs", with_manual=with_manual)
 
 
-@pytest.fixture(scope="module")
-def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A site with one recorded run, in a folder below a folder."""
+def site_with_run(
+    tmp_path_factory: pytest.TempPathFactory, has_story: Callable[[str], bool]
+) -> Path:
+    """Build a site with one recorded run, in a folder below a folder.
+
+    It has the stories whose names ``has_story`` accepts, or all of them in the full lists.
+    """
     need_pyodide()
     logs = tmp_path_factory.mktemp("logs")
     write_run(
@@ -61,10 +65,16 @@ def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
     write_chart(logs / "20260101-a-run", 5, 1)
     write_run(logs, "20260102-another", recorded("local-crash-after-promise"))
     out = tmp_path_factory.mktemp("published") / "some" / "where"
-    # A third of all lines is in one of them, which is written as others are.
-    entries = [s for s in static_site.stories.list_stories() if THOROUGH or s["name"] != "degrade"]
+    entries = [s for s in static_site.stories.list_stories() if THOROUGH or has_story(s["name"])]
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(static_site.stories, "list_stories", lambda: entries)
         patch.setattr(static_site.stories, "stories_json", lambda: {"v": 1, "stories": entries})
         static_site.make_site(out, logs, ["20260101-a-run"])
     return out
+
+
+@pytest.fixture(scope="module")
+def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A site with one recorded run and the stories."""
+    # A third of all lines is in one of them, which is written as others are.
+    return site_with_run(tmp_path_factory, lambda name: name != "degrade")
