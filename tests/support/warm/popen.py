@@ -1,5 +1,6 @@
 """The replacement for ``Popen.__init__`` that decides which commands are forked."""
 
+import json
 import os
 import subprocess
 import sys
@@ -43,6 +44,9 @@ def install(server_address: Callable[[], str]) -> None:
 
 def _runs_forked_module(args: Any) -> bool:
     match args:
+        case [*_, "-m", "orchestrator.web.daemon", spec] if json.loads(spec).get("lender"):
+            # This daemon exits unless its owner is its parent, and a fork's parent is the server.
+            return False
         case [python, "-m", module, *_] | [python, "-P", "-m", module, *_]:
             return str(python) == sys.executable and module in FORKED_MODULES
         case _:
