@@ -7,7 +7,7 @@ import re
 import pytest
 from click.testing import CliRunner
 
-from orchestrator.cli.commands import history as history_module
+from orchestrator.cli.commands.check import history as history_module
 from orchestrator.cli.main import app
 from orchestrator.results.latest import newer_unfinished_run
 from orchestrator.utils.errors import LabError
