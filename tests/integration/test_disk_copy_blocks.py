@@ -11,10 +11,11 @@ import pytest
 
 from tests.support.paths import ROOT
 from tests.support.terminal import latest_verdict, terminal_in
+from tests.support.thorough import if_thorough
 
-in_each_shell = pytest.mark.parametrize(
-    "shell", ["bash --norc -i", pytest.param("zsh -f -i", marks=pytest.mark.needs("zsh"))]
-)
+BASH = "bash --norc -i"
+ZSH = pytest.param("zsh -f -i", marks=pytest.mark.needs("zsh"))
+in_each_shell = pytest.mark.parametrize("shell", [BASH, ZSH])
 UP = "up --world local --nodes 3"
 WITHOUT_THE_COMMAND = "paxos-lab() { return 127; }\n"
 
@@ -93,7 +94,7 @@ def disks(terminal):
     return folder
 
 
-@in_each_shell
+@pytest.mark.parametrize("shell", [BASH, *if_thorough(ZSH)])
 def test_backup_of_a_running_cluster_brings_its_decision_back_after_clean(terminal, shell):
     backup, restore = local_blocks()
     terminal.done(UP)
@@ -142,7 +143,7 @@ def test_blocks_change_nothing_if_the_lab_commands_fail(terminal, disks, shell):
     assert contents(disks.parent) == before
 
 
-@in_each_shell
+@pytest.mark.parametrize("shell", [BASH, *if_thorough(ZSH)])
 def test_backup_copies_a_disk_that_is_a_symbolic_link(terminal, disks, shell):
     backup, _ = local_blocks()
     target = (disks / "n1").rename(terminal.home / "elsewhere")
@@ -152,7 +153,7 @@ def test_backup_copies_a_disk_that_is_a_symbolic_link(terminal, disks, shell):
     assert (disks.with_name("3.bak") / "n1/segment-000001.jsonl").read_text() == "current"
 
 
-@in_each_shell
+@pytest.mark.parametrize("shell", [ZSH, *if_thorough(BASH)])
 @pytest.mark.usefixtures("disks")
 def test_experiment_finds_the_violation_twice_and_leaves_the_users_lab(terminal, shell):
     before = contents(terminal.home)

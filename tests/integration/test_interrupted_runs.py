@@ -12,6 +12,7 @@ import pytest
 
 from tests.support.paths import ROOT
 from tests.support.terminal import UP, terminal, terminal_in
+from tests.support.thorough import if_thorough
 
 __all__ = ["terminal"]
 
@@ -51,7 +52,9 @@ def is_closed_by_server(connection):
     return True
 
 
-@pytest.mark.parametrize("victim", ["pytest", "process group", "worker", "controller"])
+@pytest.mark.parametrize(
+    "victim", ["process group", "controller", *if_thorough("pytest", "worker")]
+)
 def test_killed_run_takes_only_its_own_servers_with_it(victim, terminal, tmp_path_factory):
     terminal.done(UP)
     options = ["-n1", "--max-worker-restart=0"] if victim in {"worker", "controller"} else []

@@ -1,9 +1,13 @@
 """A short test of a live Multi-Paxos cluster and the real etcdctl, for ``make test``."""
 
+import pytest
+
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
 from tests.support.terminal import UP, terminal
 
 __all__ = ["terminal"]
+
+pytestmark = pytest.mark.cold
 
 UP_MULTI = f"{UP} --protocol multi"
 

@@ -148,6 +148,7 @@ def test_demo_is_short_and_ends_with_the_verdict_and_a_next_step(
     assert "`make state WORLD=local` reads them." in " ".join(first.stdout.split())
 
 
+@pytest.mark.cold
 def test_multi_paxos_demo_prints_its_three_parts_in_about_100_rows(tmp_path: Path) -> None:
     run = lab("demo", "--protocol", "multi", home=tmp_path, cwd=tmp_path)
     assert run.returncode == 0, run.stdout + run.stderr
@@ -187,6 +188,7 @@ def test_scenario_after_the_demo_uses_new_instances_on_the_same_disks(
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
+@pytest.mark.thorough
 def test_demo_runs_as_an_unprivileged_user(copy: Path) -> None:
     try:
         subprocess.run([sys.executable, "-c", ""], user=NOBODY, check=True, capture_output=True)

@@ -16,6 +16,7 @@ from paxos import explorer
 from paxos.explorer import ALWAYS, Model
 from paxos.explorer.coverage import untested
 from paxos.protocol import Acceptor, Learner, Proposer
+from tests.support.thorough import THOROUGH, if_thorough
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -62,6 +63,10 @@ BUGS = {
 def test_default_finds_a_bug_in_the_core(monkeypatch, bug):
     rule, *edit = BUGS[bug]
     edit_core(monkeypatch, *edit)
+    if not THOROUGH:
+        # This model is large, and with its single ballot it cannot show any of these bugs.
+        models = tuple(name for name in command._DEFAULT_MODELS if name != "disk")
+        monkeypatch.setattr(command, "_DEFAULT_MODELS", models)
     result = explore()
     assert result.exit_code == 1, result.output
     assert re.search(rf"^ +{rule} .* broken ", result.output, re.MULTILINE)
@@ -111,8 +116,8 @@ def test_agreement_counts_as_tested_exactly_if_disjoint_quorums_can_violate_it(b
 
 @pytest.mark.parametrize(
     ("promises", "accepts"),
-    # The default search above already covers (2, 2).
-    list(itertools.product((1, 2, 3), repeat=2)),
+    # A safe pair needs a complete search. The default search above already covers (2, 2).
+    [(1, 1), (1, 2), (2, 1), (3, 1), *if_thorough((1, 3), (2, 2), (2, 3), (3, 2), (3, 3))],
 )
 def test_three_nodes_are_safe_exactly_if_the_quorums_overlap(promises, accepts):
     result = explore("--nodes", "3", "--quorums", f"{promises},{accepts}", "--json")

@@ -23,6 +23,8 @@ from orchestrator.utils.wrapping import wrapped
 from paxos.events import Event
 from tests.support.thorough import if_thorough
 
+pytestmark = pytest.mark.cold
+
 COMMAND: Final = "`make state WORLD=local NODES=3`"
 
 

@@ -40,6 +40,7 @@ def test_stop_shows_both_sides_and_slows_retries_until_enter(at_stop, tmp_path):
     assert [e["step"] for e in logged(tmp_path, "step_started") if e.get("stop")] == [5]
 
 
+@pytest.mark.cold
 def test_interrupt_at_a_stop_undoes_the_partition(at_stop, tmp_path):
     run, _ = at_stop
     run.send_signal(signal.SIGINT)

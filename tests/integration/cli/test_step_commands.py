@@ -173,6 +173,7 @@ def test_shell_completes_steps_choices_and_node_names(up, monkeypatch):
     assert offered("hold", "x", "--kinds", "accept,prep") == ["accept,prepare"]
 
 
+@pytest.mark.cold
 def test_documented_session_records_a_run_and_leaves_no_daemon(terminal):
     text = (ROOT / "docs/how-to/run-a-cluster.md").read_text(encoding="utf-8").split("```")[1]
     said = [terminal.done(words) for words in re.findall(r"^paxos-lab (.*)", text, re.MULTILINE)]
@@ -250,6 +251,7 @@ def test_refused_scenario_names_the_command_that_undoes_the_fault(up, fault, rep
     assert up.json("status")["standing"] == []
 
 
+@pytest.mark.cold
 def test_web_ui_shares_the_run_and_leaves_its_faults_on_exit(up):
     up.done("cut n1 n2")
     with lab_web(up.home) as (site, server), Listener(site, 2, resumed=True) as listener:
@@ -301,6 +303,7 @@ def test_down_fails_if_the_daemon_refuses_to_end_the_run(tmp_path, monkeypatch):
         app.main(["down", "--world", "local"], standalone_mode=False)
 
 
+@pytest.mark.cold
 def test_killed_daemon_takes_its_nodes_down_and_its_run_file_is_ignored(terminal):
     terminal.done(UP)
     terminal.done("pause n1")

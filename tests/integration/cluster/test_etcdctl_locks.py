@@ -4,6 +4,7 @@ import pytest
 
 from tests.support.multi.etcdctl import ETCDCTLS, needs_etcdctl
 from tests.support.multi.locks import (
+    FAULTS,
     Etcdctl,
     balance_after_a_paused_holder,
     show_locks_under_faults,
@@ -26,8 +27,12 @@ def etcdctl(request, terminal):
     assert terminal.down()["verdict"] == "ok"
 
 
-def test_locks_and_watches_outlast_a_killed_an_isolated_and_a_replaced_leader(etcdctl, terminal):
-    show_locks_under_faults(etcdctl, terminal.done, lambda: terminal.json("status")["leader"])
+def test_locks_and_watches_outlast_the_loss_of_the_leader(etcdctl, terminal):
+    """Isolation is the hardest fault, because the clients' connections stay open."""
+    faults = tuple(FAULTS) if THOROUGH else ("isolate",)
+    show_locks_under_faults(
+        etcdctl, terminal.done, lambda: terminal.json("status")["leader"], faults
+    )
 
 
 def test_paused_holder_overwrites_an_update_unless_its_write_is_fenced(etcdctl):

@@ -17,10 +17,8 @@ from tests.support.thorough import THOROUGH
 # Adds jobs without a pause, saves each one that was acknowledged, and prints the first few.
 PRODUCER = """
 import asyncio, itertools, os, sys
-import pytest
 
 from paxos import multi
-from paxos.multi.driver import ReplicaDriver
 from tests.support.multi.library_nodes import Jobs
 
 async def produce(node, name, receipts):
@@ -43,10 +41,8 @@ asyncio.run(asyncio.wait_for(main(*sys.argv[1:]), 120))
 # The same work with a command line that never changes. It prints the node's log and "serves".
 SUPERVISED = """
 import asyncio, itertools, logging, os, sys, uuid
-import pytest
 
 from paxos import multi
-from paxos.multi.driver import ReplicaDriver
 from tests.support.multi.library_nodes import Jobs
 
 async def main(number, path, *addresses):

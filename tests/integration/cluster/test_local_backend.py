@@ -453,6 +453,7 @@ needs_linux = pytest.mark.skipif(
 
 
 @needs_linux
+@pytest.mark.cold
 def test_killing_the_orchestrator_leaves_no_node_even_if_paused(tmp_path: Path) -> None:
     lab = begin_waiting(tmp_path)
     nodes = nodes_of(lab.pid)
@@ -468,6 +469,7 @@ def test_killing_the_orchestrator_leaves_no_node_even_if_paused(tmp_path: Path) 
     "number",
     [signal.SIGINT, signal.SIGTERM, signal.SIGHUP],
 )
+@pytest.mark.cold
 def test_an_interrupt_undoes_the_faults_and_ends_the_nodes(
     tmp_path: Path, number: signal.Signals
 ) -> None:

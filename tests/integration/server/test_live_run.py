@@ -512,6 +512,7 @@ class TestInternalErrors:
         (run,) = (path for path in (tmp_path / "logs").glob("*-live"))
         assert json.loads((run / "verdict.json").read_bytes())["verdict"] == "unknown"
 
+    @pytest.mark.cold
     def test_leftovers_of_a_killed_server_are_cleared_at_the_next_start(
         self, home: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
@@ -548,6 +549,7 @@ def until(last: str, rows: Iterable[str]) -> Iterator[str]:
 
 
 class TestCommand:
+    @pytest.mark.cold
     def test_web_command_prints_a_short_summary(self, home: Path) -> None:
         with lab_web(home / "rows", "--world", "local", "--nodes", "7") as (site, process):
             assert site.live()["members"] == [f"n{number}" for number in range(1, 8)]
@@ -610,6 +612,7 @@ class TestCommand:
             assert (status, answer["ok"]) == (503, False)
 
 
+@pytest.mark.cold
 class TestEnd:
     def test_interrupt_ends_the_run_cleanly(self, site: Page, home: Path) -> None:
         """A second server shares the disks, so it can start a run only after the first one's ends."""

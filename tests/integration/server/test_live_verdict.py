@@ -30,6 +30,7 @@ from tests.support.multi.stale_read import (
 from tests.support.multi.writers import writing
 from tests.support.shifted_clock import nodes_shifted
 from tests.support.terminal import UP, terminal
+from tests.support.thorough import if_thorough
 
 __all__ = ["terminal"]
 
@@ -143,7 +144,7 @@ def test_nodes_that_write_while_their_disks_are_read_cause_no_violation(tmp_path
     assert all(memory.slot >= memory.checkpoint_slot for memory in memories)
 
 
-@pytest.mark.parametrize("step_s", [-3600, 3600])
+@pytest.mark.parametrize("step_s", [-3600, *if_thorough(3600)])
 def test_stepped_wall_clock_causes_no_violation(tmp_path, step_s):
     """Each node's clock steps at another point of the history, because the leader logs more."""
     paths, nodes = LabPaths(tmp_path), ["n1", "n2", "n3"] * 3

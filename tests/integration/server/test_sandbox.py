@@ -247,6 +247,7 @@ class TestProcess:
             assert connection.getresponse().status == 503
         assert process.poll() == -signal.SIGKILL
 
+    @pytest.mark.cold
     def test_child_exits_when_the_server_is_killed(self, tmp_path):
         """The child shares the server's stderr, so that pipe ends only when both have exited."""
         with lab_web(tmp_path, "--world", "local") as (site, server):

@@ -29,6 +29,7 @@ def outputs(terminal, words):
     return out, " ".join(err.split())
 
 
+@pytest.mark.cold
 def test_killed_daemon_ends_the_stream_and_a_new_run_can_start(tmp_path):
     with lab_web(tmp_path, *WEB) as (site, server):
         assert site.post("live/begin", {})[0] == 200
@@ -49,6 +50,7 @@ def test_killed_daemon_ends_the_stream_and_a_new_run_can_start(tmp_path):
         assert (first.cursor, last.content["run"]) == (len(first.lines), run)
 
 
+@pytest.mark.cold
 def test_killed_server_leaves_a_saved_run_and_no_daemon(tmp_path):
     with lab_web(tmp_path, *WEB) as (site, server):
         run = site.post("live/begin", {})[1]["run"]

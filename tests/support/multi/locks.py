@@ -131,12 +131,13 @@ class Etcdctl(contextlib.ExitStack):
             assert time.monotonic() < deadline_s, self.entries(prefix)
 
 
-def show_locks_under_faults(etcdctl, command, leader):
+def show_locks_under_faults(etcdctl, command, leader, faults=tuple(FAULTS)):
     """Hand a lock and a leadership over during each fault, with watches and leases beside them.
 
     Args:
         command: runs a ``paxos-lab`` command on the cluster.
         leader: returns the name of the cluster's leader.
+        faults: the keys of ``FAULTS`` to inject. Each lasts longer than a lock's lease.
     """
     # etcdctl picks a node at random, so with several watches a fault is likely to hit one.
     watches = [etcdctl.start("watch", "--prefix", "config/", "--rev=2", "-w=json") for _ in "abcd"]
@@ -153,7 +154,7 @@ def show_locks_under_faults(etcdctl, command, leader):
     holder, winner = etcdctl.lock("0"), etcdctl.start("elect", "boss", "0")
     holder.wait_for("in")
     winner.wait_for("0")
-    for number, (fault, repair) in enumerate(FAULTS.items(), 1):
+    for number, fault in enumerate(faults, 1):
         waiter, rival = etcdctl.lock(str(number)), etcdctl.start("elect", "boss", str(number))
         for prefix in ("account/", "boss/"):
             etcdctl.wait_for_keys(prefix, 2)
@@ -176,12 +177,12 @@ def show_locks_under_faults(etcdctl, command, leader):
         winner.process.send_signal(signal.SIGINT)
         rival.wait_for(str(number))
         holder, winner = waiter, rival
-        if repair:
+        if repair := FAULTS[fault]:
             command(repair.format(victim))
     etcdctl.run("put", "config/end", "x")
     wait_for_change("config/end", 1)
 
-    expected = Counter(("config/counter", index + 1) for index in range(3 * len(FAULTS)))
+    expected = Counter(("config/counter", index + 1) for index in range(3 * len(faults)))
     expected.update([("config/end", 1), *((key, version) for key in leases for version in (0, 1))])
     for watch in watches:
         changes = watch.changes()
