@@ -8,7 +8,7 @@ from tests.support.multi.real_nodes.node_processes import run_processes
 from tests.support.thorough import if_thorough
 
 
-@pytest.mark.parametrize("has_machine", [True, False], ids=["machine", "store"])
+@pytest.mark.parametrize("has_machine", [False, *if_thorough(True)])
 def test_cluster_grows_to_five_and_shrinks_to_three_and_keeps_each_write(tmp_path, has_machine):
     async def scenario(cluster):
         await cluster.start(1, 2, 3, create=True)

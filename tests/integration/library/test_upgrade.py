@@ -13,6 +13,10 @@ from tests.support.multi.real_nodes.keys import create_key_file
 from tests.support.multi.real_nodes.loopback_cluster import BRIEF, run_cluster
 from tests.support.multi.real_nodes.node_processes import run_processes
 from tests.support.multi.real_nodes.released_library import unpack_release
+from tests.support.thorough import if_thorough
+
+MACHINE = pytest.param(True, id="machine")
+STORE = pytest.param(False, id="store")
 
 
 def unpacked(commit, tmp_path_factory):
@@ -32,16 +36,12 @@ def release_1_1(tmp_path_factory):
     return unpacked("e6783fdf", tmp_path_factory)
 
 
-@pytest.fixture(params=[True, False], ids=["machine", "store"])
-def has_machine(request):
-    return request.param
-
-
 @pytest.fixture
 def run(tmp_path, has_machine):
     return partial(run_processes, root=tmp_path, has_machine=has_machine)
 
 
+@pytest.mark.parametrize("has_machine", [MACHINE, *if_thorough(STORE)])
 def test_changed_cluster_of_1_1_keeps_its_writes_and_members_and_changes_again(
     run, release_1_1, tmp_path
 ):
@@ -75,6 +75,7 @@ def test_changed_cluster_of_1_1_keeps_its_writes_and_members_and_changes_again(
     run(scenario, checkpoint_slot_count=5)
 
 
+@pytest.mark.parametrize("has_machine", [STORE, *if_thorough(MACHINE)])
 def test_node_that_was_not_upgraded_serves_nothing_and_catches_up_once_it_is(run, release_1_1):
     async def scenario(cluster):
         await cluster.start(1, 2, 3, code=release_1_1, create=True)
@@ -146,6 +147,7 @@ async def refusal_by(released, cluster, number):
     return error or ""
 
 
+@pytest.mark.parametrize("has_machine", [MACHINE, STORE])
 def test_1_0_refuses_each_disk_of_a_changed_cluster(run, release_1_0, tmp_path, has_machine):
     async def scenario(cluster):
         for number in (1, 2, 3):
@@ -159,6 +161,7 @@ def test_1_0_refuses_each_disk_of_a_changed_cluster(run, release_1_0, tmp_path, 
     run(scenario)
 
 
+@pytest.mark.parametrize("has_machine", [STORE, *if_thorough(MACHINE)])
 @pytest.mark.parametrize(
     ("stage", "numbers"),
     [(stage_vote_for_a_change, (1, 2)), (stage_learned_change_without_effect, (3,))],

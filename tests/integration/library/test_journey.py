@@ -1,4 +1,4 @@
-"""The deployment guide's commands as pasted, with three folders for its hosts and no systemd."""
+"""A library service, run by the deployment guide's commands, with folders for hosts and no systemd."""
 
 import re
 import shlex
@@ -10,6 +10,8 @@ from contextlib import ExitStack
 import pytest
 
 from tests.support.multi.library_nodes import reserved_addresses
+
+pytestmark = pytest.mark.cold
 
 NODES = (1, 2, 3)
 
