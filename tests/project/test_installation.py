@@ -211,12 +211,18 @@ def test_web_ui_and_broken_variants_are_included(python: Path, tmp_path: Path) -
     assert json.loads(caught.stdout)[0]["caught"]
 
 
+def mypy(python: Path) -> list[str]:
+    """Return the command that checks types against the wheel. Its runs share one cache."""
+    options = f"--python-executable={python}", f"--cache-dir={python.parents[2] / 'mypy'}"
+    return [sys.executable, "-m", "mypy", "--strict", *options]
+
+
 def test_library_ships_its_types(python: Path, tmp_path: Path) -> None:
     """Without a py.typed marker, mypy would treat the whole package as Any."""
     program = "from paxos.checker import check_path\nreveal_type(check_path('log').verdict)\n"
     (tmp_path / "mine.py").write_text(program, encoding="utf-8")
     done = subprocess.run(
-        [sys.executable, "-m", "mypy", "--strict", f"--python-executable={python}", "mine.py"],
+        [*mypy(python), "mine.py"],
         cwd=tmp_path,
         capture_output=True,
         text=True,
@@ -237,9 +243,7 @@ def test_scripts_in_the_docs_print_their_documented_output(python: Path, tmp_pat
         else:
             assert "21 passed" in printed(tmp_path, python, "-m", "pytest", name)
     typed = [name for name, _, output in SCRIPTS if output]
-    printed(
-        tmp_path, sys.executable, "-m", "mypy", "--strict", f"--python-executable={python}", *typed
-    )
+    printed(tmp_path, *mypy(python), *typed)
 
 
 def test_runs_go_to_the_clone_that_contains_the_working_directory(

@@ -38,7 +38,7 @@ from tests.released.played import (
     story_events,
     verdict_facts,
 )
-from tests.released.records import for_records, is_latest, kept, version_of
+from tests.released.records import for_records, is_latest, kept, oldest_and_latest, version_of
 from tests.support.node_cluster import accept, cluster, prepare
 from tests.support.web.nodejs import ask_node
 from tests.support.web.reducer import assert_terminal_agrees
@@ -197,7 +197,9 @@ def test_runs_include_faults_from_outside_the_lab(release: Path, tmp_path: Path)
         assert faults == {"kill", "pause", "cut"}
 
 
-@for_records("runs/{name}.zip", name=["classes-passed", "classes-failed"])
+@for_records(
+    "runs/{name}.zip", name=["classes-passed", "classes-failed"], short_list=oldest_and_latest
+)
 def test_classes_stored_in_a_run_still_run(release, name, tmp_path):
     exit_code = 0 if name == "classes-passed" else 1
     shutil.unpack_archive(release / "runs" / f"{name}.zip", tmp_path / name)
@@ -242,7 +244,7 @@ def test_web_ui_reads_released_runs(release: Path, tmp_path: Path) -> None:
         assert_terminal_agrees(events, folded["state"])
 
 
-@for_records("runs", subfolders=BOTH_PROTOCOLS)
+@for_records("runs", subfolders=BOTH_PROTOCOLS, short_list=oldest_and_latest)
 def test_runs_are_listed_and_served(release: Path, tmp_path: Path) -> None:
     """The server lists each run, serves its files, and rebuilds ``why.json``."""
     names = install_runs(release, tmp_path)

@@ -3,11 +3,9 @@
 import json
 import shutil
 
-import pytest
-
 from tests.released.grades import csv_rows, grade
 from tests.released.played import as_released
-from tests.support.paths import RELEASED
+from tests.released.records import for_records, oldest_and_latest
 
 
 def without_wording(rows):
@@ -16,10 +14,9 @@ def without_wording(rows):
     ]
 
 
-@pytest.mark.parametrize(
-    "folder", sorted(RELEASED.glob("[0-9]*/grades/")), ids=lambda path: path.parent.name
-)
-def test_submissions_get_the_same_grades(folder, tmp_path):
+@for_records("grades", short_list=oldest_and_latest)
+def test_submissions_get_the_same_grades(release, tmp_path):
+    folder = release / "grades"
     shutil.unpack_archive(folder / "submissions.zip", tmp_path)
     then = json.loads((folder / "grades.json").read_bytes())["report"]
     now = as_released(then, grade(tmp_path))

@@ -27,13 +27,22 @@ from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import as_released, events_of, play_scenario, recorded
 from tests.released.played_multi import recipe_outcome, replies, scenario_outcome, served_store
 from tests.released.recording import export_name
-from tests.released.records import for_records, is_latest, kept, version_of
+from tests.released.records import (
+    for_records,
+    is_latest,
+    kept,
+    oldest_and_latest,
+    oldest_of_each_format,
+    version_of,
+)
 from tests.support.multi.etcdctl import etcdctl, need_etcd
 from tests.support.multi.nodes import get, multi_cluster, put, state, verdict_of
 from tests.support.multi.real_nodes.keys import create_key_file
 from tests.support.web.nodejs import ask_node
 
 for_multi = partial(for_records, subfolders=("multi",))
+for_disk_formats = partial(for_multi, short_list=oldest_of_each_format)
+"""For tests that start nodes. The contents of every release's disks are compared without a node."""
 COMPLETE_LIVE_RUNS = (
     "live-new",
     "live-leases",
@@ -96,7 +105,7 @@ def test_state_directories_include_a_checkpoint_and_a_replaced_disk(release):
     assert disks["replaced/n3"]["disk"] != "original"
 
 
-@for_multi("disks/{name}.zip", name=["new", "checkpoint", "replaced"])
+@for_disk_formats("disks/{name}.zip", name=["new", "checkpoint", "replaced"])
 def test_nodes_serve_the_stored_keys_and_commit_a_write(release, name, tmp_path):
     """Without n2, every request needs the vote of n3, which may have a replacement disk."""
     then, disk = recorded(release, "stores")[name], recorded(release, "disks")[f"{name}/n3"]
@@ -119,7 +128,7 @@ def test_nodes_serve_the_stored_keys_and_commit_a_write(release, name, tmp_path)
         assert verdict_of(made).violations == ()
 
 
-@for_multi("disks/replaced.zip")
+@for_disk_formats("disks/replaced.zip")
 def test_up_continues_from_a_cluster_with_a_replaced_disk(release, tmp_path):
     then = recorded(release, "stores")["replaced"]
     unpack_disks(release, "replaced", tmp_path / "state" / "local" / "3-multi")
@@ -132,7 +141,7 @@ def test_up_continues_from_a_cluster_with_a_replaced_disk(release, tmp_path):
     assert as_released(then["entries"], now["store"]["entries"]) == then["entries"]
 
 
-@for_multi("disks/voters.zip", "disks/voters-kept.zip")
+@for_disk_formats("disks/voters.zip", "disks/voters-kept.zip")
 @pytest.mark.parametrize(
     ("name", "spares", "keys"),
     [
@@ -159,7 +168,7 @@ def test_up_continues_with_the_stored_voters(release, name, spares, keys, tmp_pa
     assert values == {"nut": "pecan", "berry": "currant", **keys}
 
 
-@for_multi("disks/vote-for-change.zip")
+@for_disk_formats("disks/vote-for-change.zip")
 def test_stored_votes_for_new_voters_take_effect(release, tmp_path):
     """n2 and n3 have accepted the removal of n3, but no node has applied it."""
     disk = recorded(release, "disks")["vote-for-change/n2"]
@@ -173,13 +182,13 @@ def test_stored_votes_for_new_voters_take_effect(release, tmp_path):
         assert made["n1"].wait_for("epoch_started")["voters"] == ["n1", "n2"]
 
 
-@for_multi("disks/{name}.zip", name=["leases", "leases-checkpoint"])
+@for_disk_formats("disks/{name}.zip", name=["leases", "leases-checkpoint"])
 def test_nodes_serve_stored_leases_and_binary_keys(release, name, tmp_path):
     tag = b'"acceptor_v4"' if name == "leases" else b'"version":4'
     assert_nodes_serve_keys_and_leases(release, name, tag, tmp_path)
 
 
-@for_multi("disks/{name}.zip", name=["revisions", "revisions-checkpoint"])
+@for_disk_formats("disks/{name}.zip", name=["revisions", "revisions-checkpoint"])
 def test_nodes_serve_disks_of_format_5(release, name, tmp_path):
     tag = b'"acceptor_v5"' if name == "revisions" else b'"version":5'
     assert_nodes_serve_keys_and_leases(release, name, tag, tmp_path)
@@ -200,7 +209,7 @@ def assert_nodes_serve_keys_and_leases(release, name, tag, tmp_path):
     assert left == [entry for entry in then["keys"] if "lease" not in entry] != then["keys"]
 
 
-@for_multi("disks/library-{name}.zip", name=["votes", "checkpoint"])
+@for_disk_formats("disks/library-{name}.zip", name=["votes", "checkpoint"])
 @pytest.mark.parametrize("storage", ["records", "directories"])
 @pytest.mark.parametrize("nodes", [(1, 2), (3, 1)], ids=["n1-n2", "n3-n1"])
 def test_library_replicas_serve_the_stored_keys_and_keep_a_new_write(
@@ -224,7 +233,7 @@ def test_library_replicas_serve_the_stored_keys_and_keep_a_new_write(
             store["fruit"] = "quince"
 
 
-@for_multi("disks/library-{name}.zip", name=["machine-votes", "machine-checkpoint"])
+@for_disk_formats("disks/library-{name}.zip", name=["machine-votes", "machine-checkpoint"])
 @pytest.mark.parametrize("storage", ["records", "directories"])
 def test_machines_continue_from_their_disks(release, name, storage, tmp_path):
     """One session of these disks has a result that was too large to keep."""
@@ -269,13 +278,15 @@ def assert_library_nodes_continue(release, kind, root, **settings):
     asyncio.run(main())
 
 
-@for_multi("disks/node-{kind}-{name}.zip", kind=["store", "machine"], name=["votes", "checkpoint"])
+@for_disk_formats(
+    "disks/node-{kind}-{name}.zip", kind=["store", "machine"], name=["votes", "checkpoint"]
+)
 def test_library_nodes_continue_from_their_directories(release, kind, name, tmp_path):
     unpack_disks(release, f"node-{kind}-{name}", tmp_path)
     assert_library_nodes_continue(release, kind, tmp_path)
 
 
-@for_multi("disks/node-store-key.zip", "disks/node-machine-key.zip")
+@for_disk_formats("disks/node-store-key.zip", "disks/node-machine-key.zip")
 @pytest.mark.parametrize("kind", ["store", "machine"])
 def test_library_nodes_that_ran_with_a_key_continue_with_a_new_key(release, kind, tmp_path):
     """The directories do not depend on the key, so the record has none."""
@@ -292,7 +303,7 @@ def test_new_cluster_has_the_writes_of_a_stored_backup(release, kind, tmp_path):
     )
 
 
-@for_multi("disks/node-store-restored.zip", "disks/node-machine-restored.zip")
+@for_disk_formats("disks/node-store-restored.zip", "disks/node-machine-restored.zip")
 @pytest.mark.parametrize("kind", ["store", "machine"])
 def test_cluster_that_started_from_a_backup_continues(release, kind, tmp_path):
     name = f"node-{kind}-restored"
@@ -301,7 +312,7 @@ def test_cluster_that_started_from_a_backup_continues(release, kind, tmp_path):
     assert_library_nodes_continue(release, kind, tmp_path, cluster=library_nodes.RESTORED_CLUSTER)
 
 
-@for_multi("disks/node-rejoined.zip")
+@for_disk_formats("disks/node-rejoined.zip")
 def test_library_nodes_continue_from_packs_and_an_admitted_disk(release, tmp_path):
     """Without n2, a request needs the vote of n3's admitted disk."""
     unpack_disks(release, "node-rejoined", tmp_path)
@@ -320,7 +331,7 @@ def test_library_nodes_continue_from_packs_and_an_admitted_disk(release, tmp_pat
     asyncio.run(main())
 
 
-@for_multi("disks/node-caught-up.zip")
+@for_disk_formats("disks/node-caught-up.zip")
 def test_library_nodes_continue_from_a_chosen_mark_with_learned_values(release, tmp_path):
     unpack_disks(release, "node-caught-up", tmp_path)
     stored = b"".join(path.read_bytes() for path in tmp_path.glob("n3/segment-*"))
@@ -337,7 +348,7 @@ def test_library_nodes_continue_from_a_chosen_mark_with_learned_values(release, 
     asyncio.run(main())
 
 
-@for_multi("disks/node-refused.zip")
+@for_disk_formats("disks/node-refused.zip")
 def test_refused_library_node_stays_refused_while_its_peers_are_down(release, tmp_path):
     unpack_disks(release, "node-refused", tmp_path)
     stored = decode_line((tmp_path / "n1" / "refusals").read_bytes())
@@ -372,7 +383,7 @@ def addresses_of(*numbers):
     return {number: library_members.ADDRESSES[number] for number in numbers}
 
 
-@for_multi("disks/{name}.zip", name=["members-store", "members-machine"])
+@for_disk_formats("disks/{name}.zip", name=["members-store", "members-machine"])
 def test_changed_cluster_keeps_its_data_and_members(release, name, tmp_path):
     """Only one founder runs, so each request needs the added n4, and n5's replacement disk."""
 
@@ -389,7 +400,7 @@ def test_changed_cluster_keeps_its_data_and_members(release, name, tmp_path):
     run_changed_cluster(release, name, tmp_path, scenario)
 
 
-@for_multi("disks/{name}.zip", name=["members-store", "members-machine"])
+@for_disk_formats("disks/{name}.zip", name=["members-store", "members-machine"])
 def test_stored_ticket_takes_up_an_open_invitation(release, name, tmp_path):
     async def scenario(cluster):
         stored_tickets = dict(cluster.tickets)
@@ -403,7 +414,7 @@ def test_stored_ticket_takes_up_an_open_invitation(release, name, tmp_path):
     run_changed_cluster(release, name, tmp_path, scenario)
 
 
-@for_multi("disks/{name}.zip", name=["members-store", "members-machine"])
+@for_disk_formats("disks/{name}.zip", name=["members-store", "members-machine"])
 def test_removed_nodes_stay_removed(release, name, tmp_path):
     """n1 was a founder, and n7 was only invited."""
 
@@ -418,7 +429,7 @@ def test_removed_nodes_stay_removed(release, name, tmp_path):
     run_changed_cluster(release, name, tmp_path, scenario)
 
 
-@for_multi("disks/members-vote-invite.zip", "disks/members-vote-retire.zip")
+@for_disk_formats("disks/members-vote-invite.zip", "disks/members-vote-retire.zip")
 @pytest.mark.parametrize(
     ("command", "members", "voters"),
     [("invite", (1, 2, 3, 4), [1, 2, 3]), ("retire", (1, 2), [1, 2])],
@@ -518,7 +529,7 @@ def test_failed_store_trial_is_listed_and_checked(release, tmp_path):
     lab(tmp_path, "check", str(tmp_path / "logs" / archive.stem), exit_codes=(1,))
 
 
-@for_multi("runs")
+@for_multi("runs", short_list=oldest_and_latest)
 def test_web_ui_shows_every_chosen_slot_and_violation(runs):
     for name, folder in runs.items():
         verdict = recorded(folder, "verdict")
@@ -571,17 +582,28 @@ def test_recipes_have_the_same_outcome(release):
     assert now == recorded(release, "recipes")
 
 
+def read_links(release):
+    """Yield the name of each stored link, its recorded content, and what the web UI reads now."""
+    links = recorded(release, "links")
+    read = ask_node("../../released/page.mjs", {"links": [link["link"] for link in links.values()]})
+    yield from zip(links, links.values(), read["read"], strict=True)
+
+
 @for_multi("links.json")
+def test_links_have_the_same_position_and_recipe(release):
+    for name, then, now in read_links(release):
+        assert (now["at"], now["slot"]) == (then["at"], then["slot"]), name
+        if "recipe" in then:
+            assert as_released(then["recipe"], now["recipe"]) == then["recipe"], name
+
+
+@for_multi("links.json", short_list=oldest_and_latest)
 def test_links_open_the_same_slot(release, tmp_path):
     """A link to a stored run also finds its event. In a simulated run the IDs may change."""
     install_runs(release, tmp_path)
-    links = recorded(release, "links")
-    read = ask_node("../../released/page.mjs", {"links": [link["link"] for link in links.values()]})
-    for (name, then), now in zip(links.items(), read["read"], strict=True):
+    for name, then, now in read_links(release):
         moment = {"at": now["at"], "slot": now["slot"]}
-        assert moment == {"at": then["at"], "slot": then["slot"]}, name
         if "recipe" in then:
-            assert as_released(then["recipe"], now["recipe"]) == then["recipe"], name
             log = b"".join(map(encode, played_recipes(release)[name][0]))
         elif now["story"] is not None:
             log = story_files(now["story"])["events.jsonl"]

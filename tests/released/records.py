@@ -5,14 +5,20 @@ to write that record, or a field, event or format version in it. Its JSON files 
 they also describe records that are gone.
 """
 
+import re
+from collections.abc import Callable, Collection, Sequence
 from itertools import product
 from pathlib import Path
 from typing import Any
+from zipfile import ZipFile
 
 import pytest
 
 from tests.released.played import recorded
 from tests.support.paths import RELEASED, released_folders
+
+type Selection = Callable[[Sequence[Path], Sequence[str]], Collection[Path]]
+"""Chooses among the folders of releases, oldest first, given the paths of a test's records."""
 
 
 def version_of(folder: Path) -> tuple[int, ...]:
@@ -25,10 +31,41 @@ def is_latest(folder: Path) -> bool:
     return version_of(folder) == version_of(released_folders()[-1])
 
 
+def every_release(folders: Sequence[Path], _paths: Sequence[str]) -> Collection[Path]:
+    """Select all folders."""
+    return folders
+
+
+def oldest_and_latest(folders: Sequence[Path], _paths: Sequence[str]) -> Collection[Path]:
+    """Select two folders, for an expensive check of records that a cheaper test reads in all."""
+    return {folders[0], folders[-1]}
+
+
+def oldest_of_each_format(folders: Sequence[Path], paths: Sequence[str]) -> Collection[Path]:
+    """Select one folder for each format of the disks in these archives."""
+    oldest: dict[frozenset[str], Path] = {}
+    for folder in folders:
+        oldest.setdefault(_disk_format([folder / path for path in paths]), folder)
+    return oldest.values()
+
+
+def _disk_format(archives: Sequence[Path]) -> frozenset[str]:
+    """Return the version tags and the kinds of files in archives of state directories."""
+    features = set()
+    for path in archives:
+        with ZipFile(path) as archive:
+            for name in archive.namelist():
+                features.add(Path(name).name.partition("-")[0])
+                text = archive.read(name).decode("latin-1")
+                features.update(re.findall(r'"version":\d+|"acceptor_v\d+"', text))
+    return frozenset(features)
+
+
 def for_records(
     *patterns: str,
     subfolders: tuple[str, ...] = ("",),
     since: tuple[int, ...] = (),
+    short_list: Selection = every_release,
     **arguments: Any,
 ) -> pytest.MarkDecorator:
     """Run a test with each folder that has all these records as its ``release``.
@@ -37,6 +74,7 @@ def for_records(
         patterns: paths in the folder. They may contain ``{name}`` for one of ``arguments``.
         subfolders: the folders of a release to search.
         since: the first release to include.
+        short_list: selects the folders of the short list. The full list has all.
         arguments: further arguments of the test, each with its values.
     """
     cases = []
@@ -49,9 +87,11 @@ def for_records(
             if version_of(folder) >= since and all((folder / path).exists() for path in paths)
         ]
         assert any(map(is_latest, folders)), f"the latest release lacks one of {paths}"
+        selected = short_list(folders, paths)
         for folder in folders:
             name = "-".join([folder.relative_to(RELEASED).as_posix(), *values])
-            cases.append(pytest.param(folder, *values, id=name))
+            marks = [] if folder in selected else [pytest.mark.thorough]
+            cases.append(pytest.param(folder, *values, id=name, marks=marks))
     return pytest.mark.parametrize(("release", *arguments), cases)
 
 
