@@ -1,17 +1,11 @@
 """``verify_machine``, and a node's own check of each restore."""
 
-import json
 import os
-import pickle
-import random
 import re
 import subprocess
 import sys
-import time
-from datetime import UTC, date, datetime
 from functools import partial
 from importlib import import_module
-from typing import ClassVar
 
 import pytest
 
@@ -19,128 +13,35 @@ from paxos import multi
 from paxos.multi.verify.other_process import check_in_other_process
 from paxos.multi.verify.sample import Sample
 from tests.support.library_scripts import SCRIPTS
-from tests.support.multi.queue_machines import DropsEmptyQueues, Queues
+from tests.support.multi.machines.clubs import (
+    YEAR_READERS,
+    AsyncRestore,
+    ClassMethodRestore,
+    Club,
+    ConvertsGivenTimes,
+    DrainingSnapshot,
+    ExitsElsewhere,
+    FailingSnapshot,
+    IdleRestore,
+    JoinsWithTheYear,
+    MergingRestore,
+    NeedsAJoinFirst,
+    PartialRestore,
+    RaisingApply,
+    RandomApply,
+    ReadsTheYear,
+    ReturnsACopy,
+    SetOrder,
+    SharedNotes,
+    SharedState,
+    ShortHistory,
+    StaleSnapshot,
+    StampedWithTheYear,
+    TextSnapshot,
+)
+from tests.support.multi.machines.queues import DropsEmptyQueues, Queues
 
 COMMANDS = [b"join ann", b"join bo", b"join cleo", b"join dirk", b"join eve", b"pick", b"list"]
-
-
-class Club:
-    def __init__(self, founder="zoe"):
-        self.names = {founder}
-        self.pick_count = 0
-
-    def apply(self, command):
-        verb, _, name = command.decode().partition(" ")
-        if verb == "join":
-            self.join(name)
-        elif verb == "pick":
-            self.pick_count += 1
-            self.pick()
-        return json.dumps([self.pick_count, *sorted(self.names)]).encode()
-
-    def join(self, name):
-        self.names.add(name)
-
-    def pick(self):
-        self.names.discard(min(self.names, default=""))
-
-    def snapshot(self):
-        # Equal states give other bytes in another process.
-        return json.dumps([list(self.names), self.pick_count]).encode()
-
-    def restore(self, data):
-        names, self.pick_count = json.loads(data)
-        self.names = set(names)
-
-
-class ClassMethodRestore(Club):
-    @classmethod
-    def restore(cls, data):
-        machine = cls()
-        Club.restore(machine, data)
-        return machine
-
-    def snapshot(self):
-        return json.dumps([sorted(self.names), self.pick_count]).encode()
-
-
-class AsyncRestore(Club):
-    async def restore(self, data):
-        super().restore(data)
-
-
-class IdleRestore(Club):
-    def restore(self, data):
-        json.loads(data)
-
-
-class PartialRestore(Club):
-    def restore(self, data):
-        self.names = {min(json.loads(data)[0])[0]}
-
-
-class MergingRestore(Club):
-    def __init__(self):
-        super().__init__()
-        self.names = set()
-
-    def restore(self, data):
-        names, self.pick_count = json.loads(data)
-        self.names.update(names)
-
-
-class StaleSnapshot(Club):
-    saved = None
-
-    def apply(self, command):
-        self.saved = None
-        return super().apply(command)
-
-    def snapshot(self):
-        self.saved = self.saved or super().snapshot()
-        return self.saved
-
-
-class DrainingSnapshot(Club):
-    def snapshot(self):
-        data = super().snapshot()
-        self.names.clear()
-        return data
-
-
-class TextSnapshot(Club):
-    def snapshot(self):
-        return super().snapshot().decode()
-
-
-class RaisingApply(Club):
-    def pick(self):
-        self.names.remove("zoe")
-
-
-class RandomApply(Club):
-    generator = random.Random(1)
-
-    def join(self, name):
-        self.names.add(f"{name}{self.generator.random()}")
-
-
-class SharedState(Club):
-    names: ClassVar = set()
-
-    def __init__(self):
-        self.pick_count = 0
-
-
-class SetOrder(Club):
-    def apply(self, command):
-        result = super().apply(command)
-        return result + ",".join({"a", "b", "c", "d", "e"}).encode()
-
-
-class ReadsTheYear(Club):
-    def join(self, name):
-        self.names.add(f"{name}{time.time() // 30_000_000}")
 
 
 @pytest.mark.parametrize(
@@ -165,30 +66,6 @@ def test_mistake_is_named_with_its_likely_cause(kind, cause):
         multi.verify_machine(kind, COMMANDS)
 
 
-YEAR_READERS = {
-    "gmtime": lambda: time.gmtime().tm_year,
-    "localtime": lambda: time.localtime(None).tm_year,
-    "strftime": lambda: int(time.strftime("%Y")),
-    "ctime": lambda: int(time.ctime()[-4:]),
-    "asctime": lambda: int(time.asctime()[-4:]),
-    "clock_gettime": lambda: time.clock_gettime(time.CLOCK_REALTIME) // 30_000_000,
-    "clock_gettime_ns": lambda: time.clock_gettime_ns(time.CLOCK_MONOTONIC) // (3 * 10**16),
-    "now": lambda: datetime.now().year,  # noqa: DTZ005
-    "now in UTC": lambda: datetime.now(tz=UTC).year,
-    "utcnow": lambda: datetime.utcnow().year,  # noqa: DTZ003
-    "today": lambda: date.today().year,  # noqa: DTZ011
-}
-
-
-class JoinsWithTheYear(Club):
-    def __init__(self, reader):
-        super().__init__()
-        self.reader = reader
-
-    def join(self, name):
-        self.names.add(f"{name}{YEAR_READERS[self.reader]()}")
-
-
 @pytest.mark.filterwarnings("ignore:.*utcnow:DeprecationWarning")
 @pytest.mark.parametrize("reader", YEAR_READERS)
 def test_each_way_to_read_the_clock_is_found(reader):
@@ -196,50 +73,8 @@ def test_each_way_to_read_the_clock_is_found(reader):
         multi.verify_machine(partial(JoinsWithTheYear, reader), [b"join ann", b"pick"])
 
 
-class ConvertsGivenTimes(Club):
-    def apply(self, command):
-        epoch = time.gmtime(0)
-        day = datetime.fromtimestamp(0, UTC)
-        texts = time.strftime("%Y", epoch), time.asctime(epoch), repr(day)
-        return super().apply(command) + pickle.dumps((texts, day))
-
-
 def test_machine_that_only_converts_given_times_passes():
     multi.verify_machine(ConvertsGivenTimes, [b"join ann", b"pick"])
-
-
-class SharedNotes:
-    """The given order sets each key before it reads it, which hides the shared state."""
-
-    notes: ClassVar = {}
-
-    def apply(self, command):
-        if command.startswith(b"set"):
-            self.notes["key"] = command.decode()
-        return self.notes.get("key", "").encode()
-
-    def snapshot(self):
-        return json.dumps(self.notes).encode()
-
-    def restore(self, data):
-        self.notes.update(json.loads(data))
-
-
-class ShortHistory(Club):
-    def join(self, name):
-        self.names.add(f"{name}{len(self.names):04}")
-
-    def apply(self, command):
-        super().apply(command)
-        return b"%d" % len(self.names)
-
-    def snapshot(self):
-        return json.dumps([sorted(self.names)[:1000], self.pick_count]).encode()
-
-
-class NeedsAJoinFirst(Club):
-    def pick(self):
-        self.names.remove(min(self.names))
 
 
 @pytest.mark.parametrize(
@@ -259,14 +94,6 @@ def test_class_that_a_node_would_refuse_after_its_queues_are_drained_is_rejected
         multi.verify_machine(DropsEmptyQueues, commands)
 
 
-class StampedWithTheYear(Queues):
-    def snapshot(self):
-        return time.strftime("%Y").encode() + super().snapshot()
-
-    def restore(self, data):
-        super().restore(data[4:])
-
-
 def test_class_that_a_node_would_refuse_at_a_later_time_is_rejected():
     with pytest.raises(AssertionError, match=r"(?s)would refuse.*timestamp"):
         multi.verify_machine(StampedWithTheYear, [b"push a 1", b"pop a"])
@@ -274,13 +101,6 @@ def test_class_that_a_node_would_refuse_at_a_later_time_is_rejected():
 
 def test_class_that_keeps_its_drained_queues_passes():
     multi.verify_machine(Queues, [b"push a 1", b"push b 2", b"pop a", b"pop b"])
-
-
-class ExitsElsewhere(Club):
-    def __init__(self, process_id):
-        super().__init__()
-        if os.getpid() != process_id:
-            sys.exit(3)
 
 
 def test_factory_that_fails_in_the_other_process_is_not_blamed_for_its_import():
@@ -339,7 +159,7 @@ class Jobs:
         self.jobs = []
     def apply(self, command):
         print("applying", command)
-        self.jobs.append(Job(command))
+        self.jobs = [*self.jobs[-9:], Job(command)]
         return repr(self.jobs).encode()
     def snapshot(self):
         return pickle.dumps(self.jobs)
@@ -473,22 +293,9 @@ def test_wrong_restore_stops_a_start_and_a_catch_up_and_loses_nothing(kind):
     assert [machine.names for machine in machines] == [{"zoe", *"abcde"}] * 3
 
 
-class FailingSnapshot(Club):
-    def snapshot(self):
-        raise RuntimeError("not ready")
-
-
 def test_restore_that_cannot_be_checked_stops_the_start():
     with pytest.raises(multi.MachineError, match="snapshot then failed"):
         Nodes(Club).start(1, FailingSnapshot)
-
-
-class ReturnsACopy(Club):
-    def restore(self, data):
-        super().restore(data)
-        copy = ReturnsACopy()
-        vars(copy).update(vars(self))
-        return copy
 
 
 @pytest.mark.parametrize("kind", [Club, ReturnsACopy])

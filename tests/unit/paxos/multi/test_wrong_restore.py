@@ -11,7 +11,7 @@ from paxos.multi.arguments import format_record_of
 from paxos.multi.records import read_records
 from paxos.multi.restore_check import restore_problem
 from paxos.multi_protocol.records import recover
-from tests.support.multi.queue_machines import DropsEmptyQueues, Queues
+from tests.support.multi.machines.queues import DropsEmptyQueues, Queues
 from tests.support.multi.real_nodes.loopback_cluster import PATIENT, run_cluster
 
 
