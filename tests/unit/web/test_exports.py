@@ -33,13 +33,14 @@ from tests.support.web.tools import ask, on_a_real_day, simulated, verdict_json
 
 @pytest.fixture(scope="module")
 def stories() -> dict[str, list[Event]]:
-    """The lines of every story that the page offers.
+    """The events of every story that the web UI offers, or of a sample in the short list.
 
-    One of them is a third of all lines, and its measurements are those of `sizes`.
+    `degrade` has a third of all events, and its measurements are those of `sizes`.
     """
     names = [story["name"] for story in single_decree_stories()]
     if not THOROUGH:
         names.remove("degrade")
+        names = names[::3]
     texts = {name: story_files(name)["events.jsonl"].splitlines() for name in names}
     return {name: [json.loads(row) for row in rows] for name, rows in texts.items()}
 
@@ -57,7 +58,7 @@ class TestShiViz:
 
     def test_every_story_is_valid_for_shiviz(self, stories: dict[str, list[Event]]) -> None:
         texts = ask("shiviz", runs=list(stories.values()))
-        assert len(texts) > 60
+        assert len(texts) > (60 if THOROUGH else 20)
         for (name, log_events), text in zip(stories.items(), texts, strict=True):
             events = shiviz_events(text)
             sentences = [f"{narrate(event)} [{event_id_of(event)}]" for event in log_events]

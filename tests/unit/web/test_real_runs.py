@@ -1,7 +1,8 @@
 """The web UI shows faults on real nodes as starting, in force and ending, and never wrongly."""
 
 import json
-import zipfile
+import shutil
+from collections.abc import Iterator
 from dataclasses import replace
 from itertools import groupby
 from pathlib import Path
@@ -14,7 +15,8 @@ from paxos.checker import merge
 from paxos.events import Event, event_id_of
 from tests.support.cut_properties import crossings
 from tests.support.fault_phases import terminal_phases, web_phases
-from tests.support.paths import ROOT
+from tests.support.paths import RELEASED, ROOT, released_folders
+from tests.support.thorough import THOROUGH
 from tests.support.web.export_rules import trace_faults
 from tests.support.web.tools import ask
 from tests.support.web.view_properties import Playback, play, violations_in, web_violations
@@ -77,17 +79,23 @@ def test_terminal_shows_the_same_phases_and_leaks(log: Path) -> None:
     assert bool(leaked) == (log in {LEAK, MULTI})
 
 
+def released_logs(folder: Path) -> Iterator[Path]:
+    """Yield the logs of the released runs. The short list has only the oldest run of each name."""
+    for subfolder in ("", "multi"):
+        names = set()
+        for release in released_folders(subfolder):
+            for run in sorted(release.glob("runs/*")):
+                if THOROUGH or run.stem not in names:
+                    names.add(run.stem)
+                    unpacked = run if run.is_dir() else folder / run.relative_to(RELEASED)
+                    if unpacked != run:
+                        shutil.unpack_archive(run, unpacked)
+                    yield from unpacked.glob("events.jsonl")
+
+
 def test_views_of_released_runs_have_no_violation_and_keep_their_order(tmp_path: Path) -> None:
-    released = ROOT / "tests" / "released"
-    logs = list(released.glob("**/runs/*/events.jsonl"))
-    for packed in released.glob("**/runs/*.zip"):
-        with zipfile.ZipFile(packed) as archive:
-            if "events.jsonl" in archive.namelist():
-                logs.append(
-                    Path(archive.extract("events.jsonl", tmp_path / packed.relative_to(released)))
-                )
     seen: dict[bool, set[str]] = {True: set(), False: set()}
-    for log in logs:
+    for log in released_logs(tmp_path):
         playback = play(log)
         stored = events_of(log)
         is_simulated = any(event.get("world") == "sim" for event in stored)

@@ -128,7 +128,7 @@ def damaged(lines, rng):
 def test_damaged_logs(tmp_path):
     """Instances are no longer independent here: a cause may lie in another shard."""
     seen = set()
-    for seed in range(60):
+    for seed in range(60 if THOROUGH else 20):
         path = tmp_path / f"{seed}.jsonl"
         path.write_bytes(b"".join(map(encode, damaged(busy_log(), random.Random(seed)))))
         verdict = checked_both_ways(path)

@@ -51,7 +51,8 @@ STATE_COUNTS = {
     "forward": 536_009,
     "duel": 207_230,
 }
-LARGEST_MODELS = {"forward", "duel"}
+SHORT_LIST_STATE_LIMIT = 50_000
+"""The short list searches a larger model only for the counterexamples of its variants."""
 VIOLATED = {
     "leader-reads-alone": "reads",
     "no-sessions": "writes",
@@ -73,7 +74,9 @@ def successors(search, nodes, facts):
                 yield step, ((*nodes[:index], step.after, *nodes[index + 1 :]), left | step.added)
 
 
-@pytest.mark.parametrize("name", [m for m in MODELS if THOROUGH or m not in LARGEST_MODELS])
+@pytest.mark.parametrize(
+    "name", [name for name in MODELS if THOROUGH or STATE_COUNTS[name] < SHORT_LIST_STATE_LIMIT]
+)
 def test_correct_core_has_every_property_and_the_pinned_state_count(name):
     explored = Search(MODELS[name]).run()
     assert set(explored.verdicts.values()) == {"holds", "seen"}
@@ -222,7 +225,7 @@ class TestReductions:
         """The simulator merges no node states, so it ends elsewhere if a merged field matters."""
         model, rng = MODELS[name], random.Random(1)
         search = Search(model)
-        for _ in range(10):
+        for _ in range(10 if THOROUGH else 4):
             state, moves = search.start(), []
             for _ in range(40):
                 if choices := [pair for pair in successors(search, *state) if pair[1] != state]:

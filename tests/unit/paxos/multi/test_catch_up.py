@@ -7,7 +7,7 @@ import pytest
 from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.marker import ChosenMarkTracker
 from tests.support.multi.catch_up import LoadedCluster
-from tests.support.thorough import THOROUGH
+from tests.support.thorough import THOROUGH, if_thorough
 
 
 @pytest.mark.parametrize("seed", range(24) if THOROUGH else (3, 12, 15, 19))
@@ -52,7 +52,7 @@ def is_up_to_date(cluster):
     return counts[-1] == max(counts)
 
 
-@pytest.mark.parametrize("size", [3, 5, 7])
+@pytest.mark.parametrize("size", [3, 7, *if_thorough(5)])
 @pytest.mark.parametrize(("snapshot_ms", "count"), [(1_000, 1), (12_000, 2)])
 def test_slow_snapshot_costs_one_more_and_then_the_cluster_is_silent(size, snapshot_ms, count):
     cluster = restart_behind(size, snapshot_ms)

@@ -199,9 +199,10 @@ MISTAKES = {
     "wrong number": mistakes.start_with_wrong_number,
     "interrupt": mistakes.interrupt_steps,
 }
+MISTAKE_SEEDS = range(20 if THOROUGH else 4)
 
 
-def simulate_mistake(name):
+def simulate_mistake(name, seeds=MISTAKE_SEEDS):
     async def keep_writing(cluster):
         while True:
             for host in cluster.hosts:
@@ -214,13 +215,13 @@ def simulate_mistake(name):
         await MISTAKES[name](cluster)
         clients.cancel()
 
-    for seed in range(20 if THOROUGH else 4):
+    for seed in seeds:
         simulate(scenario, seed, size=5 if seed % 4 == 3 else 3)
 
 
 @pytest.mark.parametrize("name", MISTAKES)
 def test_mistake_of_an_operator_breaks_no_rule(name):
-    simulate_mistake(name)
+    simulate_mistake(name, MISTAKE_SEEDS if THOROUGH else [0, 3])
 
 
 @pytest.mark.parametrize("name", ["volume needed", "wrong number"])

@@ -2,6 +2,7 @@
 
 from collections import Counter
 from dataclasses import replace
+from functools import cache
 
 import pytest
 
@@ -20,12 +21,18 @@ SEEDS_WITH_RARE_RULES = [305, 1075, 9177]
 """Here fire the limit of excuses, the later source's time, and the snapshot delay."""
 
 
-@pytest.mark.parametrize("seed", [2, 3, 6])
+@cache
+def summary(seed):
+    cluster = run_plan(draw(seed))
+    return cluster.outages.longest_s, cluster.traffic_checksum
+
+
+@pytest.mark.parametrize("seed", [2, 3])
 def test_quick_seeds_stay_within_their_limits(seed):
-    assert run_plan(draw(seed)).outages.longest_s > 0
+    assert summary(seed)[0] > 0
 
 
-@pytest.mark.parametrize("seed", range(7, 80 if THOROUGH else 20))
+@pytest.mark.parametrize("seed", range(6, 80) if THOROUGH else [7, 8])
 def test_random_faults_stay_within_their_limits(seed):
     assert run_plan(draw(seed)).outages.longest_s > 0
 
@@ -44,8 +51,7 @@ def test_candidate_without_clients_waits_for_large_promises():
 
 
 def test_same_seed_sends_the_same_messages():
-    first, second, other = (run_plan(draw(seed)).traffic_checksum for seed in (2, 2, 3))
-    assert first == second != other
+    assert run_plan(draw(2)).traffic_checksum == summary(2)[1] != summary(3)[1]
 
 
 @pytest.mark.timeout(900)

@@ -12,7 +12,7 @@ from paxos.multi.files import LockedFiles
 from paxos.multi_protocol.limits import MAX_OPEN_CALL_COUNT
 from paxos.storage import Damaged, NotFormatted, read_storage
 from tests.support.multi.real_nodes.lost_disks import Cluster
-from tests.support.thorough import THOROUGH
+from tests.support.thorough import THOROUGH, if_thorough
 
 both_kinds = pytest.mark.parametrize("has_machine", [True, False], ids=["machine", "store"])
 
@@ -105,7 +105,7 @@ def interrupted_admissions(new_cluster, **options):
             return
 
 
-@pytest.mark.parametrize("victims", [[3], [1], [1, 2, 3]])
+@pytest.mark.parametrize("victims", [[3], [1, 2, 3], *if_thorough([1])])
 def test_admission_survives_a_kill_at_every_step(new_cluster, victims):
     for cluster in interrupted_admissions(new_cluster):
         for node in victims:
@@ -115,7 +115,7 @@ def test_admission_survives_a_kill_at_every_step(new_cluster, victims):
         cluster.check()
 
 
-@both_kinds
+@pytest.mark.parametrize("has_machine", [True, *if_thorough(False)])
 def test_disk_replaced_at_any_step_never_displaces_its_successor(new_cluster, has_machine):
     for cluster in interrupted_admissions(new_cluster, has_machine=has_machine):
         replaced = cluster.wipe(3)

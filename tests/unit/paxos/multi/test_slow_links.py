@@ -29,7 +29,10 @@ def write_slots(cluster, count):
         assert cluster.wait_for(cluster.put(1)) == {"ok"}
 
 
-@pytest.mark.parametrize(("link", "size", "seed"), list(product(LINKS, (3, 5), SEEDS)))
+@pytest.mark.parametrize(
+    ("link", "size", "seed"),
+    [*product(LINKS, [3], SEEDS), *product(LINKS if THOROUGH else [(4, 300)], [5], SEEDS)],
+)
 @pytest.mark.parametrize("clients", [*if_thorough("leader", "follower"), "all"])
 def test_burst_costs_at_most_twice_the_minimum(link, size, seed, clients):
     cluster = SlowCluster(seed, size, *link).elect()
@@ -48,7 +51,7 @@ def test_burst_of_many_small_commands_costs_at_most_twice_the_minimum(link):
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.parametrize("size", [3, 5])
+@pytest.mark.parametrize("size", [3, *if_thorough(5)])
 def test_service_returns_after_an_overload(size, seed):
     """For 20 s the clients offer six times what the links carry, and give up after 2 s."""
     cluster, puts = SlowCluster(seed, size, 4, 50).elect(), []

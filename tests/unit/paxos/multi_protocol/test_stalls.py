@@ -15,7 +15,7 @@ from tests.support.multi.stall_search.run import GIVE_UP_MS, replica_of, run_pla
 from tests.support.multi.stall_search.timed_cluster import TimedCluster
 from tests.support.thorough import THOROUGH
 
-SEEDS = range(2000 if THOROUGH else 400)
+SEEDS = range(2000 if THOROUGH else 120)
 BATCH_COUNT = 4
 TIMING_SEEDS = range(8)
 STALLS = {
@@ -236,7 +236,7 @@ def test_known_stall_under_load_is_answered_in_time(stall):
 
 
 def test_seeds_under_load_are_safe_and_in_time():
-    seeds = range(400 if THOROUGH else 30)
+    seeds = range(400 if THOROUGH else 10)
     outcomes = {seed: run_load_plan(draw_load_plan(seed)) for seed in seeds}
     covered = {seed: outcome for seed, outcome in outcomes.items() if outcome}
     assert len(covered) > len(outcomes) / 2

@@ -15,7 +15,7 @@ from paxos.sandbox.recipe import read_recipe
 from paxos.sandbox.whatif import STEP_FINISHES
 from paxos.variants import VARIANTS
 from tests.support.core.sandbox_recipes import APPLE, MANY, PEAR, fork, recipe
-from tests.support.thorough import THOROUGH
+from tests.support.thorough import THOROUGH, if_thorough
 
 TAKE_OVER = {"by_hand": True}
 MOVED_MANUALLY = {"counterexample", "by hand", "by hand from there"}
@@ -71,7 +71,7 @@ def broken(result: dict[str, Any]) -> set[str]:
 
 
 class TestTakingOver:
-    @pytest.mark.parametrize("part", [1, 4, 7, 9])
+    @pytest.mark.parametrize("part", [1, 7, *if_thorough(4, 9)])
     @pytest.mark.parametrize("name", TIMED)
     def test_switch_keeps_the_prefix_and_then_waits(self, name: str, part: int) -> None:
         parent = parent_of(name)

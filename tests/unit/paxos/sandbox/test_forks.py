@@ -16,7 +16,7 @@ from paxos.sandbox import SandboxError, run
 from paxos.sandbox.recipe import forked, kept, read_recipe, rewound
 from paxos.sandbox.running import commanded, played
 from tests.support.core.sandbox_recipes import APPLE, MANY, PEAR, recipe
-from tests.support.thorough import THOROUGH
+from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.web.nodejs import ask_node
 
 QUINCE: Final = {"propose": {"at": "n1", "value": "quince"}}
@@ -102,9 +102,9 @@ class TestEveryEvent:
 
     @pytest.mark.parametrize("name", sorted(set(STORIES) - {"story degrade"}))
     def test_fork_of_a_story_has_the_same_prefix(self, name: str) -> None:
-        """At both ends and in the middle; the next test covers every event."""
+        """The next test forks at random events."""
         end = length(whole(name))
-        for position in (1, end // 2, end):
+        for position in (end // 2, *if_thorough(1, end)):
             before, fork = cut(name, position)
             assert fork["lines"].splitlines()[:position] == before, f"at {position}"
 

@@ -46,6 +46,13 @@ def tried(variant: str, source: str) -> dict[str, Any]:
     return repair(variant, source, scenario_data())
 
 
+def tried_briefly(variant: str, source: str) -> dict[str, Any]:
+    """Try a repair. The short list replays only the variant's own counterexamples."""
+    stories = scenario_data()
+    own = {name: story for name, story in stories.items() if story.get("variant") == variant}
+    return repair(variant, source, stories if THOROUGH else own)
+
+
 class TestRepaired:
     def test_the_correct_handler_is_a_repair(self) -> None:
         report = tried("promise-omits-accepted", GALLERY["promise-omits-accepted"]["repair"])
@@ -107,7 +114,7 @@ class TestRepaired:
         self, variant: str, source: str, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         look_at(monkeypatch, *FEW)
-        report = tried(variant, source)
+        report = tried_briefly(variant, source)
         assert report["repaired"], report["sentence"]
 
 
@@ -164,7 +171,7 @@ class TestPlausibleFixes:
     def test_correct_fix_unlike_ours_is_accepted(self, variant, fix, monkeypatch) -> None:
         if not THOROUGH:
             look_at(monkeypatch, *FEW)
-        report = tried(variant, FIXES[variant].correct[fix])
+        report = tried_briefly(variant, FIXES[variant].correct[fix])
         assert report["repaired"], report["sentence"]
 
     def test_mistake_of_a_sibling_is_shown_by_its_counterexample(self) -> None:
@@ -256,5 +263,5 @@ class TestRefused:
         look_at(monkeypatch, *FEW)
         module, owner = _broken_code_location(VARIANTS["accept-below-promise"])
         before = dict(vars(module)), dict(vars(getattr(module, owner)))
-        tried("accept-below-promise", ACCEPT)
+        tried_briefly("accept-below-promise", ACCEPT)
         assert (vars(module), vars(getattr(module, owner))) == before

@@ -71,7 +71,7 @@ class TestExplorer:
                 variant.counterexample_steps,
             )
 
-    @pytest.mark.parametrize(("name", "bound"), REDUCIBLE)
+    @pytest.mark.parametrize(("name", "bound"), REDUCIBLE[:: 1 if THOROUGH else 5])
     def test_smaller_model_finds_nothing(self, name: str, bound: str) -> None:
         """``counterexample_bounds`` is the smallest size that exposes the bug."""
         variant = VARIANTS[name]

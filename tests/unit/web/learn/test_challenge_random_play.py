@@ -78,6 +78,8 @@ def test_dead_end_is_never_solved_later(name):
             assert late["dead_end"], f"seed {seed}"
             assert not early["solved"], f"seed {seed}"
             assert not late["solved"], f"seed {seed}"
+            if early["dead_end"] and not thorough.THOROUGH:
+                break
     assert has_dead_end == (name in WITH_DEAD_ENDS)
 
 

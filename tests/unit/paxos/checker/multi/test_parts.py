@@ -50,7 +50,7 @@ def unchecked(verdict):
     return unknown.union(*(omission["rules"] for omission in verdict.not_checked))
 
 
-@pytest.mark.parametrize("seed", range(1, 43 if THOROUGH else 7))
+@pytest.mark.parametrize("seed", range(1, 43 if THOROUGH else 4))
 def test_correct_run_is_checked_as_fully_in_parts(seed, monkeypatch):
     outcome = run_seed(seed, replaces=seed % 2 == 0)
     # With few slots passed on, late messages concern slots that the next part does not know.

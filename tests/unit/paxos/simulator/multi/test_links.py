@@ -116,8 +116,10 @@ def test_no_class_is_missing():
 
 @pytest.mark.parametrize("batch", range(BATCH_COUNT))
 def test_every_class_of_links_serves_its_clients_in_time(batch):
-    """The short list runs each class in one of the four modes."""
+    """The short list has the classes of three nodes and a sample of five, each in one mode."""
     for seed, case in list(enumerate(classes()))[batch::BATCH_COUNT]:
+        if not (THOROUGH or case[0] == 3 or seed % 7 == 0):
+            continue
         for mode in MODES if THOROUGH else [random.Random(seed).choice(MODES)]:
             assert Run(seed, *case, mode).longest_wait_ms() <= LIMIT_MS, (seed, case, mode)
 
@@ -125,7 +127,7 @@ def test_every_class_of_links_serves_its_clients_in_time(batch):
 @pytest.mark.parametrize("is_reported", [False, True])
 def test_leader_stays_on_fixed_links(is_reported):
     busy = [(size, ways, clients) for size, ways, clients in classes() if len(clients) == size]
-    for seed, case in list(enumerate(busy))[:: 1 if THOROUGH else 5]:
+    for seed, case in list(enumerate(busy))[:: 1 if THOROUGH else 10]:
         run = Run(seed, *case, (is_reported, 300))
         run.longest_wait_ms()
         count = run.ballot_count()
@@ -135,7 +137,7 @@ def test_leader_stays_on_fixed_links(is_reported):
 
 @pytest.mark.parametrize("size", [5, 7], ids=["one-way cuts among five", "seven nodes"])
 def test_sample_of_other_links_serves_its_clients_in_time(size):
-    for seed in range(200 if THOROUGH else 40):
+    for seed in range(200 if THOROUGH else 10):
         draw, ways, clients = random.Random(seed), set(), []
         while not covered(size, ways, clients):
             if size == 5:
