@@ -117,6 +117,7 @@ def test_noisy_forking_program_is_tested_normally(tmp_path):
     assert lines[:-1] == [*["chatter?\ufffd"] * 8, "[...]", *["chatter?\ufffd"] * 7]
 
 
+@pytest.mark.cold
 @pytest.mark.parametrize(
     ("number", "code"),
     [(signal.SIGINT, 130), pytest.param(signal.SIGKILL, -9)],

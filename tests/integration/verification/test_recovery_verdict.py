@@ -47,6 +47,7 @@ def test_correct_recovery_gets_a_short_verdict(terminal, used_home):
     assert "[put 'marked' = 'apple']" in terminal.done("check")
 
 
+@pytest.mark.cold
 @pytest.mark.parametrize(
     ("bug", "rule", "named"),
     [
