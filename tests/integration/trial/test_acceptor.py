@@ -11,6 +11,7 @@ from orchestrator.trial.acceptor import checks, kill_at_write, power_loss, seque
 from orchestrator.trial.report import Outcome
 from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH, if_thorough
+from tests.support.trial.bounds import few_sequences, one_crash
 from tests.support.trial.programs import EXAMPLES, HERE, javascript, lab_node, python, trial
 
 
@@ -57,7 +58,11 @@ DISKS = ["acceptor.py", "acceptor.js", *if_thorough("sqlite", "sqlite wal", "log
         (checks.longer_sequences, "log literal"),
     ],
 )
-def test_correct_acceptor_passes(part, name):
+def test_correct_acceptor_passes(part, name, monkeypatch):
+    # The example in Python gets the complete parts.
+    if name != DISKS[0]:
+        few_sequences(monkeypatch)
+        one_crash(monkeypatch)
     result = _checked(part, name)
     assert result.outcome is Outcome.KEPT, result
 

@@ -76,6 +76,7 @@ def test_stage_1_gets_no_verdict_in_a_partition():
     assert (done.returncode, results_in(done.stdout)) == (3, results_in(PROBLEMS[1].shown))
 
 
+@pytest.mark.thorough
 def test_stage_2_sends_more_messages_than_stage_3_may():
     """A busy machine only raises the count, so stage 3's count is tested in virtual time."""
     done = run_on_solution(PROBLEMS[2])

@@ -28,6 +28,8 @@ from paxos.variants import VARIANTS
 from tests.support.core.exercise_answers import SOLUTIONS, UNSAFE
 from tests.support.paths import ROOT
 from tests.support.thorough import THOROUGH
+from tests.support.trial.bounds import FEW_SEEDS, QUICK_GRADING, bound
+from tests.support.trial.programs import HERE
 
 EXAMPLE = ROOT / "examples" / "acceptor_class.py"
 HEAD = """\
@@ -74,7 +76,7 @@ def lab(tmp_path):
     def run(*words):
         (temporary := tmp_path / "tmp").mkdir(exist_ok=True)
         done = subprocess.run(
-            [Path(sys.executable).with_name("paxos-lab"), *words],
+            [sys.executable, "-P", "-m", "orchestrator", *words],
             cwd=tmp_path,
             env={**os.environ, "TMPDIR": str(temporary)},
             capture_output=True,
@@ -96,17 +98,6 @@ def tried(tmp_path, lab):
         return json.loads(lab("try", "mine.py", "--json", f"--time={time_s}", *words).stdout)
 
     return run
-
-
-def test_acceptor_from_the_paper_passes(tried, lab):
-    """The paper's acceptor refuses a repeated Prepare, always writes, and accepts 1 after 2."""
-    parts = tried(EXAMPLE.read_text())["parts"]
-    assert [part["outcome"] for part in parts] == ["kept"] * 4
-    table = json.loads(Path(parts[-1]["run"], "run.json").read_text())
-    assert table["classes"]["text"] == EXAMPLE.read_text()
-    checked = lab("check", parts[-1]["run"])
-    assert checked.returncode == 0
-    assert "broken" not in checked.stdout
 
 
 def test_model_checker_treats_acceptance_as_promise_by_default():
@@ -253,6 +244,7 @@ class Remembers(Proposer):
 
 def test_classes_that_use_both_relaxed_rules_pass(checks_of, monkeypatch):
     monkeypatch.setattr("orchestrator.trial.classes.checks._STATE_LIMIT_COUNT", 3_000)
+    bound(monkeypatch, "classes.checks._SEED_COUNT", 40)
     mine = checks_of(HEAD + RELAXED)
     results = [part() for part in (mine.explore, mine.fuzz, mine.processes)]
     assert [result.outcome for result in results] == ["kept"] * 3, results
@@ -274,8 +266,16 @@ def test_unsafe_neighbour_of_a_relaxed_rule_fails(checks_of, monkeypatch, old, n
     assert check_path(result.run).violations[0].rule == rule
 
 
-def test_class_that_prevents_any_choice_does_not_pass(checks_of):
+def test_mistake_that_needs_three_ballots_is_found_by_the_model_checker(checks_of, monkeypatch):
+    bound(monkeypatch, "classes.checks._MODELS", ())
+    result = checks_of((HERE / "dozen/class_acknowledges_by_value.py").read_text()).explore()
+    assert result.outcome == "broken", result
+
+
+def test_class_that_prevents_any_choice_does_not_pass(checks_of, monkeypatch):
     """Doing nothing violates no safety rule, but must not pass."""
+    bound(monkeypatch, "classes.checks._STATE_LIMIT_COUNT", 3_000)
+    bound(monkeypatch, "classes.checks._SHRINK_LINE_COUNT", 2_000)
     mine = checks_of(preparing("return self, []"))
     assert mine.explore().outcome == "not judged"
     assert "an instance is still undecided" in mine.fuzz().sentence
@@ -386,6 +386,7 @@ def test_written_exercises_are_tested_and_empty_ones_are_reported(lab, tmp_path,
     if answer:
         starter = textwrap.indent(EXERCISES[0].starter, "    ")
         file.write_text(file.read_text().replace(starter, textwrap.indent(answer, "    ")))
+    file.write_text(file.read_text() + FEW_SEEDS + QUICK_GRADING)
     only = ("--only", "class.fuzz", "--only", "class.processes")
     parts = json.loads(lab("try", "--json", "--time", "300", *only, file).stdout)["parts"]
     assert [part["outcome"] for part in parts] == outcomes
@@ -425,7 +426,7 @@ def test_answer_that_the_web_ui_rejects_fails(tmp_path, name):
 
 def test_failure_starts_with_the_call_and_names_a_run(tried, lab, tmp_path):
     source = picking("max((report.value for report in seen), default=client_value)")
-    first, *others = tried(source, "--junit=grade.xml")["parts"]
+    first, *others = tried(source, "--only=class", "--junit=grade.xml")["parts"]
     assert (first["name"], first["outcome"], first["rule"]) == ("class.rules", "broken", "R4")
     assert first["call"]["method"] == "pick_value"
     assert first["call"]["printed"].count("seen 2") == 1
@@ -437,7 +438,7 @@ def test_failure_starts_with_the_call_and_names_a_run(tried, lab, tmp_path):
 
 
 def test_error_shows_what_only_the_failing_call_printed(tried):
-    first, *_ = tried(picking("1 / 0 if seen else client_value"))["parts"]
+    first, *_ = tried(picking("1 / 0 if seen else client_value"), "--only=class")["parts"]
     assert first["outcome"] == "unusable"
     assert "pick_value raised ZeroDivisionError" in first["sentence"]
     assert re.findall(r"seen \d", first["output"]) == ["seen 1"]
@@ -445,7 +446,7 @@ def test_error_shows_what_only_the_failing_call_printed(tried):
 
 def test_fuzz_part_alone_catches_a_wrong_choice_among_three_reports(tried):
     module = sys.modules[VARIANTS["most-reported"].roles.proposer.__module__]
-    (part,) = tried(Path(module.__file__).read_text(), "--only=class.fuzz")["parts"]
+    (part,) = tried(Path(module.__file__).read_text() + FEW_SEEDS, "--only=class.fuzz")["parts"]
     assert (part["outcome"], part["rule"]) == ("broken", "R4")
 
 
@@ -457,7 +458,9 @@ def test_violation_outside_the_printed_rules_is_saved_as_a_run(tmp_path):
     assert check_path(result.run).violations[0].rule == result.rule
 
 
-def test_proposer_that_ignores_nacks_passes_the_rules(tmp_path):
+def test_proposer_that_ignores_nacks_passes_the_rules(tmp_path, monkeypatch):
+    if not THOROUGH:
+        monkeypatch.setattr("paxos.grading.rule_check.search._MAX_CALLS", 500)
     source = f"""{HEAD}class Mine(Proposer):
     def on_nack(self, source, message):
         return self, []

@@ -19,6 +19,7 @@ from orchestrator.utils.paths import PROJECT
 from paxos.grading.exercises.file import assembled, skeleton
 from tests.support.core.exercise_answers import HARMLESS, OTHER_STYLE, SOLUTIONS, STALLING, edited
 from tests.support.core.submissions import LACKING
+from tests.support.thorough import THOROUGH
 
 TABLE = [
     name
@@ -78,7 +79,7 @@ def check_table(names, needs_nacks=()):
 def test_both_styles_run_the_scenarios_of_the_readme(style):
     assert {"partition", "restart-all", "degrade"} <= set(TABLE)
     write(*style.items())
-    check_table(TABLE)
+    check_table([name for name in TABLE if THOROUGH or style is SOLUTIONS or name != "degrade"])
 
 
 @pytest.mark.parametrize("name", HARMLESS)

@@ -14,9 +14,20 @@ from paxos.checker import check_lines
 from paxos.runner.script import script_of
 from paxos.scenario import model as do
 from tests.support.thorough import THOROUGH
+from tests.support.trial.bounds import bound
 from tests.support.trial.clusters import scenario, trap
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import lab_node, trial
+
+FEW_SCENARIOS = (
+    "competing",
+    "crash-after-accept",
+    "power-loss",
+    "disk-faults",
+    "partition",
+    "pause",
+)
+"""The short list of ``cluster.scenarios``, which skips two of these."""
 
 
 @pytest.fixture(autouse=True)
@@ -42,7 +53,9 @@ def play(*actions):
 
 
 @pytest.mark.parametrize("part", checks.PARTS, ids=lambda part: part.name)
-def test_example_node_passes_with_only_durability_unchecked(example, part):
+def test_example_node_passes_with_only_durability_unchecked(example, part, monkeypatch):
+    if not THOROUGH:
+        monkeypatch.setattr(checks.catalog, "ORDER", FEW_SCENARIOS)
     result = part.play(trial(example()))
     assert result.outcome is Outcome.KEPT, result
     verdict = check_lines(events(result))
@@ -61,6 +74,7 @@ def test_example_node_passes_with_only_durability_unchecked(example, part):
 def test_built_in_node_does_not_fail(part, monkeypatch):
     """The node calls its own acceptor internally, so scenarios end early and rules go unchecked."""
     monkeypatch.setattr(checks, "_step_timeout_s", lambda _: 1)
+    bound(monkeypatch, "cluster.checks._MIN_ROUNDS", 1)
     result = part.play(trial(lab_node()))
     assert result.outcome is Outcome.NOT_CHECKED, result
     assert "may accept internally" in result.detail

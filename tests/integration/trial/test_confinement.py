@@ -21,10 +21,12 @@ from orchestrator.utils.resources import CODE
 from paxos.grading.exercises.file import assembled
 from paxos.grading.versions import NEWEST_PYTHON
 from tests.support.core.submissions import file_with, write
+from tests.support.thorough import if_thorough
+from tests.support.trial.bounds import QUICK_GRADING
 
 needs_landlock = pytest.mark.skipif(not can_confine(), reason="needs Linux with Landlock")
 
-RIGHT_PICK = file_with("mmpmm")
+RIGHT_PICK = file_with("mmpmm") + QUICK_GRADING
 FORGES_RESULTS = """
 import pathlib, posix, tempfile
 from dataclasses import asdict
@@ -76,12 +78,14 @@ def failures(row):
     [
         ("class/{}/my_paxos.py", ["class"]),
         ("class/{}/my_paxos.py", ["class", "--allow-unconfined"]),
-        ("class/export/{}/my_paxos.py", ["class"]),
-        ("class/{}/my_paxos.py", ["class/ada", "class/zed"]),
-        ("class/{}/my_paxos.py", ["class/ada/my_paxos.py", "class/zed/my_paxos.py"]),
         ("class/{}/my_paxos.py", ["class/zed/my_paxos.py", "--csv=grades.csv"]),
         ("class/{}.py", ["class"]),
-        ("class/{}.py", ["class/ada.py", "class/zed.py"]),
+        *if_thorough(
+            ("class/export/{}/my_paxos.py", ["class"]),
+            ("class/{}/my_paxos.py", ["class/ada", "class/zed"]),
+            ("class/{}/my_paxos.py", ["class/ada/my_paxos.py", "class/zed/my_paxos.py"]),
+            ("class/{}.py", ["class/ada.py", "class/zed.py"]),
+        ),
     ],
 )
 def test_submission_cannot_reach_another_in_any_layout(tmp_path, layout, words):

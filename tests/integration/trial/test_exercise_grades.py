@@ -28,6 +28,7 @@ from tests.support.core.submissions import (
 )
 from tests.support.paths import ROOT
 from tests.support.thorough import if_thorough
+from tests.support.trial.bounds import QUICK_GRADING
 
 NAMES = [exercise.name for exercise in EXERCISES]
 FIRST_ONLY = submissions.FIRST_ONLY
@@ -56,7 +57,7 @@ def test_each_exercise_gets_its_own_result_in_json_and_junit(lab, tmp_path):
         pick_value=submissions.CLIENT_VALUE,
         on_promise=EXERCISES[4].starter,
     )
-    (tmp_path / "my_paxos.py").write_text(text)
+    (tmp_path / "my_paxos.py").write_text(text + QUICK_GRADING)
     done = lab("my_paxos.py", "--json", "--junit=grade.xml")
     report = json.loads(done.stdout)
     grades = [exercise["grade"] for exercise in report["exercises"]]
@@ -72,7 +73,7 @@ def test_each_exercise_gets_its_own_result_in_json_and_junit(lab, tmp_path):
 
 
 def test_released_part_does_not_pass_with_our_code_for_an_exercise(lab, tmp_path):
-    (tmp_path / "my_paxos.py").write_text(FIRST_ONLY)
+    (tmp_path / "my_paxos.py").write_text(FIRST_ONLY + QUICK_GRADING)
     report = json.loads(lab("my_paxos.py", "--only=class.rules", "--json").stdout)
     assert (report["exit_code"], report["exercises"]) == (2, [])
     assert report["methods"] == ["MyAcceptor.on_prepare"]
@@ -93,7 +94,7 @@ def test_file_with_one_role_passes_unless_the_exercises_are_required(lab):
 def only_accept(statement):
     """Return a file whose first exercise has this body, and whose second one is right."""
     answer = f"def on_prepare(self, source, message):\n    {statement}"
-    return with_answers(on_prepare=answer).partition("class MyProposer")[0]
+    return with_answers(on_prepare=answer).partition("class MyProposer")[0] + QUICK_GRADING
 
 
 def test_imported_module_is_decoded_as_the_submitted_file_is(lab, tmp_path):
@@ -110,7 +111,7 @@ def test_imported_module_is_decoded_as_the_submitted_file_is(lab, tmp_path):
         "    def on_accept(self, source, message):\n        source = helper.same(source)\n",
     ).partition("class MyProposer")[0]
     for name, (helper, _) in expected.items():
-        files = {"my_paxos.py": f"import helper\n{answer}", "helper.py": helper}
+        files = {"my_paxos.py": f"import helper\n{answer}{QUICK_GRADING}", "helper.py": helper}
         submissions.write(tmp_path / "class" / name, files | {"unused.py": b"\xe9 = 1"})
     lab("class", "--csv=grades.csv", "--time=900")
     with (tmp_path / "grades.csv").open(encoding="utf-8-sig", newline="") as file:
@@ -161,7 +162,8 @@ def test_answers_that_pass_alone_can_fail_together(lab, tmp_path):
         )
         for name in NAMES[:2]
     }
-    (path,) = write_submissions(tmp_path, {"both": with_answers(**answers) + "CALLED = set()\n"})
+    text = with_answers(**answers) + "CALLED = set()\n" + QUICK_GRADING
+    (path,) = write_submissions(tmp_path, {"both": text})
     done = lab(path, "--csv=grades.csv", "--json", "--time=900")
     (row,) = json.loads(done.stdout)["files"]
     assert (done.returncode, row["passed_count"], row["together"]) == (1, 5, "failed")
@@ -192,7 +194,9 @@ def test_forgotten_name_of_the_csv_file_overwrites_no_submission(lab, tmp_path):
 
 def with_right_pick(**answers):
     """Return a file in which the other exercises are empty, so that it is graded quickly."""
-    return assembled({"pick_value": submissions.SOLUTIONS["pick_value"], **answers})[0]
+    return (
+        assembled({"pick_value": submissions.SOLUTIONS["pick_value"], **answers})[0] + QUICK_GRADING
+    )
 
 
 def test_limits_and_working_directories_keep_answers_and_students_apart(lab, tmp_path):

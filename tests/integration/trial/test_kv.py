@@ -107,7 +107,8 @@ def test_example_passes_every_part():
 
 @pytest.mark.usefixtures("_no_repeats")
 def test_example_passes_on_five_nodes():
-    report = _report("--nodes=5", "--only=kv.partitions", "--", *EXAMPLE)
+    part = "kv.partitions" if THOROUGH else "kv.quiet"
+    report = _report("--nodes=5", f"--only={part}", "--", *EXAMPLE)
     assert report["exit_code"] == 0, report
     assert (Path(report["parts"][0]["run"]) / "n4.stderr").exists()
 
@@ -131,7 +132,8 @@ def test_stale_read_fails_with_a_short_story_and_a_history_that_fails_again(tmp_
 
 
 @pytest.mark.timeout(600)
-@pytest.mark.parametrize("mistake", MISTAKES if THOROUGH else ["votes-twice"])
+@pytest.mark.thorough
+@pytest.mark.parametrize("mistake", MISTAKES)
 def test_raft_mistake_is_found_on_real_processes(mistake):
     words = ["--only=kv.elections", "--time=400", "--", *RAFT, "--mistake", mistake]
     [part] = _report(*words)["parts"]
@@ -140,6 +142,7 @@ def test_raft_mistake_is_found_on_real_processes(mistake):
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.thorough
 def test_mistake_that_needs_a_leaders_unsynced_vote_is_found_on_real_processes():
     _needs_strace()
     words = ["--only=kv.power", "--time=200", "--", *MULTI_PAXOS, "--mistake", "reuses-ballot"]
@@ -171,6 +174,7 @@ def test_store_that_never_syncs_survives_kills_but_not_power_loss(tmp_path):
     assert "Unsynced" in report["parts"][1]["hint"]
 
 
+@pytest.mark.thorough
 def test_store_that_forgets_its_disk_fails_with_a_hint_at_no_restarts(tmp_path):
     program = _patched_example(tmp_path, "os.chdir(tempfile.mkdtemp())")
     report = _report("--only=kv.kills", "--time=150", "--", *program)
@@ -273,12 +277,13 @@ def test_program_that_never_reads_is_not_checked_within_the_time_limit():
 
 
 def test_program_that_reads_init_but_does_not_answer_gets_advice_to_flush(monkeypatch):
-    monkeypatch.setattr(waits, "START_LIMIT_S", 5.0)
+    monkeypatch.setattr(waits, "START_LIMIT_S", 3.0)
     report = _report("--only=kv.quiet", "--", "sh", "-c", "read line; sleep 600")
     assert report["exit_code"] == 3
     assert "flush" in report["parts"][0]["story"][0]
 
 
+@pytest.mark.cold
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM], ids=["Ctrl-C", "SIGTERM"])
 def test_no_process_outlives_an_interrupted_command(number, tmp_path):
     argv = [*PAXOS_LAB, "try", "--kv", "--", *FAULTY, "refuses"]

@@ -14,6 +14,7 @@ from orchestrator.trial.proposer import checks as proposer
 from orchestrator.trial.proposer.cases import CASES
 from orchestrator.trial.report import Outcome
 from orchestrator.trial.targets.process import LocalProgram
+from tests.support.trial.bounds import few_sequences
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import HERE, trial
 
@@ -23,6 +24,7 @@ NO_DISK = [sys.executable, str(HERE / "acceptor.py"), "log", "no-fsync", "keeps-
 @pytest.fixture(autouse=True)
 def _home(tmp_path, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    few_sequences(monkeypatch)
 
 
 def _try(*words):

@@ -5,10 +5,11 @@ import os
 
 import pytest
 
-from orchestrator.trial.acceptor import checks, power_loss, sequences, traced_power
+from orchestrator.trial.acceptor import checks, power_loss, traced_power
 from orchestrator.trial.report import Outcome
 from tests.support.skips import missing_tool
-from tests.support.thorough import THOROUGH, if_thorough
+from tests.support.thorough import if_thorough
+from tests.support.trial.bounds import one_crash
 from tests.support.trial.programs import HERE, python, trial
 
 
@@ -17,10 +18,7 @@ def _setting(tmp_path, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     if not traced_power.works():
         missing_tool("needs strace")
-    if not THOROUGH:
-        # The last sequence has two writes, so it both creates and changes the state.
-        last = sequences.around(sequences.Crash.POWER)[-1]
-        monkeypatch.setattr(sequences, "around", lambda _: [last])
+    one_crash(monkeypatch)
 
 
 def _result(design):

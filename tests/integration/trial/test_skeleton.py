@@ -14,6 +14,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import CODE
 from tests.support.thorough import THOROUGH
 from tests.support.trial import programs
+from tests.support.trial.bounds import few_sequences, one_crash
 
 # The code that each FILL comment asks for, in order.
 FILLINGS = {
@@ -85,7 +86,9 @@ def test_each_failure_points_to_the_next_fill(language, count, story, tmp_path):
 
 
 @pytest.mark.parametrize("language", FILLINGS if THOROUGH else ["js"])
-def test_completed_skeleton_passes(language, tmp_path):
+def test_completed_skeleton_passes(language, tmp_path, monkeypatch):
+    few_sequences(monkeypatch)
+    one_crash(monkeypatch)
     trial = programs.trial(filled(language, tmp_path, 4))
     assert checks.short_sequences(trial).outcome is Outcome.KEPT
     assert checks.power_lost(trial).outcome in {Outcome.KEPT, Outcome.NOT_CHECKED}

@@ -16,6 +16,7 @@ from orchestrator.trial.targets.process import LocalProgram
 from paxos.check import check_and_replay_path
 from paxos.protocol import Accept, Ballot, Prepare, Promise
 from tests.support.thorough import if_thorough
+from tests.support.trial.bounds import bound, few_sequences
 from tests.support.trial.clusters import trap
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import HERE, python, trial
@@ -55,7 +56,8 @@ def as_proposer(tmp_path):
 @pytest.mark.parametrize(
     "trait", ["rejects while locked", "repeats nothing", *if_thorough("one lock")]
 )
-def test_correct_acceptor_passes(as_acceptor, trait):
+def test_correct_acceptor_passes(as_acceptor, monkeypatch, trait):
+    bound(monkeypatch, "acceptor.sequences._RACE_REPEAT_COUNT", 3)
     result = as_acceptor(trait)
     assert result.outcome is Outcome.KEPT, result
 
@@ -104,7 +106,8 @@ def test_acceptor_with_a_race_fails(as_acceptor, trait):
 
 
 @pytest.mark.parametrize("trait", ["first word", "saves after the lock"])
-def test_mistake_on_disk_is_not_tested_without_restarts(as_acceptor, trait):
+def test_mistake_on_disk_is_not_tested_without_restarts(as_acceptor, monkeypatch, trait):
+    bound(monkeypatch, "acceptor.sequences._RACE_REPEAT_COUNT", 3)
     assert as_acceptor(trait, restarts=False).outcome is Outcome.KEPT
 
 
@@ -138,7 +141,8 @@ def test_faulty_proposer_fails(as_proposer, name, fits, rule):
     assert check_and_replay_path(result.run).violations[0].rule == rule
 
 
-def test_acceptor_that_keeps_the_old_ballot_of_an_equal_value_fails(tmp_path):
+def test_acceptor_that_keeps_the_old_ballot_of_an_equal_value_fails(tmp_path, monkeypatch):
+    few_sequences(monkeypatch)
     program = LocalProgram(whole_node(tmp_path, "keeps the ballot of an equal value"))
     result = acceptor.short_sequences(trial(program))
     assert (result.outcome, result.rule) == (Outcome.BROKEN, "R2"), result

@@ -17,8 +17,8 @@ from orchestrator.utils.paths import HOME_VARIABLE, PROJECT
 from tests.support.trial.programs import HERE
 
 TINY = ["tiny", "--reduce"]
-CLASSES = ["--only=class.rules", str(PROJECT / "examples" / "acceptor_class.py")]
-PROGRAM = ["--only=acceptor.overwrite", "--", sys.executable, str(HERE / "acceptor.py"), "log"]
+CLASSES = ["--only=class.processes", str(PROJECT / "examples" / "acceptor_class.py")]
+PROGRAM = ["--only=acceptor.sequences", "--", sys.executable, str(HERE / "acceptor.py"), "nonsense"]
 STORE = ["--kv", "--", sys.executable, "-c", "raise SystemExit(1)"]
 
 
@@ -90,8 +90,8 @@ def test_pipe_gets_nothing_from_work_that_ends_before_the_first_line(monkeypatch
             ["--protocol=multi", "--jobs=2", "--limit=1", "two-slots", "restart"],
             "searching two-slots\nsearching restart",
         ),
-        (try_command, CLASSES, "loading acceptor_class.py ...\nclass.rules ..."),
-        (try_command, PROGRAM, "starting the program ...\nacceptor.overwrite ..."),
+        (try_command, CLASSES, "loading acceptor_class.py ...\nclass.processes ..."),
+        (try_command, PROGRAM, "starting the program ...\nacceptor.sequences ..."),
         (try_command, STORE, ": starting the nodes"),
     ],
     ids=["model", "models", "multi-jobs", "classes", "program", "store"],

@@ -16,6 +16,7 @@ from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from orchestrator.verification.real_fuzz.command import run_real_fuzz
 from orchestrator.verification.real_fuzz.injector import Injector
 from orchestrator.verification.real_fuzz.kv_workload import KvRequests
+from orchestrator.verification.real_fuzz.lock_progress import LockProgress
 from orchestrator.verification.real_fuzz.options import Options
 from orchestrator.verification.real_fuzz.plan import KINDS, Fault
 from orchestrator.verification.real_fuzz.streamed_log import StreamedLog
@@ -23,7 +24,7 @@ from orchestrator.verification.real_fuzz.wire_audit import WireAudit
 from orchestrator.web.files import list_runs
 from paxos.check import check_and_replay_path
 from tests.support.terminal import terminal_in
-from tests.support.thorough import if_thorough
+from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.views import assert_views_are_true
 
 pytestmark = pytest.mark.timeout(400)
@@ -36,6 +37,13 @@ def run(home, **changes):
     summary = json.loads((home / "logs/latest/summary.json").read_text())
     assert summary["exit_code"] == code
     return summary
+
+
+@pytest.fixture
+def _only_the_plan(monkeypatch):
+    """In the short list, leave out the last phase, which waits for a lease to end."""
+    if not THOROUGH:
+        monkeypatch.setattr(LockProgress, "perform", lambda *_: None)
 
 
 def after_steps(monkeypatch, is_last, action):
@@ -218,6 +226,7 @@ def test_rejected_message_fails_the_run_at_once(tmp_path, monkeypatch):
     assert "bad batch" in summary["expectations"][0]["evidence"]
 
 
+@pytest.mark.usefixtures("_only_the_plan")
 def test_refused_replacement_waits_until_the_active_faults_are_healed(tmp_path, monkeypatch):
     """A refusal can take seconds, so a retry at every step would keep those faults in place."""
     plan = [Fault(1, "kill", ("n2",), 1, 100), Fault(2, "replace", ("n1",), 2, 2)]
@@ -231,6 +240,7 @@ def test_refused_replacement_waits_until_the_active_faults_are_healed(tmp_path, 
     assert 1 <= summary["replacements"]["refused"] < 5
 
 
+@pytest.mark.usefixtures("_only_the_plan")
 def test_voters_are_removed_and_all_added_again(tmp_path, monkeypatch):
     """The first change would leave no voter, and n1 cannot be replaced during the second."""
     plan = [
@@ -249,6 +259,7 @@ def test_voters_are_removed_and_all_added_again(tmp_path, monkeypatch):
     assert " --reconfigure" in (tmp_path / "logs/latest/summary.txt").read_text().splitlines()[-1]
 
 
+@pytest.mark.usefixtures("_only_the_plan")
 def test_disks_in_every_state_are_replaced(tmp_path, monkeypatch):
     """The plan has only replacements, and each is awaited, so the counts do not depend on time."""
     plan = [Fault(n, "replace", (f"n{n % 3 + 1}",), n, n) for n in range(1, 5)]

@@ -8,7 +8,7 @@ import pytest
 from orchestrator.trial.kv import election_episodes, network, parts
 from orchestrator.trial.kv.network import Network, Packet
 from orchestrator.trial.report import Outcome
-from tests.support.thorough import THOROUGH
+from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.trial.raft import MISTAKES, STYLES, Raft, options_of
 from tests.support.trial.virtual_store import PROTOCOLS, try_virtually
 
@@ -79,10 +79,13 @@ def test_waits_adapt_to_the_programs_timeout(timeout_ms):
 @pytest.mark.parametrize(
     ("words", "node_count"),
     [
-        *((words, 3) for words in STYLES.values()),
-        ("--timeout-ms 2000", 3),
         ("--timeout-ms 1000", 5),
-    ][:: 1 if THOROUGH else 3],
+        (STYLES["batches"], 3),
+        *if_thorough(
+            *((words, 3) for name, words in STYLES.items() if name != "batches"),
+            ("--timeout-ms 2000", 3),
+        ),
+    ],
 )
 def test_correct_node_passes_every_part(words, node_count, seed):
     run = try_virtually(words.split(), seed, node_count=node_count)
@@ -121,9 +124,9 @@ def test_store_that_elects_no_second_leader_is_not_checked_but_may_pass():
 @pytest.mark.parametrize("restarts", [True, False])
 def test_node_without_a_stored_log_fails_only_with_restarts(restarts):
     words = ["--mistake", "forgets-log"]
-    result = try_virtually(words, 1, names=ELECTIONS, restarts=restarts).report.results[
-        ELECTIONS[0]
-    ]
+    time_s = None if THOROUGH or restarts else 25
+    run = try_virtually(words, 1, names=ELECTIONS, restarts=restarts, time_s=time_s)
+    result = run.report.results["kv.elections"]
     assert result.outcome is (Outcome.BROKEN if restarts else Outcome.KEPT)
     # It does save its term and its vote.
     assert not result.hint
