@@ -57,14 +57,15 @@ CROSSING: Final = {
     ("n3", "n5"),
 }
 
-SAMPLE: Final = ("crash-after-promise", "flexible-quorums")
-"""The scenarios of the short list, which cover a failpoint, a restart and quorum sizes.
+SAMPLE: Final = ("crash-after-promise",)
+"""The scenario of the short list, which covers a failpoint and a restart.
 
 test_journey.py runs the partition, test_live_run.py covers disk faults, and other tests here cover
 the engine's remaining faults.
 """
 OTHER_FAULTS: Final = (
     "partition",
+    "flexible-quorums",
     "bridge",
     "isolate-proposer",
     "pause",

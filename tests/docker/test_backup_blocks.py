@@ -5,15 +5,16 @@ import contextlib
 import pytest
 
 from orchestrator.backends.docker.images.builder import NODE_IMAGE
-from tests.integration.test_disk_copy_blocks import (
-    WITHOUT_THE_COMMAND,
-    blocks_under,
-    in_each_shell,
-    paste,
-)
+from tests.integration.test_disk_copy_blocks import WITHOUT_THE_COMMAND, blocks_under, paste
 from tests.support.docker_lab import PROJECT, lab_that_is_up
+from tests.support.thorough import if_thorough
 
-pytestmark = [pytest.mark.timeout(600), in_each_shell]
+pytestmark = pytest.mark.timeout(600)
+
+# The short list backs up and restores in zsh, a Mac's shell, and checks the refusals in bash.
+BASH, ZSH = "bash --norc -i", pytest.param("zsh -f -i", marks=pytest.mark.needs("zsh"))
+in_zsh_first = pytest.mark.parametrize("shell", [ZSH, *if_thorough(BASH)])
+in_bash_first = pytest.mark.parametrize("shell", [BASH, *if_thorough(ZSH)])
 
 VOLUMES = [f"{PROJECT}-3_n{number}" for number in (1, 2, 3)]
 BACKUPS = [f"backup-{volume}" for volume in VOLUMES]
@@ -58,6 +59,7 @@ def learned_values(lab):
     return [instance["nodes"]["n1"]["disk"]["learned"]["value"] for instance in instances]
 
 
+@in_zsh_first
 def test_first_backup_is_restored_after_clean_and_over_newer_disks(lab, shell):
     assert paste(shell, DEFINITIONS + BACKUP, lab.home)
     lab.done("clean", "--nodes", "3", "--force")
@@ -71,6 +73,7 @@ def test_first_backup_is_restored_after_clean_and_over_newer_disks(lab, shell):
     assert learned_values(lab) == ["apple"]
 
 
+@in_bash_first
 def test_wrong_name_or_incomplete_backup_changes_nothing(lab, shell):
     for name in BACKUPS[:2]:
         lab.api.create_volume(name)
@@ -83,6 +86,7 @@ def test_wrong_name_or_incomplete_backup_changes_nothing(lab, shell):
     assert learned_values(lab) == ["apple"]
 
 
+@in_bash_first
 def test_missing_image_or_definitions_change_nothing(lab, shell):
     # Other tests need the real image. Without the command, the restore cannot build one.
     without_image = DEFINITIONS.replace(NODE_IMAGE, f"{PROJECT}/absent")
@@ -98,6 +102,7 @@ def test_missing_image_or_definitions_change_nothing(lab, shell):
     assert learned_values(lab) == ["apple"]
 
 
+@in_bash_first
 def test_volume_that_a_container_uses_stops_both_blocks(lab, shell):
     before = volume_names(lab)
     mounts = lab.api.create_host_config(binds=[f"{VOLUMES[-1]}:/state"])
@@ -112,6 +117,7 @@ def test_volume_that_a_container_uses_stops_both_blocks(lab, shell):
     assert learned_values(lab) == ["apple"]
 
 
+@in_bash_first
 def test_copy_that_failed_is_not_left_as_a_backup(lab, shell):
     before = volume_names(lab)
     failing_copy = DEFINITIONS.replace("/states/n1/. ", "/states/n1/. /absent ")

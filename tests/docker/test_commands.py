@@ -18,7 +18,6 @@ from orchestrator.backends.rpc import Clients
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.results.writer import Result
 from orchestrator.scenarios.files import FOLDER, read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -55,9 +54,12 @@ def up(lab: Lab) -> Lab:
     return lab
 
 
-def play(lab: Lab, name: str) -> Result:
+def run_sizes(lab: Lab) -> None:
+    """Choose values with the scenario ``sizes``, which must pass."""
     with contextlib.closing(Session(LabPaths(lab.home), silent=True)) as session:
-        return session.run_and_print(plan_run(read_scenario(FOLDER / f"{name}.yaml"), "docker", 3))
+        result = session.run_and_print(plan_run(read_scenario(FOLDER / "sizes.yaml"), "docker", 3))
+    assert result.verdict.verdict == OK, result.verdict.as_text()
+    assert not result.unmet, [finding.evidence for finding in result.unmet]
 
 
 def test_up_returns_when_nodes_and_links_are_ready_and_can_be_repeated(lab: Lab) -> None:
@@ -104,20 +106,14 @@ def test_image_has_bytecode_for_every_module_that_a_node_imports() -> None:
     assert [path for path in loaded if path.endswith(".py")] == []
 
 
-def test_sizes_runs_on_three_containers(up: Lab) -> None:
-    result = play(up, "sizes")
-    assert result.verdict.verdict == OK, result.verdict.as_text()
-    assert not result.unmet, [finding.evidence for finding in result.unmet]
-
-
 def disks(state: dict[str, Any]) -> dict[str, Any]:
     """Return each disk's last instance from the output of ``state``."""
     nodes: dict[str, Any] = state["instances"][-1]["nodes"]
     return {node: entry["disk"] for node, entry in nodes.items()}
 
 
-def test_state_shows_disk_and_memory_of_running_and_stopped_nodes(up: Lab) -> None:
-    play(up, "sizes")
+def test_state_shows_disk_and_memory_of_running_and_killed_nodes(up: Lab) -> None:
+    run_sizes(up)
     whole = up.json("state")
     running = up.json("state", "--records", "n2", "--last", "0")
     assert running["place"] == f"volume {up.layout.volume_name(2)}"
@@ -137,18 +133,10 @@ def test_state_shows_disk_and_memory_of_running_and_stopped_nodes(up: Lab) -> No
     ]
     assert records[0]["record"]["kind"] == "format"
     assert "memory is gone" in up.done("state", *SIZE, "--world", "docker")
-    up.done("down", *SIZE)
-    left = up.json("state")
-    assert disks(left) == disks(whole)
-    stopped = up.json("state", "--records", "n2", "--last", "0")
-    assert stopped["records"][: running["record_count"]] == running["records"]
-    assert [node["condition"] for node in left["nodes"]] == ["no container"] * 3
-    # The container through which the volumes were read is gone.
-    assert containers_of(up.api, up.layout) == {}
 
 
 def test_logs_prints_merged_events_as_text_or_json(up: Lab) -> None:
-    play(up, "sizes")
+    run_sizes(up)
     with (
         contextlib.closing(DockerCluster(LabPaths(up.home), 3)) as cluster,
         contextlib.closing(Clients(cluster)) as clients,
@@ -166,23 +154,31 @@ def test_logs_prints_merged_events_as_text_or_json(up: Lab) -> None:
     assert "'" in up.done(*words)
 
 
-def test_down_works_in_any_state_and_keeps_the_volumes(up: Lab) -> None:
-    play(up, "sizes")
+def test_down_works_in_any_state_and_keeps_the_volumes_for_state_and_up(up: Lab) -> None:
+    run_sizes(up)
     before = disks(up.json("state", "--last", "1"))
+    running = up.json("state", "--records", "n2", "--last", "0")
     names = [up.layout.container_name(number) for number in (1, 2, 3)]
     network_name = up.layout.network_name(up.layout.link_networks[0])
-    up.api.disconnect_container_from_network(names[0], network_name)
+    up.api.disconnect_container_from_network(names[1], network_name)
+    up.api.remove_container(names[0], force=True)
     up.api.pause(names[1])
     up.api.kill(names[2])
     assert "3 volumes are kept: `make up NODES=3` reuses them" in up.done("down", *SIZE)
     assert containers_of(up.api, up.layout) == {}
     assert networks_of(up.api, up.layout) == {}
+    assert "Nothing is running." in up.done("down", *SIZE)
+
+    left = up.json("state")
+    assert disks(left) == before
+    stopped = up.json("state", "--records", "n2", "--last", "0")
+    assert stopped["records"][: running["record_count"]] == running["records"]
+    assert [node["condition"] for node in left["nodes"]] == ["no container"] * 3
+    # The container through which the volumes were read is gone.
+    assert containers_of(up.api, up.layout) == {}
+
     up.done("up", *SIZE)
     assert disks(up.json("state", "--last", "1")) == before
-    up.api.remove_container(names[0], force=True)
-    up.done("down", *SIZE)
-    assert containers_of(up.api, up.layout) == {}
-    assert "Nothing is running." in up.done("down", *SIZE)
 
 
 def test_up_repairs_a_partial_cluster(up: Lab) -> None:
@@ -197,6 +193,17 @@ def test_up_repairs_a_partial_cluster(up: Lab) -> None:
     up.done("up", *SIZE)
     assert up.addresses() == addresses
     assert len(up.json("status")["links"]["ready"]) == 3
+
+
+def test_port_in_use_is_reported_with_advice(up: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PAXOS_LAB_SUBNET_PREFIX", "10.220")
+    monkeypatch.setenv("PAXOS_LAB_PROJECT", f"{PROJECT}-b")
+    refused = up.run("up", *SIZE)
+    assert refused.returncode == 2
+    assert f"port {up.layout.control_port(1)} of 127.0.0.1" in refused.stderr
+    assert "PAXOS_LAB_PORT_BASE" in refused.stderr
+    assert "Traceback" not in refused.stderr
+    assert networks_of(up.api, layout_of(3)) == {}
 
 
 def test_copies_survive_up_down_and_clean_and_a_restored_volume_is_a_disk(up: Lab) -> None:
@@ -252,14 +259,3 @@ def test_clean_asks_first_and_removes_only_objects_with_our_name_and_label(up: L
         up.api.remove_network(foreign_name)
         up.api.remove_volume(foreign_name)
         up.api.remove_volume(foreign_label)
-
-
-def test_port_in_use_is_reported_with_advice(up: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("PAXOS_LAB_SUBNET_PREFIX", "10.220")
-    monkeypatch.setenv("PAXOS_LAB_PROJECT", f"{PROJECT}-b")
-    refused = up.run("up", *SIZE)
-    assert refused.returncode == 2
-    assert f"port {up.layout.control_port(1)} of 127.0.0.1" in refused.stderr
-    assert "PAXOS_LAB_PORT_BASE" in refused.stderr
-    assert "Traceback" not in refused.stderr
-    assert networks_of(up.api, layout_of(3)) == {}

@@ -18,7 +18,7 @@ from orchestrator.utils.paths import LabPaths
 from paxos.check import check_and_replay_path
 from paxos.checker import OK
 from tests.support.docker_lab import Lab, lab_that_is_up
-from tests.support.web.page import choose, node, visiting
+from tests.support.web.page import choose, visiting
 from tests.support.web.sandbox import answer, do, done, select
 from tests.support.web.server import Listener, Page, lab_web, live_run
 
@@ -66,6 +66,26 @@ def is_running(lab: Lab, container: str) -> bool:
     return bool(state["Running"]) and not state["Paused"]
 
 
+def test_faults_carry_over_into_the_next_part(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "400")
+    with lab_web(lab.home, "--nodes", str(NODE_COUNT)) as (site, _), live_run(site) as first:
+        site.command(isolate="n3")
+        site.command(pause="n3")
+        while site.live()["run"] == first:
+            site.command(propose={"at": "n1", "value": "v", "instance": "new"})
+        live = site.live()
+        assert ([f["name"] for f in live["faults"]], live["paused"]) == (["isolate n3"], ["n3"])
+        site.command(resume="n3")
+        assert site.command(heal="all")["live"]["faults"] == []
+        status, result = site.post("live/end", {})
+        assert (status, result["verdict"], result["exit_code"]) == (200, "ok", 0), result
+        folders = [lab.home / "logs" / part["run"] for part in result["parts"]]
+        assert {check_and_replay_path(folder).verdict for folder in folders} == {"ok"}
+        rows = (folders[1] / "orchestrator.jsonl").read_bytes().splitlines()
+        applied = [e["fault"] for e in map(json.loads, rows) if e["event"] == "fault_applied"]
+        assert applied == ["isolate", "pause"]
+
+
 def test_running_containers_are_offered_for_a_live_run(site: Page) -> None:
     live = site.live()
     assert (live["available"], live["world"], live["run"]) == (True, "docker", None)
@@ -94,18 +114,19 @@ def test_kill_button_kills_a_container_and_the_web_ui_shows_it(
         expect(answer(page)).to_contain_text("exit code 137")
         state = lab.inspect(1)["State"]
         assert (state["Running"], state["ExitCode"]) == (False, 137)
-        expect(node(page, "n1")).to_have_class(re.compile(r"\bdown\b"))
+        expect(page.locator(".ring .node[data-node=n1]")).to_have_class(re.compile(r"\bdown\b"))
         expect(page.locator(".acceptors tr.down th")).to_contain_text("n1")
         do(page, "Start")
         done(page, "start n1")
         assert lab.inspect(1)["State"]["Running"]
         lab.api.pause(lab.layout.container_name(2))
-        expect(node(page, "n2")).to_have_class(re.compile(r"\bpaused\b"))
+        expect(page.locator(".ring .node[data-node=n2]")).to_have_class(re.compile(r"\bpaused\b"))
         expect(page.locator("body")).to_contain_text("n2 paused: done outside the lab")
         page.get_by_role("button", name="End the run").click()
         expect(page.locator(".ended")).to_be_visible()
 
 
+@pytest.mark.thorough
 def test_kill_kills_the_container_and_the_web_ui_is_notified(
     lab: Lab, site: Page, run: str
 ) -> None:

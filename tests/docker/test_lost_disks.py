@@ -101,6 +101,7 @@ def test_node_without_a_container_stays_out_and_the_others_serve(lab):
     assert not start_majority(LabPaths(lab.home), ClusterSpec("docker", 3), print).out
 
 
+@pytest.mark.thorough
 def test_node_with_a_foreign_disk_never_serves_until_its_own_is_restored(lab, tmp_path):
     make_ready(tmp_path, lab.layout.project, (1, 2, 3))
 

@@ -1,4 +1,4 @@
-"""Multi-Paxos on containers: a session with the real etcdctl, and the scenarios."""
+"""Multi-Paxos on containers: changes of the voters, locks, a full store and the scenarios."""
 
 import re
 from dataclasses import replace
@@ -13,7 +13,6 @@ from tests.support.multi.etcdctl import ETCDCTLS, etcdctl, needs_etcdctl
 from tests.support.multi.full_store import FULL_KEY_COUNT, fill_and_list
 from tests.support.multi.locks import Etcdctl, show_locks_under_faults
 from tests.support.terminal import latest_verdict
-from tests.support.thorough import THOROUGH
 from tests.support.views import assert_views_are_true
 
 pytestmark = pytest.mark.timeout(900)
@@ -34,47 +33,6 @@ def one_line(text):
     return " ".join(text.split())
 
 
-@needs_etcdctl
-def test_etcdctl_session_is_checked_and_its_volumes_are_kept(lab):
-    """The live run starts with `up`, so it has the write that precedes the first command."""
-    port = lab.layout.paxos_port
-    assert f"127.0.0.1:{port(1)}" in lab.done(*UP)
-    assert etcdctl(port(1), "put", "fruit", "apple") == ["OK"]
-    lab.done("kill", "n1")
-    assert etcdctl(port(2), "get", "fruit") == ["fruit", "apple"]
-    assert lab.json("status")["leader"] == "n2"
-    for words, error in (
-        (("up", "--nodes", "3"), "already running Multi-Paxos"),
-        (("scenario", "sizes", "--world", "docker", "--nodes", "3"), "not support Multi-Paxos"),
-    ):
-        refused = lab.run(*words)
-        assert refused.returncode == 2
-        assert error in one_line(refused.stderr)
-    lab.done("down", "--nodes", "3")
-    verdict = latest_verdict(lab.home)
-    assert (verdict["verdict"], verdict["operation_count"]) == ("ok", 2)
-
-    assert volumes_of(lab.api, lab.layout) == [f"paxos-test-3_multi-n{n}" for n in (1, 2, 3)]
-    assert lab.json("state")["store"]["entries"][0]["value"] == "apple"
-    lab.done(*UP)
-    assert lab.json("get", "fruit")["answers"][0]["value"] == "apple"
-    lab.done("clean", "--nodes", "3", "--force")
-    assert volumes_of(lab.api, lab.layout) == []
-
-
-def test_added_voters_choose_without_the_former_only_voter(lab):
-    lab.done(*UP)
-    lab.done("remove", "n2", "n3")
-    lab.done("put", "fruit", "apple")
-    status = lab.json("status")
-    assert (status["voters"], status["spares"], status["quorum"]) == (["n1"], ["n2", "n3"], 1)
-    lab.done("add", "n2", "n3")
-    lab.done("kill", "n1")
-    assert lab.json("get", "fruit", "--at", "n2")["answers"][0]["value"] == "apple"
-    lab.done("down", "--nodes", "3")
-    assert latest_verdict(lab.home)["verdict"] == "ok"
-
-
 @pytest.fixture(scope="class")
 def running(tmp_path_factory):
     """A cluster that a class shares. Its live run must pass the checker at the end."""
@@ -89,6 +47,26 @@ def running(tmp_path_factory):
 class TestOnOneCluster:
     """Each test leaves three voters running."""
 
+    def test_single_decree_commands_are_refused(self, running):
+        for words, error in (
+            (("up",), "already running Multi-Paxos"),
+            (("scenario", "sizes", "--world", "docker"), "not support Multi-Paxos"),
+        ):
+            refused = running.run(*words, "--nodes", "3")
+            assert refused.returncode == 2
+            assert error in one_line(refused.stderr)
+
+    def test_added_voters_choose_without_the_former_only_voter(self, running):
+        running.done("remove", "n2", "n3")
+        running.done("put", "colour", "green")
+        status = running.json("status")
+        assert (status["voters"], status["spares"], status["quorum"]) == (["n1"], ["n2", "n3"], 1)
+        running.done("add", "n2", "n3")
+        running.done("kill", "n1")
+        assert running.json("get", "colour", "--at", "n2")["answers"][0]["value"] == "green"
+        running.done("start", "n1")
+
+    @pytest.mark.thorough
     def test_locks_and_watches_outlast_a_killed_an_isolated_and_a_replaced_leader(self, running):
         ports = [running.layout.paxos_port(number) for number in (1, 2, 3)]
         with Etcdctl([*ETCDCTLS.values()][-1], ports, running.home) as newest:
@@ -115,6 +93,7 @@ class TestOnOneCluster:
         running.done("start", "n1")
 
 
+@pytest.mark.thorough
 def test_node_survives_200_clients_that_list_a_full_store_at_once(lab):
     lab.done(*UP)
     before = lab.inspect(1)
@@ -126,7 +105,8 @@ def test_node_survives_200_clients_that_list_a_full_store_at_once(lab):
     assert (after["Running"], after["StartedAt"]) == (True, before["State"]["StartedAt"])
 
 
-@pytest.mark.parametrize("name", multi_paths() if THOROUGH else ["multi-replace"])
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", multi_paths())
 def test_scenario_passes_on_temporary_containers(tmp_path, name):
     with lab_of(read_scenario(multi_paths()[name]).node_counts[0], tmp_path) as lab:
         (result,) = lab.json("scenario", name)

@@ -9,12 +9,11 @@ from orchestrator.utils.paths import LabPaths
 from tests.support.docker_lab import lab_of
 from tests.support.multi.etcdctl import needs_etcdctl
 from tests.support.multi.stale_read import PART_SIZE, UNSAFE, assert_stale_reads_are_caught
-from tests.support.thorough import THOROUGH
 
-pytestmark = [pytest.mark.timeout(900), needs_etcdctl]
+pytestmark = [pytest.mark.thorough, pytest.mark.timeout(900), needs_etcdctl]
 
 
-@pytest.mark.parametrize("keeps_disks", [True, False] if THOROUGH else [True])
+@pytest.mark.parametrize("keeps_disks", [True, False])
 def test_stale_read_is_caught_in_the_first_and_a_later_part(tmp_path, monkeypatch, keeps_disks):
     monkeypatch.setenv(PART_SIZE, "400")
     with lab_of(3, tmp_path):

@@ -34,7 +34,7 @@ from tests.support.views import assert_views_are_true
 pytestmark = pytest.mark.timeout(3_000 if THOROUGH else 600)
 
 HEALTHY = dict.fromkeys(("n1", "n2", "n3"), "running"), set()
-STEP_COUNT = 50 if THOROUGH else 8
+STEP_COUNT = 50
 SEED = int(os.environ.get("PAXOS_TEST_SEED", "1"))
 
 
@@ -246,6 +246,7 @@ class TestSingleDecree:
         before = user.inspect()
         run = user.lab(propose("n1") + " --background")["run"]
         assert user.inspect() == before
+        assert_agrees_with_docker(user)
         user.lab("resume n2")
         user.lab("start n3")
         assert user.inspect() == (HEALTHY[0], {("n1-n2", "n1")})
@@ -316,6 +317,7 @@ class TestSingleDecree:
         assert outside(user, run)[-3:] == ["-stop n3", "+cut n1 n2", "-isolate n2"]
         assert verdict["verdict"] == "ok"
 
+    @pytest.mark.thorough
     def test_random_commands(self, user):
         mix_commands(user, propose)
 
@@ -338,6 +340,7 @@ class TestSingleDecree:
         assert verdict["verdict"] == "ok"
 
 
+@pytest.mark.thorough
 def test_random_commands_on_multi_paxos(tmp_path):
     with lab_of(3, tmp_path) as lab:
         lab.done("up", "--nodes", "3", "--protocol", "multi")

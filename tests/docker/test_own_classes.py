@@ -33,30 +33,6 @@ def test_acceptor_that_does_not_store_its_vote_fails_restart_all(tmp_path):
         assert not any(volumes_of(lab.api, layout) for layout in layouts_of(5))
 
 
-@pytest.mark.timeout(600)
-def test_scenario_and_state_use_the_containers_of_up_with_classes(tmp_path):
-    file = tmp_path / "mine.py"
-    file.write_text(assembled(SOLUTIONS)[0])
-    with lab_of(3, tmp_path) as lab:
-        terminal = Terminal(lab.home, int(os.environ["PAXOS_LAB_PORT_BASE"]), has_engine=True)
-        ordinary, own = layouts_of(3)
-
-        def container_ids():
-            return {container["Id"] for container in containers_of(lab.api, own).values()}
-
-        try:
-            terminal.done(f"up --nodes 3 --classes {file}")
-            started = container_ids()
-            assert "your classes in mine.py" in terminal.done("scenario sizes -q")
-            assert container_ids() == started != set()
-            assert "learned by 3 of 3" in terminal.done("state")
-            assert terminal.answer("propose n1 fig")["instance"] > 1
-        finally:
-            terminal.done("down")
-        assert not volumes_of(lab.api, own)
-        assert not volumes_of(lab.api, ordinary)
-
-
 @pytest.mark.thorough
 @pytest.mark.timeout(600)
 def test_up_works_with_the_corrected_file_after_an_import_failed_in_the_containers(tmp_path):
@@ -75,16 +51,26 @@ def test_up_works_with_the_corrected_file_after_an_import_failed_in_the_containe
 
 
 @pytest.mark.timeout(600)
-def test_containers_of_classes_are_found_repaired_and_removed_without_their_daemon(tmp_path):
+def test_containers_of_classes_are_used_and_outlast_their_daemon(tmp_path):
+    """Commands find, repair and remove the containers after the daemon was killed."""
     file = tmp_path / "mine.py"
     file.write_text(assembled(SOLUTIONS)[0], newline="\r\n")
     with lab_of(3, tmp_path) as lab:
         terminal = Terminal(lab.home, int(os.environ["PAXOS_LAB_PORT_BASE"]), has_engine=True)
         paths, (ordinary, own) = LabPaths(lab.home), layouts_of(3)
         names = [own.container_name(number) for number in own.node_ids]
+
+        def container_ids():
+            return {container["Id"] for container in containers_of(lab.api, own).values()}
+
         try:
             terminal.done(f"up --nodes 3 --classes {file}")
-            terminal.done("propose n1 fig")
+            started = container_ids()
+            assert "your classes in mine.py" in terminal.done("scenario sizes -q")
+            assert container_ids() == started != set()
+            assert "learned by 3 of 3" in terminal.done("state")
+            assert terminal.answer("propose n1 fig")["instance"] > 1
+
             (daemon,) = run_owners(paths)
             os.kill(daemon.process, signal.SIGKILL)
             for name in names:

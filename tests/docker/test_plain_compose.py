@@ -19,7 +19,6 @@ from orchestrator.backends.docker.engine import missing_limits
 from orchestrator.backends.docker.images import builder
 from orchestrator.utils.paths import PROJECT, LabPaths
 from tests.support.docker_lab import COMMAND_LIMIT_S, compose_command, lab_of
-from tests.support.thorough import THOROUGH
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -174,11 +173,10 @@ def test_make_up_keeps_the_containers_and_the_image_of_compose(lab):
     assert leftovers(lab) == []
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("release", "way"),
-    [*((release, "make") for release in RELEASES), (OLDEST, "compose"), (LATEST, "compose")]
-    if THOROUGH
-    else [(LATEST, "make")],
+    [*((release, "make") for release in RELEASES), (OLDEST, "compose"), (LATEST, "compose")],
 )
 def test_running_cluster_of_a_release_is_taken_over_with_its_values(lab, tmp_path, release, way):
     """Plain `docker compose up` finds the release's image, and uses it until `--build`."""

@@ -10,6 +10,7 @@ from orchestrator.utils.paths import LabPaths
 from orchestrator.verification.real_fuzz.command import run_real_fuzz
 from orchestrator.verification.real_fuzz.options import Options
 from tests.support.docker_lab import lab_of
+from tests.support.thorough import THOROUGH
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -19,7 +20,7 @@ def test_correct_containers_pass_and_only_their_own_volumes_are_removed(tmp_path
     with lab_of(3, tmp_path) as lab:
         users_volume = lab.api.create_volume(lab.layout.volume_name(1))["Name"]
         try:
-            options = Options("docker", seed=1, rate=2, seconds=10, node_count=3)
+            options = Options("docker", seed=1, rate=2, seconds=10 if THOROUGH else 4, node_count=3)
             code = run_real_fuzz(options, LabPaths(lab.home), as_json=False)
             assert lab.api.inspect_volume(users_volume)
         finally:

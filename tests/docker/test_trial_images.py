@@ -121,7 +121,9 @@ class TestOnTheEngine:
         assert result.outcome is Outcome.NOT_CHECKED
         assert result.detail
 
-    @pytest.mark.parametrize(("name", "outcome"), [("whole", "kept"), ("small_quorum", "broken")])
+    @pytest.mark.parametrize(
+        ("name", "outcome"), [("small_quorum", "broken"), *if_thorough(("whole", "kept"))]
+    )
     def test_partition_disconnects_the_docker_networks(self, lab, name, outcome, monkeypatch):
         remove_cut, link_networks = RelayedBackend.remove_cut, []
 

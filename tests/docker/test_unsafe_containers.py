@@ -71,6 +71,7 @@ def test_manual_delivery_on_containers_reaches_the_violation(
     assert left_behind(lab) == []
 
 
+@pytest.mark.thorough
 def test_expected_state_on_containers_is_the_state_after_the_last_step(lab: Lab) -> None:
     with contextlib.closing(Session(LabPaths(lab.home), silent=True)) as session:
         result = session.run_and_print(plan_run(UNNOTICED_CHOICE.scenario, "docker", 3))
@@ -105,6 +106,7 @@ def test_terminal_delivers_messages_between_containers(lab: Lab) -> None:
     assert left_behind(lab) == []
 
 
+@pytest.mark.thorough
 def test_volumes_keep_what_a_manual_scenario_has_staged(lab: Lab) -> None:
     terminal = Terminal(lab.home, lab.layout.settings.port_base, has_engine=True)
     terminal.done("up --manual --nodes 3")

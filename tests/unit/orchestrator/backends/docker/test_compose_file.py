@@ -20,6 +20,8 @@ from orchestrator.backends.docker.compose.compose_file import (
     document_of,
 )
 from orchestrator.backends.docker.compose.parts import multi_override
+from orchestrator.backends.docker.throwaway import temporary_layout
+from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import (
     DEFAULT_SETTINGS,
     HEALTH_FILE,
@@ -363,3 +365,10 @@ def test_header_explains_a_network_and_the_ports_that_the_file_defines():
     assert "  cable-n1-n2:" in body
     published = set(re.findall(r'"127.0.0.1:\d+:(\d+)"', body))
     assert set(re.findall(r"container port (\d+)", header)) == published != set()
+
+
+def test_every_temporary_node_gets_the_quorum_sizes():
+    layout = temporary_layout(ClusterSpec("docker", 5, quorums=(4, 2), disks=DiskUse.TEMPORARY))
+    services = parse(document_of(layout))["services"]
+    sizes = [services[node]["environment"]["PAXOS_UNSAFE_QUORUMS"] for node in layout.members]
+    assert sizes == ["4,2"] * 5
