@@ -15,11 +15,10 @@ from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.backends.spec import ClassesCode, ClusterSpec, DiskUse, code_of
 from orchestrator.results.feed import FEED_FILE, Feed
-from orchestrator.results.writer import Result
 from orchestrator.utils.classes_file import ClassesFile, classes_field
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import compact, object_in
@@ -29,7 +28,11 @@ from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.system import is_running
 from paxos.events import Event, encode
 from paxos.events.rules import OWN_CLASSES
-from paxos.scenario import Scenario
+
+if TYPE_CHECKING:
+    # `status` and `state` read the announcements, and these modules are slow to import.
+    from orchestrator.results.writer import Result
+    from paxos.scenario import Scenario
 
 FAULT_EVENTS: Final = ("fault_applied", "fault_undone", "faults_restored", "log_lost")
 """The events that ``logs`` takes from a feed, because they are in no node's log."""
