@@ -199,11 +199,12 @@ mutants: $(mutmut)/ready ## Check Multi-Paxos mutants (SEED= COUNT= JOBS= ONLY=)
 paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace
 quick_folders := $(addprefix tests/unit/paxos/,protocol multi_protocol multi storage checker simulator)
 update_pyodide := [ ! -d web/pyodide/node_modules/pyodide ] || $(PY) -m orchestrator.web.assets.pyodide || true
-# tests/support/selection.py defines the groups of test files. Tests that PYTEST_ARGS selects
+# tests/support/schedule/selection.py defines the groups of test files. Tests that PYTEST_ARGS selects
 # by path, -k or -m run whatever their group.
 named := $(filter tests% ./tests% -k% -m%,$(PYTEST_ARGS))$(findstring /tests/,$(PYTEST_ARGS))
 selection := $(if $(named),,--groups=quick)
-slow_selection := $(if $(filter -m%,$(PYTEST_ARGS)),,--without=quick)
+slow_groups := --groups=always,1,2
+slow_selection := $(if $(filter -m%,$(PYTEST_ARGS)),,$(slow_groups))
 
 .PHONY: test
 test: setup-dev ## Test every part, without the slow tests (PYTEST_ARGS=)
@@ -228,23 +229,14 @@ test-changed: setup-dev ## Run test-slow if any file has changed (SINCE=HEAD)
 		$(paced) $(slow_selection) $(PYTEST_ARGS)
 
 .PHONY: test-all
-test-all: setup-dev setup-manual ## Run all tests, with their full lists of cases
+test-all: setup-dev setup-manual ## Run or resume all tests, with their full lists
 	@$(update_pyodide)
-	@$(paced) --thorough $(PYTEST_ARGS)
+	@$(paced) --thorough $(if $(named),,--resume) $(PYTEST_ARGS)
 
-# By default, run what CI runs on this commit. A process has either the short or the full lists,
-# so there are two. pytest exits with 5 if PYTEST_ARGS leaves one of them without tests.
-comma := ,
-shares := $(subst $(comma), ,$(or $(SHARE),always $(shell cat .ci/share 2>/dev/null)))
-numbered := $(filter-out always,$(shares))
-run_groups = $(paced) $(1) || [ $$? = 5 ] || status=1;
 .PHONY: test-share
-test-share: setup-dev ## Run one share of test-all (SHARE=2; default: as in CI)
+test-share: setup-dev ## Run a share of test-slow (SHARE=2; default: as in CI)
 	@$(update_pyodide)
-	@status=0; \
-		$(if $(filter always,$(shares)),$(call run_groups,--groups=always --without='$(numbered)' $(PYTEST_ARGS))) \
-		$(if $(numbered),$(call run_groups,--thorough --groups='$(numbered)' $(PYTEST_ARGS))) \
-		exit $$status
+	@$(paced) --groups='$(or $(SHARE),always $(shell cat .ci/share))' $(PYTEST_ARGS)
 
 .PHONY: compare-release
 compare-release: setup ## Replay a release's links (RELEASE= SEED= COUNT=)

@@ -1,6 +1,5 @@
 """The folders of the source and of the tests, and the tests' times, environment and summary."""
 
-import json
 import os
 import re
 import subprocess
@@ -11,9 +10,9 @@ from types import SimpleNamespace
 import pytest
 
 from tests.support.environment import remove_caller_settings
-from tests.support.pace import Pace
-from tests.support.passed import USES_ORJSON
 from tests.support.paths import ROOT
+from tests.support.schedule.pace import Pace
+from tests.support.schedule.passed import USES_ORJSON
 
 TESTS = ROOT / "tests"
 SOURCE = [file for top in ("paxos", "node", "orchestrator") for file in (ROOT / top).rglob("*")]
@@ -100,8 +99,8 @@ def test_second_run_takes_exactly_the_tests_that_did_not_pass(tmp_path):
         "def test_a_failed(): assert False\n"
         "def test_a_unreached(): pass\n"
     )
-    run_pytest(tmp_path, "passed", "--exitfirst", f"--record-passed={record}")
-    output = run_pytest(tmp_path, "passed", f"--without-passed={record}")
+    run_pytest(tmp_path, "schedule.passed", "--exitfirst", f"--record-passed={record}")
+    output = run_pytest(tmp_path, "schedule.passed", f"--without-passed={record}")
     assert "1 failed, 1 passed, 1 skipped, 1 deselected" in output
 
 
@@ -110,8 +109,8 @@ def test_second_run_repeats_the_passed_tests_that_use_orjson(tmp_path):
     for name in ("tests/unit/node/test_log.py", "tests/unit/test_other.py"):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text("def test_a(): pass\n")
-    assert "2 passed" in run_pytest(tmp_path, "passed", f"--record-passed={record}")
-    output = run_pytest(tmp_path, "passed", f"--without-passed={record}")
+    assert "2 passed" in run_pytest(tmp_path, "schedule.passed", f"--record-passed={record}")
+    output = run_pytest(tmp_path, "schedule.passed", f"--without-passed={record}")
     assert "tests/unit/node/test_log.py ." in output
     assert "1 passed, 1 deselected" in output
     assert all((ROOT / path).exists() for path in USES_ORJSON)
@@ -128,19 +127,6 @@ def test_caller_settings_are_removed_but_locations_are_kept(monkeypatch):
 def test_summary_has_a_word_for_a_failure():
     report = pytest.TestReport("a.py::one", (), {}, "failed", None, "call")
     assert Pace(config=None).pytest_report_teststatus(report) == ("failed", "", "FAILED")
-
-
-def test_times_of_short_lists_do_not_replace_those_of_full_lists(tmp_path, monkeypatch):
-    times = tmp_path / "times.json"
-    times.write_text(json.dumps({"short": {}, "full": {"deleted.py": 1}}))
-    monkeypatch.setattr("tests.support.pace.TIMES", times)
-    for is_full, seconds in [(True, 9), (True, 4), (False, 1)]:
-        pace = Pace(SimpleNamespace(getoption={"--keep-times": True, "--thorough": is_full}.get))
-        pace.pytest_runtest_logreport(
-            pytest.TestReport(__file__, (), {}, "passed", None, "call", duration=seconds)
-        )
-        pace.pytest_sessionfinish()
-    assert json.loads(times.read_text()) == {"short": {__file__: 1}, "full": {__file__: 4}}
 
 
 def test_slowest_files_are_listed_first(capsys):

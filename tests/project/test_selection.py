@@ -6,9 +6,9 @@ from collections import Counter
 
 import pytest
 
-from tests.support import pace, selection
 from tests.support.make_targets import pytest_calls
 from tests.support.paths import ROOT
+from tests.support.schedule import pace, selection
 
 FILES = {path.relative_to(ROOT).as_posix() for path in ROOT.glob("tests/**/test_*.py")}
 NEW_UNIT, NEW_OTHER = "tests/unit/new/test_new.py", "tests/new/test_new.py"
@@ -35,7 +35,7 @@ def imported(tmp_path_factory):
     def count(target, *variables):
         lines = []
         for call in pytest_calls(target, *variables):
-            options = set(call) - {"--numprocesses=auto", "--pace", "--thorough"}
+            options = set(call) - {"--numprocesses=auto", "--pace", "--thorough", "--resume"}
             lines += subprocess.run(
                 [*command, *options], cwd=ROOT, capture_output=True, text=True, check=True
             ).stdout.splitlines()
@@ -44,9 +44,14 @@ def imported(tmp_path_factory):
     return count
 
 
-def test_shares_together_hold_every_file_exactly_once(imported):
-    shares = [imported("test-share", f"SHARE={share}") for share in selection.SHARES]
-    assert sum(shares, Counter()) == imported("test-all") == EVERY_FILE
+def test_two_ci_runs_take_every_file(imported):
+    every_run = imported("test") + imported("test-share", "SHARE=always")
+    shares = {share: imported("test-share", f"SHARE={share}") for share in selection.SHARES}
+    assert sum(shares.values(), every_run) == imported("test-all") == EVERY_FILE
+    assert len(shares) == 2
+    number = (ROOT / ".ci" / "share").read_text().strip()
+    assert imported("test") + imported("test-share") == every_run + shares[number]
+    assert every_run[NEW_OTHER] == 1
 
 
 def test_quick_and_slow_tests_together_hold_every_file_exactly_once(imported):
@@ -57,14 +62,9 @@ def test_quick_and_slow_tests_together_hold_every_file_exactly_once(imported):
     assert folders <= {file.rpartition("/")[0] for file in quick}
 
 
-def test_ci_leaves_out_only_expensive_files_of_other_shares(imported):
-    share = imported("test-share")
-    assert set(share.values()) == {1}
-    left_out = EVERY_FILE - share - imported("test")
-    times = pace.stored_times()[pace.SHORT]
-    assert min(times[file] for file in left_out) > selection.ALWAYS_LIMIT_S
-    number = (ROOT / ".ci" / "share").read_text().strip()
-    assert set().union(*map(selection.groups_of, left_out)) <= set(selection.SHARES) - {number}
+def test_only_expensive_files_take_turns():
+    in_shares = [file for file in FILES if selection.group_of(file) in selection.SHARES]
+    assert min(pace.stored_times()[file] for file in in_shares) > selection.ALWAYS_LIMIT_S
 
 
 def test_unknown_share_is_refused(imported):
@@ -74,18 +74,11 @@ def test_unknown_share_is_refused(imported):
     assert "'99'" in failure.value.stderr
 
 
-def test_failure_of_the_short_lists_fails_the_target_after_the_share_has_run():
-    stub = """paced=sh -c 'echo ran; [ "$$0" = --thorough ]'"""
-    command = ["make", "-s", "-o", "setup-dev", "test-share", "SHARE=always,1", "update_pyodide=:"]
-    done = subprocess.run([*command, stub], cwd=ROOT, capture_output=True, text=True, check=False)
-    assert (done.returncode, done.stdout.split().count("ran")) == (2, 2)
-
-
 @pytest.mark.parametrize("pattern", [*selection.QUICK_PATTERNS, *selection.ALWAYS_PATTERNS])
 def test_each_pattern_selects_files_for_every_run(pattern):
     files = [file.relative_to(ROOT).as_posix() for file in ROOT.glob(pattern)]
     assert files
-    assert all(selection.groups_of(file) & {selection.QUICK, selection.ALWAYS} for file in files)
+    assert set(map(selection.group_of, files)) <= {selection.QUICK, selection.ALWAYS}
 
 
 @pytest.mark.parametrize("words", ["tests/docker", "/clone/tests/docker", "-k lease", "-m docker"])
@@ -102,16 +95,15 @@ def test_test_quick_names_existing_unit_test_folders():
     assert all(list(folder.glob("test_*.py")) for folder in folders)
 
 
-def test_only_test_all_and_its_shares_run_the_full_lists_of_cases():
+def test_only_test_all_runs_the_full_lists_of_cases():
     targets = ("test", "test-quick", "test-slow", "test-changed", "test-share", "test-all")
     with_full_lists = [target for target in targets if "--thorough" in pytest_calls(target)[-1]]
-    assert with_full_lists == ["test-share", "test-all"]
+    assert with_full_lists == ["test-all"]
 
 
-def test_files_without_a_recorded_time_are_spread_over_the_shares():
-    groups = [selection.groups_of(f"tests/new/test_{number}.py") for number in range(50)]
-    assert set.intersection(*groups) == {selection.ALWAYS}
-    assert set.union(*groups) == {selection.ALWAYS, *selection.SHARES}
+def test_test_all_resumes_unless_tests_are_named():
+    assert "--resume" in pytest_calls("test-all")[-1]
+    assert "--resume" not in pytest_calls("test-all", "PYTEST_ARGS=tests/docker")[-1]
 
 
 def test_shares_get_equal_times_and_equal_docker_times():

@@ -6,24 +6,19 @@ with the slowest files.
 """
 
 import json
-import statistics
 import time
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
+from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
 import pytest
 
 TIMES: Final = Path(__file__).with_name("times.json")
-"""Seconds per test file, on the reference machine. ``selection.py`` reads them too."""
-SHORT: Final = "short"
-FULL: Final = "full"
-"""The two tables of times: with the short and with the full lists of cases."""
+"""Seconds for the short list of each test file. ``selection.py`` reads them too."""
 NEW_TEST_S: Final = 0.1
 """Assumed duration of a test whose file has no recorded time."""
-COMPARABLE_S: Final = 1.0
-"""The shortest time that is precise enough to compare the speeds of two machines."""
 REPORT_INTERVAL_S: Final = 20.0
 SLOWEST_FILE_COUNT: Final = 15
 
@@ -33,12 +28,9 @@ def add_options(parser: pytest.Parser) -> None:
     group = parser.getgroup("pace")
     group.addoption("--pace", action="store_true", help="print progress and the time left")
     group.addoption("--keep-times", action="store_true", help=f"update {TIMES.name}")
-    group.addoption(
-        "--add-times", action="store_true", help="record only the missing times of short lists"
-    )
 
 
-def group_and_order(config: pytest.Config, items: list[pytest.Item]) -> None:
+def group_and_order(items: list[pytest.Item]) -> None:
     """Group the tests by file, so that they share fixtures, and put the longest group first.
 
     All Docker tests form one group, because they share an engine, names and addresses.
@@ -57,9 +49,9 @@ def group_and_order(config: pytest.Config, items: list[pytest.Item]) -> None:
         if marker is None:
             item.add_marker(pytest.mark.xdist_group(name))
         groups[name].append(item)
-    expected = expected_seconds(config, [item.nodeid for item in items])
+    expected = expected_seconds([item.nodeid for item in items])
     lengths = {name: sum(expected[item.nodeid] for item in group) for name, group in groups.items()}
-    times = _times_for(config)
+    times = stored_times()
     is_timed = {
         name: any(_file_of(item.nodeid) in times for item in group)
         for name, group in groups.items()
@@ -68,9 +60,9 @@ def group_and_order(config: pytest.Config, items: list[pytest.Item]) -> None:
     items[:] = [item for name in order for item in groups[name]]
 
 
-def expected_seconds(config: pytest.Config, ids: Sequence[str]) -> dict[str, float]:
+def expected_seconds(ids: Sequence[str]) -> dict[str, float]:
     """Estimate each test's duration as an equal share of its file's time."""
-    times = _times_for(config)
+    times = stored_times()
     counts: dict[str, int] = defaultdict(int)
     for test in ids:
         counts[_file_of(test)] += 1
@@ -80,43 +72,16 @@ def expected_seconds(config: pytest.Config, ids: Sequence[str]) -> dict[str, flo
     }
 
 
-def stored_times() -> dict[str, dict[str, float]]:
-    """Return both tables of recorded times."""
+@cache
+def stored_times() -> dict[str, float]:
+    """Return the recorded time of each test file."""
     return json.loads(TIMES.read_text("utf-8"))
 
 
-def missing_times(stored: Mapping[str, float], measured: Mapping[str, float]) -> dict[str, float]:
-    """Return the measured times that are not stored, converted to the reference machine.
-
-    The factor is the median over the files that have both times, so a few files that have
-    grown do not distort it. Without such a file there is no factor, and no result.
-    """
-    factors = [
-        stored[file] / seconds
-        for file, seconds in measured.items()
-        if min(seconds, stored.get(file, 0)) >= COMPARABLE_S
-    ]
-    if not factors:
-        return {}
-    factor = statistics.median(factors)
-    return {file: seconds * factor for file, seconds in measured.items() if file not in stored}
-
-
-def _store_times(table: str, times: Mapping[str, float]) -> None:
-    tables = stored_times()
-    new = tables[table] | {file: round(seconds, 1) for file, seconds in times.items()}
-    tables[table] = {file: new[file] for file in sorted(new) if Path(file).exists()}
-    TIMES.write_text(json.dumps(tables, indent=1) + "\n", encoding="utf-8")
-
-
-def _times_for(config: pytest.Config) -> dict[str, float]:
-    tables = stored_times()
-    # A full list without a recorded time takes at least as long as its short list.
-    return tables[SHORT] | tables[_table_of(config)]
-
-
-def _table_of(config: pytest.Config) -> str:
-    return FULL if config.getoption("--thorough") else SHORT
+def _store_times(measured: Mapping[str, float]) -> None:
+    times = stored_times() | {file: round(seconds, 1) for file, seconds in measured.items()}
+    existing = {file: times[file] for file in sorted(times) if Path(file).exists()}
+    TIMES.write_text(json.dumps(existing, indent=1) + "\n", encoding="utf-8")
 
 
 def _file_of(test: str) -> str:
@@ -132,7 +97,6 @@ class Pace:
         self._left: dict[str, float] = {}
         self._spent: Counter[str] = Counter()
         self._failed = 0
-        self._failed_files: set[str] = set()
         self._began = self._reported = 0.0
 
     @pytest.hookimpl(optionalhook=True)
@@ -149,7 +113,7 @@ class Pace:
         self._terminal().showfspath = False
         self._terminal()._show_progress_info = False
         if not self._left:
-            self._expected = expected_seconds(self._config, list(ids))
+            self._expected = expected_seconds(list(ids))
             self._left = dict(self._expected)
             self._began = self._reported = time.monotonic()
 
@@ -169,7 +133,6 @@ class Pace:
         self._spent[_file_of(report.nodeid)] += report.duration
         if report.failed:
             self._failed += 1
-            self._failed_files.add(_file_of(report.nodeid))
             self._write(f"FAILED {report.nodeid} ({report.when})", red=True)
         if report.when == "teardown":
             self._left.pop(report.nodeid, None)
@@ -184,7 +147,7 @@ class Pace:
         left_s = (now - self._began) * (1 - done) / max(done, 1e-3)
         failed = f", {self._failed} failed" if self._failed else ""
         self._write(
-            f"{done:4.0%}  {count:,} of {len(self._expected):,} tests{failed}, {_duration_text(left_s)} left"
+            f"{done:4.0%}  {count:,} of {len(self._expected):,} tests{failed}, {duration_text(left_s)} left"
         )
 
     def _write(self, line: str, **markup: bool) -> None:
@@ -202,26 +165,11 @@ class Pace:
             terminalreporter.write_line(f"{spent:7.1f} s  {file}")
 
     def pytest_sessionfinish(self) -> None:
-        """Save the measured times if ``--keep-times`` or ``--add-times`` was given."""
+        """Save the measured times if ``--keep-times`` was given."""
         if self._config.getoption("--keep-times"):
-            _store_times(_table_of(self._config), self._spent)
-        # A new time of a full list would move other files between the shares.
-        elif self._config.getoption("--add-times") and _table_of(self._config) == SHORT:
-            self._add_times()
-
-    def _add_times(self) -> None:
-        incomplete = self._failed_files | {_file_of(test) for test in self._left}
-        measured = {file: spent for file, spent in self._spent.items() if file not in incomplete}
-        stored = stored_times()[SHORT]
-        added = missing_times(stored, measured)
-        _store_times(SHORT, added)
-        self._write(f"Times added to {TIMES.name}: {len(added)}")
-        if remaining := self._spent.keys() - stored.keys() - added.keys():
-            self._write(
-                f"Times still missing: {len(remaining)}. A file must pass all its tests, in a run\n"
-                f"with a file whose recorded time is at least {COMPARABLE_S:.0f} s."
-            )
+            _store_times(self._spent)
 
 
-def _duration_text(seconds: float) -> str:
+def duration_text(seconds: float) -> str:
+    """Return a duration in seconds or minutes."""
     return f"{seconds:.0f} s" if seconds < 90 else f"{seconds / 60:.0f} min"
