@@ -8,9 +8,9 @@ from playwright.sync_api import expect
 from tests.browser.live.test_violations_and_untrusted_text import going
 from tests.support.multi.cluster import Cluster
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.multi_runs import broken_scenario, steady, with_every_outcome
 from tests.support.web.page import MARKUP, choose, visiting
 from tests.support.web.python_alone import hide_pyodide
+from tests.support.web.sample_logs.multi_runs import broken_scenario, steady, with_every_outcome
 from tests.support.web.sandbox import nothing_ran
 from tests.support.web.server import serving, write_run
 from tests.support.web.stage import SIZES, control, expect_slot, sizes

@@ -7,9 +7,9 @@ from playwright.sync_api import expect
 
 from tests.support.core.big_log import write_log
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.latency import write_chart
 from tests.support.web.page import choose, drop
 from tests.support.web.replay import run
+from tests.support.web.sample_logs.latency import write_chart
 from tests.support.web.server import recorded, serving, text_of, write_run
 
 EVENTS = recorded("local-partition")

@@ -5,8 +5,8 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.web.multi_runs import steady
 from tests.support.web.page import action, choose, settled, visiting
+from tests.support.web.sample_logs.multi_runs import steady
 from tests.support.web.server import serving, write_run
 from tests.support.web.stage import CALM, SIZES
 

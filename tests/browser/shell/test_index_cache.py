@@ -11,9 +11,9 @@ from playwright.sync_api import Browser, Page, expect
 
 from orchestrator.web import files
 from paxos.events import Event, encode, narrate
-from tests.support.web.long_log import EVENT_COUNT, long_log
 from tests.support.web.page import visiting
 from tests.support.web.replay import reopened
+from tests.support.web.sample_logs.long_log import EVENT_COUNT, long_log
 from tests.support.web.server import serving
 
 RUN = "20260101-a-long-one"

@@ -4,8 +4,8 @@ from collections.abc import Callable
 
 from playwright.sync_api import Page, expect
 
-from tests.support.web.log_gaps import named, story, text, without
 from tests.support.web.page import drop
+from tests.support.web.sample_logs.log_gaps import named, story, text, without
 
 
 def test_a_dropped_log_with_missing_events_shows_a_notice(visit: Callable[..., Page]) -> None:

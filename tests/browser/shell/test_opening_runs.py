@@ -6,9 +6,9 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from tests.support.paths import DATA
-from tests.support.web.long_log import EVENT_COUNT, long_log
 from tests.support.web.page import choose, drop, settled, visiting
 from tests.support.web.replay import reopened, shared
+from tests.support.web.sample_logs.long_log import EVENT_COUNT, long_log
 from tests.support.web.server import recorded, serving, write_run
 
 __all__ = ["shared"]

@@ -7,8 +7,8 @@ from pathlib import Path
 from playwright.sync_api import Page, expect
 
 from tests.support.core.log_formats import PLAIN
-from tests.support.web.malformed_logs import ODD, text_of, with_proposer
 from tests.support.web.page import choose, drop
+from tests.support.web.sample_logs.malformed_logs import ODD, text_of, with_proposer
 
 
 class TestOtherImplementations:

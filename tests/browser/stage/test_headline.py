@@ -13,9 +13,9 @@ from tests.support.multi.cluster import Cluster
 from tests.support.multi.parts import check_in_parts
 from tests.support.paths import ROOT
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.multi_runs import broken_scenario, with_every_outcome
 from tests.support.web.page import MARKUP, expect_verdict, text_from, visiting
 from tests.support.web.python_alone import hide_pyodide
+from tests.support.web.sample_logs.multi_runs import broken_scenario, with_every_outcome
 from tests.support.web.sandbox import nothing_ran, packed, recipe
 from tests.support.web.server import serving, write_run
 from tests.support.web.stage import CALM, SIZES, flaws, say, sizes

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.web.multi_runs import with_gap
+from tests.support.web.sample_logs.multi_runs import with_gap
 from tests.support.web.sandbox import played, propose, recipe
 from tests.support.web.server import serving, write_run
 from tests.support.web.stage import CALM, flaws, ready

@@ -8,8 +8,8 @@ from playwright.sync_api import expect
 
 from orchestrator.web import static_site
 from tests.browser.live.test_violations_and_untrusted_text import going, publish_verdict
-from tests.support.web.multi_runs import steady, violating, with_gap, with_second_epoch
 from tests.support.web.page import MARKUP, choose, drop, expect_verdict, visiting
+from tests.support.web.sample_logs.multi_runs import steady, violating, with_gap, with_second_epoch
 from tests.support.web.sandbox import nothing_ran
 from tests.support.web.server import serving, text_of, write_run
 from tests.support.web.stage import SIZES, expect_moment, expect_slot

@@ -9,8 +9,8 @@ from playwright.sync_api import expect
 from orchestrator.web.assets.stories import story_files
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.multi_runs import steady, with_gap
 from tests.support.web.page import visiting
+from tests.support.web.sample_logs.multi_runs import steady, with_gap
 from tests.support.web.server import serving, write_run
 from tests.support.web.stage import CALM, SIZES, expect_moment, expect_slot, flaws, ready
 

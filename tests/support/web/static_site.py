@@ -12,7 +12,7 @@ import pytest
 from orchestrator.web import static_site
 from tests.support.core.sandbox_recipes import need_pyodide
 from tests.support.thorough import THOROUGH
-from tests.support.web.latency import write_chart
+from tests.support.web.sample_logs.latency import write_chart
 from tests.support.web.server import recorded, write_run
 
 

@@ -4,8 +4,8 @@ from typing import Any
 
 from tests.support.multi.stories import single_decree_stories
 from tests.support.thorough import THOROUGH
-from tests.support.web.log_gaps import Row, named, story, text, without
 from tests.support.web.nodejs import ask_node
+from tests.support.web.sample_logs.log_gaps import Row, named, story, text, without
 
 
 def notices(*logs: list[Row]) -> list[str | None]:

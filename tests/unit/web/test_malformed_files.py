@@ -10,8 +10,8 @@ import pytest
 from paxos.events import decode, encode, event_id_of
 from tests.support.core.log_formats import FORMS, OTHERS, PLAIN
 from tests.support.web.drawing import long_run
-from tests.support.web.malformed_logs import LINES, ODD, text_of, with_proposer
 from tests.support.web.nodejs import ask_node
+from tests.support.web.sample_logs.malformed_logs import LINES, ODD, text_of, with_proposer
 
 
 def ask(what: str, **more: Any) -> Any:

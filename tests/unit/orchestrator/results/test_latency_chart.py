@@ -6,7 +6,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from orchestrator.results.latency.chart import FaultSpan, Request, summarize, write_latency
-from tests.support.web.latency import write_chart
+from tests.support.web.sample_logs.latency import write_chart
 
 
 def texts(folder):

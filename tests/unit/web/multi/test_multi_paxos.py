@@ -11,15 +11,15 @@ from paxos.checker.multi.projection import project
 from paxos.events import event_id_of, logged_value, narrate, problems
 from tests.support.multi.cluster import random_run
 from tests.support.multi.lock_traffic import lock_traffic
-from tests.support.web.multi_runs import (
+from tests.support.web.nodejs import ask_node
+from tests.support.web.reducer import page
+from tests.support.web.sample_logs.multi_runs import (
     broken_scenario,
     steady,
     violating,
     with_gap,
     with_second_epoch,
 )
-from tests.support.web.nodejs import ask_node
-from tests.support.web.reducer import page
 from tests.support.web.server import text_of
 
 LOGS = {

@@ -13,8 +13,8 @@ from paxos.variants.multi import VARIANTS
 from tests.support.multi import logs
 from tests.support.multi.cluster import Cluster, random_run
 from tests.support.multi.transcripts import events_of, run_of, scenario_of
-from tests.support.web.multi_runs import broken_scenario, steady, with_every_outcome
 from tests.support.web.nodejs import ask_node
+from tests.support.web.sample_logs.multi_runs import broken_scenario, steady, with_every_outcome
 from tests.support.web.server import text_of
 
 

@@ -2,8 +2,8 @@
 
 from paxos.multi_protocol import effects, messages
 from tests.support.multi.cluster import Cluster, random_run
-from tests.support.web.multi_runs import steady, violating, with_gap, with_second_epoch
 from tests.support.web.nodejs import ask_node
+from tests.support.web.sample_logs.multi_runs import steady, violating, with_gap, with_second_epoch
 from tests.support.web.server import text_of
 
 NODES = ("n1", "n2", "n3")

@@ -13,8 +13,8 @@ from paxos.scenario import parse
 from tests.support.multi.full_epochs import near_the_limit, run_with_short_epochs
 from tests.support.multi.transcripts import events_of, run_of
 from tests.support.paths import ROOT
-from tests.support.web.multi_runs import broken_scenario
 from tests.support.web.nodejs import ask_node
+from tests.support.web.sample_logs.multi_runs import broken_scenario
 from tests.support.web.server import text_of
 
 THREE, FIVE = ["n1", "n2", "n3"], ["n1", "n2", "n3", "n4", "n5"]
