@@ -103,7 +103,7 @@ def parser_error(words):
     try:
         if words[0].startswith("-"):
             app.make_parser(root).parse_args(words)
-        elif words[0] != "COMMAND":
+        elif words[0] not in {"COMMAND", ANY}:
             name, command, arguments = app.resolve_command(root, words)
             command.make_context(name, arguments, root)
     except click.MissingParameter as error:
@@ -163,6 +163,8 @@ def test_wrong_command_is_rejected(command):
 def test_each_option_in_the_source_is_a_flag_and_a_make_variable():
     calls = (node for _, node in source_nodes() if isinstance(node, ast.Call))
     names = {text_of(call.args[0]) for call in calls if getattr(call.func, "id", "") == "option"}
+    # A name in a variable has no text to check.
+    names.discard("")
     # The reference is generated from the command line.
     flags = set(re.findall(r"--[\w-]+", (ROOT / "docs/reference/cli.md").read_text()))
     assert "force" in names
