@@ -35,7 +35,8 @@ const STATE_STRIDE = 16;
 
 const files = new Map(Object.entries(request.files));
 const { lines, meta, verdict, why } = openFiles(catalogue, files, "run");
-const CHECKS = { verdict, why };
+// The stored verdict of a part may predate `covers`, and a live tab has no run.json that would tell it.
+const CHECKS = { verdict: meta.previous_part ? { ...verdict, covers: "part" } : verdict, why };
 
 /** Return a seeded function that draws an integer below its argument. */
 function randomBelow(seed) {
