@@ -13,6 +13,7 @@ from tests.support.multi.etcdctl import ETCDCTLS, etcdctl, needs_etcdctl
 from tests.support.multi.full_store import FULL_KEY_COUNT, fill_and_list
 from tests.support.multi.locks import Etcdctl, show_locks_under_faults
 from tests.support.terminal import latest_verdict
+from tests.support.thorough import THOROUGH
 from tests.support.views import assert_views_are_true
 
 pytestmark = pytest.mark.timeout(900)
@@ -105,8 +106,7 @@ def test_node_survives_200_clients_that_list_a_full_store_at_once(lab):
     assert (after["Running"], after["StartedAt"]) == (True, before["State"]["StartedAt"])
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("name", multi_paths())
+@pytest.mark.parametrize("name", multi_paths() if THOROUGH else ["multi-replace"])
 def test_scenario_passes_on_temporary_containers(tmp_path, name):
     with lab_of(read_scenario(multi_paths()[name]).node_counts[0], tmp_path) as lab:
         (result,) = lab.json("scenario", name)
