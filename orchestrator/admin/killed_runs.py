@@ -14,7 +14,7 @@ from orchestrator.results.killed import KILLED_MARK, killed_runs
 from orchestrator.results.latest import began_after, is_idle
 from orchestrator.results.run_folder import point_latest, write_verdict
 from orchestrator.results.truncated import as_truncated
-from orchestrator.results.whole_run import PartResult, StoredRuns, WholeRun, run_name
+from orchestrator.results.whole_run import PartSafety, StoredRuns, WholeRun, run_name
 from orchestrator.utils.json_io import object_in
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import UNKNOWN, LogFormatError
@@ -64,16 +64,16 @@ def _report(paths: LabPaths, last: Path) -> int:
     return whole_run.exit_code
 
 
-def _result_of(folder: Path) -> PartResult:
+def _result_of(folder: Path) -> PartSafety:
     """Return a part's result. If it has no verdict, check its events and save one."""
     run = run_name(folder)
     if saved := object_in(folder / "verdict.json"):
-        return PartResult.of_verdict(run, saved)
+        return PartSafety.of_verdict(run, saved)
     try:
         verdict, explanations = check_and_explain(folder, is_long=False)
     except (LogFormatError, OSError) as error:
-        return PartResult(run, UNKNOWN, 3, f"it could not be checked: {error}")
+        return PartSafety(run, UNKNOWN, 3, f"it could not be checked: {error}")
     verdict = as_truncated(verdict)
     with contextlib.suppress(OSError):
         write_verdict(folder, verdict, explanations)
-    return PartResult.of_verdict(run, verdict.as_json())
+    return PartSafety.of_verdict(run, verdict.as_json())

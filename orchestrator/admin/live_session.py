@@ -18,7 +18,7 @@ from orchestrator.admin.live_client import cluster_daemons, ensure_daemon
 from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.console.spinner import showing_progress
-from orchestrator.results.whole_run import PartResult
+from orchestrator.results.whole_run import PartSafety
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -74,7 +74,7 @@ def _report_end(
     code = int(ended.get("exit_code", 2))
     parts = ended.get("parts", [])
     for part in parts if len(parts) > 1 else ():
-        label = PartResult(part["run"], part["verdict"], part["exit_code"]).label
+        label = PartSafety(part["run"], part["verdict"], part["exit_code"]).label
         click.echo(f"  {label:<8}  {LabPaths.shown(paths.logs / part['run'])}", err=aside)
     worst = [
         part["run"]

@@ -45,7 +45,7 @@ def worst_exit_code(codes: Iterable[int]) -> int:
 
 
 @dataclass(frozen=True, slots=True)
-class PartResult:
+class PartSafety:
     """The result of one part, or of the joined logs of several.
 
     Attributes:
@@ -94,7 +94,7 @@ class WholeRun:
     """
 
     logs: Path
-    parts: tuple[PartResult, ...]
+    parts: tuple[PartSafety, ...]
 
     @property
     def verdict(self) -> str:
@@ -106,7 +106,7 @@ class WholeRun:
         """The worst exit code of any part."""
         return worst_exit_code(part.exit_code for part in self.parts)
 
-    def with_result(self, result: PartResult) -> WholeRun:
+    def with_result(self, result: PartSafety) -> WholeRun:
         """Return a copy with the result of a new check of one part, if that is worse."""
         parts = {part.run: part for part in self.parts}
         if result.run not in parts or result.rank > parts[result.run].rank:
@@ -185,12 +185,12 @@ class StoredRuns:
         for name, folder in folders.items():
             # A part that could not be checked at the time may have been checked since.
             if name not in results or results[name].verdict == "unknown":
-                own = PartResult.of_verdict(name, object_in(folder / "verdict.json"))
+                own = PartSafety.of_verdict(name, object_in(folder / "verdict.json"))
                 if name not in results or own.verdict == "violated":
                     results[name] = own
         for number in range(1, count + 1):
             name = _part_name(first, number)
-            results.setdefault(name, PartResult(name, "unknown", 3, "its directory is missing"))
+            results.setdefault(name, PartSafety(name, "unknown", 3, "its directory is missing"))
         return WholeRun(self._logs, tuple(results[name] for name in sorted(results, key=_position)))
 
 
@@ -218,7 +218,7 @@ def run_name(folder: Path) -> str:
 def save_results(folder: Path, outcomes: Iterable[Mapping[str, Any]]) -> None:
     """Write the results of the parts so far into the directory of the newest."""
     parts = [
-        PartResult(
+        PartSafety(
             part["run"],
             part["verdict"],
             part["exit_code"],
@@ -229,11 +229,11 @@ def save_results(folder: Path, outcomes: Iterable[Mapping[str, Any]]) -> None:
     (folder / PARTS_FILE).write_bytes(compact({"v": 1, "parts": list(map(asdict, parts))}) + b"\n")
 
 
-def _saved_results(folder: Path) -> dict[str, PartResult]:
+def _saved_results(folder: Path) -> dict[str, PartSafety]:
     """Read a part's ``parts.json``. Return nothing if it is missing or malformed."""
     try:
         parts = [
-            PartResult(part["run"], part["verdict"], part["exit_code"], str(part["note"]))
+            PartSafety(part["run"], part["verdict"], part["exit_code"], str(part["note"]))
             for part in object_in(folder / PARTS_FILE)["parts"]
         ]
         is_valid = all(

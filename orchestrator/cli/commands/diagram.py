@@ -11,7 +11,7 @@ from orchestrator.results.flow_options import FlowOptions
 from orchestrator.results.latest import is_idle, latest_run, newer_unfinished_run, store_histories
 from orchestrator.results.store import kept_runs
 from orchestrator.results.truncated import is_truncated
-from orchestrator.results.whole_run import PartResult, whole_run_of
+from orchestrator.results.whole_run import PartSafety, whole_run_of
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
@@ -55,7 +55,7 @@ def diagram_command(run: str | None) -> None:
     elif verdict.unknown:
         print("\nThe log is incomplete, so the diagram and the table may be wrong.")
     if whole_run is not None:
-        whole_run = whole_run.with_result(PartResult.of_verdict(verdict.run, verdict.as_json()))
+        whole_run = whole_run.with_result(PartSafety.of_verdict(verdict.run, verdict.as_json()))
         print(f"\nThis is one of several parts of a run. {whole_run.sentence()}")
 
 

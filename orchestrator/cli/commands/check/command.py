@@ -9,7 +9,7 @@ from orchestrator.cli.commands.check.history import check_history_file, history_
 from orchestrator.console.spinner import showing_progress
 from orchestrator.results.latest import is_idle, latest_run, newer_unfinished_run
 from orchestrator.results.truncated import as_truncated, is_truncated
-from orchestrator.results.whole_run import PartResult, StoredRuns, WholeRun, whole_run_of
+from orchestrator.results.whole_run import PartSafety, StoredRuns, WholeRun, whole_run_of
 from orchestrator.utils.classes_file import classes_of_run
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
@@ -55,7 +55,7 @@ def run_check(sources: Sequence[Path], why: str | None, *, as_json: bool, verbos
         if not as_json:
             _print_verdict(verdict, paths, why, verbose=verbose)
     content = verdict.as_json()
-    result = PartResult.of_verdict(verdict.run, content)
+    result = PartSafety.of_verdict(verdict.run, content)
     if whole_run is not None:
         whole_run = whole_run.with_result(result)
         content |= whole_run.as_json() | ({"verdict": whole_run.verdict} if means_whole_run else {})
@@ -150,6 +150,6 @@ def _checked_whole_run(targets: Sequence[Path]) -> WholeRun | None:
                 verdict = as_truncated(check_and_replay_path(folder))
             except LogFormatError:
                 continue
-            result = PartResult.of_verdict(part.run, verdict.as_json())
+            result = PartSafety.of_verdict(part.run, verdict.as_json())
             whole_run = whole_run.with_result(result)
     return whole_run
