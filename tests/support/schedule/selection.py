@@ -1,11 +1,11 @@
 """A pytest plug-in that selects test files by their recorded cost.
 
 Each file is in one group. Every CI run takes ``quick`` (``make test``), ``always``, and one of the
-two shares, which hold the expensive files. A file's group depends only on its name and on the
+shares, which hold the expensive files. A file's group depends only on its name and on the
 recorded times, so adding or deleting a test moves no other test to the share that has just run.
 
 Plug-ins such as pytest-split balance single tests. That would repeat a file's fixtures in
-both shares, and ignore that the Docker tests run one after another.
+several shares, and ignore that the Docker tests run one after another.
 """
 
 import argparse
@@ -20,10 +20,10 @@ from tests.support.schedule import pace
 
 QUICK: Final = "quick"
 ALWAYS: Final = "always"
-SHARES: Final = ("1", "2")
+SHARES: Final = ("1", "2", "3")
 GROUPS: Final = (QUICK, ALWAYS, *SHARES)
 
-QUICK_LIMIT_S: Final = 7
+QUICK_LIMIT_S: Final = 3.5
 """The longest time of a unit test file in ``quick``."""
 QUICK_PATTERNS: Final = (
     "tests/*/test_smoke.py",
@@ -36,7 +36,7 @@ QUICK_PATTERNS: Final = (
 )
 """The other files of ``quick``. They start a browser, and a real cluster of each protocol."""
 
-ALWAYS_LIMIT_S: Final = 15
+ALWAYS_LIMIT_S: Final = 5
 """The longest time of a file in ``always``."""
 ALWAYS_PATTERNS: Final = (
     "tests/**/test_journey*.py",
