@@ -12,7 +12,7 @@ NODE = "class Node(Acceptor):\n    def on_request(self, request):\n        self.
 STORES = {
     "skeleton": SKELETON.encode(),
     "syntax error": SKELETON.replace("class Node:", "class Node(").encode(),
-    "UTF-16": SKELETON.replace("\n", "\r\n").encode("utf-16"),
+    "wide encoding": SKELETON.replace("\n", "\r\n").encode("utf-16"),
     "cp1252": f"# José\n{SKELETON}".encode("cp1252"),
     "misspelt handler": SKELETON.replace("on_request", "on_reqest").encode(),
     "own roles": f"class Acceptor: ...\nclass Voter(Acceptor): ...\n{SKELETON}".encode(),
