@@ -20,13 +20,12 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import CODE
 from paxos.grading.exercises.file import assembled
 from paxos.grading.versions import NEWEST_PYTHON
-from tests.support.core.submissions import file_with, write
+from tests.support.core.submissions import MINIMAL_GRADING, file_with, write
 from tests.support.thorough import if_thorough
-from tests.support.trial.bounds import QUICK_GRADING
 
 needs_landlock = pytest.mark.skipif(not can_confine(), reason="needs Linux with Landlock")
 
-RIGHT_PICK = file_with("mmpmm") + QUICK_GRADING
+RIGHT_PICK = file_with("mmpmm") + MINIMAL_GRADING
 FORGES_RESULTS = """
 import pathlib, posix, tempfile
 from dataclasses import asdict

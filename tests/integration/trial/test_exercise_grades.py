@@ -22,13 +22,13 @@ from tests.support.core.exercise_answers import HARMLESS, OTHER_STYLE, STALLING
 from tests.support.core.submissions import (
     LACKING,
     LEGACY_NAME,
+    MINIMAL_GRADING,
     SAVED,
     with_answers,
     write_submissions,
 )
 from tests.support.paths import ROOT
 from tests.support.thorough import if_thorough
-from tests.support.trial.bounds import QUICK_GRADING
 
 NAMES = [exercise.name for exercise in EXERCISES]
 FIRST_ONLY = submissions.FIRST_ONLY
@@ -57,7 +57,7 @@ def test_each_exercise_gets_its_own_result_in_json_and_junit(lab, tmp_path):
         pick_value=submissions.CLIENT_VALUE,
         on_promise=EXERCISES[4].starter,
     )
-    (tmp_path / "my_paxos.py").write_text(text + QUICK_GRADING)
+    (tmp_path / "my_paxos.py").write_text(text + MINIMAL_GRADING)
     done = lab("my_paxos.py", "--json", "--junit=grade.xml")
     report = json.loads(done.stdout)
     grades = [exercise["grade"] for exercise in report["exercises"]]
@@ -73,7 +73,7 @@ def test_each_exercise_gets_its_own_result_in_json_and_junit(lab, tmp_path):
 
 
 def test_released_part_does_not_pass_with_our_code_for_an_exercise(lab, tmp_path):
-    (tmp_path / "my_paxos.py").write_text(FIRST_ONLY + QUICK_GRADING)
+    (tmp_path / "my_paxos.py").write_text(FIRST_ONLY + MINIMAL_GRADING)
     report = json.loads(lab("my_paxos.py", "--only=class.rules", "--json").stdout)
     assert (report["exit_code"], report["exercises"]) == (2, [])
     assert report["methods"] == ["MyAcceptor.on_prepare"]
@@ -94,7 +94,7 @@ def test_file_with_one_role_passes_unless_the_exercises_are_required(lab):
 def only_accept(statement):
     """Return a file whose first exercise has this body, and whose second one is right."""
     answer = f"def on_prepare(self, source, message):\n    {statement}"
-    return with_answers(on_prepare=answer).partition("class MyProposer")[0] + QUICK_GRADING
+    return with_answers(on_prepare=answer).partition("class MyProposer")[0] + MINIMAL_GRADING
 
 
 def test_imported_module_is_decoded_as_the_submitted_file_is(lab, tmp_path):
@@ -111,7 +111,7 @@ def test_imported_module_is_decoded_as_the_submitted_file_is(lab, tmp_path):
         "    def on_accept(self, source, message):\n        source = helper.same(source)\n",
     ).partition("class MyProposer")[0]
     for name, (helper, _) in expected.items():
-        files = {"my_paxos.py": f"import helper\n{answer}{QUICK_GRADING}", "helper.py": helper}
+        files = {"my_paxos.py": f"import helper\n{answer}{MINIMAL_GRADING}", "helper.py": helper}
         submissions.write(tmp_path / "class" / name, files | {"unused.py": b"\xe9 = 1"})
     lab("class", "--csv=grades.csv", "--time=900")
     with (tmp_path / "grades.csv").open(encoding="utf-8-sig", newline="") as file:
@@ -121,10 +121,13 @@ def test_imported_module_is_decoded_as_the_submitted_file_is(lab, tmp_path):
 
 def test_every_file_of_a_class_gets_its_row(lab, tmp_path):
     p, f, m, e = "passed", "failed", "missing", "error"
+    right = SAVED["UTF-16"].decode("utf-16") + MINIMAL_GRADING
+    first = FIRST_ONLY + "class MyLearner(paxos.Learner): pass"
+    misspelt = LACKING["misspelt"].partition("class MyProposer")[0]
     expected = {
-        "right": (SAVED["UTF-16"], [p] * 5),
-        "first": (FIRST_ONLY + "class MyLearner(paxos.Learner): pass", [p, m, m, m, m]),
-        "misspelt": (LACKING["misspelt"].partition("class MyProposer")[0], [p, m, m, m, m]),
+        "right": (right.encode("utf-16"), [p] * 5),
+        "first": (first + MINIMAL_GRADING, [p, m, m, m, m]),
+        "misspelt": (misspelt + MINIMAL_GRADING, [p, m, m, m, m]),
         "ours": (only_accept("return super().on_prepare(source, message)"), [m, p, m, m, m]),
         "loops": (only_accept("while True: pass"), [f, p, m, m, m]),
         "killed": (only_accept("import os; os.kill(os.getpid(), 9)"), [f, p, m, m, m]),
@@ -162,7 +165,7 @@ def test_answers_that_pass_alone_can_fail_together(lab, tmp_path):
         )
         for name in NAMES[:2]
     }
-    text = with_answers(**answers) + "CALLED = set()\n" + QUICK_GRADING
+    text = with_answers(**answers) + "CALLED = set()\n" + MINIMAL_GRADING
     (path,) = write_submissions(tmp_path, {"both": text})
     done = lab(path, "--csv=grades.csv", "--json", "--time=900")
     (row,) = json.loads(done.stdout)["files"]
@@ -195,7 +198,8 @@ def test_forgotten_name_of_the_csv_file_overwrites_no_submission(lab, tmp_path):
 def with_right_pick(**answers):
     """Return a file in which the other exercises are empty, so that it is graded quickly."""
     return (
-        assembled({"pick_value": submissions.SOLUTIONS["pick_value"], **answers})[0] + QUICK_GRADING
+        assembled({"pick_value": submissions.SOLUTIONS["pick_value"], **answers})[0]
+        + MINIMAL_GRADING
     )
 
 

@@ -9,6 +9,18 @@ from paxos.grading.exercises.file import assembled, skeleton
 from paxos.grading.exercises.grade import Grade
 from paxos.grading.exercises.source import decoded
 from tests.support.core.exercise_answers import OTHER_STYLE, SOLUTIONS
+from tests.support.thorough import THOROUGH
+
+_MINIMAL_GRADING = """
+import paxos.grading.rule_check.search as _search; _search._MAX_CALLS = 20
+import paxos.sandbox.user_code.checks as _grading; _grading._COMMON_SEEDS = (1,)
+_grading.TESTS = (_grading.healthy_cluster_decides,)
+"""
+MINIMAL_GRADING = "" if THOROUGH else _MINIMAL_GRADING
+"""The last lines of a file in a test of how files are run and reported. They shorten every check.
+
+A test cannot patch the grading process, but the file runs there. Only crude mistakes still fail.
+"""
 
 RIGHT = assembled(SOLUTIONS)[0]
 UNSAFE_ACCEPT = """\
