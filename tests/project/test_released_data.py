@@ -94,6 +94,13 @@ def play_seed_once():
 
 
 @pytest.fixture(scope="module")
+def play_recipe_once():
+    """Return ``play_recipe`` with a cache, because most recipes are in several releases."""
+    play_json = cache(lambda text: play_recipe(json.loads(text)))
+    return lambda recipe: play_json(json.dumps(recipe))
+
+
+@pytest.fixture(scope="module")
 def played_stories():
     with rare_collections():
         return [(f"story {name}", (events, {})) for name, events in story_events()]
@@ -115,7 +122,9 @@ def test_stories_produce_the_same_events(release: Path, played_stories) -> None:
 
 
 @for_records("links.json")
-def test_recipes_produce_the_same_events_and_command_positions(release: Path) -> None:
+def test_recipes_produce_the_same_events_and_command_positions(
+    release: Path, play_recipe_once
+) -> None:
     """A recipe positions commands by event count, so an extra event would shift them."""
     links = {
         name: link["recipe"]
@@ -126,7 +135,7 @@ def test_recipes_produce_the_same_events_and_command_positions(release: Path) ->
     assert_unchanged(
         release,
         recorded(release, "recipes"),
-        ((name, play_recipe(recipe)) for name, recipe in links.items()),
+        ((name, play_recipe_once(recipe)) for name, recipe in links.items()),
     )
 
 
