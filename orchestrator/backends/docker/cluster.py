@@ -312,6 +312,7 @@ class DockerCluster:
                 entrypoint=["rm", "--"],
                 command=[f"{STATE_FOLDER}/{name}" for name in names],
                 user=f"{NODE_USER}:{NODE_USER}",
+                network_disabled=True,
                 host_config=self._api.create_host_config(
                     binds=[f"{volume}:{STATE_FOLDER}"], network_mode="none"
                 ),

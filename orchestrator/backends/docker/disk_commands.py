@@ -218,6 +218,8 @@ def run_disk_command(api: docker.APIClient, layout: Layout, image: str, argv: Se
                 name=name,
                 environment=dict(protocol_info(layout.protocol).environment) or None,
                 labels={LABEL: "1", COUNT_LABEL: str(layout.node_count)},
+                # Even the network `none` takes the engine as long to set up as the container.
+                network_disabled=True,
                 host_config=api.create_host_config(
                     binds=binds,
                     network_mode="none",
