@@ -16,6 +16,7 @@ _DEFINITE_CODES: Final = frozenset({1, 10, 11, 12, 14, 20, 21, 22, 30})
 _VALUE_LIMIT: Final = 1 << 63
 FIRST_VALUE: Final = 900_001
 """The values are unlike a program's own numbers, so a search for one finds only that write."""
+_NEVER_WRITTEN: Final = FIRST_VALUE - 1
 _TIMEOUT_RANGE_S: Final = (0.1, 5.0)
 
 
@@ -30,7 +31,8 @@ class StoreClients:
         operations: all requests, in the order in which they were sent.
         answered: the requests with a definite answer, in the order of the replies.
         uncoded_count: the number of error replies without an integer code.
-        last_error: the most recent error reply that said nothing about a key, with its time.
+        last_errors: for each code, the time and text of the most recent error reply that said
+            nothing about a key.
         last_reply_ns: when a request to each node was last answered.
         unread_keys: the keys that must still be read, each with the time at which a write to it
             was last sent or acknowledged. Only a read that starts after that time counts.
@@ -40,7 +42,7 @@ class StoreClients:
         self.operations: list[Operation] = []
         self.answered: list[Operation] = []
         self.uncoded_count = 0
-        self.last_error = 0, ""
+        self.last_errors: dict[Value, tuple[int, str]] = {}
         self.last_reply_ns: Counter[str] = Counter()
         self.unread_keys: dict[Value, int] = {}
         self._latencies_s = deque([0.1], maxlen=20)
@@ -62,10 +64,12 @@ class StoreClients:
         shortest_s, longest_s = _TIMEOUT_RANGE_S
         return min(longest_s, max(shortest_s, 5 * statistics.median(self._latencies_s)))
 
+    def has_seen_value(self, key: Value) -> bool:
+        """Return whether a reply has shown a value of this key, which a cas can then expect."""
+        return key in self._last_seen
+
     def request(self, node: str, f: Function, key: Value, now_ns: int) -> dict[str, Any]:
         """Record a new request, and return its message."""
-        if f == "cas" and key not in self._last_seen:
-            f = "write"
         process = self._idle[node].pop() if self._idle[node] else next(self._new_clients)
         operation = Operation(process=process, node=node, f=f, key=key, start=now_ns)
         client = f"c{process}"
@@ -76,7 +80,7 @@ class StoreClients:
             operation.value = next(self._values)
             body["value"] = operation.value
         elif f == "cas":
-            operation.expected = self._last_seen[key]
+            operation.expected = self._last_seen.get(key, _NEVER_WRITTEN)
             body["from"] = operation.expected
             operation.value = next(self._values)
             body["to"] = operation.value
@@ -181,6 +185,6 @@ class StoreClients:
         if code == _PRECONDITION_FAILED and f == "cas":
             return Status.MISMATCH
         fields = {name: body[name] for name in ("type", "code", "text") if name in body}
-        self.last_error = now_ns, quoted(json.dumps(fields))
+        self.last_errors[code] = now_ns, quoted(json.dumps(fields))
         self.uncoded_count += not isinstance(code, int)
         return Status.FAILED if code in _DEFINITE_CODES else Status.UNKNOWN

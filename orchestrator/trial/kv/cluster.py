@@ -219,7 +219,11 @@ class StoreCluster(contextlib.ExitStack):
         if client and self.nodes[name].is_ready:
             function = "read" if name in load.read_only else self._rng.choice(_FUNCTIONS)
             diverted_to = None if function == "read" else load.diverted_to
-            self.request(name, function, diverted_to or self._rng.choice(load.keys))
+            key = diverted_to or self._rng.choice(load.keys)
+            # A cas without a value to expect must fail, and the episodes wait for writes.
+            if function == "cas" and not self.clients.has_seen_value(key):
+                function = "write"
+            self.request(name, function, key)
             self._last_requests[client] = self.clients.operations[-1]
 
     def _is_waiting(self, client: tuple[str, int]) -> bool:

@@ -33,7 +33,10 @@ def play(lab: Lab, episode: Episode) -> None:
 
 
 def quiet(lab: Lab) -> None:
-    """Inject no fault."""
+    """Inject no fault, and send every node a cas for a missing key, which must not create it."""
+    key = lab.requests.new_key()
+    for name in lab.names:
+        lab.cluster.request(name, "cas", key)
     lab.waits.settle()
 
 

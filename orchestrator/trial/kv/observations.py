@@ -12,6 +12,7 @@ from orchestrator.trial.output import last_lines_with_crash
 from paxos.checker.registers import Operation, Status
 
 _STUCK_AFTER_S: Final = 1.0
+_ERROR_LIMIT_COUNT: Final = 5
 
 
 @dataclass(frozen=True)
@@ -56,9 +57,23 @@ def observations(cluster: StoreCluster, since_ns: int) -> Iterator[str]:
     if op := open_request(cluster, since_ns):
         when = f"at {seconds(op.start)} s"
         yield f"The first open request, {when}: c{op.process} to {op.node}, {op.f} key {op.key}."
-    error_ns, error = cluster.clients.last_error
-    if error and error_ns >= since_ns:
-        yield f"The last error reply was `{error}`."
+    yield from _error_replies(cluster, since_ns)
+
+
+def _error_replies(cluster: StoreCluster, since_ns: int) -> Iterator[str]:
+    """Quote an error reply for each recent code, and say if one may mean a missing key."""
+    clients = cluster.clients
+    latest = sorted(clients.last_errors.values())[-_ERROR_LIMIT_COUNT:]
+    errors = [f"`{error}`" for error_ns, error in latest if error_ns >= since_ns]
+    if not errors:
+        return
+    yield f"The last error reply with each code: {', '.join(errors)}."
+    statuses = {op.status for op in clients.answered if op.f == "read"}
+    if Status.OK in statuses and Status.NO_KEY not in statuses:
+        yield (
+            "No read has reported a missing key. If one of these errors means that, send code 20 "
+            "instead. With any other code, the key counts as not read."
+        )
 
 
 def _activity(cluster: StoreCluster, node: Node, since_ns: int) -> str:

@@ -58,7 +58,7 @@ class PartRun:
         stopped: PartResult | None = None
         try:
             with contextlib.suppress(Violated):
-                self.schedule.run(lambda: show(self._summary()))
+                self.schedule.run(show, lambda: show(self._summary()))
         except StoreTimedOut as timeout:
             stopped = self._unanswered(timeout)
         except Unobservable as why:

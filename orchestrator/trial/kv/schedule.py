@@ -63,14 +63,17 @@ class Schedule:
         """Whether the part can pass without further episodes."""
         return self.fault_count >= (1 if self._plan.is_optional else len(self._plan.episodes))
 
-    def run(self, on_episode: Callable[[], None]) -> None:
+    def run(self, on_wait: Callable[[str], None], on_episode: Callable[[], None]) -> None:
         """Start the nodes, run episodes for as long as there is time, and read all written keys."""
         lab = self._lab
-        _begin(lab)
+        lab.start(lab.names)
+        on_wait("waiting for the first answers")
+        _await_service(lab)
         self.has_begun = True
         # The start and the first election are left out, because their length varies.
         at_start = lab.cluster.traffic
         if self._plan.is_optional:
+            on_wait("waiting for an election")
             _require_failover(lab)
         for episode in self._taking_turns() if self._plan.is_optional else self._in_rounds():
             on_episode()
@@ -155,10 +158,9 @@ class Schedule:
         return self._trial.has_time() and request_count < _REQUEST_LIMIT_COUNT
 
 
-def _begin(lab: Lab) -> None:
-    """Start the nodes, and wait until the store serves reads and writes."""
+def _await_service(lab: Lab) -> None:
+    """Wait until the new store serves reads and writes."""
     requests = lab.requests
-    lab.start(lab.names)
     # A read before the first write shows whether the store starts empty. It may get no
     # answer, because there is no leader yet, or because the leader serves no read until it
     # has committed a write. Then it is repeated after a write to another key.

@@ -1,5 +1,6 @@
 """The report of `try --kv` on a part without a verdict, in virtual time."""
 
+import contextlib
 import re
 
 import pytest
@@ -32,11 +33,28 @@ def test_missing_failover_is_described_without_the_repair(words):
     [result], [cluster] = run.report.results.values(), run.clusters
     assert result.outcome is Outcome.NOT_CHECKED
     assert re.findall(r"n[12] served (\d+) of [1-9]", " ".join(result.story)) == ["0", "0"]
+    assert "missing key" not in " ".join(result.story)
     page = result.page.read_text(encoding="utf-8")
     repair_ns = max(fault.at for fault in cluster.faults if "healed" in fault.text)
     assert max(map(int, re.findall(r'data-sent="(\d+)"', page))) < repair_ns
     # The store must still show that it serves again on a healed network.
     assert any(op.start > repair_ns for op in cluster.clients.answered)
+
+
+def test_progress_names_each_wait_before_the_first_episode(monkeypatch):
+    texts = []
+
+    def showing_progress(text, **_):
+        texts.append(text)
+        return contextlib.nullcontext(texts.append)
+
+    monkeypatch.setattr("orchestrator.trial.kv.parts.showing_progress", showing_progress)
+    try_virtually([], 1, names=["kv.elections"], create=lambda *x: FixedLeader(*x, options_of([])))
+    assert texts == [
+        "kv.elections: starting the nodes",
+        "kv.elections: waiting for the first answers",
+        "kv.elections: waiting for an election",
+    ]
 
 
 def test_later_failure_does_not_hide_why_a_part_had_no_verdict(monkeypatch):

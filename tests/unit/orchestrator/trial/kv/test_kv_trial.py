@@ -103,6 +103,12 @@ def test_open_requests_have_their_own_clients_and_values():
     assert len({r["src"] for r in sent}) == len({r["body"]["value"] for r in sent}) == 3
 
 
+def test_cas_for_an_unseen_key_expects_a_value_that_is_never_written():
+    body = StoreClients().request("n0", "cas", 1, 0)["body"]
+    assert body["type"] == "cas"
+    assert body["from"] < FIRST_VALUE
+
+
 def test_second_reply_to_a_request_is_ignored():
     clients = StoreClients()
     clients.request("n0", "write", 1, 0)
