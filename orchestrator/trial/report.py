@@ -98,8 +98,15 @@ class PartResult:
         column = max((len(step) for step, tab, _ in steps if tab), default=0)
         for number, (step, tab, answer) in enumerate(steps, 1):
             head = f"{number:>3}. " + (f"{step:<{column}}   " if tab else "")
-            lines += wrapped(answer or step, width, head, " " * len(head))
-        lines += wrapped(self.hint, width)
+            first, *others = (answer or step).split("\n")
+            indent = " " * len(head)
+            lines += wrapped(first, width, head, indent)
+            lines += [
+                row
+                for text in others
+                for row in wrapped(text, width, indent + "  ", indent + "    ")
+            ]
+        lines += [row for text in self.hint.split("\n") for row in wrapped(text, width)]
         if self.output:
             lines += ["Output of the program:", *(f"  | {r}" for r in self.output.split("\n"))]
         if self.output_file:

@@ -8,7 +8,6 @@ to the folder from which the launcher reads the results.
 import json
 import os
 import sys
-import tempfile
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import asdict, replace
@@ -17,8 +16,8 @@ from typing import Final
 
 from node import custom_roles
 from orchestrator.trial.classes.access import Access
-from orchestrator.trial.classes.confinement import confine, readable_paths
 from orchestrator.trial.classes.denials import Denials
+from orchestrator.trial.classes.fork_setup import preparation
 from orchestrator.trial.classes.helper_modules import allowing_for_encoding, convert_modules
 from orchestrator.trial.classes.limits import MEMORY_LIMIT_BYTES, Send, Stopped, run_limited
 from orchestrator.trial.classes.results import (
@@ -71,7 +70,7 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str], access: Acces
     path = folder / "submission" / path.name
     encoding_errors = convert_modules(path.parent)
     cache_lines(path, text)
-    enter = _preparation(path, access)
+    enter = preparation(path, access)
     fatal: list[Failure] = []
     for part in parts:
         try:
@@ -79,27 +78,6 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str], access: Acces
         except Exception as error:  # No code of the student runs in this process.
             result = ExerciseResult(Outcome.UNUSABLE, sentence=str(CheckerError(error)))
         publish(folder, part, asdict(allowing_for_encoding(result, encoding_errors)))
-
-
-def _preparation(path: Path, access: Access | None) -> Callable[[], Denials]:
-    """Return the function that a fork calls before it runs any of the file's code."""
-    readable = readable_paths()
-    scratch = tempfile.gettempdir()
-
-    def enter() -> Denials:
-        denials = Denials([path.parent, Path(scratch)])
-        if access:
-            denials.watch()
-            os.environ.clear()
-            os.environ.update(HOME=scratch, TMPDIR=scratch, PATH=os.defpath, USER="student")
-        if access and access.is_confined:
-            confine(readable, [path.parent, Path(scratch)])
-        # Append, so that the user's files cannot shadow Paxos Lab's modules.
-        sys.path.append(str(path.parent))
-        _link_neighbours(path)
-        return denials
-
-    return enter
 
 
 def _grade(
@@ -145,13 +123,6 @@ def _grade(
             return ExerciseResult(Outcome.OUT_OF_TIME, sentence=sentence, grade=Grade.TIMED_OUT)
         grade = Grade.FAILED if is_loaded else Grade.ERROR
         return ExerciseResult(Outcome.UNUSABLE, sentence=sentence, grade=grade)
-
-
-def _link_neighbours(path: Path) -> None:
-    """Let the code read the files beside it from the working directory, which gets its new files."""
-    with suppress(OSError):
-        for neighbour in path.parent.iterdir():
-            Path(neighbour.name).symlink_to(neighbour)
 
 
 def _result(graded: Graded, exercise: Exercise | None, path: Path) -> ExerciseResult:

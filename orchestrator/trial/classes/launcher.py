@@ -33,6 +33,9 @@ TIME_S: Final = 300
 """The default time limit. The parts do a fixed amount of work, so only a slow machine needs it."""
 STACK: Final = "stack"
 """The name of the file to which the worker writes its stack trace if it crashes."""
+WORKER_SETTINGS: Final = {"PYTHONHASHSEED": "0", "OPENBLAS_NUM_THREADS": "1"}
+"""With a fixed hash seed, code that iterates over a set behaves alike in every trial. NumPy would
+reserve memory for each core, which counts towards an answer's limit."""
 
 _POLL_S: Final = 0.05
 
@@ -85,6 +88,14 @@ def play(
             yield part, ClassResult(Outcome.NOT_CHECKED, "an earlier part did not pass")
 
 
+def worker_process(
+    argv: Sequence[str], access: Access | None
+) -> contextlib.AbstractContextManager[Processes]:
+    """Return a supervised process that has not yet started."""
+    environment = worker_environment(access.packages) if access else interpreter.surroundings()
+    return LocalProgram(argv, environment | WORKER_SETTINGS, inherits_environment=False).node()
+
+
 def _is_graded(part: str) -> bool:
     return part in (*EXERCISE_PARTS, TOGETHER)
 
@@ -104,15 +115,11 @@ def _play_in_worker(
         argv = interpreter.command(f"{__package__}.exercise_worker", json.dumps(access), *arguments)
     else:
         argv = interpreter.command(f"{__package__}.worker", *arguments)
-    # Fix the hash seed, so that a class that iterates over a set behaves alike in every trial.
-    # NumPy would reserve memory for each core, which counts towards an answer's limit.
-    settings = {"PYTHONHASHSEED": "0", "OPENBLAS_NUM_THREADS": "1"}
-    environment = worker_environment(access.packages) if access else interpreter.surroundings()
-    with LocalProgram(argv, environment | settings, inherits_environment=False).node() as worker:
+    with worker_process(argv, access) as worker:
         try:
             worker.start()
             with waiting(f"loading {path.name}"):
-                heading = _awaited(worker, HEADING, path, deadline)
+                heading = awaited(worker, HEADING, path, deadline)
             if heading:
                 say(heading)
         except TrialError as error:
@@ -123,7 +130,7 @@ def _play_in_worker(
         for part in parts:
             try:
                 with waiting(part):
-                    result = _decoded(part, _awaited(worker, part, path, deadline))
+                    result = _decoded(part, awaited(worker, part, path, deadline))
             except TrialError as error:
                 yield part, _interrupted(part, error, Grade.FAILED)
                 return
@@ -150,7 +157,8 @@ def is_last(result: PartResult) -> bool:
     return result.outcome not in (Outcome.KEPT, Outcome.NOT_CHECKED)
 
 
-def _awaited(worker: Processes, name: str, path: Path, deadline: float) -> Any:
+def awaited(worker: Processes, name: str, path: Path, deadline: float) -> Any:
+    """Return the data that a worker publishes under a name."""
     while True:
         ended = worker.ended()
         if (file := worker.state_dir / name).exists():

@@ -1,1 +1,10 @@
-"""The check of a key-value store that was built from the skeleton, in virtual time."""
+"""``paxos-lab try store.py``: a store from the skeleton, in thousands of short simulated runs.
+
+``stages``        the four results, and the runs that each needs; start here;
+``launcher``      starts the ``worker``, or the ``debugger``, with a ``job``;
+``search``        plays the ``runs`` of a stage until one fails, and the ``story`` describes that;
+``faults``        chooses a run's ``steps``, partly on a ``network`` on which time passes;
+``cluster``       takes a step, with the code from ``loading``;
+``plumbing``      replaces the skeleton's ``IO`` and ``Disk``, and ``surroundings`` the rest;
+``recognition``   tells a store from other files.
+"""

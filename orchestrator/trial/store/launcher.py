@@ -1,0 +1,96 @@
+"""The check of a store from the skeleton, as the command's own process sees it."""
+
+import contextlib
+import json
+import math
+import os
+import signal
+import subprocess
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Final, override
+
+from orchestrator.trial.classes.access import Access
+from orchestrator.trial.classes.launcher import WORKER_SETTINGS, awaited, worker_process
+from orchestrator.trial.classes.results import ExerciseResult, typed_fields
+from orchestrator.trial.report import Outcome, Report
+from orchestrator.trial.runner import Waiting, troubled
+from orchestrator.trial.store.job import StoreJob
+from orchestrator.trial.store.stages import DEFAULT_SEED
+from orchestrator.trial.targets.base import TrialError
+from orchestrator.utils import interpreter
+from orchestrator.utils.paths import PROJECT
+from orchestrator.utils.wrapping import wrapped
+
+_SKELETON: Final = PROJECT / "examples" / "skeletons" / "store" / "store.py"
+
+
+def play(
+    path: Path,
+    parts: Sequence[str],
+    *,
+    seed: int | None = None,
+    time_s: int | None = None,
+    access: Access | None = None,
+    waiting: Waiting = contextlib.nullcontext,
+) -> Iterator[tuple[str, ExerciseResult]]:
+    """Yield the result of each stage in ``parts``, which must be in their order.
+
+    Args:
+        time_s: continue the search for this long, if the fixed runs take less.
+        access: limits a submission. The user's own file has no such limits.
+    """
+    job = StoreJob(
+        path.name if access else str(path),
+        DEFAULT_SEED if seed is None else seed,
+        (time_s or 0) / 2,
+        _SKELETON.read_text(encoding="utf-8"),
+        access,
+    )
+    path = Path(os.path.realpath(path))
+    argv = interpreter.command(f"{__package__}.worker", json.dumps(job), str(path), *parts)
+    with worker_process(argv, access) as worker:
+        worker.start()
+        for part in parts:
+            try:
+                with waiting(part):
+                    result = ExerciseResult(**typed_fields(awaited(worker, part, path, math.inf)))
+            except TrialError as error:
+                result = ExerciseResult(**vars(troubled(error)))
+            yield part, result
+
+
+def debug(path: Path, report: StagesReport) -> None:
+    """Repeat the run that a report has shown under the debugger, on this process's terminal."""
+    if report.first_miss:
+        arguments = os.path.realpath(path), str(report.seed), report.first_miss
+        argv = interpreter.command(f"{__package__}.debugger", *arguments)
+        # Ctrl-C belongs to the debugger. Unlike SIG_IGN, a handler is not inherited.
+        signal.signal(signal.SIGINT, lambda *_: None)
+        subprocess.run(argv, env=interpreter.surroundings() | WORKER_SETTINGS, check=False)
+
+
+class StagesReport(Report):
+    """The report on a store. It explains only the first stage that did not pass."""
+
+    @property
+    def first_miss(self) -> str | None:
+        """The name of that stage."""
+        results = self.results.items()
+        return next((name for name, result in results if result.outcome is not Outcome.KEPT), None)
+
+    @property
+    @override
+    def exit_code(self) -> int:
+        """0 if every stage has passed, and otherwise 1."""
+        return 1 if self.first_miss else 0
+
+    @override
+    def ending(self, width: int) -> str:
+        passed_count = sum(result.outcome is Outcome.KEPT for result in self.results.values())
+        total = f"{passed_count} of {len(self.results)} stages"
+        if not self.first_miss:
+            verdict = f"Passed: {total}. A pass is no proof; --time searches further."
+            return "\n".join(["", *wrapped(verdict, width)])
+        rows = self.results[self.first_miss].explanation_rows(width)
+        return "\n".join(["", *rows, "", f"Failed: {total} passed."])

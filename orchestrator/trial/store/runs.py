@@ -1,0 +1,134 @@
+"""One simulated run: its faults, the checks at its end, and the shrinking of a run that fails."""
+
+import enum
+import random
+from collections.abc import Hashable, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from orchestrator.trial.store.cluster import NodeRaised, RunSetup, SimulatedCluster
+from orchestrator.trial.store.faults import RandomFaults
+from orchestrator.trial.store.network import (
+    SPARE_KEY,
+    StoppedServing,
+    await_reads,
+    await_write,
+    connecting,
+)
+from orchestrator.trial.store.steps import RunStep
+from paxos.checker.registers import History, Violation, check_history
+
+Problem = NodeRaised | StoppedServing | Violation
+
+_SHRINKING_STEP_COUNT: Final = 300_000
+
+
+class FaultLevel(enum.Enum):
+    """The worst that can happen in a run."""
+
+    NONE = enum.auto()
+    NETWORK = enum.auto()
+    POWER = enum.auto()
+
+
+@dataclass(frozen=True)
+class FailedRun:
+    """A run and its problem.
+
+    Attributes:
+        steps: the steps that lead to the problem. Those of a store that has stopped serving end
+            where the faults end.
+    """
+
+    cluster: SimulatedCluster
+    problem: Problem
+    steps: Sequence[RunStep]
+
+    @property
+    def kind(self) -> Hashable:
+        """What a shorter run must have in common with this one."""
+        is_raised = isinstance(self.problem, NodeRaised)
+        return type(self.problem.error if is_raised else self.problem)
+
+
+def random_run(setup: RunSetup, level: FaultLevel) -> FailedRun | None:
+    """Play the run of a seed. Afterwards the store must serve, and all replies are checked."""
+    rng = random.Random(f"faults {setup.seed}")  # noqa: S311
+    cluster = SimulatedCluster(setup)
+    faults = RandomFaults(cluster, rng, restarts=level is FaultLevel.POWER)
+    group = cluster.names
+    try:
+        cluster.start()
+        if level is FaultLevel.NONE:
+            faults.run_without_faults()
+        else:
+            (faults.run_with_partitions if rng.random() < 0.1 else faults.run_with_takeovers)()
+            faults.deliver_stale_messages()
+            if rng.random() < 0.3:
+                group = sorted(rng.sample(group, len(group) // 2 + 1))
+    except NodeRaised as raised:
+        return FailedRun(cluster, raised, cluster.steps)
+    return _served(cluster, group)
+
+
+def repeated(failed: FailedRun, steps: Sequence[RunStep], *, describe: bool) -> FailedRun | None:
+    """Take some of a failed run's steps on a new cluster, and check the result in the same way."""
+    cluster = SimulatedCluster(failed.cluster.setup, is_described=describe)
+    try:
+        for step in steps:
+            cluster.repeat(step)
+    except NodeRaised as raised:
+        return FailedRun(cluster, raised, cluster.steps)
+    if isinstance(failed.problem, StoppedServing):
+        return _served(cluster, failed.problem.group)
+    return _checked(cluster)
+
+
+def shrunk(failed: FailedRun) -> FailedRun:
+    """Remove steps and power losses, as long as the run still fails in the same way."""
+    start_count = failed.cluster.setup.node_count
+    surroundings = failed.cluster.setup.surroundings
+    last_call = surroundings.call_count + _SHRINKING_STEP_COUNT
+
+    def fails_with(steps: Sequence[RunStep]) -> bool:
+        nonlocal failed
+        has_budget = surroundings.call_count < last_call
+        shorter = repeated(failed, steps, describe=False) if has_budget else None
+        if shorter and shorter.kind == failed.kind:
+            failed = shorter
+        return failed is shorter
+
+    length = 0
+    while length != (length := len(failed.steps)):
+        for size in (length, 256, 64, 16, 8, 4, 3, 2, 1):
+            end = len(failed.steps)
+            while end > start_count:
+                start = max(end - size, start_count)
+                is_removed = fails_with([*failed.steps[:start], *failed.steps[end:]])
+                end = min(start if is_removed or size > 4 else end - 1, len(failed.steps))
+    for step in [step for step in failed.steps if step.failing_save]:
+        fails_with([x._replace(failing_save=0) if x is step else x for x in failed.steps])
+    return failed
+
+
+def _served(cluster: SimulatedCluster, group: Sequence[str]) -> FailedRun | None:
+    """Require a write within a majority, and then answers from all nodes on a healed network."""
+    faulty_steps = list(cluster.steps)
+    keys = {op.key for op in cluster.clients.operations if isinstance(op.key, int)}
+    try:
+        if group != cluster.names:
+            await_write(connecting(cluster, group), group)
+        network = connecting(cluster, cluster.names)
+        await_write(network, cluster.names)
+        for key in sorted(keys) or [SPARE_KEY]:
+            await_reads(network, cluster.names, key)
+    except NodeRaised as raised:
+        return FailedRun(cluster, raised, cluster.steps)
+    except StoppedServing as stopped:
+        return _checked(cluster) or FailedRun(cluster, stopped, faulty_steps)
+    return _checked(cluster)
+
+
+def _checked(cluster: SimulatedCluster) -> FailedRun | None:
+    violation = check_history(History(cluster.clients.operations)).violation
+    return FailedRun(cluster, violation, cluster.steps) if violation else None
