@@ -38,11 +38,13 @@ class FailedRun:
     Attributes:
         steps: the steps that lead to the problem. Those of a store that has stopped serving end
             where the faults end.
+        majority: the nodes that then had to serve while the others were cut off, or all nodes.
     """
 
     cluster: SimulatedCluster
     problem: Problem
     steps: Sequence[RunStep]
+    majority: Sequence[str] = ()
 
     @property
     def kind(self) -> Hashable:
@@ -80,7 +82,7 @@ def repeated(failed: FailedRun, steps: Sequence[RunStep], *, describe: bool) -> 
     except NodeRaised as raised:
         return FailedRun(cluster, raised, cluster.steps)
     if isinstance(failed.problem, StoppedServing):
-        return _served(cluster, failed.problem.group)
+        return _served(cluster, failed.majority)
     return _checked(cluster)
 
 
@@ -114,6 +116,7 @@ def shrunk(failed: FailedRun) -> FailedRun:
 def _served(cluster: SimulatedCluster, group: Sequence[str]) -> FailedRun | None:
     """Require a write within a majority, and then answers from all nodes on a healed network."""
     faulty_steps = list(cluster.steps)
+    cluster.now_s = faulty_steps[-1].at_s  # As in a repetition, which has only the steps.
     keys = {op.key for op in cluster.clients.operations if isinstance(op.key, int)}
     try:
         if group != cluster.names:
@@ -125,7 +128,7 @@ def _served(cluster: SimulatedCluster, group: Sequence[str]) -> FailedRun | None
     except NodeRaised as raised:
         return FailedRun(cluster, raised, cluster.steps)
     except StoppedServing as stopped:
-        return _checked(cluster) or FailedRun(cluster, stopped, faulty_steps)
+        return _checked(cluster) or FailedRun(cluster, stopped, faulty_steps, group)
     return _checked(cluster)
 
 

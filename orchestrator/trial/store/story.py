@@ -181,9 +181,9 @@ def _raised(cluster: SimulatedCluster, error: BaseException, story: list[str]) -
         case _:
             problem = f"{node} raised {problem}"
     sentence = printable(f"{place(path, places) or path.name}: {problem}")
-    lines = "".join(traceback.format_list(own[-_FRAME_LIMIT_COUNT:])).rstrip()
-    output = printable(lines.replace(f"{path.parent}/", ""))
-    return PartResult(outcome, detail, None, sentence, story, output=output)
+    calls = [f"{frame.name} (line {frame.lineno})" for frame in own[-_FRAME_LIMIT_COUNT:]]
+    hint = printable(f"The calls were {_listed(calls)}.") if calls[1:] else ""
+    return PartResult(outcome, detail, None, sentence, story, hint=hint)
 
 
 def _listed(words: Sequence[str]) -> str:

@@ -97,7 +97,7 @@ def _result(
 ) -> ExerciseResult:
     """Grade a result, and add what the student should do next."""
     result, failed = outcome.result, outcome.failed
-    hints = []
+    hints = [result.hint] if result.hint else []
     is_misuse = failed and failed.kind in (AttributeError, TypeError, NameError)
     if is_misuse and code.has_changed_plumbing(job.skeleton):
         result = replace(result, outcome=Outcome.UNUSABLE)
@@ -115,8 +115,8 @@ def _result(
     if failed and result.outcome is Outcome.BROKEN:
         seed = str(failed.cluster.setup.seed)
         words = ["paxos-lab", "try", "--only", runs, "--seed", seed, job.shown_path]
-        hints.append("To repeat this run, with --pdb under Python's debugger:")
-        hints.append(f"`{shlex.join(words)}`")
+        hints.append("This repeats the run. Add --pdb to repeat it under the debugger.")
+        hints.append(f"  `{shlex.join(words)}`")
     fields = vars(result) | {"hint": "\n".join(hints)}
     return ExerciseResult(**fields, grade=_GRADES.get(result.outcome, Grade.ERROR))
 
