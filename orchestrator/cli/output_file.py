@@ -15,7 +15,7 @@ from paxos.text import decode_text
 _HEAD_BYTES: Final = 4096
 _DESCRIPTOR: Final = re.compile(r"/dev/std(out|err)|(/dev|/proc/[^/]+)/fd/\d+")
 _JUNIT_START: Final = re.compile(r"\s*(<\?xml[^>]*>\s*)?<testsuites?[\s/>]")
-_GRADE_COLUMNS: Final = frozenset({"file", "passed_count", "together", "reasons"})
+_GRADE_COLUMNS: Final = frozenset({"file", "passed_count", "reasons"})
 _SCENARIO_FIELDS: Final = frozenset({"version", "title", "steps"})
 
 
@@ -92,14 +92,19 @@ def _is_junit_report(path: Path) -> bool:
     return bool(_JUNIT_START.match(_head(path)))
 
 
-def _is_grade_table(path: Path) -> bool:
-    # A spreadsheet program may have saved the table again, with quotes or another separator.
-    header = re.split(r"[\r\n]", _head(path))[0]
-    return {cell.strip('"') for cell in re.split(r"[,;\t]", header)} >= _GRADE_COLUMNS
+def table_of_grades(title: str, last_column: str) -> OutputKind:
+    """Describe the table of one assignment, which the table of another must not replace."""
+
+    def matches(path: Path) -> bool:
+        # A spreadsheet program may have saved the table again, with quotes or another separator.
+        header = re.split(r"[\r\n]", _head(path))[0]
+        columns = {cell.strip('"') for cell in re.split(r"[,;\t]", header)}
+        return columns >= {*_GRADE_COLUMNS, last_column}
+
+    return OutputKind(f"a table of grades for {title} from this command", matches)
 
 
 SCENARIO: Final = OutputKind(
     "a saved scenario (a YAML file with the fields version, title and steps)", _is_scenario
 )
 JUNIT_REPORT: Final = OutputKind("a JUnit report", _is_junit_report)
-GRADE_TABLE: Final = OutputKind("a table of grades from this command", _is_grade_table)

@@ -1,4 +1,4 @@
-"""``paxos-lab try`` with a folder or several files, which grades the exercises in each."""
+"""``paxos-lab try`` with a folder or several files, which grades the exercises or stores in them."""
 
 import json
 import os
@@ -14,9 +14,10 @@ import click
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TimeElapsedColumn
 
 from orchestrator.cli.commands.grade_confinement import decide_confinement
-from orchestrator.cli.output_file import GRADE_TABLE, check_output
+from orchestrator.cli.output_file import check_output, table_of_grades
 from orchestrator.console.console import make_console
 from orchestrator.trial.classes import grade_table
+from orchestrator.trial.classes.assignments import ASSIGNMENTS, STORE, WRITE_PAXOS, Assignment
 from orchestrator.trial.classes.feedback_folder import FeedbackFolder
 from orchestrator.trial.classes.grading import GradedFile, grade_each
 from orchestrator.trial.classes.submissions import Found, Submission, from_paths, in_folder
@@ -53,17 +54,24 @@ def grade(
     csv: Path | None,
     feedback: Path | None = None,
     *,
+    only: str | None,
+    seed: int | None,
     as_json: bool,
     allow_unconfined: bool,
 ) -> int:
     """Grade the files, write the CSV file and the feedback, print the results, and return the exit code."""
     if csv and is_python_file(csv.name):
         raise click.UsageError(f"--csv would overwrite {csv}. Give it a name such as grades.csv.")
-    collected = _find(names, [csv, _partial(csv)] if csv else [])
+    collected = _find(names, [csv, _partial(csv)] if csv else [], only)
     submissions = collected.submissions
+    assignment = submissions[0].assignment
+    if seed is not None and assignment is not STORE:
+        raise click.UsageError("--seed is for stores, and these are exercises. Remove --seed.")
+    values = {"time": time_s, "seed": seed, "only": only}
+    options = [f"--{name}={value}" for name, value in values.items() if value is not None]
     folder = FeedbackFolder(feedback, submissions, names) if feedback else None
     is_confined = decide_confinement(
-        names, submissions, time_s, has_feedback=bool(feedback), allow_unconfined=allow_unconfined
+        names, submissions, options, has_feedback=bool(feedback), allow_unconfined=allow_unconfined
     )
     if csv is None:
         logs = LabPaths.from_environment().logs
@@ -72,8 +80,9 @@ def grade(
     elif csv.is_file():
         inputs = [submission.path for submission in submissions]
         inputs += [str(file.path) for submission in submissions for file in submission.candidates]
+        kind = table_of_grades(assignment.title, assignment.columns[-1])
         for path in (csv, _partial(csv)):
-            check_output("--csv", path, GRADE_TABLE, inputs)
+            check_output("--csv", path, kind, inputs)
     elif not csv.exists():
         # Let an unwritable path fail now, and not after the grading.
         csv.touch()
@@ -97,7 +106,7 @@ def grade(
 
     try:
         with interruptible(), progress:
-            grade_each(submissions, time_s, keep, is_confined=is_confined)
+            grade_each(submissions, time_s, keep, is_confined=is_confined, seed=seed)
     finally:
         if files := [graded[submission] for submission in submissions if submission in graded]:
             with undisturbed():
@@ -105,22 +114,41 @@ def grade(
     return 0 if all(file.has_passed for file in files) else 1
 
 
-def _find(names: Sequence[str], ignored: Sequence[Path]) -> Found:
+def _find(names: Sequence[str], ignored: Sequence[Path], only: str | None) -> Found:
     first = Path(names[0])
     if not any(map(os.path.lexists, names)):
         advice = rename_advice(first) or "Give the folder that has the submissions."
         raise click.UsageError(f"{first} does not exist. {advice}")
-    if len(names) == 1 and first.is_dir():
-        collected = in_folder(first, ignored)
-        if all(submission.grade is Grade.MISSING for submission in collected.submissions):
-            raise click.UsageError(
-                f"{first} is a directory without answers to Write Paxos. Give the folder that has "
-                "the submissions, or the command that runs your program."
-            )
-        return collected
-    if len(names) == 1 and is_archive(first.name):
+    is_folder = len(names) == 1 and first.is_dir()
+    if len(names) == 1 and not is_folder and is_archive(first.name):
         raise click.UsageError(f"{first} is an archive. Unpack it, and give its folder.")
-    return Found(from_paths(names), [])
+    found = {
+        each: in_folder(first, ignored, each) if is_folder else Found(from_paths(names, each), [])
+        for each in ([ASSIGNMENTS[only]] if only else ASSIGNMENTS.values())
+    }
+    collected = found[ASSIGNMENTS[only] if only else _submitted_assignment(found)]
+    if is_folder and all(submission.grade is Grade.MISSING for submission in collected.submissions):
+        titles = " or ".join(assignment.title for assignment in found)
+        raise click.UsageError(
+            f"{first} is a directory without answers to {titles}. Give the folder that has "
+            "the submissions, or the command that runs your program."
+        )
+    return collected
+
+
+def _submitted_assignment(found: dict[Assignment, Found]) -> Assignment:
+    """Return the assignment on which the students have worked, or refuse if they have done both."""
+    exercises, stores = found[WRITE_PAXOS].submissions, found[STORE].submissions
+    with_exercises = [submission.student for submission in exercises if submission.is_attempt]
+    with_stores = [submission.student for submission in stores if submission.is_attempt]
+    if with_exercises and with_stores:
+        raise click.UsageError(
+            f"There are both exercises (as in {escaped(with_exercises[0])}) and stores (as in "
+            f"{escaped(with_stores[0])}). Choose with --only exercise or --only store."
+        )
+    has_exercise_file = any(submission.candidates for submission in exercises)
+    has_skeleton = any(submission.candidates for submission in stores)
+    return STORE if with_stores or (has_skeleton and not has_exercise_file) else WRITE_PAXOS
 
 
 def _report(

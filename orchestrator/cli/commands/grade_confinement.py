@@ -28,12 +28,15 @@ _RISK: Final = "A submission can then change the grades, and read or change any 
 def decide_confinement(
     names: Sequence[str],
     submissions: Sequence[Submission],
-    time_s: int | None,
+    options: Sequence[str],
     *,
     has_feedback: bool,
     allow_unconfined: bool,
 ) -> bool:
     """Return whether the submissions will be confined. Exit if that is required and impossible.
+
+    Args:
+        options: the options that a command for a container must repeat.
 
     Raises:
         LabError: a submission is where the others could read it.
@@ -47,7 +50,7 @@ def decide_confinement(
     if IN_CONTAINER:
         offer = f"This container controls the Docker engine, so grade in another one.\nSee {_GUIDE}"
     else:
-        offer = _container_offer(names, time_s, has_feedback=has_feedback)
+        offer = _container_offer(names, options, has_feedback=has_feedback)
     print_error("nothing was graded: confining the submissions needs Linux with Landlock")
     # An error message would be wrapped, which would break the commands.
     advice = f"\n{offer}\n\nOr repeat your command with --allow-unconfined.\n{_RISK}"
@@ -66,7 +69,7 @@ def _check_location(submissions: Sequence[Submission]) -> None:
             )
 
 
-def _container_offer(names: Sequence[str], time_s: int | None, *, has_feedback: bool) -> str:
+def _container_offer(names: Sequence[str], options: Sequence[str], *, has_feedback: bool) -> str:
     """Return the commands that grade in a container, which can write only to a folder for results."""
     # Like the service `lab`, the container runs as the owner of this folder.
     results = LabPaths.from_environment().logs / "grades"
@@ -79,8 +82,7 @@ def _container_offer(names: Sequence[str], time_s: int | None, *, has_feedback: 
     read_only = [*code, *(f"{folder}:{folder}" for folder in folders)]
     python = ".".join(map(str, NEWEST_PYTHON))
     base = os.environ.get("PAXOS_LAB_BASE_IMAGE") or f"python:{python}-slim"
-    options = [f"--time={time_s}"] if time_s else []
-    options += ["--feedback=feedback"] if has_feedback else []
+    options = [*options, "--feedback=feedback"] if has_feedback else options
     feedback = f"The feedback will be in {results / 'feedback'}\n" if has_feedback else ""
     build = [
         ["docker", "build", "-t", _IMAGE, "--build-arg", f"BASE_IMAGE={base}"],

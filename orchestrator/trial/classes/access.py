@@ -7,6 +7,7 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
+from orchestrator.trial.classes.assignments import Assignment
 from orchestrator.trial.classes.submissions import Submission
 from orchestrator.trial.classes.submitted_files import is_common_module
 from paxos.grading.exercises.grade import Grade
@@ -38,16 +39,16 @@ def access_of_each(
     with_answers = {path for other, path in paths.items() if other.grade is not Grade.MISSING}
     common_modules = cache(_common_modules)
 
-    def access(path: Path) -> Access:
+    def access(path: Path, assignment: Assignment) -> Access:
         if os.path.isdir(path):  # noqa: PTH112 - this raises no OSError
             return Access(str(path), None, packages, is_confined)
         is_shared = any(
             other != path and other.is_relative_to(path.parent) for other in with_answers
         )
-        names = [path.name, *common_modules(path.parent)] if is_shared else None
+        names = [path.name, *common_modules(path.parent, assignment)] if is_shared else None
         return Access(str(path.parent), names, packages, is_confined)
 
-    return {submission: access(path) for submission, path in paths.items()}
+    return {submission: access(path, submission.assignment) for submission, path in paths.items()}
 
 
 def is_inside(path: Path, root: str) -> bool:
@@ -55,10 +56,10 @@ def is_inside(path: Path, root: str) -> bool:
     return Path(os.path.realpath(path)).is_relative_to(root)
 
 
-def _common_modules(folder: Path) -> list[str]:
+def _common_modules(folder: Path, assignment: Assignment) -> list[str]:
     names = []
     for path in folder.glob("*.py"):
         with suppress(OSError):
-            if path.is_file() and is_common_module(path):
+            if path.is_file() and is_common_module(path, assignment):
                 names.append(path.name)
     return names

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path, PurePath
 from typing import Final
 
+from orchestrator.trial.classes.assignments import Assignment
 from orchestrator.trial.classes.grading import GradedFile
 from orchestrator.trial.classes.results import TOGETHER, ExerciseResult, skipped_notes
 from orchestrator.trial.classes.submissions import Submission
@@ -15,14 +16,8 @@ from orchestrator.trial.report import printable
 from orchestrator.utils.paths import PROJECT
 from orchestrator.utils.resources import CODE
 from orchestrator.utils.wrapping import WIDTH, wrapped
-from paxos.grading.exercises.file import FILE_NAME
 from paxos.grading.exercises.grade import Grade
-from paxos.grading.exercises.texts import EXERCISES
 
-_TITLES: Final = {
-    **{ex.name: f"{number}. `{ex.name}`" for number, ex in enumerate(EXERCISES, start=1)},
-    TOGETHER: "All answers together",
-}
 _OMITTED: Final = "..."
 _HAS_SUFFIX: Final = re.compile(r".+\.\w{1,4}")
 
@@ -63,6 +58,11 @@ class Redactor:
         return self._private.sub(shortened, text)
 
 
+def heading(assignment: Assignment) -> str:
+    """Return the words with which all feedback on an assignment starts."""
+    return f"# {assignment.title}: feedback for "
+
+
 def as_markdown(file: GradedFile, student: str, redactor: Redactor) -> str:
     """Return the feedback on one row of the grades. Any text of the student is quoted as code."""
 
@@ -70,13 +70,17 @@ def as_markdown(file: GradedFile, student: str, redactor: Redactor) -> str:
         text = "\n".join(redactor.redacted(paragraph, file.submission) for paragraph in paragraphs)
         return _code_block(printable(text.expandtabs(4)))
 
-    table = ["| Exercise | Result |", "|---|---|"]
-    for name, title in _TITLES.items():
+    assignment = file.submission.assignment
+    parts = assignment.parts
+    titles = {name: f"{number}. {parts[name]}" for number, name in enumerate(parts, start=1)}
+    titles[TOGETHER] = "All answers together"
+    table = [f"| {assignment.unit.title()} | Result |", "|---|---|"]
+    for name in assignment.columns:
         grade = file.results[name].grade if name in file.results else "not checked"
-        table.append(f"| {title} | {grade} |")
+        table.append(f"| {titles[name]} | {grade} |")
     blocks = [
-        f"# Write Paxos: feedback for {_code_span(student)}",
-        f"{file.passed_count} of {len(EXERCISES)} exercises passed.",
+        heading(assignment) + _code_span(student),
+        f"{file.passed_count} of {len(parts)} {assignment.unit}s passed.",
         "\n".join(table),
     ]
     if any(result.grade is Grade.ERROR for result in file.results.values()):
@@ -85,11 +89,11 @@ def as_markdown(file: GradedFile, student: str, redactor: Redactor) -> str:
     if file.submission.problem:
         blocks.append(
             "No file with your answers could be graded. Submit them as the Python file "
-            f"`{FILE_NAME}`, and not in a notebook, an archive or a document."
+            f"`{assignment.file_name}`, and not in a notebook, an archive or a document."
         )
     for name, result in file.file_results.items():
         if name in file.results and (grade := file.results[name].grade) is not Grade.PASSED:
-            blocks.append(f"## {_TITLES[name]}: {grade}")
+            blocks.append(f"## {titles[name]}: {grade}")
             if result != file.results[name]:
                 blocks.append(
                     f"The result of the graded file is *{result.grade}*, but another file of this "
@@ -114,7 +118,8 @@ def _explanation(result: ExerciseResult) -> list[str]:
     if call := result.call:
         sections = {"Input": call.input, "Returned": call.returned}
         sections["Required"] = [] if call.required in result.sentence else [call.required]
-    sections["Steps"] = [f"{number}. {step}" for number, step in enumerate(result.story, start=1)]
+    steps = (f"{number}. {step}" for number, step in enumerate(result.story, start=1))
+    sections["Steps"] = [step.replace("\n", "\n        ") for step in steps]
     sections["Printed"] = (call.printed if call else result.output).splitlines()
     lines = [result.sentence, *filter(None, [result.hint])]
     for title, content in sections.items():

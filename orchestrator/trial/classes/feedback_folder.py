@@ -7,7 +7,6 @@ is never replaced.
 import hashlib
 import ntpath
 import os
-import re
 import tempfile
 import unicodedata
 from collections.abc import Sequence
@@ -15,14 +14,16 @@ from pathlib import Path, PurePath
 from typing import Final
 
 from orchestrator.trial.classes.access import is_inside
-from orchestrator.trial.classes.feedback import Redactor, as_markdown
+from orchestrator.trial.classes.feedback import Redactor, as_markdown, heading
 from orchestrator.trial.classes.grading import GradedFile
 from orchestrator.trial.classes.submissions import Submission
 from orchestrator.utils.errors import LabError
 
 _SIGNATURE: Final = b"\n<!-- Written by paxos-lab try --feedback. Checksum: "
-_NAME_LIMIT_CHARS: Final = 60
-"""A character takes up to 4 bytes, and a file's name up to 255."""
+_NAME_LIMIT_BYTES: Final = 200
+"""A file's name takes up to 255 bytes, including its number and suffix."""
+_NAME_END_CHARS: Final = 40
+"""A shortened name keeps its end, where Moodle has the participant's number."""
 _SIZE_LIMIT_BYTES: Final = 16 << 20
 
 
@@ -46,6 +47,7 @@ class FeedbackFolder:
                     "submission. Give --feedback a folder outside it."
                 )
         self.path = path
+        self._assignment = submissions[0].assignment
         self._redactor = Redactor(submissions)
         # The name of a submission that was given as a path may include the lecturer's folders.
         part_count = 2 if submissions[1:] else 1
@@ -85,14 +87,21 @@ class FeedbackFolder:
                     f"--feedback would overwrite {file}, which was edited or is not feedback from "
                     "this command. Give --feedback another folder, or move that file away."
                 )
+            if file.exists() and not file.read_bytes().startswith(
+                heading(self._assignment).encode()
+            ):
+                raise LabError(
+                    f"--feedback would overwrite {file}, which is feedback on another assignment "
+                    f"than {self._assignment.title}. Give --feedback another folder."
+                )
 
 
 def _file_names(students: Sequence[str]) -> list[str]:
     """Return a name for each student that is valid and distinct on Linux, macOS and Windows."""
     names: dict[str, str] = {}
     for student in students:
-        stem = re.sub(r"[^\w .-]", "_", unicodedata.normalize("NFKC", student))
-        stem = stem.removesuffix(".py")[:_NAME_LIMIT_CHARS].strip(" .-") or "_"
+        stem = "".join(map(_safe, unicodedata.normalize("NFKC", student)))
+        stem = _shortened(stem.removesuffix(".py")).strip(" .-") or "_"
         stem = f"_{stem}" if ntpath.isreserved(stem) else stem
         name = f"{stem}.md"
         number = 1
@@ -101,6 +110,18 @@ def _file_names(students: Sequence[str]) -> list[str]:
             name = f"{stem} ({number}).md"
         names[name.casefold()] = name
     return list(names.values())
+
+
+def _safe(character: str) -> str:
+    """Keep letters, numbers, and marks such as the vowel signs of Devanagari."""
+    return character if unicodedata.category(character)[0] in "LNM" or character in " .-" else "_"
+
+
+def _shortened(stem: str) -> str:
+    if len(stem.encode()) <= _NAME_LIMIT_BYTES:
+        return stem
+    end = f"...{stem[-_NAME_END_CHARS:]}"
+    return stem.encode()[: _NAME_LIMIT_BYTES - len(end.encode())].decode(errors="ignore") + end
 
 
 def _signed(text: bytes) -> bytes:

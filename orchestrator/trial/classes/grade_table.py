@@ -9,6 +9,7 @@ from typing import Any, Final
 
 from rich.cells import cell_len, set_cell_size
 
+from orchestrator.trial.classes.assignments import WRITE_PAXOS
 from orchestrator.trial.classes.grading import GradedFile
 from orchestrator.trial.classes.results import TOGETHER, ExerciseResult
 from orchestrator.trial.classes.submissions import SORTING_SCRIPT
@@ -16,7 +17,6 @@ from orchestrator.trial.report import Outcome, printable
 from orchestrator.utils.manual import with_manual_paths
 from orchestrator.utils.wrapping import wrapped
 from paxos.grading.exercises.grade import Grade
-from paxos.grading.exercises.texts import EXERCISES
 
 _NOT_CHECKED: Final = "not checked"
 _CELL_WIDTH: Final = max(map(len, Grade))
@@ -27,7 +27,9 @@ _BEFORE_FORMULA: Final = re.compile(r'(^|;)(?=[ "]*[=+@-])')
 def table(files: Sequence[GradedFile], other_files: Sequence[str], width: int) -> str:
     """Format a row for each file, with the reason below it if its code did not run to its end."""
     names = [_one_line(graded.submission.student) for graded in files]
-    heads = [*map(str, range(1, len(EXERCISES) + 1)), "Together"]
+    assignment = files[0].submission.assignment
+    titles = dict(enumerate(assignment.parts.values(), start=1))
+    heads = [*map(str, titles), *["Together"] * assignment.has_together]
     name_width = min(
         max(map(cell_len, ["Student", *names])), width - len(heads) * (_CELL_WIDTH + 1)
     )
@@ -52,12 +54,14 @@ def table(files: Sequence[GradedFile], other_files: Sequence[str], width: int) -
             rows += wrapped(_one_line(with_manual_paths(reason)), width, "    ")
     if other_files:
         rows += ["", *wrapped(_one_line(f"Not submissions: {', '.join(other_files)}"), width)]
-    legend = ", ".join(f"{number} is {e.name}" for number, e in enumerate(EXERCISES, start=1))
+    legend = ", ".join(f"{number} is {title.strip('`')}" for number, title in titles.items())
     passed_count = sum(graded.has_passed for graded in files)
-    summary = f"{passed_count} of {len(files)} submissions passed every exercise, and all of them together."
-    if any(result.grade is Grade.TIMED_OUT for file in files for result in file.results.values()):
+    summary = f"{passed_count} of {len(files)} submissions passed every {assignment.unit}"
+    summary += ", and all of them together." if assignment.has_together else "."
+    grades = {result.grade for file in files for result in file.results.values()}
+    if Grade.TIMED_OUT in grades and assignment is WRITE_PAXOS:
         summary += " Use --time to raise the time limits."
-    rows += ["", *wrapped(f"Exercise {legend}.", width), *wrapped(summary, width)]
+    rows += ["", *wrapped(f"{assignment.unit.title()} {legend}.", width), *wrapped(summary, width)]
     return "\n".join([*rows, *_mixed_files_advice(files, width)])
 
 
@@ -95,15 +99,17 @@ def as_json(files: Sequence[GradedFile]) -> list[dict[str, Any]]:
 
 def _record(file: GradedFile) -> dict[str, Any]:
     results = file.results
+    assignment = file.submission.assignment
+    together = results[TOGETHER].grade.value if TOGETHER in results else _NOT_CHECKED
     reasons: dict[str, list[str]] = {}
     for name, result in results.items():
         if result.grade is not Grade.PASSED:
             reasons.setdefault(_reason(result), []).append(name)
     return {
         "file": file.path,
-        **{exercise.name: results[exercise.name].grade.value for exercise in EXERCISES},
+        **{name: results[name].grade.value for name in assignment.parts},
         "passed_count": file.passed_count,
-        TOGETHER: results[TOGETHER].grade.value if TOGETHER in results else _NOT_CHECKED,
+        **({TOGETHER: together} if assignment.has_together else {}),
         "reasons": " ".join(f"[{', '.join(names)}] {text}" for text, names in reasons.items()),
         "student": file.submission.student,
         "notes": _one_line(" ".join(file.notes)),

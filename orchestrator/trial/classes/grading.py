@@ -1,4 +1,4 @@
-"""Grading of many files with the exercises of "Write Paxos", each in a worker process of its own."""
+"""Grading of many files with exercises or stores, each in a worker process of its own."""
 
 import re
 from collections.abc import Callable, Mapping, Sequence
@@ -9,6 +9,7 @@ from typing import Final
 
 from orchestrator.trial.classes import launcher
 from orchestrator.trial.classes.access import Access, access_of_each, is_inside
+from orchestrator.trial.classes.assignments import STORE, WRITE_PAXOS, Assignment
 from orchestrator.trial.classes.confinement import copied_packages
 from orchestrator.trial.classes.results import (
     EXERCISE_PARTS,
@@ -19,13 +20,12 @@ from orchestrator.trial.classes.results import (
 from orchestrator.trial.classes.submissions import Submission, listed, why_ungraded
 from orchestrator.trial.classes.submitted_files import SubmittedFile, was_submitted_with_given_name
 from orchestrator.trial.report import Outcome
+from orchestrator.trial.store import launcher as store_launcher
 from paxos.grading.exercises.grade import Grade
-from paxos.grading.exercises.texts import EXERCISES
 
 Results = dict[str, ExerciseResult]
 """Results by the name of their column. ``together`` is checked only if all exercises have passed."""
 
-_NAMES: Final = tuple(exercise.name for exercise in EXERCISES)
 _BACKUP_FOLDER: Final = re.compile(r"(?<![a-z])(backups?|old|tests)(?![a-z]).*/", re.IGNORECASE)
 _NO_CREDIT: Final = (Grade.FAILED, Grade.MISSING)
 
@@ -50,13 +50,13 @@ class GradedFile:
 
     @property
     def passed_count(self) -> int:
-        """The number of exercises that have passed."""
+        """The number of exercises or stages that have passed."""
         return len(_passed(self.results) - {TOGETHER})
 
     @property
     def has_passed(self) -> bool:
-        """Whether the answers have passed one by one, and together."""
-        return TOGETHER in self.results and self.results[TOGETHER].outcome is Outcome.KEPT
+        """Whether the result in every column is a pass."""
+        return _passed(self.results) == set(self.submission.assignment.columns)
 
 
 def grade_each(
@@ -65,11 +65,15 @@ def grade_each(
     on_graded: Callable[[GradedFile], object],
     *,
     is_confined: bool,
+    seed: int | None = None,
 ) -> None:
     """Grade the submissions, one for each core at a time, and report each when it is finished."""
 
     def grade(submission: Submission) -> GradedFile:
-        return grade_student(submission, lambda path: _grade_file(path, time_s, access[submission]))
+        return grade_student(
+            submission,
+            lambda path: _grade_file(path, submission.assignment, time_s, seed, access[submission]),
+        )
 
     # Unlike an executor, this pool does not wait for its threads after Ctrl-C. Each worker's
     # supervisor ends that worker when this process exits.
@@ -81,17 +85,19 @@ def grade_each(
 
 def grade_student(submission: Submission, grade_file: Callable[[Path], Results]) -> GradedFile:
     """Grade each of a student's files. The file that passes the most gives the row."""
+    assignment = submission.assignment
     if problem := submission.problem:
         result = ExerciseResult(Outcome.UNUSABLE, sentence=problem, grade=submission.grade)
-        return GradedFile(submission, submission.path, dict.fromkeys(_NAMES, result))
+        return GradedFile(submission, submission.path, dict.fromkeys(assignment.parts, result))
     graded = {file: grade_file(file.path) for file in submission.candidates}
     best = max(graded, key=lambda file: len(_passed(graded[file])))
     others = {file: results for file, results in graded.items() if file != best}
     row: Results = {}
     for name, result in graded[best].items():
-        if name == TOGETHER and len(_passed(row)) < len(_NAMES):
+        if name == TOGETHER and len(_passed(row)) < len(assignment.parts):
             break
-        uncertainty = _conflict(name, best, graded) or _unchecked(name, result, submission.ungraded)
+        conflict = _conflict(name, best, graded, assignment)
+        uncertainty = conflict or _unchecked(name, result, submission.ungraded)
         row[name] = _undecided(best, result, uncertainty) if uncertainty else result
     notes = [f"The row is for {best.name}."] if others or submission.ungraded else []
     notes += [f"{file.name}: {_summary(results)}." for file, results in others.items()]
@@ -110,25 +116,32 @@ def _is_starter_file(file: SubmittedFile, results: Results) -> bool:
     return not file.exercises and all(result.grade is Grade.MISSING for result in results.values())
 
 
-def _grade_file(path: Path, time_s: int | None, access: Access) -> Results:
+def _grade_file(
+    path: Path, assignment: Assignment, time_s: int | None, seed: int | None, access: Access
+) -> Results:
     if not is_inside(path, access.root):
         sentence = (
             f"{path.name} is a link to a file outside the student's folder. "
             "If that file is the student's, replace the link with a copy, and grade again."
         )
-        return dict.fromkeys(_NAMES, ExerciseResult(Outcome.UNUSABLE, sentence=sentence))
+        return dict.fromkeys(assignment.parts, ExerciseResult(Outcome.UNUSABLE, sentence=sentence))
+    if assignment is STORE:
+        stages = store_launcher.play(path, STORE.columns, seed=seed, time_s=time_s, access=access)
+        return dict(stages)
 
     def play(parts: Sequence[str]) -> list[ExerciseResult]:
         results = launcher.play(path, parts, time_s, lambda _: None, access=access)
         return [result for _, result in results if isinstance(result, ExerciseResult)]
 
-    results = dict(zip(_NAMES, play(list(EXERCISE_PARTS)), strict=True))
-    if len(_passed(results)) == len(_NAMES):
+    results = dict(zip(WRITE_PAXOS.parts, play(list(EXERCISE_PARTS)), strict=True))
+    if len(_passed(results)) == len(WRITE_PAXOS.parts):
         results[TOGETHER] = play([TOGETHER])[0]
     return results
 
 
-def _conflict(name: str, best: SubmittedFile, graded: Mapping[SubmittedFile, Results]) -> str:
+def _conflict(
+    name: str, best: SubmittedFile, graded: Mapping[SubmittedFile, Results], assignment: Assignment
+) -> str:
     """Say which other file makes the result in this column doubtful, or return ""."""
     ours = graded[best][name].grade
     for file, results in graded.items():
@@ -139,16 +152,17 @@ def _conflict(name: str, best: SubmittedFile, graded: Mapping[SubmittedFile, Res
             theirs not in _NO_CREDIT and name in file.exercises
         )
         loses_credit = ours in _NO_CREDIT and may_be_correct
-        gains_credit = ours is Grade.PASSED and theirs is not Grade.PASSED and _was_requested(file)
-        if loses_credit or gains_credit:
+        gains_credit = ours is Grade.PASSED and theirs is not Grade.PASSED
+        if loses_credit or (gains_credit and _was_requested(file, assignment)):
             return f'In {file.name} it is "{theirs}". Keep the file that counts, and grade again.'
     return ""
 
 
-def _was_requested(file: SubmittedFile) -> bool:
-    """Return whether a file is the student's ``my_paxos.py``, which only a lecturer may set aside."""
+def _was_requested(file: SubmittedFile, assignment: Assignment) -> bool:
+    """Return whether a file is the edited starter file, which only a lecturer may set aside."""
     is_backup = bool(_BACKUP_FOLDER.search(file.name))
-    return was_submitted_with_given_name(file.path) and bool(file.exercises) and not is_backup
+    has_name = was_submitted_with_given_name(file.path, assignment)
+    return has_name and bool(file.exercises) and not is_backup
 
 
 def _unchecked(name: str, result: ExerciseResult, ungraded: Sequence[SubmittedFile]) -> str:

@@ -2,15 +2,19 @@
 
 import os
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from orchestrator.trial.classes.assignments import STORE, WRITE_PAXOS, Assignment
+from orchestrator.trial.classes.store_versions import helper_modules, store_versions
 from orchestrator.trial.classes.submitted_files import (
     FileKind,
     SubmittedFile,
     examine,
+    has_exercise_classes,
     has_given_name,
     is_archive,
     is_hidden,
@@ -21,7 +25,6 @@ from orchestrator.trial.classes.submitted_files import (
     was_submitted_with_given_name,
 )
 from orchestrator.utils.paths import PROJECT
-from paxos.grading.exercises.file import FILE_NAME
 from paxos.grading.exercises.grade import Grade
 
 GRADED_LIMIT_COUNT: Final = 8
@@ -33,6 +36,7 @@ SORTING_SCRIPT: Final = PROJECT / "examples" / "sort_submissions.py"
 _FILE_LIMIT_COUNT: Final = 5_000
 _LISTED_COUNT: Final = 5
 _NOT_RUN: Final = (FileKind.UNRUNNABLE, FileKind.DOCUMENT)
+_WITHOUT_ROW: Final = (FileKind.OURS, FileKind.TEXT, FileKind.OTHER_ASSIGNMENT)
 _ENVIRONMENT_FOLDERS: Final = frozenset({"bin", "etc", "include", "lib", "scripts", "share"})
 
 
@@ -51,11 +55,20 @@ class Submission:
 
     student: str
     path: str
+    assignment: Assignment
     problem: str = ""
     grade: Grade = Grade.ERROR
     candidates: tuple[SubmittedFile, ...] = ()
     ungraded: tuple[SubmittedFile, ...] = ()
     is_loose_document: bool = False
+
+    @property
+    def is_attempt(self) -> bool:
+        """Whether it has work that is surely for its assignment, and not only a starter file."""
+        return any(
+            file.exercises and (self.assignment is STORE or has_exercise_classes(file.code))
+            for file in self.candidates
+        )
 
 
 class Found(NamedTuple):
@@ -65,37 +78,43 @@ class Found(NamedTuple):
     other_files: list[str]
 
 
-def in_folder(folder: Path, ignored: Sequence[Path] = ()) -> Found:
+def in_folder(
+    folder: Path, ignored: Sequence[Path] = (), assignment: Assignment = WRITE_PAXOS
+) -> Found:
     """Take each folder, and each file that may have answers, as one student's submission."""
     skipped = {os.path.realpath(path) for path in ignored}
-    visible = (entry for entry in folder.iterdir() if _may_be_student(entry))
+    visible = (entry for entry in folder.iterdir() if _may_be_student(entry, assignment))
     entries = [entry for entry in visible if os.path.realpath(entry) not in skipped]
     entries.sort(key=lambda entry: entry.name.casefold())
-    kinds = {entry: _loose_kind(entry) for entry in entries}
-    other_files = [
-        entry.name for entry in entries if kinds[entry] in (FileKind.OURS, FileKind.TEXT)
-    ]
-    documents = [entry for entry in entries if kinds[entry] in _NOT_RUN]
+    loose = [file for entry in entries if (file := _examined(entry, assignment))]
+    helpers = helper_modules(loose) if assignment is STORE else []
+    kinds = {file.path: _loose_kind(file, helpers, assignment) for file in loose}
+    other_files = [path.name for path, kind in kinds.items() if kind in _WITHOUT_ROW]
+    documents = [path for path, kind in kinds.items() if kind in _NOT_RUN]
     students = [entry for entry in entries if entry.name not in other_files]
     # An archive often unpacks to a single folder around the students.
     wrapper = _only_folder([entry for entry in students if entry not in documents])
     if wrapper:
-        inner = in_folder(wrapper, ignored)
+        inner = in_folder(wrapper, ignored, assignment)
         has_several = inner.submissions and len([*inner.submissions, *inner.other_files]) > 1
-        is_one_student = entries[1:] and any(map(has_given_name, wrapper.iterdir()))
+        is_one_student = entries[1:] and any(
+            has_given_name(path.name, assignment) for path in wrapper.iterdir()
+        )
         if has_several and not is_one_student:
-            outer = [_loose_document(document) for document in documents]
+            outer = [_loose_document(document, assignment) for document in documents]
             return Found(inner.submissions + outer, other_files + inner.other_files)
     submissions = [
-        _loose_document(entry) if entry in documents else _search(entry.name, entry)
+        _loose_document(entry, assignment)
+        if entry in documents
+        else _search(entry.name, entry, assignment)
         for entry in students
     ]
     return Found(submissions, other_files)
 
 
-def _loose_document(path: Path) -> Submission:
+def _loose_document(path: Path, assignment: Assignment) -> Submission:
     """Describe a file that cannot be run, and that may belong to a student with another row."""
-    submission = _search(path.name, path)
+    submission = _search(path.name, path, assignment)
     advice = (
         "If it is part of a course platform's download, sort that download by student instead, "
         f"with {SORTING_SCRIPT.relative_to(PROJECT)}."
@@ -110,16 +129,22 @@ def _only_folder(paths: Sequence[Path]) -> Path | None:
     return None
 
 
-def from_paths(paths: Sequence[str]) -> list[Submission]:
-    """Take each path as one student's submission. A Python file is graded whatever it contains."""
+def from_paths(paths: Sequence[str], assignment: Assignment = WRITE_PAXOS) -> list[Submission]:
+    """Take each path as one student's submission.
+
+    A Python file is graded whatever it contains, unless that is the other assignment.
+    """
     submissions = []
     for student, path in zip(_short_names(paths), paths, strict=True):
+        file = _examined(Path(path), assignment)
+        file = file or SubmittedFile(Path(path), student, FileKind.ANSWERS)
         # Unlike the methods of Path, these functions raise no OSError.
-        if os.path.isdir(path) or (os.path.isfile(path) and not is_python_file(path)):  # noqa: PTH112, PTH113
-            submissions.append(_search(student, Path(path)))
+        is_searched = os.path.isdir(path) or (os.path.isfile(path) and not is_python_file(path))  # noqa: PTH112, PTH113
+        if is_searched or file.kind is FileKind.OTHER_ASSIGNMENT:
+            submissions.append(_search(student, Path(path), assignment))
         else:
-            file = SubmittedFile(Path(path), student, FileKind.ANSWERS)
-            submissions.append(Submission(student, path, candidates=(file,)))
+            candidates = (replace(file, name=student),)
+            submissions.append(Submission(student, path, assignment, candidates=candidates))
     return submissions
 
 
@@ -153,62 +178,86 @@ def why_ungraded(files: Sequence[SubmittedFile]) -> str:
     return " ".join(sentences)
 
 
-def _loose_kind(entry: Path) -> FileKind | None:
-    """Classify a file outside the students' folders. Return ``None`` if it is surely a student's."""
-    if not entry.is_file() or entry.name.lower().endswith(FILE_NAME):
+def _examined(path: Path, assignment: Assignment) -> SubmittedFile | None:
+    """Classify a file outside the students' folders. If it cannot be read, its row reports that."""
+    with suppress(OSError):
+        if path.is_file():
+            return examine(path, path.parent, assignment)
+    return None
+
+
+def _loose_kind(
+    file: SubmittedFile, helpers: Sequence[SubmittedFile], assignment: Assignment
+) -> FileKind | None:
+    """Return the kind that decides on a loose file's row, or ``None`` if it is surely a student's."""
+    if file in helpers:
+        return FileKind.TEXT
+    if file.name.lower().endswith(assignment.file_name):
         return None
-    try:
-        file = examine(entry, entry.parent)
-    except OSError:
-        return None  # Its row reports the error.
     return FileKind.TEXT if is_test_of_answers(file) else file.kind
 
 
-def _search(student: str, entry: Path) -> Submission:
+def _search(student: str, entry: Path, assignment: Assignment) -> Submission:
+    empty = Submission(student, str(entry), assignment)
     try:
         paths = list(islice(_files(entry), _FILE_LIMIT_COUNT + 1))
         if len(paths) > _FILE_LIMIT_COUNT:
             problem = f"There are more than {_FILE_LIMIT_COUNT:,} files. Keep only the answers."
-            return Submission(student, str(entry), problem)
-        paths.sort(key=_preference)
-        files = [examine(path, entry.parent if path == entry else entry) for path in paths]
-        return _submission(student, str(entry), files)
+            return replace(empty, problem=problem)
+        paths.sort(key=lambda path: _preference(path, assignment))
+        folder = entry.parent if paths == [entry] else entry
+        return _with_files(empty, [examine(path, folder, assignment) for path in paths])
     except OSError as error:
-        return Submission(student, str(entry), f"{error.filename}: {error.strerror}.")
+        return replace(empty, problem=f"{error.filename}: {error.strerror}.")
 
 
-def _preference(path: Path) -> tuple[bool, bool, int]:
+def _preference(path: Path, assignment: Assignment) -> tuple[bool, bool, int]:
     """Order a student's files for a tie, and for the limit."""
-    return not was_submitted_with_given_name(path), not is_python_file(path.name), len(path.parts)
+    is_requested = was_submitted_with_given_name(path, assignment)
+    return not is_requested, not is_python_file(path.name), len(path.parts)
 
 
-def _submission(student: str, path: str, files: Sequence[SubmittedFile]) -> Submission:
+def _with_files(empty: Submission, files: Sequence[SubmittedFile]) -> Submission:
     def of_kind(*kinds: FileKind) -> list[SubmittedFile]:
         return [submitted for submitted in files if submitted.kind in kinds]
 
-    answers = of_kind(FileKind.ANSWERS)
-    # The classes may inherit their answers. If they do not, the grader says what each one lacks.
-    unanswered = [
-        submitted
-        for submitted in of_kind(FileKind.NO_ANSWERS)
-        if was_submitted_with_given_name(submitted.path) or role_classes(submitted.code)
-    ]
-    distinct: dict[str, SubmittedFile] = {}
-    for file in sorted(answers + unanswered, key=is_test_of_answers):
-        distinct.setdefault(file.code, file)
-    if answers:  # Then a document is taken to be a report.
-        unread = [f for f in of_kind(FileKind.UNRUNNABLE) if may_have_other_answers(f, distinct)]
+    assignment = empty.assignment
+    if answers := {file.code for file in of_kind(FileKind.ANSWERS)}:
+        # Then a document is taken to be a report.
+        unrunnable = of_kind(FileKind.UNRUNNABLE)
+        unread = [file for file in unrunnable if may_have_other_answers(file, answers, assignment)]
     else:
         unread = of_kind(*_NOT_RUN)
     ungraded = unread + of_kind(FileKind.OURS)
-    if runnable := tuple(distinct.values()):
+    if runnable := tuple(store_versions(files) if assignment is STORE else _exercise_files(files)):
         candidates = runnable[:GRADED_LIMIT_COUNT]
         surplus = runnable[GRADED_LIMIT_COUNT:]
-        return Submission(student, path, candidates=candidates, ungraded=(*ungraded, *surplus))
+        return replace(empty, candidates=candidates, ungraded=(*ungraded, *surplus))
     if ungraded:
-        return Submission(student, path, why_ungraded(ungraded))
+        return replace(empty, problem=why_ungraded(ungraded))
     problem = f"No answers were found in {listed(files)}." if files else "There is no file."
-    return Submission(student, path, problem, Grade.MISSING)
+    if others := of_kind(FileKind.OTHER_ASSIGNMENT):
+        problem = f"Found only files of another assignment: {listed(others)}."
+    return replace(empty, problem=problem, grade=Grade.MISSING)
+
+
+def _exercise_files(files: Sequence[SubmittedFile]) -> list[SubmittedFile]:
+    """Return the distinct files to grade as exercises, which leaves out the modules of a store."""
+    answers = [file for file in files if file.kind is FileKind.ANSWERS]
+    # The classes may inherit their answers. If they do not, the grader says what each one lacks.
+    unanswered = [
+        file
+        for file in files
+        if file.kind is FileKind.NO_ANSWERS
+        and (was_submitted_with_given_name(file.path, WRITE_PAXOS) or role_classes(file.code))
+    ]
+    has_store = any(file.kind is FileKind.OTHER_ASSIGNMENT for file in files)
+    distinct: dict[str, SubmittedFile] = {}
+    for file in sorted(answers + unanswered, key=is_test_of_answers):
+        is_requested = was_submitted_with_given_name(file.path, WRITE_PAXOS)
+        if not has_store or is_requested or has_exercise_classes(file.code):
+            distinct.setdefault(file.code, file)
+    return list(distinct.values())
 
 
 def _files(entry: Path) -> Iterator[Path]:
@@ -220,11 +269,13 @@ def _files(entry: Path) -> Iterator[Path]:
                 yield from _files(child)
 
 
-def _may_be_student(entry: Path) -> bool:
+def _may_be_student(entry: Path, assignment: Assignment) -> bool:
     """Leave out what tools leave behind, but not a student's folder that is also an environment."""
     if is_hidden(entry.name):
         return False
-    return not _is_environment(entry) or _search(entry.name, entry).grade is not Grade.MISSING
+    if not _is_environment(entry):
+        return True
+    return _search(entry.name, entry, assignment).grade is not Grade.MISSING
 
 
 def _is_environment(path: Path) -> bool:

@@ -27,10 +27,12 @@ def is_store_file(path: Path) -> bool:
 
 def is_store(text: str) -> bool:
     """Return whether a text has a store's node, its plumbing, or the call that starts it."""
-    if _extends_lab_role(text):
-        return False
-    has_node = _HANDLER.search(text) and _USES_IO.search(text)
-    return bool(has_node or _PLUMBING.search(text) or started_class(text))
+    return not extends_lab_role(text) and (has_node(text) or bool(_PLUMBING.search(text)))
+
+
+def has_node(text: str) -> bool:
+    """Return whether a store's file defines or starts a node, and so is more than plumbing."""
+    return bool((_HANDLER.search(text) and _USES_IO.search(text)) or started_class(text))
 
 
 def started_class(text: str) -> str:
@@ -42,7 +44,7 @@ def started_class(text: str) -> str:
     return ""
 
 
-def _extends_lab_role(text: str) -> bool:
+def extends_lab_role(text: str) -> bool:
     """Tell Paxos Lab's roles from a store's own classes and modules, which may have their names."""
     return bool(_IMPORTS_LAB.search(text)) and any(
         _ROLE.search(bases) and name != "Node" for name, bases in _SUBCLASS.findall(text)

@@ -137,6 +137,17 @@ def test_odd_names_get_distinct_files_and_stay_text(tmp_path):
 
 
 @pytest.mark.usefixtures("graded_paths")
+def test_file_names_keep_vowel_signs_and_a_participants_number(tmp_path):
+    name = "Maria Fernanda de los Dolores Rodriguez-Villanueva y Castellanos"
+    kept = ["किरण", "कुरण", f"{name}_41_assignsubmission_file"]
+    long = [f"{'किरण ' * 15}_{number}_assignsubmission_onlinetext_" for number in (700001, 700002)]
+    write(tmp_path / "odd", {f"{name}/my_paxos.py": file_with("pmmmm") for name in kept + long})
+    run("odd", "--feedback=out")
+    shortened = sorted(texts(tmp_path / "out").keys() - {f"{name}.md" for name in kept})
+    assert [name.split("_")[1] for name in shortened] == ["700001", "700002"]
+
+
+@pytest.mark.usefixtures("graded_paths")
 def test_second_run_replaces_feedback_and_reports_what_it_keeps(tmp_path):
     write(tmp_path, {"class/boris/my_paxos.py": file_with("fmmmm"), "out/notes.md": "mine"})
     write(tmp_path, {"class/chen/my_paxos.py": file_with("fmmmm")})

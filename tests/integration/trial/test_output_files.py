@@ -14,12 +14,14 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
-from orchestrator.cli.output_file import GRADE_TABLE, SCENARIO, check_output
+from orchestrator.cli.output_file import SCENARIO, check_output, table_of_grades
+from orchestrator.trial.classes.assignments import WRITE_PAXOS
 from orchestrator.utils.errors import LabError
 from orchestrator.web.assets.stories import story_files
 from paxos.grading.exercises.file import assembled
 from tests.support.paths import ROOT
 
+GRADE_TABLE = table_of_grades(WRITE_PAXOS.title, WRITE_PAXOS.columns[-1])
 RELEASED = ROOT / "tests" / "released"
 
 
