@@ -54,8 +54,8 @@ def grade(
     csv: Path | None,
     feedback: Path | None = None,
     *,
-    only: str | None,
-    seed: int | None,
+    only: str | None = None,
+    seed: int | None = None,
     as_json: bool,
     allow_unconfined: bool,
 ) -> int:
