@@ -203,7 +203,7 @@ update_pyodide := [ ! -d web/pyodide/node_modules/pyodide ] || $(PY) -m orchestr
 # by path, -k or -m run whatever their group.
 named := $(filter tests% ./tests% -k% -m%,$(PYTEST_ARGS))$(findstring /tests/,$(PYTEST_ARGS))
 selection := $(if $(named),,--groups=quick)
-slow_groups := --groups=always,1,2,3
+slow_groups := --groups=always,1,2
 slow_selection := $(if $(filter -m%,$(PYTEST_ARGS)),,$(slow_groups))
 
 .PHONY: test

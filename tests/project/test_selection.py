@@ -48,7 +48,7 @@ def test_three_ci_runs_take_every_file(imported):
     every_run = imported("test") + imported("test-share", "SHARE=always")
     shares = {share: imported("test-share", f"SHARE={share}") for share in selection.SHARES}
     assert sum(shares.values(), every_run) == imported("test-all") == EVERY_FILE
-    assert len(shares) == 3
+    assert len(shares) == 2
     number = (ROOT / ".ci" / "share").read_text().strip()
     assert imported("test") + imported("test-share") == every_run + shares[number]
     assert every_run[NEW_OTHER] == 1

@@ -20,7 +20,7 @@ from tests.support.schedule import pace
 
 QUICK: Final = "quick"
 ALWAYS: Final = "always"
-SHARES: Final = ("1", "2", "3")
+SHARES: Final = ("1", "2")
 GROUPS: Final = (QUICK, ALWAYS, *SHARES)
 
 QUICK_LIMIT_S: Final = 3.5
