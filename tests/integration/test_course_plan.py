@@ -11,7 +11,6 @@ import pytest
 from orchestrator.trial.classes.confinement import can_confine
 from tests.support.core.submissions import RIGHT, write_submissions
 from tests.support.paths import ROOT
-from tests.support.trial.store_project.tutorial import CHECKS
 
 PAGE = (ROOT / "docs/how-to/teach-a-class.md").read_text("utf-8")
 DRAW, GRADE_EXERCISES, GRADE_STORE = re.findall(r"(?s)```sh\n(.*?)```", PAGE)
@@ -48,8 +47,8 @@ def test_each_student_gets_a_grade_and_feedback():
     assert "passed" in Path("feedback/ada.md").read_text("utf-8")
 
 
-def test_store_is_graded_by_the_last_check_with_every_part_required():
-    """trial/test_build_a_store.py shows that the solution passes every part of that check."""
-    assert GRADE_STORE.split() == [word.removesuffix(".elections") for word in CHECKS[4].words]
-    run("paxos-lab try --skeleton store ada")
-    assert "FAILED" in run(f"cd ada; {GRADE_STORE}", exit_code=1)
+@pytest.mark.skipif(not can_confine(), reason="needs Linux with Landlock")
+def test_each_store_gets_a_result_for_each_stage():
+    run("paxos-lab try --skeleton store stores/ada")
+    assert run(GRADE_STORE, exit_code=1).count("FAILED") == 4
+    assert "store.stage4" in Path("stores.csv").read_text("utf-8")

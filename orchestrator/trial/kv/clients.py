@@ -38,7 +38,7 @@ class StoreClients:
             was last sent or acknowledged. Only a read that starts after that time counts.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, *, started_empty: bool = False) -> None:
         self.operations: list[Operation] = []
         self.answered: list[Operation] = []
         self.uncoded_count = 0
@@ -56,7 +56,7 @@ class StoreClients:
         self._writes: dict[Value, Operation] = {}
         # For each key, the first answer that showed or set its state.
         self._first_answers: dict[Value, Operation] = {}
-        self._started_empty = False
+        self._started_empty = started_empty
 
     @property
     def timeout_s(self) -> float:

@@ -14,6 +14,7 @@ from orchestrator.trial.store.steps import (
     Cause,
     ClientCall,
     Envelope,
+    FailingSave,
     Happening,
     Reboot,
     Requested,
@@ -42,7 +43,7 @@ class NodeRaised(Exception):
 
 
 @dataclass
-class _Process:
+class _RunningNode:
     io: SimulatedIO
     modules: Modules = field(default_factory=dict)
 
@@ -62,14 +63,14 @@ class SimulatedCluster:
         self.setup = setup
         self.names = [f"n{number}" for number in range(setup.node_count)]
         self.now_s = 0.0
-        self.clients = StoreClients()
+        self.clients = StoreClients(started_empty=True)
         self.steps: list[RunStep] = []
         self.happenings: list[list[Happening]] = []
         self.pending: dict[Envelope, bytes] = {}
         self.sent_counts: Counter[str] = Counter()
         self._is_described = is_described
         self._machines = {name: Machine() for name in self.names}
-        self._processes: dict[str, _Process] = {}
+        self._processes: dict[str, _RunningNode] = {}
 
     def start(self) -> None:
         """Start all nodes, on empty disks."""
@@ -85,7 +86,9 @@ class SimulatedCluster:
         timers = self.io(node).timers
         return TimerFires(_name_of(min(timers, key=timers.__getitem__))) if timers else None
 
-    def do(self, node: str, cause: Cause, failing_save: int = 0) -> list[Envelope]:
+    def do(
+        self, node: str, cause: Cause, failing_save: FailingSave | None = None
+    ) -> list[Envelope]:
         """Take a new step, and return the messages that it has sent."""
         number = self.steps[-1].number + 1 if self.steps else 0
         return self._take(RunStep(number, self.now_s, node, cause, failing_save))
@@ -110,7 +113,7 @@ class SimulatedCluster:
         if self._is_described:
             machine.happenings = []
             self.happenings.append(machine.happenings)
-        machine.saves_to_failure = step.failing_save
+        machine.failing_save = step.failing_save
         self._call(step.node, step.cause)
         if not machine.has_power:
             self._call(step.node, Reboot())
@@ -130,13 +133,14 @@ class SimulatedCluster:
         if isinstance(cause, Reboot):
             self._replace_process(node, cause.kept_count)
         io = self.io(node)
+        fields = self.pending.pop(cause) if isinstance(cause, Envelope) else b""
         self.setup.code.switch_to(self._processes[node].modules)
         surroundings.call_count += 1
         surroundings.running = io
         try:
             match cause:
                 case Envelope():
-                    io.handle(cause.sender, cause.kind, self.pending.pop(cause))
+                    io.handle(cause.sender, cause.kind, fields)
                 case TimerFires():
                     named = (method for method in io.timers if _name_of(method) == cause.method)
                     method = min(named, key=io.timers.__getitem__)
@@ -162,7 +166,8 @@ class SimulatedCluster:
             machine.happenings.append(Restarted(len(machine.records) - machine.synced_count))
         del machine.records[machine.synced_count :]
         machine.has_power = True
-        self._processes[node] = _Process(SimulatedIO(node, self.names, machine, self._answer))
+        machine.failing_save = None
+        self._processes[node] = _RunningNode(SimulatedIO(node, self.names, machine, self._answer))
 
     def _request(self, node: str, call: ClientCall) -> dict[str, Any]:
         request = self.clients.request(node, call.function, call.key, len(self.steps))

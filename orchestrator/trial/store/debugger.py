@@ -40,7 +40,7 @@ def _debug(failed: FailedRun, path: Path) -> None:
         debugger.runcall(_repeat, failed)
     except NodeRaised as raised:
         print(f"{raised.error!r}")
-        pdb.post_mortem(raised.error)
+        pdb.post_mortem(raised.error.__traceback__)
 
 
 def _repeat(failed: FailedRun) -> None:

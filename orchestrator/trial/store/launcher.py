@@ -4,6 +4,7 @@ import contextlib
 import json
 import math
 import os
+import re
 import signal
 import subprocess
 from collections.abc import Iterator, Sequence
@@ -20,7 +21,6 @@ from orchestrator.trial.store.stages import DEFAULT_SEED
 from orchestrator.trial.targets.base import TrialError
 from orchestrator.utils import interpreter
 from orchestrator.utils.paths import PROJECT
-from orchestrator.utils.wrapping import wrapped
 
 _SKELETON: Final = PROJECT / "examples" / "skeletons" / "store" / "store.py"
 
@@ -49,15 +49,16 @@ def play(
     )
     path = Path(os.path.realpath(path))
     argv = interpreter.command(f"{__package__}.worker", json.dumps(job), str(path), *parts)
+    unchecked = list(parts)
     with worker_process(argv, access) as worker:
-        worker.start()
-        for part in parts:
-            try:
-                with waiting(part):
-                    result = ExerciseResult(**typed_fields(awaited(worker, part, path, math.inf)))
-            except TrialError as error:
-                result = ExerciseResult(**vars(troubled(error)))
-            yield part, result
+        try:
+            worker.start()
+            while unchecked:
+                with waiting(unchecked[0]):
+                    fields = awaited(worker, unchecked[0], path, math.inf)
+                yield unchecked.pop(0), ExerciseResult(**typed_fields(fields))
+        except TrialError as error:
+            yield from ((part, ExerciseResult(**vars(troubled(error)))) for part in unchecked)
 
 
 def debug(path: Path, report: StagesReport) -> None:
@@ -87,10 +88,9 @@ class StagesReport(Report):
 
     @override
     def ending(self, width: int) -> str:
-        passed_count = sum(result.outcome is Outcome.KEPT for result in self.results.values())
-        total = f"{passed_count} of {len(self.results)} stages"
         if not self.first_miss:
-            verdict = f"Passed: {total}. A pass is no proof; --time searches further."
-            return "\n".join(["", *wrapped(verdict, width)])
+            return "\nPassed. A pass is no proof; --time searches further."
         rows = self.results[self.first_miss].explanation_rows(width)
-        return "\n".join(["", *rows, "", f"Failed: {total} passed."])
+        # A shell would run a pasted command in backquotes, and then run its output.
+        rows = [f"  {row[1:-1]}" if re.fullmatch("`[^`]*`", row) else row for row in rows]
+        return "\n".join(["", *rows, "", f"Failed at {self.first_miss}."])

@@ -6,6 +6,7 @@ attribute, just like two processes.
 
 import ast
 import contextlib
+import dataclasses
 import logging
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -44,7 +45,10 @@ class StoreCode:
         hidden = {x: sys.modules.pop(x) for x in list(sys.modules) if x.split(".")[0] in names}
         sys.meta_path.insert(0, self)
         try:
-            with mock.patch.multiple(sys, argv=[self.path.name], dont_write_bytecode=True):
+            with (
+                mock.patch.multiple(sys, argv=[self.path.name], dont_write_bytecode=True),
+                mock.patch.object(dataclasses, "exec", _exec_cached, create=True),
+            ):
                 yield
         finally:
             self.switch_to({})
@@ -103,6 +107,16 @@ class _ReachedMain(BaseException):
 
 def _stop_at_main(create_node: Callable[[Any], Any]) -> NoReturn:
     raise _ReachedMain(create_node)
+
+
+def _exec_cached(source: str, *namespaces: Any) -> None:
+    """Run the methods that ``dataclass`` generates. Compiling them would dominate each load."""
+    exec(_compiled_text(source), *namespaces)  # noqa: S102
+
+
+@cache
+def _compiled_text(source: str) -> CodeType:
+    return compile(source, "<string>", "exec")
 
 
 def _parsed(file: str) -> ast.Module:

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.trial.store.cluster import SimulatedCluster
-from orchestrator.trial.store.steps import Cause, ClientCall, Envelope
-from paxos.checker.registers import Operation, Status
+from orchestrator.trial.store.steps import Cause, ClientCall, Envelope, FailingSave
+from paxos.checker.registers import Operation, Status, Value
 
 LATENCY_S: Final = 0.001
 SPARE_KEY: Final = 0
@@ -34,7 +34,7 @@ class TimedNetwork:
         cluster: SimulatedCluster,
         delay_of: Callable[[Envelope], float],
         step_count: int,
-        failing_save: Callable[[], int] = lambda: 0,
+        failing_save: Callable[[], FailingSave | None] = lambda: None,
     ) -> None:
         self.cluster = cluster
         self._delay_of = delay_of
@@ -119,8 +119,9 @@ def await_write(network: TimedNetwork, group: Sequence[str]) -> None:
     raise StoppedServing(group)
 
 
-def await_reads(network: TimedNetwork, nodes: Sequence[str], key: int) -> None:
-    """Read a key until each node has answered. A node may refuse, as a follower might."""
+def await_reads(network: TimedNetwork, key: int) -> set[Value]:
+    """Read a key until each node has answered or refused, and return the values."""
+    nodes = network.cluster.names
     reads: list[Operation] = []
 
     def silent() -> list[str]:
@@ -131,5 +132,5 @@ def await_reads(network: TimedNetwork, nodes: Sequence[str], key: int) -> None:
         reads += [network.request(node, ClientCall("read", key)) for node in silent()]
         network.wait(wait_s, lambda: not silent())
         if not silent():
-            return
-    raise StoppedServing(network.cluster.names, silent())
+            return {read.seen for read in reads if read.has_seen}
+    raise StoppedServing(nodes, silent())

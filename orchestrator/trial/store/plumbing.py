@@ -9,6 +9,7 @@ from typing import Any, Final
 
 from orchestrator.trial.store.encoding import decode, encode
 from orchestrator.trial.store.steps import (
+    FailingSave,
     Handled,
     Happening,
     PowerFailed,
@@ -32,7 +33,6 @@ class Machine:
         records: the records on the disk, of which the first ``synced_count`` survive a power loss.
         now_s: the time of the run.
         lead_s: how far this machine's clock is ahead of that.
-        saves_to_failure: the power fails during this call of ``save``, unless this is 0.
         has_power: without power, the rest of a method has no effect.
         outbox: the destination, kind and fields of each message that was sent in this step.
         happenings: the effects in this step, if the run is being described.
@@ -42,7 +42,7 @@ class Machine:
     synced_count: int = 0
     now_s: float = 0
     lead_s: float = 0
-    saves_to_failure: int = 0
+    failing_save: FailingSave | None = None
     has_power: bool = True
     outbox: list[tuple[str, str, bytes]] = field(default_factory=list)
     happenings: list[Happening] | None = None
@@ -61,8 +61,10 @@ class SimulatedDisk:
         encoded = encode(record)
         if not machine.has_power:
             return
-        machine.saves_to_failure -= 1
-        machine.has_power = machine.saves_to_failure != 0
+        if machine.failing_save is FailingSave.SECOND:
+            machine.failing_save = FailingSave.FIRST
+        elif machine.failing_save is FailingSave.FIRST or (machine.failing_save and machine.outbox):
+            machine.has_power = False
         if machine.has_power:
             machine.records.append(encoded)
             machine.synced_count = len(machine.records) if sync else machine.synced_count

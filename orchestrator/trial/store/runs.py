@@ -2,20 +2,21 @@
 
 import enum
 import random
-from collections.abc import Hashable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.trial.store.cluster import NodeRaised, RunSetup, SimulatedCluster
-from orchestrator.trial.store.faults import RandomFaults
+from orchestrator.trial.store.faults import SHARED_KEY, RandomFaults
 from orchestrator.trial.store.network import (
-    SPARE_KEY,
     StoppedServing,
+    TimedNetwork,
     await_reads,
     await_write,
     connecting,
 )
 from orchestrator.trial.store.steps import RunStep
+from orchestrator.trial.store.suspects import suspect_keys
 from paxos.checker.registers import History, Violation, check_history
 
 Problem = NodeRaised | StoppedServing | Violation
@@ -47,10 +48,10 @@ class FailedRun:
     majority: Sequence[str] = ()
 
     @property
-    def kind(self) -> Hashable:
+    def kind(self) -> type:
         """What a shorter run must have in common with this one."""
-        is_raised = isinstance(self.problem, NodeRaised)
-        return type(self.problem.error if is_raised else self.problem)
+        problem = self.problem
+        return type(problem.error if isinstance(problem, NodeRaised) else problem)
 
 
 def random_run(setup: RunSetup, level: FaultLevel) -> FailedRun | None:
@@ -66,8 +67,8 @@ def random_run(setup: RunSetup, level: FaultLevel) -> FailedRun | None:
         else:
             (faults.run_with_partitions if rng.random() < 0.1 else faults.run_with_takeovers)()
             faults.deliver_stale_messages()
-            if rng.random() < 0.3:
-                group = sorted(rng.sample(group, len(group) // 2 + 1))
+            if rng.random() < 0.6:
+                group = sorted(faults.next_majority())
     except NodeRaised as raised:
         return FailedRun(cluster, raised, cluster.steps)
     return _served(cluster, group)
@@ -109,7 +110,7 @@ def shrunk(failed: FailedRun) -> FailedRun:
                 is_removed = fails_with([*failed.steps[:start], *failed.steps[end:]])
                 end = min(start if is_removed or size > 4 else end - 1, len(failed.steps))
     for step in [step for step in failed.steps if step.failing_save]:
-        fails_with([x._replace(failing_save=0) if x is step else x for x in failed.steps])
+        fails_with([x._replace(failing_save=None) if x is step else x for x in failed.steps])
     return failed
 
 
@@ -117,19 +118,25 @@ def _served(cluster: SimulatedCluster, group: Sequence[str]) -> FailedRun | None
     """Require a write within a majority, and then answers from all nodes on a healed network."""
     faulty_steps = list(cluster.steps)
     cluster.now_s = faulty_steps[-1].at_s  # As in a repetition, which has only the steps.
-    keys = {op.key for op in cluster.clients.operations if isinstance(op.key, int)}
     try:
         if group != cluster.names:
             await_write(connecting(cluster, group), group)
         network = connecting(cluster, cluster.names)
         await_write(network, cluster.names)
-        for key in sorted(keys) or [SPARE_KEY]:
-            await_reads(network, cluster.names, key)
+        _read_everywhere(network, SHARED_KEY)
+        for key in suspect_keys(cluster):
+            _read_everywhere(network, key)
     except NodeRaised as raised:
         return FailedRun(cluster, raised, cluster.steps)
     except StoppedServing as stopped:
         return _checked(cluster) or FailedRun(cluster, stopped, faulty_steps, group)
     return _checked(cluster)
+
+
+def _read_everywhere(network: TimedNetwork, key: int) -> None:
+    # A late write can explain two values once, but not twice.
+    if len(await_reads(network, key)) > 1:
+        await_reads(network, key)
 
 
 def _checked(cluster: SimulatedCluster) -> FailedRun | None:

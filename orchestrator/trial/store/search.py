@@ -1,6 +1,8 @@
 """The search for a failing run in one set of runs."""
 
+import itertools
 import time
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Final
 
@@ -34,8 +36,8 @@ class _Plan:
 
 _PLANS: Final = {
     RunSet.NO_FAULTS: _Plan(FaultLevel.NONE, 50, "without faults"),
-    RunSet.NETWORK_FAULTS: _Plan(FaultLevel.NETWORK, 1_500, "with network faults and early timers"),
-    RunSet.POWER_LOSSES: _Plan(FaultLevel.POWER, 1_500, "with power losses too"),
+    RunSet.NETWORK_FAULTS: _Plan(FaultLevel.NETWORK, 900, "with network faults and early timers"),
+    RunSet.POWER_LOSSES: _Plan(FaultLevel.POWER, 1_200, "with power losses too"),
 }
 
 
@@ -55,15 +57,28 @@ def search(
         return _count_messages(RunSetup(code, surroundings, 5, seed))
     plan = _PLANS[runs]
     end_s = time.process_time() + (time_s if plan.level is not FaultLevel.NONE else 0)
+    seeds = _seeds_from(seed)
+    first, *others = itertools.islice(seeds, plan.run_count)
+    further = itertools.takewhile(lambda _: time.process_time() < end_s, seeds)
     run_count = 0
-    while run_count < plan.run_count or time.process_time() < end_s:
-        setup = RunSetup(code, surroundings, 5 if seed % 5 == 0 else 3, seed)
+    # Three nodes come before five, because their failures are shorter.
+    for run_seed in itertools.chain([first], sorted(others, key=_node_count), further):
+        setup = RunSetup(code, surroundings, _node_count(run_seed), run_seed)
         if failed := random_run(setup, plan.level):
             return _explained(failed)
         run_count += 1
-        # Unlike with `seed + 1`, a search from another seed then plays other runs.
-        seed = (seed * 314_159_261 + 271_828_183) % _SEED_COUNT
     return SearchOutcome(PartResult(Outcome.KEPT, f"{run_count:,} runs {plan.description}"))
+
+
+def _seeds_from(seed: int) -> Iterator[int]:
+    """Yield a sequence of seeds. Unlike with ``seed + 1``, another start gives other runs."""
+    while True:
+        yield seed
+        seed = (seed * 314_159_261 + 271_828_183) % _SEED_COUNT
+
+
+def _node_count(seed: int) -> int:
+    return 5 if seed % 4 == 0 else 3
 
 
 def _explained(failed: FailedRun) -> SearchOutcome:

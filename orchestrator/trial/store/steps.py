@@ -1,5 +1,6 @@
 """The steps of a simulated run, and their effects. A list of steps is enough to repeat a run."""
 
+import enum
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -45,18 +46,22 @@ class Reboot(NamedTuple):
 Cause = Envelope | ClientCall | TimerFires | Reboot
 
 
-class RunStep(NamedTuple):
-    """One call of a node's code, and the delivery of the messages that it sends to itself.
+class FailingSave(enum.Enum):
+    """The call of ``save`` during which the power fails, if a step has such a call."""
 
-    Attributes:
-        failing_save: the power fails during this call of ``save``, counted from 1, if there is one.
-    """
+    FIRST = enum.auto()
+    SECOND = enum.auto()
+    AFTER_A_SEND = enum.auto()
+
+
+class RunStep(NamedTuple):
+    """One call of a node's code, and the delivery of the messages that it sends to itself."""
 
     number: int
     at_s: float
     node: str
     cause: Cause
-    failing_save: int = 0
+    failing_save: FailingSave | None = None
 
 
 @dataclass(frozen=True)

@@ -181,8 +181,8 @@ def _raised(cluster: SimulatedCluster, error: BaseException, story: list[str]) -
         case _:
             problem = f"{node} raised {problem}"
     sentence = printable(f"{place(path, places) or path.name}: {problem}")
-    calls = [f"{frame.name} (line {frame.lineno})" for frame in own[-_FRAME_LIMIT_COUNT:]]
-    hint = printable(f"The calls were {_listed(calls)}.") if calls[1:] else ""
+    calls = [f"{frame.name} (line {frame.lineno})" for frame in own if frame.name != "<module>"]
+    hint = printable(f"The calls were {_listed(calls[-_FRAME_LIMIT_COUNT:])}.") if calls[1:] else ""
     return PartResult(outcome, detail, None, sentence, story, hint=hint)
 
 

@@ -113,11 +113,21 @@ def _result(
             f"early. To test it with the real clock, run {REAL_PROCESSES}."
         )
     if failed and result.outcome is Outcome.BROKEN:
-        seed = str(failed.cluster.setup.seed)
-        words = ["paxos-lab", "try", "--only", runs, "--seed", seed, job.shown_path]
-        hints.append("This repeats the run. Add --pdb to repeat it under the debugger.")
-        hints.append(f"  `{shlex.join(words)}`")
-    fields = vars(result) | {"hint": "\n".join(hints)}
+        setup = failed.cluster.setup
+        words = [
+            "paxos-lab",
+            "try",
+            "--only",
+            runs.value,
+            "--seed",
+            str(setup.seed),
+            job.shown_path,
+        ]
+        hints.append(
+            f"To repeat this run of {setup.node_count} nodes, with --pdb also under the debugger:"
+        )
+        hints.append(f"`{shlex.join(words)}`")
+    fields = vars(replace(result, hint="\n".join(hints)))
     return ExerciseResult(**fields, grade=_GRADES.get(result.outcome, Grade.ERROR))
 
 

@@ -12,6 +12,7 @@ class Learner:
         self.store = Store()
         self.chosen = {}
         self.first_unknown = 0
+        self.answers_clients = True
 
     def learn(self, slot, command):
         known = self.chosen.setdefault(slot, command)
@@ -24,7 +25,7 @@ class Learner:
         if command == NO_OP:
             return
         reply = self.store.apply(command)
-        if command["dest"] == self.io.name:
+        if self.answers_clients and command["dest"] == self.io.name:
             self.io.reply(command, reply)
 
     def help_catch_up(self, node, first):

@@ -4,7 +4,7 @@ The classes whose names start with `Leaderless` are built on stage 2 with a disk
 start with `Leader` on stage 4.
 """
 
-from tests.support.trial.store_project import stage_2_with_disk, stage_4
+from tests.support.trial.store_project import stage_2_with_disk, stage_3, stage_4
 from tests.support.trial.store_project.learner import NO_OP
 from tests.support.trial.store_project.stage_3 import NO_BALLOT, OpenSlot
 
@@ -159,6 +159,14 @@ class LeaderVoteNotSaved(VoteNotSaved, Leader):
 
 class LeaderRepliesBeforeSaving(RepliesBeforeSaving, Leader):
     pass
+
+
+class LeaderSavesOnlyFirstVote(Leader):
+    """Takes a second Accept in a slot for a repeated one, which needs no second sync."""
+
+    def accept(self, slot, ballot, command):
+        base = stage_3.Node if slot in self.accepted else stage_4.Node
+        base.accept(self, slot, ballot, command)
 
 
 class LeaderAppliesOutOfOrder(AppliesOutOfOrder, Leader):

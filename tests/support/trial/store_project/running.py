@@ -1,4 +1,4 @@
-"""Two ways to run a class Node on the skeleton's plumbing: as a program, and in virtual time."""
+"""A class Node on the skeleton's plumbing: as a file for `try`, and as a test of `try --kv`."""
 
 import json
 from types import SimpleNamespace

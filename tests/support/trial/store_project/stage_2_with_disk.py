@@ -6,8 +6,10 @@ from tests.support.trial.store_project import stage_2
 class Node(stage_2.Node):
     def __init__(self, io):
         super().__init__(io)
+        self.learner.answers_clients = False
         for record in io.disk.records:
             self.restore(record)
+        self.learner.answers_clients = True
 
     def restore(self, record):
         match record:

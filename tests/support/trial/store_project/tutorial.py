@@ -10,7 +10,6 @@ from tests.support.trial.store_project import stage_1, stage_2, stage_3, stage_4
 PAGE = (ROOT / "docs/tutorial/build-a-store.md").read_text(encoding="utf-8")
 NODES = [store.Node, stage_1.Node, stage_2.Node, stage_3.Node, stage_4.Node]
 """The node of each stage. Stage 0 is the skeleton."""
-MESSAGE_TARGET_COUNT = int(re.search(r"at most (\d+) messages", PAGE)[1])
 
 
 @dataclass(frozen=True)
@@ -25,20 +24,18 @@ class Step:
 
 def results_in(output):
     """Return the result of each part in a report."""
-    return dict(re.findall(r"^ (kv\.\w+) +(passed|FAILED|not checked|error)", output, re.MULTILINE))
-
-
-def message_count_in(output):
-    return float(re.search(r"([\d.]+)\s+messages\s+between\s+nodes", output)[1])
+    row = r"^ ((?:kv|store)\.\w+) +(passed|FAILED|not checked|error)"
+    return dict(re.findall(row, output, re.MULTILINE))
 
 
 def _steps():
     for stage, section in enumerate(PAGE.split("\n## Stage ")):
-        for topic in section.split("\n### "):
-            for command, shown in re.findall(r"\$ (paxos-lab try --kv .*)\n([^`]*)```", topic):
+        for topic in re.split(r"\n###? ", section):
+            commands = re.findall(r"(?s)\$ (paxos-lab try [^\n]*store\.py)\n(.*?)```", topic)
+            for command, shown in commands:
                 yield Step(stage, topic.startswith("Check"), command.split(), shown)
 
 
-STEPS = list(_steps())
+*STEPS, REAL_PROCESSES = _steps()
 CHECKS = {step.stage: step for step in STEPS if step.is_check}
 PROBLEMS = {step.stage: step for step in STEPS if not step.is_check}

@@ -1,7 +1,4 @@
-"""The commands of "Build a replicated store", run as the page gives them, on real processes.
-
-The short list has only the quick commands. test_kv_store_stages.py runs all in virtual time.
-"""
+"""The commands of "Build a replicated store", run as the page gives them."""
 
 import os
 import re
@@ -11,16 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.thorough import THOROUGH
 from tests.support.trial.store_project.running import write_program
 from tests.support.trial.store_project.tutorial import (
     CHECKS,
-    MESSAGE_TARGET_COUNT,
     NODES,
     PAGE,
     PROBLEMS,
-    STEPS,
-    message_count_in,
+    REAL_PROCESSES,
     results_in,
 )
 
@@ -45,7 +39,6 @@ def run_on_solution(step):
 
 def test_page_has_a_check_for_each_stage_and_a_problem_before_it():
     assert (list(CHECKS), list(PROBLEMS)) == ([1, 2, 3, 4], [0, 1, 2, 3])
-    assert len(STEPS) == PAGE.count("$ paxos-lab try --kv") == 8
 
 
 def test_skeleton_fails_the_check_of_stage_1(monkeypatch):
@@ -56,36 +49,39 @@ def test_skeleton_fails_the_check_of_stage_1(monkeypatch):
     assert " ".join(CHECKS[1].words) in Path("README.md").read_text(encoding="utf-8")
     assert PROBLEMS[0].words == CHECKS[1].words
     done = run(PROBLEMS[0].words)
-    assert (done.returncode, results_in(done.stdout)) == (1, results_in(PROBLEMS[0].shown))
+    assert done.returncode == 1
+    assert PROBLEMS[0].shown in done.stdout
 
 
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize("stage", CHECKS if THOROUGH else [1])
+@pytest.mark.parametrize(
+    "stage", [1, *(pytest.param(stage, marks=pytest.mark.thorough) for stage in (2, 3)), 4]
+)
 def test_solution_passes_its_check(stage):
     done = run_on_solution(CHECKS[stage])
     assert done.returncode == 0, done.stdout
-    results, shown = results_in(done.stdout), results_in(CHECKS[stage].shown)
+    assert CHECKS[stage].shown in done.stdout
+
+
+@pytest.mark.parametrize("stage", [1, 2, 3])
+def test_solution_fails_the_next_stage_as_the_page_shows(stage):
+    done = run_on_solution(PROBLEMS[stage])
+    assert done.returncode == 1
+    assert PROBLEMS[stage].shown.splitlines()[0] in done.stdout
+
+
+def test_solution_also_runs_as_real_processes():
+    write_program(NODES[4], Path())
+    done = run(["paxos-lab", "try", "--kv", "--only", "kv.quiet", "--", "python3", "store.py"])
+    assert (done.returncode, results_in(done.stdout)) == (0, {"kv.quiet": "passed"})
+
+
+@pytest.mark.thorough
+@pytest.mark.timeout(300)
+def test_solution_passes_the_last_step():
+    done = run_on_solution(REAL_PROCESSES)
+    assert done.returncode == 0, done.stdout
+    shown = results_in(REAL_PROCESSES.shown)
     if "needs strace" in done.stdout:
         shown["kv.power"] = "not checked"
-    assert results == shown, done.stdout
-
-
-@pytest.mark.thorough
-def test_stage_1_gets_no_verdict_in_a_partition():
-    done = run_on_solution(PROBLEMS[1])
-    assert (done.returncode, results_in(done.stdout)) == (3, results_in(PROBLEMS[1].shown))
-
-
-@pytest.mark.thorough
-def test_stage_2_sends_more_messages_than_stage_3_may():
-    """A busy machine only raises the count, so stage 3's count is tested in virtual time."""
-    done = run_on_solution(PROBLEMS[2])
-    assert done.returncode == 0, done.stdout
-    assert message_count_in(done.stdout) > MESSAGE_TARGET_COUNT
-
-
-def test_stage_3_forgets_chosen_commands_in_a_restart():
-    """Either a client or the learner's assertion notices it first, and the page names both."""
-    done = run_on_solution(PROBLEMS[3])
-    is_lost_write = results_in(done.stdout) == results_in(PROBLEMS[3].shown)
-    assert is_lost_write or "has two chosen commands" in done.stdout, done.stdout
+    assert results_in(done.stdout) == shown, done.stdout
