@@ -5,6 +5,7 @@ python -m tests.benchmarks.simulated_stores [SEED]
 
 # ruff: noqa: T201
 
+import re
 import sys
 import tempfile
 import time
@@ -25,7 +26,10 @@ def main(seed):
             parts = ["store.stage1", "store.stage2", "store.stage4"]
             results = (result for _, result in launcher.play(path, parts, seed=seed))
             failure = next((x for x in results if x.grade is not Grade.PASSED), None)
-            verdict = f"{failure.detail}, {len(failure.story)} steps" if failure else "passed"
+            verdict = "passed"
+            if failure:
+                options = re.search(r"--only.*--seed \d+", failure.hint)[0]
+                verdict = f"{failure.detail}, {len(failure.story)} steps, {options}"
             print(f"{name:<32}{time.monotonic() - began_s:5.1f} s  {verdict}", flush=True)
 
 
