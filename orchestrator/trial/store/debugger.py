@@ -31,6 +31,7 @@ def _main(path: Path, seed: int, name: str) -> None:
 
 
 def _debug(failed: FailedRun, path: Path) -> None:
+    sys.path.append(str(path.parent))  # The command `break` looks for files there.
     debugger = pdb.Pdb(skip=["orchestrator.*", "paxos.checker.*"])
     print(
         f"\nThe debugger stops before the first step. Type `break {path.name}:LINE`, and then\n"
@@ -47,6 +48,7 @@ def _repeat(failed: FailedRun) -> None:
     cluster = SimulatedCluster(failed.cluster.setup)
     for step in failed.cluster.steps:
         cluster.repeat(step)
+    print("The run has ended.")
 
 
 if __name__ == "__main__":

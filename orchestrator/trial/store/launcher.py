@@ -17,7 +17,7 @@ from orchestrator.trial.classes.results import ExerciseResult, typed_fields
 from orchestrator.trial.report import Outcome, Report
 from orchestrator.trial.runner import Waiting, troubled
 from orchestrator.trial.store.job import StoreJob
-from orchestrator.trial.store.stages import DEFAULT_SEED
+from orchestrator.trial.store.stages import DEFAULT_SEED, RunSet
 from orchestrator.trial.targets.base import TrialError
 from orchestrator.utils import interpreter
 from orchestrator.utils.paths import PROJECT
@@ -43,7 +43,8 @@ def play(
     job = StoreJob(
         path.name if access else str(path),
         DEFAULT_SEED if seed is None else seed,
-        (time_s or 0) / 2,
+        # Stage 4 shares the time with the runs of stage 2, which it needs.
+        (time_s or 0) / (2 if RunSet.POWER_LOSSES in parts else 1),
         _SKELETON.read_text(encoding="utf-8"),
         access,
     )

@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 from examples.skeletons.store import store as skeleton
-from orchestrator.trial.store import launcher
+from orchestrator.trial.store import launcher, search
+from orchestrator.trial.store.stages import RunSet
 from paxos.grading.exercises.grade import Grade
 from tests.support.trial.store_project import stage_3
 from tests.support.trial.store_project.running import write_program
@@ -128,14 +129,30 @@ def test_clock_and_randomness_are_the_same_in_every_check():
     assert "try --kv" in first.hint
 
 
-def test_printed_command_repeats_the_failure_also_under_the_debugger():
+def test_printed_command_repeats_the_failure():
     write_program(stage_3.Node, Path())
     first = run("--only", "store.stage4", "--seed", "5", "store.py").stdout
     words = shlex.split(re.search(r"  paxos-lab try (.*)", first)[1])
     assert "RESTARTS" in first
     assert run(*words).stdout == first
 
-    Path("store.py").write_text(primary("breakpoint(); assert False"), encoding="utf-8")
-    session = run("--pdb", "store.py", input="continue\np 'at', source\ncontinue\np 6 * 7\nquit\n")
+
+def test_time_adds_runs_and_removes_none(monkeypatch):
+    counts = []
+    monkeypatch.setattr(search, "random_run", lambda *_: counts.append(1))
+    monkeypatch.setattr(search.time, "process_time", lambda: len(counts))
+    for time_s, expected_count in ((0, 900), (10, 900), (1_000, 1_000)):
+        counts.clear()
+        search.search(None, None, RunSet.NETWORK_FAULTS, 1, time_s)
+        assert len(counts) == expected_count
+
+
+def test_debugger_stops_at_a_line_at_a_breakpoint_and_at_the_exception():
+    text = primary("breakpoint(); assert False")
+    Path("store.py").write_text(text, encoding="utf-8")
+    line = text[: text.index('"forward"')].count("\n") + 1
+    typed = f"break store.py:{line}\nc\np 'first', self.io.name\nc\np 'at', source\nc\np 6 * 7\nq\n"
+    session = run("--pdb", "store.py", input=typed)
     assert session.returncode == 1
-    assert re.search(r"(?s)\('at', 'n\d'\).*AssertionError.*\b42\b", session.stdout)
+    stops = r"(?s)\('first', 'n\d'\).*\('at', 'n\d'\).*AssertionError.*\b42\b"
+    assert re.search(stops, session.stdout)
