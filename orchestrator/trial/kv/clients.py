@@ -13,6 +13,8 @@ _KEY_DOES_NOT_EXIST: Final = 20
 _PRECONDITION_FAILED: Final = 22
 _DEFINITE_CODES: Final = frozenset({1, 10, 11, 12, 14, 20, 21, 22, 30})
 """The error codes which promise that the request had no effect, and never will."""
+_UNSERVED_CODES: Final = frozenset({0, 11, 13})
+"""Timeout, temporarily unavailable, and crash. Any other error may mean that a key is missing."""
 _VALUE_LIMIT: Final = 1 << 63
 FIRST_VALUE: Final = 900_001
 """The values are unlike a program's own numbers, so a search for one finds only that write."""
@@ -117,18 +119,21 @@ class StoreClients:
         self._started_empty |= operation.status is Status.NO_KEY and is_first
         if operation.status is Status.OK:
             self._last_seen[operation.key] = operation.value
-        self._update_unread_keys(operation, now_ns)
+        self._update_unread_keys(operation, as_value(body.get("code")), now_ns)
         # After an indefinite error the request may still run, so its client is never used again.
         if operation.status is not Status.UNKNOWN:
             self.answered.append(operation)
             self._idle[operation.node].append(operation.process)
         return True
 
-    def _update_unread_keys(self, answered: Operation, now_ns: int) -> None:
+    def _update_unread_keys(self, answered: Operation, code: Value, now_ns: int) -> None:
+        # As in Maelstrom, a store may choose its own error for a key that need not exist.
+        may_be_missing = not self.has_seen_value(answered.key) and code not in _UNSERVED_CODES
+        is_read = answered.has_seen or may_be_missing
         if answered.f != "read":
             if answered.status is Status.OK:
                 self.unread_keys[answered.key] = now_ns
-        elif answered.has_seen and answered.start > self.unread_keys.get(answered.key, now_ns):
+        elif is_read and answered.start > self.unread_keys.get(answered.key, now_ns):
             del self.unread_keys[answered.key]
 
     def _request_of(self, client: str, body: dict[str, Any]) -> Operation | None:

@@ -72,7 +72,7 @@ def _error_replies(cluster: StoreCluster, since_ns: int) -> Iterator[str]:
     if Status.OK in statuses and Status.NO_KEY not in statuses:
         yield (
             "No read has reported a missing key. If one of these errors means that, send code 20 "
-            "instead. With any other code, the key counts as not read."
+            "instead."
         )
 
 

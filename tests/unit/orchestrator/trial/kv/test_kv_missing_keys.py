@@ -2,6 +2,7 @@
 
 import pytest
 
+from orchestrator.trial.kv.clients import StoreClients
 from orchestrator.trial.report import Outcome
 from tests.support.trial.raft import Raft, options_of
 from tests.support.trial.virtual_store import try_virtually
@@ -33,6 +34,8 @@ def _answering(function, answer):
     [
         ("read", {"kind": "error", "code": 20}),
         ("read", {"kind": "read_ok", "value": None}),
+        ("read", {"kind": "error", "code": 14}),
+        ("read", {"kind": "error", "code": 1000}),
         ("cas", {"kind": "error", "code": 22}),
     ],
 )
@@ -40,14 +43,27 @@ def test_valid_answer_for_a_missing_key_passes(function, answer):
     assert _quiet_result(_answering(function, answer)).outcome is Outcome.KEPT
 
 
-@pytest.mark.parametrize("code", [14, 1000])
-def test_other_code_for_a_missing_key_is_named_beside_the_followers_errors(code):
+@pytest.mark.parametrize("code", [0, 13])
+def test_code_of_a_timeout_or_crash_for_a_missing_key_is_named_beside_the_followers_errors(code):
     result = _quiet_result(_answering("read", {"kind": "error", "code": code}))
     assert result.outcome is Outcome.NOT_CHECKED
     errors, advice = result.story[-2:]
     assert f'"code": {code}}}' in errors
     assert '"code": 11}' in errors
     assert "code 20" in advice
+
+
+def test_own_error_does_not_hide_that_an_acknowledged_write_is_missing():
+    clients = StoreClients()
+    for function, reply in (
+        ("write", {"type": "write_ok"}),
+        ("read", {"type": "error", "code": 14}),
+    ):
+        now_ns = 2 * len(clients.operations)
+        request = clients.request("n0", function, 1, now_ns)
+        answer = reply | {"in_reply_to": request["body"]["msg_id"]}
+        clients.on_reply(request["src"], answer, now_ns + 1)
+    assert list(clients.unread_keys) == [1]
 
 
 @pytest.mark.parametrize("admits_it", [True, False])
