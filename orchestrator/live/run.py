@@ -329,6 +329,7 @@ class LiveRun:
             "paused": [n for n, condition in conditions.items() if condition is Condition.PAUSED],
             "unavailable": list(membership.out),
             "can_choose": membership.can_choose,
+            "stops_nodes": self._stops_nodes,
             "faults": [
                 fault.as_json(self._situation.instances)
                 for fault in self._situation.in_force.values()

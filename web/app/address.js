@@ -288,6 +288,8 @@ export function makeAddress(acts, live, returnTo, lists, welcome) {
     if (takeToken()) {
       // That URL names no place, so stay at the current one.
       if (location.hash === "" && known !== "") history.replaceState(null, "", known);
+      // A message may have asked for this URL.
+      update((now) => ({ ...now, trouble: null, toast: null }));
       void live.ask();
     }
     // After two quick changes, both events fire with the second hash.

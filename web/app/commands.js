@@ -17,7 +17,7 @@ import { order, partitionStep } from "../command/steps.js";
 import { applyTool, toolbar } from "../command/toolbar.js";
 import { describeStep } from "../command/verbs.js";
 import { command as texts, obstacles } from "../command/words.js";
-import { statusLine } from "../live/view.js";
+import { readOnlyNotice, statusLine } from "../live/view.js";
 import { live as liveTexts, scenario as scenarioTexts } from "../live/words.js";
 import { drawn, focusField } from "../utils/field.js";
 import { ruleLabel } from "../learn/variant.js";
@@ -164,7 +164,7 @@ export function makeCommands(acts, live, sandbox) {
     const world = worldOf(app);
     const status = isWatching(app) ? live.scenarioStatus(app) : statusLine(app);
     if (!hasToolbar(app) || (world === null && status === nothing)) return nothing;
-    if (world === null) return html`<div class="stage-controls">${status}</div>`;
+    if (world === null) return html`<div class="stage-controls">${status} ${isWatching(app) ? nothing : readOnlyNotice(app, "small muted")}</div>`;
     return html`<div class="stage-controls">${status} ${toolbar(app, world, { ...act, tool }, sandbox.branchBar(app))} ${listsHeld(app, world) ? sandbox.held(app) : nothing}</div>`;
   }
 

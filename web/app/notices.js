@@ -8,13 +8,15 @@ import { reloadPage, retryButton } from "../utils/retry.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
-/** @param {App} app */
-export function errorCard(app) {
+/** @param {App} app @param {Acts} [acts] if given, the card has a button that closes it */
+export function errorCard(app, acts) {
   const { trouble, retry } = app;
   if (trouble === null) return nothing;
+  const close = () => acts?.update((now) => ({ ...now, trouble: null }));
   return html`<div class="card trouble row">
     <p role="alert">${prose(trouble)}</p>
     ${retry?.trouble === trouble ? retryButton(app, retry.run) : nothing}
+    ${acts ? html`<button class="link" data-action="close-error" @click=${close}>${words.close}</button>` : nothing}
   </div>`;
 }
 

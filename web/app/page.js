@@ -62,7 +62,8 @@ export function page(state, act) {
     ${welcomeLeads ? welcome : nothing}
     ${header(app, act.header, timeline?.multi?.headline.link(app, acts, (aside || nothing) === nothing))}
     <main class="stack mode-${app.mode} ${deep ? "deep" : "staged"}">
-      ${sheet ?? errorCard(app)}
+      ${sheet ?? errorCard(app, timeline === null ? undefined : acts)}
+      ${newVersionNotice(app, acts)}
       ${deep ? runBar(app, narrow, act.beside(app)) : nothing}
       ${app.busy === null ? nothing : html`<p class="card busy loading" role="status">
             ${app.busy} ${app.progress > 0 ? html`<progress aria-label=${words.loadingProgress} max="1" .value=${app.progress}></progress>` : nothing}
@@ -75,7 +76,6 @@ export function page(state, act) {
         ? [waits(app, aside), aside === nothing ? act.challenge(app, nothing) : nothing]
         : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, headline: timeline.multi?.headline.caption(app, acts) ?? stopHeadline(app), aside: aside || nothing, challenge: showsOwnRun(app) ? violationCard(app, acts) : act.challenge(app, toolbar), menu: menu === nothing ? nothing : [menu, act.disk.opener(app)], disk: act.disk.view(app), controls: toolbar, hint: act.hint(app), beside: [welcomeLeads ? nothing : welcome, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
     </main>
-    ${newVersionNotice(app, acts)}
     <div class="toast-place" role="status">${app.toast === null ? nothing : html`<p class="toast">${app.toast}</p>`}</div>
   `;
 }

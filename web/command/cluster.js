@@ -8,7 +8,7 @@ import { diskCondition } from "../log/disk_conditions.js";
 import { stateAt } from "../log/timeline.js";
 import { eventCount } from "../recipe/positions.js";
 import { inRecipe } from "./verbs.js";
-import { isChangingAt, votersAt } from "./voters.js";
+import { contactAt, isChangingAt } from "./voters.js";
 
 /**
  * @typedef {object} NodeFacts
@@ -74,9 +74,9 @@ export function clusterAt(timeline, given) {
   const nodes = Object.fromEntries(members.map((node) => [node, factsOf(node)]));
   const cluster = { ...healthyCluster(members), nodes, cuts: state.cuts };
   if (multi === null) return cluster;
-  const running = members.filter((node) => nodes[node].condition === "running");
   const { log } = multi.run;
-  return { ...cluster, ...votersAt(log, members, running, position), isChanging: isChangingAt(log, position) };
+  const withVoters = { ...cluster, voters: log.replicas.voters.at(position) ?? members };
+  return { ...withVoters, contact: contactAt(log, withVoters, position), isChanging: isChangingAt(log, position) };
 }
 
 /**

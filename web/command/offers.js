@@ -7,7 +7,7 @@
 /** @import {World} from "./steps.js" */
 /** @import {Input, Option, Verb} from "./verbs.js" */
 
-import { majority } from "../log/quorums.js";
+import { reachesMajorityFrom } from "./voters.js";
 import { obstacles as texts } from "./words.js";
 
 /** Return whether a command can be given now. @param {Verb} verb @param {string | null} node @param {World} world */
@@ -110,10 +110,7 @@ function changeObstacle(wanted, world) {
  * Return whether some running node has links to enough of the candidates for a majority of the voters.
  * @param {string[]} voters @param {string[]} candidates @param {World} world
  */
-function reachesMajority(voters, candidates, { members, nodes, cuts }) {
-  const running = members.filter((node) => nodes[node].condition === "running");
-  const able = candidates.filter((node) => running.includes(node) && nodes[node].hasVotingDisk);
-  /** @type {(one: string, other: string) => boolean} */
-  const areLinked = (one, other) => !cuts.includes(`${one}>${other}`) && !cuts.includes(`${other}>${one}`);
-  return running.some((node) => able.filter((other) => areLinked(node, other)).length >= majority(voters.length));
+function reachesMajority(voters, candidates, world) {
+  const running = world.members.filter((node) => world.nodes[node].condition === "running");
+  return running.some((node) => reachesMajorityFrom(node, voters, candidates, world));
 }

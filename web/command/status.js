@@ -1,13 +1,15 @@
 // The status line of a Multi-Paxos cluster: the latest request, change of the voters or replacement, with its result.
 
 /** @import {Line, Value} from "../log/types.d.ts" */
+/** @import {Timeline} from "../log/timeline.js" */
 /** @import {MultiLog} from "../multi/log.js" */
 /** @import {App} from "../state/app.js" */
 
 import { briefText, shortData } from "../log/commands.js";
 import { valueText } from "../log/values.js";
 import { isFollowing } from "../state/playback.js";
-import { isChange } from "./voters.js";
+import { clusterAt } from "./cluster.js";
+import { hasApplied, isChange, reachesMajorityFrom } from "./voters.js";
 import { command as texts } from "./words.js";
 
 /**
@@ -23,33 +25,57 @@ const SHOWN_CHARS = 24;
 
 /** Describe the latest command up to the cursor, or return null if there is none. @param {App} app @returns {Report | null} */
 export function latestReport(app) {
-  const view = app.timeline?.multi;
+  const { timeline } = app;
+  const view = timeline?.multi;
   if (!view) return null;
   const { log } = view.run;
   const last = isFollowing(app) ? log.length - 1 : view.momentAt(app.cursor);
-  const logged = later(latestRequest(log, last), latestChange(log, app.timeline?.members ?? [], last));
+  const logged = later(latestRequest(timeline, log, last), latestChange(log, timeline.members, last));
   return later(logged, app.mode === "live" ? unsentChange(app, log, last) : null);
 }
 
 /** @param {Report | null} one @param {Report | null} other */
 const later = (one, other) => (one === null || (other !== null && other.at >= one.at) ? other : one);
 
-/** @param {MultiLog} log @param {number} last @returns {Report | null} */
-function latestRequest(log, last) {
+/** @param {Timeline} timeline @param {MultiLog} log @param {number} last @returns {Report | null} */
+function latestRequest(timeline, log, last) {
   /** @type {Map<number, Line>} */
   const replies = new Map();
   for (let at = last; at >= Math.max(last - SEARCHED_COUNT, 0); at -= 1) {
     const line = log.event(at);
     if (line?.event === "command_completed") replies.set(line.operation, line);
-    if (line?.event === "replacement_started") return { at, outcome: "pending", text: texts.replacing(line.of) };
-    if (line?.event === "replacement_finished")
-      return { at, outcome: line.outcome, text: texts.replaced(line.of, line.outcome === "ok", line.spare) };
+    if (line?.event === "replacement_started" || line?.event === "replacement_finished") {
+      const { outcome, text } = replacementResult(timeline, log, line, last);
+      return { at, outcome, text: `${texts.replace(line.of)}: ${text}` };
+    }
     if (line?.event !== "command_invoked") continue;
     const reply = replies.get(line.operation);
     const outcome = reply?.status === "mismatch" ? "failed" : (reply?.outcome ?? "pending");
     return { at, outcome, text: `${requestText(line)}: ${replyText(line.op, reply)}` };
   }
   return null;
+}
+
+/**
+ * Describe a replacement as it is at a position. One that has timed out may still finish by itself.
+ * @param {Timeline} timeline @param {MultiLog} log @param {Line} line its latest event @param {number} last
+ * @returns {Omit<Report, "at">}
+ */
+function replacementResult(timeline, log, { event, of: node, outcome, disk, spare }, last) {
+  const results = texts.replacement;
+  if (event === "replacement_started") return { outcome: "pending", text: results.pending };
+  if (outcome === "ok") return { outcome, text: results.done(node, spare) };
+  if (disk === undefined) return { outcome, text: outcome === "failed" ? results.refused : results.interrupted };
+  if (log.replicas.nodeAt(node, last).disk !== disk) return { outcome, text: results.otherDisk(node) };
+  const admission = log.replicas.epochStarts.find(({ at, disks }) => at <= last && disks[node] === disk);
+  if (admission === undefined) return { outcome, text: results.notAdmitted(node) };
+  const cluster = clusterAt(timeline, last);
+  const { voters, nodes } = cluster;
+  if (hasApplied(log, node, admission.ended ?? 0, last))
+    return { outcome: "ok", text: results.done(node, !voters.includes(node)) };
+  const { condition } = nodes[node];
+  const isCutOff = condition === "running" && !reachesMajorityFrom(node, voters, voters, cluster);
+  return { outcome, text: results.behind[isCutOff ? "cutOff" : condition](node) };
 }
 
 /** @param {MultiLog} log @param {string[]} members @param {number} last @returns {Report | null} */
@@ -67,7 +93,11 @@ function latestChange({ history, replicas }, members, last) {
   /** @type {(outcome: Report["outcome"], reply: string) => Report} */
   const report = (outcome, reply) => ({ at: change.start, outcome, text: `${request}: ${reply}` });
   if (change.end > last) return report("pending", texts.replies.waiting);
-  if (change.outcome === "unknown") return report("unknown", texts.replies.unknown);
+  if (change.outcome === "unknown") {
+    // A change may take effect after its client has given up.
+    const hasTakenEffect = String(replicas.voters.at(last) ?? members) === String(wanted);
+    return hasTakenEffect ? report("ok", texts.votersAre(wanted)) : report("unknown", texts.replies.unknown);
+  }
   if (change.status === "mismatch") return report("failed", texts.replies.epochEnded);
   if (change.outcome === "failed") return report("failed", texts.failed(change.status));
   return report("ok", texts.votersAre(wanted));

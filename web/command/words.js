@@ -87,9 +87,25 @@ export const command = {
   /** @param {string} request @param {string} node */
   requestAt: (request, node) => `${request} at ${node}`,
   /** @param {string} node */
-  replacing: (node) => `replace ${node}: in progress`,
-  /** @param {string} node @param {boolean} isDone @param {boolean} [isSpare] */
-  replaced: (node, isDone, isSpare) => `replace ${node}: ${isDone ? `done, and ${node} ${isSpare ? "is still a spare" : "votes again"}` : "not finished; check that the other nodes are running, and try again"}`,
+  replace: (node) => `replace ${node}`,
+  replacement: {
+    pending: "in progress",
+    /** @param {string} node @param {boolean} [isSpare] */
+    done: (node, isSpare) => `done, and ${node} ${isSpare ? "is still a spare" : "votes again"}`,
+    refused: "refused, because too few other voters answered",
+    interrupted: "not finished; try again",
+    /** @param {string} node */
+    otherDisk: (node) => `not finished, and ${node} has another disk now`,
+    /** @param {string} node */
+    notAdmitted: (node) => `the other voters did not admit the new disk in time; replace ${node} again`,
+    /** The new disk is admitted, but its node has not caught up. @type {Record<string, (node: string) => string>} */
+    behind: {
+      cutOff: (node) => `not finished until ${node} reaches a majority and catches up`,
+      down: (node) => `not finished until ${node} is started and catches up`,
+      paused: (node) => `not finished until ${node} is resumed and catches up`,
+      running: (node) => `not finished until ${node} catches up; send it a request`,
+    },
+  },
   replies: {
     waiting: "no reply yet",
     ok: "done",

@@ -94,7 +94,7 @@ function row(app, state, view, node, pick) {
       <td>${gone ?? onDisk(ballotText(disk.promised), unsure && disk.promised !== NO_BALLOT)}${mayHaveMore ? html` <span class="small muted" data-unreported>${detailWords.unreported}</span>` : nothing}</td>
       ${cell(memory, (one) => pairText(timeline, one.accepted), equal(memory?.accepted, disk.accepted))}
       <td>${gone ?? onDisk(pairText(timeline, disk.accepted), unsure && disk.accepted !== null)} ${condition !== "healthy" ? nothing : ahead(timeline, unsyncedAccepted(view, node, disk))}</td>
-      <td>${known === undefined ? (status === "down" ? html`<i>${words.lost}</i>` : words.none) : swatch(timeline, known.value)}</td>
+      <td>${known === undefined ? (status === "down" ? html`<i>${words.lost}</i>` : words.none) : html`<span class="pair">${swatch(timeline, known.value)}</span>`}</td>
     </tr>
   `;
 }
@@ -130,7 +130,7 @@ function ballotText(ballot) {
 
 /** @param {Timeline} timeline @param {Proposal | null} pair */
 function pairText(timeline, pair) {
-  return pair === null ? words.none : html`${swatch(timeline, pair.value)} <span class="muted">${pair.ballot}</span>`;
+  return pair === null ? words.none : html`<span class="pair">${swatch(timeline, pair.value)} <span class="muted">${pair.ballot}</span></span>`;
 }
 
 /**

@@ -56,7 +56,7 @@ export function edited(text, change) {
 function shapeFields(timeline, shape, place, set) {
   const group = Object.keys(GROUPS).find((name) => GROUPS[name].join() === shape.kinds.join());
   const kind = group === "message" ? "" : (group ?? shape.kinds[0]);
-  const kinds = choices(["request", "reply", ...KINDS], { ...base.kinds, ...words.groups }, words.anyKind);
+  const kinds = choices(["request", "reply", ...KINDS], { ...base.kinds, ...timeline.multi?.words.kinds, ...words.groups }, words.anyKind);
   const setKind = (/** @type {string} */ value) => set((now) => ({ ...now, kinds: value === "" ? [] : (GROUPS[value] ?? [value]) }));
   const simple = (/** @type {string} */ field, /** @type {string} */ name, /** @type {[string, string][]} */ offered) => {
     const { value: own } = conditionOn(shape, field);

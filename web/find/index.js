@@ -126,7 +126,7 @@ function message(timeline, flight, cursor, go) {
     <button class="find-hit kind-${flight.kind}" aria-current=${flight.sent === cursor ? "true" : "false"} @click=${() => go(flight.sent)}>
       <span class="time">${timeOf(timeline, flight.sent)}</span>
       <span>
-        <strong>${base.kinds[flight.kind]}</strong> ${flight.ballot ?? ""}
+        <strong>${base.messageName(flight)}</strong> ${flight.ballot ?? ""}
         <span class="visually-hidden">${words.from}</span> ${flight.source} <span aria-hidden="true">→</span>
         <span class="visually-hidden">${words.to}</span> ${flight.to}
         ${style === null ? nothing : html`<span class="swatch v${style.index}" aria-hidden="true">${style.letter}</span> ${words.carries(shortText(/** @type {any} */ (flight.value)))}`}

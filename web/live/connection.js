@@ -47,7 +47,7 @@ export function makeConnection({ get, update, announce }, set, feed, { forget, s
   }
 
   /** Open the feed of a new run, or resume that of the shown run. @param {LiveInfo} info */
-  function listen({ run, epoch, before }) {
+  function listen({ run, epoch, before, stops_nodes, restart_hint }) {
     if (!wantsLiveRun()) return;
     if (!run) {
       // The server may still have the last events of a run that has ended.
@@ -58,7 +58,7 @@ export function makeConnection({ get, update, announce }, set, feed, { forget, s
       feed.resume();
     } else {
       forget();
-      set({ before: before ?? null });
+      set({ before: before ?? null, atEnd: { stops_nodes, restart_hint } });
       feed.open(epoch ?? "");
     }
   }

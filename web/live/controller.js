@@ -53,6 +53,8 @@ export function makeLive(acts, catalogue, togglePlayback) {
   /** @param {Partial<Live>} part */
   const set = (part) => update((now) => ({ ...now, live: { ...now.live, ...part } }));
 
+  const clearTrouble = () => update((now) => ({ ...now, trouble: null }));
+
   const feed = new Feed({
     isShown: () => get().mode === "live",
     state: onFeedState,
@@ -66,6 +68,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
   /** @param {Live["feed"]} state */
   function onFeedState(state) {
     set({ feed: state });
+    if (state === "open" && get().trouble === texts.noAnswer) clearTrouble();
     if (state !== "open" && get().live.ended === null) setSafety(whileDisconnected(get().live.safety));
   }
 
@@ -250,6 +253,7 @@ export function makeLive(acts, catalogue, togglePlayback) {
   /** @param {"begin" | "end"} what @param {string} busy */
   async function run(what, busy) {
     set({ busy });
+    clearTrouble();
     const answer = await post(what, what === "begin" && get().live.info?.has_choice ? get().live.choice : {});
     set({ busy: null });
     if (!answer.ok && !(what === "begin" && answer.run)) return acts.trouble(answer.sentence);

@@ -29,6 +29,8 @@ export function describeCluster({ members, hasSpares = false, voters, cuts, lead
     sentences.push(
       reach(node) < need ? texts.cutOffLeader(node) : leaders?.length === 1 ? texts.leader(node) : texts.believes(node),
     );
+  // An idle cluster elects nobody, which would otherwise look like a fault.
+  if (hasMajority && leaders?.length === 0) sentences.push(texts.nextElection);
   if (heldCount !== null) sentences.push(texts.manual(heldCount));
   return { hasMajority, text: sentences.join(" ") };
 }

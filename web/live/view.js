@@ -33,7 +33,7 @@ export function liveBeside(app, act) {
     ${busy !== null
       ? html`<span class="muted small" role="status">${busy}</span>`
       : going
-        ? live.token ? html`<button data-action="end-run" @click=${act.end}>${texts.end}</button>` : nothing
+        ? live.token ? html`<button data-action="end-run" @click=${act.end}>${live.info?.stops_nodes ? texts.endAndStop : texts.end}</button>` : nothing
         : live.info?.available && live.token ? html`<button class="primary" data-action="begin-run" @click=${act.begin}>${beginLabel(live.info)}</button>` : nothing}
     ${going && live.info?.warning ? html`<p class="small notice outdated" role="status">${prose(live.info.warning)}</p>` : nothing}
     ${app.details || live.ended !== null ? nothing : partNotice(live.info?.part, "small")}
@@ -42,11 +42,12 @@ export function liveBeside(app, act) {
 
 /** Say that the run has ended, and offer the choices for the next one. @param {App} app @param {StartActs} act */
 function endedNotice(app, act) {
-  const { ended, ending } = app.live;
+  const { ended, ending, atEnd } = app.live;
   if (ended === null) return nothing;
   const open = html`<button class="link" data-action="open-run" @click=${() => act.open(ended)}>${texts.open}</button>`;
   return html`<div class="ended" data-run=${ended}>
     <p role="status">${texts.ended[ending](ended)} ${ending === "unsaved" ? nothing : open}</p>
+    ${atEnd.stops_nodes ? html`<p data-stopped>${texts.stopped} ${prose(atEnd.restart_hint ?? "")}</p>` : nothing}
     ${app.live.info?.has_choice && app.live.token ? html`<p class="muted small throwaway">${texts.throwaway}</p>` : nothing}
     ${choices(app, act.choose)}
   </div>`;
@@ -59,6 +60,9 @@ function endedNotice(app, act) {
 function partNotice(part, style) {
   return part === undefined ? nothing : html`<p class="${style} part" role="status" data-part=${part.number}>${texts.part(part)} <strong>${texts.earlier[part.verdict] ?? nothing}</strong></p>`;
 }
+
+/** Say why a tab without the token has no commands. @param {App} app @param {string} style */
+export const readOnlyNotice = ({ live }, style) => (live.token ? nothing : html`<p class="${style} read-only">${texts.noToken}</p>`);
 
 /** @param {LiveInfo | null} info */
 function beginLabel(info) {
@@ -113,13 +117,11 @@ export function liveStage(app, act) {
   // With a run on the stage, the notice is beside it.
   if (ended !== null) return timeline === null ? html`<section class="card start">${endedNotice(app, act)}</section>` : nothing;
   if (timeline !== null) {
-    return html`
-      ${app.details ? partNotice(info?.part, "card") : nothing}
-      ${token ? nothing : html`<p class="card notice">${texts.noToken}</p>`}
-    `;
+    // The stage has these notices beside and below the ring.
+    return app.details ? [partNotice(info?.part, "card"), readOnlyNotice(app, "card notice")] : nothing;
   }
   const waits = info === null ? texts.asking : (busy ?? (info.run ? texts.waiting : null));
-  const begin = token ? html`<button class="primary" data-action="begin-run" @click=${act.begin}>${beginLabel(info)}</button>` : html`<p class="notice">${texts.noToken}</p>`;
+  const begin = token ? html`<button class="primary" data-action="begin-run" @click=${act.begin}>${beginLabel(info)}</button>` : readOnlyNotice(app, "notice");
   return html`
     <section class="card start" aria-labelledby="live-title" data-world=${info?.world ?? nothing} data-nodes=${info?.members?.length ?? nothing}>
       <h2 id="live-title">${texts.startTitle}</h2>

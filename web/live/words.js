@@ -8,6 +8,8 @@ export const live = {
   beginLocal: (count) => `Start ${words.counted(count, "local node")}`,
   throwaway: "Nodes that you start here get empty, throwaway disks. The disks of your other clusters are kept, and are not used.",
   end: "End the run",
+  endAndStop: "End the run and stop the nodes",
+  stopped: "Its nodes have stopped.",
   goLive: "Go live",
   live: "Live",
   /** @param {string | null | undefined} world @param {string[]} members */
@@ -49,6 +51,7 @@ export const live = {
     /** @param {number} count @param {number | string} all @param {number} need */
     noMajority: (count, all, need) => `No majority: ${count} of ${all} connected, ${need} needed.`,
     noLeader: "No leader.",
+    nextElection: "The next client request starts an election.",
     /** @param {string} node */
     leader: (node) => `${node} leads.`,
     /** @param {string} node */

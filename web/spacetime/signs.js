@@ -25,10 +25,12 @@ export function voter(node, standing) {
 export function legend(timeline) {
   const point = (/** @type {string} */ kind) =>
     TURN_SIGNS[kind].parts.map((part) => svg`<path class=${kind === "violation" ? "bad" : part.filled ? "" : "stroke"} d=${pathOf(part, 17, 8)} />`);
+  /** @type {Record<string, string>} */
+  const signs = { ...words.signs, ...timeline?.multi?.words.signs };
   return [
-    signList(words.legend, SIGNS.map(([name, picture]) => [picture, reworded(timeline, words.signs[name])])),
+    signList(words.legend, SIGNS.map(([name, picture]) => [picture, reworded(timeline, signs[name])])),
     signList(words.legendOfStrip, Object.keys(TURN_SIGNS).map((kind) => [point(kind), reworded(timeline, words.points[kind])])),
-    signList(words.legendZoomedOut, ZOOMED_OUT.map(([name, picture]) => [picture, words.signs[name]])),
+    signList(words.legendZoomedOut, ZOOMED_OUT.map(([name, picture]) => [picture, signs[name]])),
     html`<h3>${words.legendOfMeters}</h3>
       <ul class="legend plain columns small" aria-label=${words.legendOfMeters}>
         ${Object.entries(words.voters).map(([standing, text]) => html`<li>${voter("n1", standing)} ${text}</li>`)}

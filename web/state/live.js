@@ -36,6 +36,8 @@
  * @property {boolean} [can_choose] whether a majority has a voting disk
  * @property {Before} [before]
  * @property {Record<string, {outcome: string, sentence: string} | null>} [changes] the results of the latest `add` and `remove` commands by name, oldest first; null while one runs
+ * @property {boolean} [stops_nodes] whether the end of the run stops its nodes
+ * @property {string} [restart_hint] says how to start those nodes again, if their disks are kept
  * @property {string} [warning] says that the nodes run older code
  * @property {any[]} [held] with manual delivery: the oldest waiting messages and the timers, each with the step that releases it
  * @property {number} [held_count] with manual delivery: the number of waiting messages
@@ -63,6 +65,7 @@ export const LIVE_FIRST = {
   /** @type {"off" | "connecting" | "open" | "lost"} */ feed: "off",
   /** @type {Safety} */ safety: "checking", // of the run that is shown
   /** @type {Before | null} */ before: null, // of the run that is shown, which may have ended
+  /** @type {Pick<LiveInfo, "stops_nodes" | "restart_hint">} */ atEnd: {}, // what becomes of that run's nodes
   /** @type {string | null} */ busy: null, // the progress message of a pending request
   /** @type {string | null} */ ended: null, // the name of the run that has just ended
   /** @type {"seen" | "missed" | "unsaved"} */ ending: "seen", // whether the tab saw that end, or else whether the run was saved

@@ -98,6 +98,31 @@ def test_the_ring_does_not_move_when_the_welcome_card_closes(shared: Page) -> No
     expect(ring).to_be_in_viewport()
 
 
+def test_a_multi_paxos_slot_fits_a_small_laptop_and_names_its_commits(shared: Page) -> None:
+    page = opened(shared, "#story=multi-grow-and-shrink&slot=3", {"width": 1280, "height": 800})
+    table = page.locator(".scroll-x:has(.acceptors)")
+    page.locator(".scrubber").fill(page.locator(".scrubber").get_attribute("max") or "")
+    expect(table.locator("td:last-child .value")).to_have_count(5)
+    assert table.evaluate("box => box.scrollWidth - box.clientWidth") == 0
+    page.locator("h1").click()
+    page.keyboard.press("?")
+    expect(page.locator(".legend").first).to_contain_text("Commit")
+    expect(page.locator(".legend", has_text=re.compile(r"Learn\b"))).to_have_count(0)
+    page.keyboard.press("Escape")
+
+
+@pytest.mark.parametrize("size", [{"width": 1366, "height": 650}, PHONE])
+@pytest.mark.parametrize("hash_", ["#story=basic&at=n9/1/1", "#nonsense=1"])
+def test_a_notice_or_an_error_is_above_the_ring(visit, hash_: str, size: ViewportSize) -> None:
+    page = visit(hash_, details=False, viewport=size)
+    ring = page.locator("#ring")
+    expect(ring).to_be_in_viewport(ratio=1)
+    card = page.locator(".card.notice, .card.trouble").bounding_box()
+    assert card["y"] + card["height"] <= box(ring)[1]
+    if size != PHONE:
+        expect(page.locator(".stage-foot")).to_be_in_viewport(ratio=1)
+
+
 def test_a_wide_table_has_a_shadow_until_it_is_scrolled_to_its_end(visit) -> None:
     page = visit("#story=partition&at=n1/1/42", viewport=PHONE, fresh=True)
     settled(page)

@@ -102,6 +102,7 @@ def test_tab_reports_a_run_that_ended_while_the_server_was_stopped(terminal, ope
         expect(action(page, "open-run")).to_be_visible()
         # Without this notice, the empty disks of new nodes would look like a loss of data.
         expect(page.locator(".ended .throwaway")).to_be_visible()
+        expect(page.locator("[data-stopped] code")).to_contain_text("make up WORLD=local NODES=3")
 
 
 def test_tab_offers_no_saved_run_after_the_daemon_was_killed(terminal, open_live):
@@ -151,7 +152,11 @@ def test_tab_finds_a_new_cluster_and_takes_the_new_token_after_a_restart(termina
     terminal.done(UP)
     with lab_web(terminal.home, port=port_of(first)) as (second, _):
         expect_commands(page)
+        expect(action(page, "end-run")).to_contain_text("stop the nodes")
+        action(page, "end-run").click()
+        expect(page.locator(".trouble")).to_contain_text("token")
         page.goto(second.opened)
+        expect(page.locator(".trouble")).to_have_count(0)
         expect(page).to_have_url(f"{second.url}#live")
         page.locator("#tool-kill").click()
         page.locator(".tool-nodes").get_by_role("button", name="n3").click()

@@ -8,6 +8,7 @@ import { typed } from "../../utils/field.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
 import { selectSlot } from "../picker.js";
 import { slotName } from "../../log/slots.js";
+import { stateAt } from "../../log/timeline.js";
 import { UNKNOWN_SLOT } from "./earlier_store.js";
 import { shown } from "./labels.js";
 import { momentOf, viewOf } from "./moment.js";
@@ -16,15 +17,21 @@ import { operationWords as words } from "./words.js";
 const MAX_ROW_COUNT = 8;
 const MAX_PAIR_COUNT = 2;
 
+/** A store is in its node's memory, so a crash destroys it. @param {App} app @param {string} node */
+const isDown = (app, node) =>
+  stateAt(/** @type {Timeline} */ (app.timeline), app.cursor).nodes[node]?.status === "down";
+
 /**
- * Return the node whose store is shown: the user's choice, or else the node that has applied the most slots.
+ * Return the node whose store is shown: the user's choice, or else the running node that has applied the most slots.
  * @param {App} app
  */
 function nodeOf(app) {
   const { members } = /** @type {Timeline} */ (app.timeline);
   const { stores } = viewOf(app).run.log;
   const chosen = [app.node, app.operations.storeNode].find((node) => node !== null && members.includes(node));
-  return chosen ?? stores.furthestAt(momentOf(app)) ?? members[0] ?? "";
+  const running = members.filter((node) => !isDown(app, node));
+  const candidates = running.length > 0 ? running : members;
+  return chosen ?? stores.furthestAt(momentOf(app), candidates) ?? candidates[0] ?? "";
 }
 
 /** Render a line such as `store at n2: x = 2`, which begins with the key that was written last. @param {App} app */
@@ -46,6 +53,7 @@ export function storeLine(app) {
   const more = (earlier?.keyCount ?? entries.size) - keys.size;
   let text = words.storeLine(node, pairs, more);
   if (earlier !== null) text = words.earlierStoreLine(pairs, more);
+  else if (isDown(app, node)) text = words.storeLine(words.beforeCrash(node), pairs, more);
   else if (entries.size === 0 && stores.isBehindDisk(node, moment)) text = words.notRebuilt(node);
   return html`<span class="store-line"><span>${text}</span></span>`;
 }
@@ -135,6 +143,7 @@ export function storeTable(app, acts) {
       ${pageCount > 1 ? pager : nothing}
       ${[
         earlier !== null && words.earlierStore(node),
+        earlier === null && store !== null && isDown(app, node) && words.downStore(node),
         earlier === null && run.log.stores.isBehindDisk(node, moment) && words.behindDisk(node),
         isSearchable && rows.length === 0 && words.noMatch,
         store?.model.isPartial && words.partial,

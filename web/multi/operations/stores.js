@@ -128,11 +128,11 @@ export class Stores {
   }
 
   /**
-   * Return the node that was the first to apply the highest slot at a position. That is usually the leader.
-   * @param {number} position @returns {string | undefined}
+   * Return which of some nodes was the first to apply the highest slot at a position. That is usually the leader.
+   * @param {number} position @param {string[]} [nodes] @returns {string | undefined}
    */
-  furthestAt(position) {
-    const all = [...this.nodes.keys()].flatMap((node) => this.#reached(node, position) ?? []);
+  furthestAt(position, nodes = [...this.nodes.keys()]) {
+    const all = nodes.flatMap((node) => this.#reached(node, position) ?? []);
     return all.sort((one, other) => other.version.slot - one.version.slot || one.at - other.at)[0]?.node;
   }
 

@@ -108,6 +108,10 @@ export const operationWords = {
   earlierStoreLine: (pairs, more) =>
     `stored before this run: ${pairs || "no keys"}${more > 0 ? ` +${count(more)}` : ""}`,
   /** @param {string} node */
+  beforeCrash: (node) => `${node} before it went down`,
+  /** @param {string} node */
+  downStore: (node) => `${node} is down. This is the store that it had before.`,
+  /** @param {string} node */
   notRebuilt: (node) => `store at ${node}: not rebuilt yet`,
   beforeRun: "before this run",
   /** @param {string} node */

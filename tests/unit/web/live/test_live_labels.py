@@ -20,6 +20,7 @@ N1_MUTE = ["n1>n2", "n1>n3"]
             False,
             "1 of 3 connected, 2 needed. No leader.",
         ),
+        ({"leaders": []}, True, "No leader. The next client request starts an election."),
         ({"cuts": [*N1_MUTE, "n3>n2"]}, False, "1 of 3 connected, 2 needed."),
         ({"cuts": N1_MUTE, "leaders": ["n1"]}, True, "n1 believes that it leads, but is cut off."),
         ({"heldCount": 1}, True, "1 message awaits manual delivery."),
