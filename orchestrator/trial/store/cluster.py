@@ -147,7 +147,8 @@ class SimulatedCluster:
                     io.advance_clock(max(io.timers.pop(method) - self.now_s, 0))
                     method()
                 case ClientCall():
-                    io.node.on_request(self._request(node, cause))
+                    request = self._request(node, cause)
+                    io.node.on_request(request)
                 case Reboot():
                     io.node = self.setup.code.load()(io)
             io.handle_own_messages()

@@ -4,6 +4,7 @@ It is a process of its own, on the user's terminal, because the order of sets mu
 worker. Its arguments are the file, the seed, and the name of a stage.
 """
 
+import bdb
 import contextlib
 import pdb  # noqa: T100 - this module's purpose
 import sys
@@ -40,8 +41,10 @@ def _debug(failed: FailedRun, path: Path) -> None:
     try:
         debugger.runcall(_repeat, failed)
     except NodeRaised as raised:
-        print(f"{raised.error!r}")
-        pdb.post_mortem(raised.error.__traceback__)
+        # The command `quit` raises one of these inside the student's method.
+        if not isinstance(raised.error, bdb.BdbQuit | SystemExit):
+            print(f"{raised.error!r}")
+            pdb.post_mortem(raised.error.__traceback__)
 
 
 def _repeat(failed: FailedRun) -> None:

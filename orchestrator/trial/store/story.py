@@ -1,6 +1,5 @@
 """The description of a failed run: what went wrong, and each step that led there."""
 
-import itertools
 import json
 import traceback
 from collections import Counter
@@ -79,24 +78,20 @@ def _lines(step: steps.RunStep, happenings: Sequence[steps.Happening]) -> Iterat
             yield f"timer {method} fires"
         case steps.Reboot() if steps.Restarted not in map(type, happenings[:1]):
             yield "starts"
-    for is_own, group in itertools.groupby(happenings, lambda x: _is_own_message(x, step.node)):
-        if is_own:
-            yield f"gets its own {_listed([x.kind for x in group if isinstance(x, steps.Handled)])}"
-        else:
-            yield from (line for happening in group for line in _happened(happening))
+    for happening in happenings:
+        yield from _happened(happening, step.node)
 
 
-def _is_own_message(happening: steps.Happening, node: str) -> bool:
-    return isinstance(happening, steps.Handled) and happening.sender == node
-
-
-def _happened(happening: steps.Happening) -> list[str]:
+def _happened(happening: steps.Happening, node: str) -> list[str]:
     match happening:
         case steps.Requested(request):
             return [f"a client asks {_text(request)}"]
         case steps.Handled(sender, kind, fields):
             arguments = ", ".join(f"{name}={_text(value)}" for name, value in fields.items())
-            return [f"gets {kind}({shortened(arguments)}) from {sender}"]
+            message = f"{kind}({shortened(arguments)})"
+            return [
+                f"gets its own {message}" if sender == node else f"gets {message} from {sender}"
+            ]
         case steps.Saved(record, is_synced):
             return [f"saves {shortened(_text(record))}{'' if is_synced else ', without a sync'}"]
         case steps.PowerFailed(record):
@@ -137,7 +132,7 @@ def _text(data: Any) -> str:
 def _stop_sentence(failed: FailedRun, stopped: StoppedServing, *, has_story: bool) -> str:
     cluster = failed.cluster
     cut_off = [name for name in cluster.names if name not in stopped.group]
-    network = "no further message was lost"
+    network = "no message was lost"
     if cut_off:
         network = f"only {_listed(cut_off)} {'were' if cut_off[1:] else 'was'} cut off"
     symptom = f"{_listed(stopped.silent)} answered no read" if stopped.silent else ""

@@ -74,6 +74,11 @@ def test_assertion_fails_with_its_whole_message_after_the_prints_that_came_befor
     assert len(result.story) <= 2
 
 
+def test_request_to_a_misspelt_method_is_shown():
+    result = checked(SKELETON.replace("def on_request", "def on_reqest"))
+    assert "a client asks" in result.story[-1]
+
+
 def test_endless_method_fails_with_its_line():
     text = primary("while True: pass")
     result = checked(text)
@@ -156,3 +161,5 @@ def test_debugger_stops_at_a_line_at_a_breakpoint_and_at_the_exception():
     assert session.returncode == 1
     stops = r"(?s)\('first', 'n\d'\).*\('at', 'n\d'\).*AssertionError.*\b42\b"
     assert re.search(stops, session.stdout)
+    after_quit = run("--pdb", "store.py", input="c\nq\ny\np 6 * 7\n").stdout
+    assert "(Pdb) 42" not in after_quit
