@@ -298,7 +298,7 @@ def show_next(console: Console, results: Sequence[Result]) -> None:
     """Suggest a next command: the evidence if something went wrong, otherwise the web UI."""
     failed = next((result for result in results if result.exit_code), None)
     if failed is None:
-        whole(console, typed("Next: `make web` shows every message in your browser."))
+        paragraph(console, "Next: `make web` shows every message in your browser.")
     else:
         hint = f"make check RUN={shlex.quote(LabPaths.shown(failed.folder))}"
         if failed.verdict.violations:

@@ -1,8 +1,9 @@
 """Rewriting of commands in messages: `make up` in a clone, `paxos-lab up` when installed.
 
 Messages in the source use the `make` form, or `paxos-lab …` if there is no make target. In the
-``lab`` container they become Compose commands. ``cluster_hints`` builds the commands that depend
-on a cluster's world, size and protocol.
+``lab`` container they become Compose commands, and outside the clone's directory they name its
+program in full. ``cluster_hints`` builds the commands that depend on a cluster's world, size and
+protocol.
 """
 
 import re
@@ -11,7 +12,7 @@ import shutil
 from typing import Final
 
 from orchestrator.utils import container
-from orchestrator.utils.manual import with_manual_paths
+from orchestrator.utils.manual import with_absolute_pages
 from orchestrator.utils.resources import CODE, IS_INSTALLED, NAME
 
 _PROGRAM: Final = CODE / ".venv" / "bin" / NAME
@@ -32,9 +33,14 @@ _IN_COMPOSE: Final = {
 }
 _HOST_ONLY: Final = frozenset({"up", "web", "clean", "recover", "base-image", "pyodide"})
 """Make targets that `docker compose run` cannot replace."""
+_MAKE_ONLY: Final = frozenset({"setup-dev", "setup-manual"})
+"""Make targets that are no command of ``paxos-lab``."""
 _DEFAULT_SETTINGS: Final = re.compile(
     r"(`make (?:up|web|clean))(?: WORLD=docker| NODES=5)+(?=`| PROTOCOL=)"
 )
+_IN_CLONE: Final = f"`.venv/bin/{NAME} "
+
+_knows_readers_directory = True
 
 
 def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
@@ -47,20 +53,26 @@ def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
     if container.IN_CONTAINER:
         return _for_container(text)
     if installed:
-        return with_manual_paths(_BARE_VARIABLE.sub(_flag, _MAKE.sub(_installed_command, text)))
+        return with_absolute_pages(_BARE_VARIABLE.sub(_flag, _MAKE.sub(_installed_command, text)))
+    if _knows_readers_directory and not is_in_clone():
+        return _for_any_directory(text)
     # In a clone, paxos-lab is usually not on PATH.
-    return text.replace("`paxos-lab ", "`.venv/bin/paxos-lab ")
+    return text.replace(f"`{NAME} ", _IN_CLONE)
 
 
 def command(text: str) -> str:
     """Rewrite a single command, without backquotes, so that it works in the current directory."""
-    if container.IN_CONTAINER or IS_INSTALLED or is_in_clone():
-        return typed(f"`{text}`").strip("`")
-    # Both make and the relative path of the program need the clone's own directory.
-    program, space, arguments = typed(f"`{text}`", installed=True).strip("`").partition(" ")
-    if program == NAME and shutil.which(NAME) != str(_PROGRAM):
-        program = shlex.quote(str(_PROGRAM))
-    return program + space + arguments
+    is_elsewhere = not (container.IN_CONTAINER or IS_INSTALLED or is_in_clone())
+    return (_for_any_directory if is_elsewhere else typed)(f"`{text}`").strip("`")
+
+
+def ignore_working_directory() -> None:
+    """Make :func:`typed` write for the clone's directory, wherever this process runs.
+
+    A daemon does not know where its reader is. The command that prints its message rewrites it.
+    """
+    global _knows_readers_directory  # noqa: PLW0603 - a property of the whole process
+    _knows_readers_directory = False
 
 
 def is_in_clone() -> bool:
@@ -69,6 +81,20 @@ def is_in_clone() -> bool:
         return CODE.samefile(".")
     except OSError:
         return False
+
+
+def _for_any_directory(text: str) -> str:
+    """Replace make, the program's relative path and the pages, which need the clone's directory."""
+
+    def rewrite(match: re.Match[str]) -> str:
+        if match[1] in _MAKE_ONLY:
+            return f"`make -C {shlex.quote(str(CODE))} {match[1]}{match[2]}`"
+        return _installed_command(match)
+
+    text = with_absolute_pages(_MAKE.sub(rewrite, text)).replace(_IN_CLONE, f"`{NAME} ")
+    if f"`{NAME} " not in text or shutil.which(NAME) == str(_PROGRAM):
+        return text
+    return text.replace(f"`{NAME} ", f"`{shlex.quote(str(_PROGRAM))} ")
 
 
 def _for_container(text: str) -> str:
@@ -87,6 +113,8 @@ def _for_container(text: str) -> str:
 
 
 def _installed_command(match: re.Match[str]) -> str:
+    if match[1] in _MAKE_ONLY:
+        return match[0]
     verb = match[1].replace("-", " ", 1) if match[1].startswith("scenario-") else match[1]
     return f"`paxos-lab {verb}{_SETTING.sub(_flag, match[2])}`"
 

@@ -13,9 +13,14 @@ _PAGE: Final = re.compile(r"(?<!\S)docs/(?:[a-z/]|-(?:\n *)?){1,80}\.md\b")
 
 def with_manual_paths(text: str) -> str:
     """Replace each page that a text names with its absolute path, in an installed package."""
-    return _PAGE.sub(_installed_path, text) if IS_INSTALLED else text
+    return with_absolute_pages(text) if IS_INSTALLED else text
 
 
-def _installed_path(match: re.Match[str]) -> str:
+def with_absolute_pages(text: str) -> str:
+    """Replace each page that a text names with its absolute path."""
+    return _PAGE.sub(_absolute_path, text)
+
+
+def _absolute_path(match: re.Match[str]) -> str:
     path = _ROOT / "".join(match[0].split())
     return str(path) if path.is_file() else match[0]
