@@ -9,6 +9,9 @@ from click.testing import CliRunner
 
 from orchestrator.cli.main import app
 from orchestrator.cli.reference import markdown
+from orchestrator.live.kv_commands import CLIENT_VERBS
+from paxos.scenario.multi.verbs import MULTI_VERBS
+from paxos.scenario.verbs import VERBS
 from tests.support.paths import ROOT
 
 
@@ -55,6 +58,22 @@ def test_time_limit_is_offered_for_both_protocols(name):
     text = CliRunner().invoke(app, [name, "--help"]).output
     assert "--limit-s" in text
     assert "Multi-Paxos only" not in " ".join(text.split())
+
+
+def test_step_command_explains_only_the_exit_codes_that_it_can_have():
+    """Only a wait or a client's request can fail with 1, and only a request can end with 3."""
+    requests = CLIENT_VERBS | {"propose", "await"}
+    waits = {"wait", "learned", "applied", "exits"}
+    can_fail = (requests | waits) - {"add", "remove"}
+    root = click.Context(app)
+    names = {name.replace("-", "_") for name in app.list_commands(root)} & {*VERBS, *MULTI_VERBS}
+    explained = {}
+    for name in names:
+        text = CliRunner().invoke(app, [name.replace("_", "-"), "--help"]).output
+        explained[name] = re.findall(r"(?:^|;)\s+(\d)\s", text.partition("Exit codes:")[2])
+    assert explained["kill"] == ["0", "2"]
+    assert {name for name, codes in explained.items() if "1" in codes} == can_fail
+    assert {name for name, codes in explained.items() if "3" in codes} == requests
 
 
 @pytest.mark.parametrize("columns", [80, 200])
